@@ -125,7 +125,7 @@ pub enum PeerError {
 pub type PeerResult = Result<Response, PeerError>;
 
 /// The outputs of a turn.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Effects {
     next_io: u64,
     next_request: u64,

@@ -26,5 +26,5 @@ pub mod sorted;
 pub mod storage;
 pub mod time;
 pub mod types;
-#[cfg(target_arch = "wasm32")]
+#[cfg(all(target_arch = "wasm32", feature = "web"))]
 pub mod web;

@@ -82,7 +82,7 @@ pub struct Request<'a> {
     pub is_produce: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Inbound {
     host: String,
     /// For a client that came through TCP: the address at which it has reached this broker.
@@ -131,7 +131,7 @@ fn is(key: ApiKey, frame: &Bytes) -> bool {
     frame.starts_with(&(key as i16).to_be_bytes())
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Waiting {
     number: u64,
     is_produce: bool,
@@ -143,12 +143,12 @@ struct Waiting {
     reply: Option<Reply>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Outbound {
     in_flight: VecDeque<InFlight>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct InFlight {
     correlation_id: i32,
     id: RequestId,
@@ -158,7 +158,7 @@ struct InFlight {
 }
 
 /// All connections of one broker.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Connections {
     frame_bytes_max: usize,
     inbound: SortedMap<Conn, Inbound>,

@@ -17,6 +17,7 @@ use super::dispatch::Asked;
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
 
 /// The controller, and the responses that wait until its records are committed.
+#[derive(Clone)]
 pub struct ControlPlane {
     pub(super) controller: Controller,
     /// The leader epoch in which this broker is the active controller.
@@ -26,6 +27,7 @@ pub struct ControlPlane {
 }
 
 /// A decision that is appended, but not committed.
+#[derive(Clone)]
 struct Parked {
     /// Committed when the high watermark reaches this offset.
     end: Offset,
@@ -33,6 +35,7 @@ struct Parked {
     events: Vec<ClusterEvent>,
 }
 
+#[derive(Clone)]
 struct Waiting {
     token: ReplyToken,
     response: Response,

@@ -20,6 +20,7 @@ use super::Broker;
 type Reads = SortedMap<TopicPartition, LocalReadId>;
 
 /// This broker's coordinators and their pending reads.
+#[derive(Clone)]
 pub struct Coordinators {
     pub(super) groups: GroupCoordinator,
     pub(super) transactions: TransactionCoordinator,

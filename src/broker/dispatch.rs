@@ -25,7 +25,7 @@ use super::{Broker, Origin, api_versions};
 const SAFE_DOWNGRADE: i8 = 2;
 
 /// The context of a request that the broker serves itself.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Asked {
     pub(super) now: Instant,
     /// Identifies the request in `Effects::reply`.

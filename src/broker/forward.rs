@@ -19,14 +19,14 @@ use super::dispatch::Asked;
 const RETRY: Duration = Duration::from_millis(50);
 
 /// Requests on their way to the controller.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Forwarder {
     next: u64,
     requests: SortedMap<u64, Forwarded>,
     in_flight: SortedMap<RequestId, u64>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Forwarded {
     asked: Asked,
     body: Request,

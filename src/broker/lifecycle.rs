@@ -28,7 +28,7 @@ pub const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 const RETRY: Duration = Duration::from_millis(50);
 
 /// The states are in the module's table.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Lifecycle {
     rng: Rng,
     incarnation: Uuid,

@@ -21,7 +21,7 @@ type Key = (PartitionIndex, String);
 type Producer = (ProducerId, ProducerEpoch);
 
 /// A decided transaction whose markers are not all written.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Ending {
     /// Distinguishes this order from an earlier one for the same transaction.
     number: u64,
@@ -37,7 +37,7 @@ struct Ending {
 }
 
 /// The markers of one transaction in a request.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Asked {
     key: Key,
     number: u64,
@@ -45,7 +45,7 @@ struct Asked {
 }
 
 /// The transactions whose markers are being written.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Markers {
     endings: SortedMap<Key, Ending>,
     in_flight: SortedMap<RequestId, Vec<Asked>>,

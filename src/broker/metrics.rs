@@ -12,7 +12,7 @@ use crate::time::Instant;
 use super::Broker;
 
 /// Counters since the broker's start.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Metrics {
     meters: Meters,
     requests: SortedMap<&'static str, RequestStats>,

@@ -160,6 +160,7 @@ enum Origin {
 }
 
 /// One broker of a cluster, in combined mode: broker and, if it is one of the voters, controller.
+#[derive(Clone)]
 pub struct Broker {
     config: BrokerConfig,
     fx: Effects,

@@ -14,7 +14,7 @@ use crate::types::{BrokerEpoch, BrokerId, ProducerId};
 const RETRY: Duration = Duration::from_millis(50);
 
 /// The block in use, and the requests that wait for the next one.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct ProducerIds {
     block: Range<i64>,
     waiting: VecDeque<(ReplyToken, Instant)>,

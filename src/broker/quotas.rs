@@ -44,7 +44,7 @@ const DEFAULT: i8 = 1;
 const ANY: i8 = 2;
 
 /// The usage of all clients in the last eleven windows.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Quotas {
     rates: SortedMap<(&'static str, QuotaEntity), Rate>,
     /// The clients whose requests were served since the last call of `worked`. Empty if no client has a quota for
@@ -53,7 +53,7 @@ pub struct Quotas {
 }
 
 /// The start of each window, and the bytes or percent-seconds in it.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Rate {
     windows: VecDeque<(Instant, f64)>,
 }

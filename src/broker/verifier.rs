@@ -34,13 +34,13 @@ const OFFSETS_ABORTABLE_VERSION: i16 = 4;
 const RETRY: Duration = Duration::from_millis(10);
 
 /// A request that waits for the transaction coordinator.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Write {
     Produce(ProduceRequest),
     Offsets(TxnOffsetCommitRequest),
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Waiting {
     asked: Asked,
     write: Write,
@@ -51,7 +51,7 @@ struct Waiting {
 }
 
 /// The transactional writes that wait for the transaction coordinator.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Verifier {
     in_flight: SortedMap<RequestId, Waiting>,
     later: Vec<(Instant, Waiting)>,

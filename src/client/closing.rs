@@ -9,7 +9,7 @@ use super::CallId;
 const LEAVE_WAIT: Duration = Duration::from_secs(5);
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Closing {
     /// The host's call, which is answered at the end.
     pub call: CallId,

@@ -25,7 +25,7 @@ pub enum KeyType {
 }
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Coordinator {
     key_type: KeyType,
     key: StrBytes,

@@ -180,7 +180,7 @@ impl From<&NetError> for ClientError {
 }
 
 /// The outputs of a client other than operations on connections.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Outbox<R, E> {
     replies: VecDeque<(CallId, Result<R, ClientError>)>,
     events: VecDeque<E>,

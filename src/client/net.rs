@@ -146,7 +146,7 @@ pub struct TopicMeta {
     pub partitions: SortedMap<i32, PartitionMeta>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Connection {
     place: (String, u16, Lane),
     reader: FrameReader,
@@ -158,7 +158,7 @@ struct Connection {
     ready_by: Instant,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Queued {
     tag: Tag,
     body: Request,
@@ -166,7 +166,7 @@ struct Queued {
     deadline: Instant,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct InFlight {
     tag: Option<Tag>,
     correlation_id: i32,
@@ -176,7 +176,7 @@ struct InFlight {
 }
 
 /// See the module's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Net {
     client_id: String,
     bootstrap: Vec<(String, u16)>,

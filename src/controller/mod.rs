@@ -62,6 +62,7 @@ pub struct Moment {
 }
 
 /// The controller. Its image includes its decisions at once, so it is ahead of the committed image.
+#[derive(Clone)]
 pub struct Controller {
     config: BrokerConfig,
     rng: Rng,

@@ -17,7 +17,7 @@ const MUTATIONS: &str = "controller_mutation_rate";
 const FULL_SECONDS: f64 = 11.0;
 
 /// The tokens of one client.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Bucket {
     tokens: f64,
     filled_at: Instant,

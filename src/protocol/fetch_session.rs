@@ -55,7 +55,7 @@ enum State {
 }
 
 /// A fetch session; the head of this file describes it. `K` identifies a partition, and `V` has its fetch position.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct FetchSession<K, V> {
     state: State,
     /// The partitions in the broker's session.

@@ -35,7 +35,7 @@ impl std::fmt::Display for FrameError {
 }
 
 /// Splits a stream of bytes into frames. Allocates memory only for bytes that have arrived.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct FrameReader {
     bytes_max: usize,
     /// The pieces as they arrived, so that a frame in one piece is not copied.

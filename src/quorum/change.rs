@@ -20,7 +20,7 @@ pub(super) enum Kind {
 }
 
 /// A change whose record is appended and not yet committed.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Change {
     pub(super) token: ReplyToken,
     pub(super) kind: Kind,

@@ -13,7 +13,7 @@ use super::transfer::Transfer;
 use super::{RETRY, SnapshotId};
 
 /// A follower's state towards its leader.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Following {
     pub(super) leader: BrokerId,
     /// The follower gives the leader up at this time if no fetch succeeds before.

@@ -6,7 +6,7 @@ use crate::sorted::SortedMap;
 use crate::types::Offset;
 
 /// The purpose of a storage operation. It decides which part of the quorum gets the result.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum IoFor {
     /// The log's own operation; the log takes the results in the order of the operations.
     Log,
@@ -28,7 +28,7 @@ pub(super) struct LogRead {
 }
 
 /// Storage operations under way.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Ios(SortedMap<IoId, IoFor>);
 
 impl Ios {

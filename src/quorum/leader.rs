@@ -14,7 +14,7 @@ use super::requests::send_begin_epoch;
 const OBSERVER_SESSION: Duration = Duration::from_secs(300);
 
 /// What a leader knows of the other nodes, and the requests that wait for it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Leadership {
     /// The offset of this epoch's first record, the LeaderChange.
     epoch_start: Offset,

@@ -102,7 +102,7 @@ const FETCH_BYTES: i32 = 1024 * 1024;
 pub struct NotLeader;
 
 /// One node of the quorum: a voter, or an observer that only fetches.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Quorum {
     node: Node,
     role: Role,
@@ -111,7 +111,7 @@ pub struct Quorum {
 }
 
 /// The state that the last event told the page.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Announced {
     role: Option<(&'static str, LeaderEpoch, Option<BrokerId>)>,
     voters: Vec<BrokerId>,

@@ -24,7 +24,7 @@ use super::{QUORUM_STATE_KEY, QuorumState};
 const TAIL_BYTES: usize = 16 * 1024 * 1024;
 
 /// The check after a pause (`recheck`), while it is under way.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Recheck {
     /// Voters that have answered since the pause and were in this node's epoch.
     pub(super) heard: SortedSet<BrokerId>,
@@ -33,7 +33,7 @@ pub(super) struct Recheck {
 }
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Node {
     pub(super) id: BrokerId,
     pub(super) config: BrokerConfig,

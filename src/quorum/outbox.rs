@@ -27,7 +27,7 @@ pub(super) enum Purpose {
 }
 
 /// A message or an act that waits until the epoch and the vote are durable.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum Held {
     Reply(ReplyToken, Reply),
     Request { to: BrokerId, lane: Lane, body: Request, purpose: Purpose },
@@ -35,7 +35,7 @@ pub(super) enum Held {
 }
 
 /// See the file's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Outbox {
     /// Writes of the epoch and the vote that are under way.
     pub(super) writes: usize,

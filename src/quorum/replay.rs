@@ -25,7 +25,7 @@ pub enum Committed {
 }
 
 /// How far the broker has replayed.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Replay {
     /// The next offset that the broker replays.
     pub(super) at: Offset,

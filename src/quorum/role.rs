@@ -19,7 +19,7 @@ use super::{NotLeader, QuorumState, RETRY};
 /// A node that has just started waits between this long and twice as long before it starts an election.
 const FIRST_ELECTION: Duration = Duration::from_millis(100);
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum Role {
     Unattached { election_at: Option<Instant>, ask_at: Instant },
     Prospective(Candidacy),

@@ -20,7 +20,7 @@ use super::snapshot::{read_row, row};
 use super::{STORAGE_RETRY, Snapshot, SnapshotId};
 
 /// A snapshot that is being written to storage.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Writing {
     snapshot: Snapshot,
     base: Offset,
@@ -42,7 +42,7 @@ pub(super) enum Written {
 }
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Snapshots {
     /// The last one is in force. The one before it may still be in transfer to another node.
     kept: VecDeque<Snapshot>,

@@ -15,7 +15,7 @@ use super::snapshot::SNAPSHOT_BYTES_MAX;
 use super::{Snapshot, SnapshotId, topic_name};
 
 /// A snapshot that this node is fetching.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Transfer {
     id: SnapshotId,
     bytes: BytesMut,

@@ -12,7 +12,7 @@ use crate::types::{BrokerId, Offset, Uuid};
 use super::Snapshot;
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Voters {
     /// The voters that the configuration names. Once the log names others, this node still asks them for the leader.
     configured: SortedSet<BrokerId>,

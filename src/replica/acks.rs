@@ -12,7 +12,7 @@ use super::replicas::Replicas;
 /// A response with a place for the outcome of each append.
 pub(super) trait Answer {
     /// Identifies the place of an append.
-    type Place: std::fmt::Debug;
+    type Place: Clone + std::fmt::Debug;
 
     /// Sets the error of an append.
     fn fail(&mut self, place: &Self::Place, error: ErrorCode);
@@ -32,7 +32,7 @@ pub(super) struct PendingAppend<Place> {
 }
 
 /// A request whose appends are not all acknowledged yet.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Awaited<A: Answer> {
     pub(super) answer: A,
     pub(super) acks_all: bool,
@@ -40,7 +40,7 @@ pub(super) struct Awaited<A: Answer> {
 }
 
 /// The requests that wait for acknowledgements.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Acks<A: Answer> {
     parked: Purgatory<Awaited<A>>,
 }

@@ -29,7 +29,7 @@ const VERSION: &str = "0";
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// The high watermarks as last written, including those of logs that no partition has claimed yet.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Checkpoint {
     written: SortedMap<LogId, Offset>,
     /// True if a high watermark has moved since the last write.

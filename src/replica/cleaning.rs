@@ -11,7 +11,7 @@ use crate::types::{Offset, TopicPartition};
 const TOLD_EACH: u32 = 50;
 
 /// The cleaning of a log, from its start until the event about its end; `None` otherwise.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Cleaning(Option<UnderWay>);
 
 #[derive(Debug, Clone, Copy)]

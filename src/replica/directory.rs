@@ -29,7 +29,7 @@ impl Known {
 }
 
 /// All partitions of the cluster, and the brokers that are alive.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Directory {
     partitions: SortedMap<LogId, Known>,
     topics: SortedMap<TopicName, TopicId>,

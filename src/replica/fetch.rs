@@ -55,7 +55,7 @@ const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
 const HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(20);
 
 /// A fetch that waits for records.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct DelayedFetch {
     token: ReplyToken,
     version: i16,
@@ -71,7 +71,7 @@ pub(super) struct DelayedFetch {
 }
 
 /// A fetch whose records storage is reading.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct ReadingFetch {
     fetch: DelayedFetch,
     data: Vec<PartitionData>,
@@ -79,7 +79,7 @@ struct ReadingFetch {
 }
 
 /// The fetches that wait: for records, or for storage.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Fetches {
     parked: Purgatory<DelayedFetch>,
     pub(super) sessions: FetchSessions,

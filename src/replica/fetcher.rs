@@ -60,7 +60,7 @@ pub(super) struct Position {
 }
 
 /// A pause that doubles with each failure in a row.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Backoff {
     failures: u32,
     until: Option<Instant>,
@@ -83,7 +83,7 @@ impl Backoff {
 }
 
 /// A request under way.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct InFlight {
     /// The session that it was sent in. Responses to earlier sessions are ignored.
     session: u64,
@@ -97,7 +97,7 @@ struct InFlight {
 pub(super) struct Asked(InFlight);
 
 /// All fetches from one leader.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Fetcher {
     leader: BrokerId,
     partitions: SortedMap<LogId, Backoff>,

@@ -16,7 +16,7 @@ use super::replicas::Replicas;
 const ANSWER_TIME: Duration = Duration::from_millis(500);
 
 /// The partitions that follow a leader, and their fetchers.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Followers {
     /// By leader.
     fetchers: SortedMap<BrokerId, Fetcher>,

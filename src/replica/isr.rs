@@ -33,7 +33,7 @@ pub(super) enum IsrDecision {
 }
 
 /// Proposals that wait or are in flight.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct IsrChanges {
     controller: Option<BrokerId>,
     waiting: SortedMap<LogId, IsrProposal>,

@@ -13,7 +13,7 @@ use crate::types::{BrokerEpoch, BrokerId, Offset};
 const FETCHES_UNTIL_BELIEVED: u32 = 3;
 
 /// Lasts for one leader epoch, or several in a row with the same leader.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Leader {
     /// The log end offset when this leader epoch began.
     pub(super) epoch_start: Offset,

@@ -44,7 +44,7 @@ const EARLIEST_PENDING_UPLOAD: i64 = -6;
 const OFFSET_NOT_AVAILABLE_VERSION: i16 = 5;
 
 /// A ListOffsets that waits for storage.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct DelayedListOffsets {
     token: ReplyToken,
     version: i16,
@@ -99,7 +99,7 @@ fn check_version(timestamp: i64, version: i16) -> Result<(), ErrorCode> {
 }
 
 /// The look-ups by time that wait for storage.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Lookups {
     next: u64,
     requests: SortedMap<u64, DelayedListOffsets>,

@@ -14,14 +14,14 @@ use super::replicas::{IoFor, Replicas};
 use super::spec::{LocalRead, LocalReadId};
 
 /// Reads that wait for storage, and completed ones.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct LocalReads {
     next: u64,
     waiting: SortedMap<LocalReadId, Waiting>,
     done: Vec<(LocalReadId, Result<Bytes, ErrorCode>)>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Waiting {
     log: LogId,
     from: Offset,

@@ -41,7 +41,7 @@ use super::transactions::{self, Unverified, Verified};
 use super::{compaction, isr_checks};
 
 /// The replicas of one broker, with the requests that wait for them.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct ReplicaManager {
     pub(super) replicas: Replicas,
     stored: StoredLogs,

@@ -21,7 +21,7 @@ use super::transactions::check_marker;
 const EPOCH_PER_TRANSACTION: i8 = 2;
 
 /// The response to WriteTxnMarkers.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct MarkersAnswer {
     token: ReplyToken,
     response: WriteTxnMarkersResponse,

@@ -22,7 +22,7 @@ use super::leader::{FollowerFetch, Leader};
 use super::spec::{PartitionSpec, RoleChange};
 
 /// The role of a replica.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum Role {
     Leader(Leader),
     Follower {
@@ -49,7 +49,7 @@ pub(super) struct RoleTransition {
 }
 
 /// A replica on this broker.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Partition {
     pub(super) id: LogId,
     pub(super) tp: TopicPartition,

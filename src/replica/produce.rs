@@ -44,7 +44,7 @@ const CURRENT_LEADER_VERSION: i16 = 10;
 const TOPIC_ID_VERSION: i16 = 13;
 
 /// The response to a Produce.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct ProduceAnswer {
     token: ReplyToken,
     version: i16,

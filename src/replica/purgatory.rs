@@ -8,14 +8,14 @@ use crate::types::LogId;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct OperationId(u64);
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Parked<T> {
     operation: T,
     logs: Vec<LogId>,
 }
 
 /// Waiting operations, indexed by the logs that they watch.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Purgatory<T> {
     next: u64,
     parked: SortedMap<OperationId, Parked<T>>,

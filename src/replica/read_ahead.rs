@@ -19,14 +19,14 @@ use super::replicas::{IoFor, Replicas};
 const BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The streams of one broker, the one used last at the end.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct ReadAhead {
     streams: VecDeque<Stream>,
     next_id: u64,
 }
 
 /// The records read ahead for one reader of a log.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Stream {
     id: u64,
     log: LogId,

@@ -57,7 +57,7 @@ pub(super) enum IoFor {
 }
 
 /// Storage operations under way.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Ios(SortedMap<IoId, IoFor>);
 
 impl Ios {
@@ -85,7 +85,7 @@ impl Ios {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Replicas {
     pub(super) node_id: BrokerId,
     pub(super) config: BrokerConfig,

@@ -25,7 +25,7 @@ use super::replicas::{Chore, Replicas};
 const TO_HIGH_WATERMARK: i64 = -1;
 
 /// A DeleteRecords that waits for followers.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct DelayedDeletion {
     token: ReplyToken,
     response: DeleteRecordsResponse,
@@ -65,7 +65,7 @@ pub(super) fn retain(replicas: &mut Replicas, turn: &mut Turn<'_>) {
 }
 
 /// The DeleteRecords that wait for followers.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Deletions {
     parked: Purgatory<DelayedDeletion>,
 }

@@ -54,14 +54,14 @@ pub(super) enum SessionUse {
 /// How a partition is named in a session.
 type Name = (messages::TopicName, Uuid, i32);
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Cached {
     entry: FetchEntry,
     /// The round of the fetch that named the partition last. Responses to earlier fetches don't update its state.
     round: u64,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Session {
     /// True for a follower's session.
     privileged: bool,
@@ -84,7 +84,7 @@ struct Session {
 type Importance = (bool, usize, SessionId);
 
 /// All sessions of a broker.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct FetchSessions {
     slots: usize,
     rng: Rng,

@@ -18,7 +18,7 @@ use super::spec::{PartitionSpec, RoleChange};
 const RETRY: Duration = Duration::from_secs(1);
 
 /// A log found in storage that belongs to no known partition yet.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Stray {
     log: PartitionLog,
     incarnation: u64,
@@ -27,7 +27,7 @@ struct Stray {
 }
 
 /// The logs in storage that are not those of a replica here.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct StoredLogs {
     strays: SortedMap<LogId, Stray>,
     /// Logs that storage failed to delete.

@@ -2,21 +2,19 @@
 //! the same order give the same trace.
 
 use std::cell::{Cell, Ref, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use crate::client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
+use crate::client::{CallId, Client, ClientError, ClientInput};
 use crate::time::{Duration, Instant, earliest};
-use crate::types::BrokerId;
 
-use super::world::{ClientConn, ToClient, World};
+use super::happening::ToClient;
+use super::wired::{Said, Wired};
+use super::world::World;
 
 /// A client, with its results and events.
 pub struct Driven<C: Client> {
-    machine: C,
-    /// The client's id for each connection, by the world's id, and the reverse.
-    by_world: BTreeMap<ClientConn, ConnId>,
-    by_client: BTreeMap<ConnId, ClientConn>,
+    wired: Wired<C>,
     wake_at: Rc<Cell<Option<Instant>>>,
     next_call: u64,
     unanswered: BTreeSet<CallId>,
@@ -38,47 +36,23 @@ impl<C: Client> Driven<C> {
 
     /// The client's state machine.
     pub fn machine(&self) -> &C {
-        &self.machine
+        self.wired.machine()
     }
 
     fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
         self.turns += 1;
-        self.machine.handle(world.now(), input);
-        loop {
-            match self.machine.poll_output() {
-                ClientOutput::Net(NetOutput::Connect { conn, host, .. }) => {
-                    // A connection to any other host is refused.
-                    let broker = host.strip_prefix("broker-").and_then(|id| id.parse().ok());
-                    let name = world.connect(BrokerId(broker.unwrap_or(i32::MAX)));
-                    self.by_world.insert(name, conn);
-                    self.by_client.insert(conn, name);
-                }
-                ClientOutput::Net(NetOutput::Disconnect(conn)) => {
-                    if let Some(name) = self.by_client.remove(&conn) {
-                        self.by_world.remove(&name);
-                        world.disconnect(name);
-                    }
-                }
-                ClientOutput::Net(NetOutput::Send { conn, bytes }) => {
-                    if let Some(name) = self.by_client.get(&conn) {
-                        world.send(*name, bytes);
-                    }
-                }
-                ClientOutput::Reply(call, result) => {
+        let now = world.now();
+        let wake_at = self.wired.give(world, input, |said| {
+            self.news.set(true);
+            match said {
+                Said::Reply(call, result) => {
                     assert!(self.unanswered.remove(&call), "{call:?} was answered twice, or never called");
-                    self.replies.push((world.now(), call, result));
-                    self.news.set(true);
+                    self.replies.push((now, call, result));
                 }
-                ClientOutput::Event(event) => {
-                    self.events.push((world.now(), event));
-                    self.news.set(true);
-                }
-                ClientOutput::Wait(deadline) => {
-                    self.wake_at.set(deadline);
-                    return;
-                }
+                Said::Event(event) => self.events.push((now, event)),
             }
-        }
+        });
+        self.wake_at.set(wake_at);
     }
 }
 
@@ -95,26 +69,13 @@ impl<C: Client> Runs for Driven<C> {
     }
 
     fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
-        let (ToClient::Opened(name) | ToClient::Closed(name) | ToClient::Bytes(name, _)) = what;
-        let Some(conn) = self.by_world.get(name).copied() else { return false };
-        let input = match what {
-            ToClient::Opened(_) => ClientInput::Opened(conn),
-            ToClient::Bytes(_, bytes) => ClientInput::Bytes(conn, bytes.clone()),
-            ToClient::Closed(_) => {
-                self.by_world.remove(name);
-                self.by_client.remove(&conn);
-                ClientInput::Closed(conn)
-            }
-        };
+        let Some(input) = self.wired.input_for(what) else { return false };
         self.give(world, input);
         true
     }
 
     fn hang_up(&mut self, world: &mut World) {
-        for name in std::mem::take(&mut self.by_world).into_keys() {
-            world.disconnect(name);
-        }
-        self.by_client.clear();
+        self.wired.hang_up(world);
     }
 }
 
@@ -172,9 +133,7 @@ impl Clients {
     pub fn add<C: Client + 'static>(&mut self, machine: C) -> Handle<C> {
         let wake_at = Rc::<Cell<Option<Instant>>>::default();
         let driven = Rc::new(RefCell::new(Driven {
-            machine,
-            by_world: BTreeMap::new(),
-            by_client: BTreeMap::new(),
+            wired: Wired::new(machine),
             wake_at: wake_at.clone(),
             next_call: 0,
             unanswered: BTreeSet::new(),

@@ -34,7 +34,7 @@ impl From<&BatchHeader> for BatchMark {
 }
 
 /// One log's committed batches.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Committed {
     /// The partition; `None` for the metadata log.
     pub tp: Option<TopicPartition>,
@@ -75,7 +75,7 @@ impl Committed {
 }
 
 /// All logs of a run, including those of deleted topics.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct History {
     logs: BTreeMap<LogId, Committed>,
     names: BTreeMap<TopicPartition, LogId>,

@@ -2,7 +2,7 @@
 //! and faults, while invariants are checked. `docs/SIMULATOR.md` is the guide.
 //!
 //! - `world`: the brokers' hosts, the network and virtual time. `node` and `storage`: one host. `queue`: the events
-//!   that are scheduled.
+//!   that are scheduled, each a `happening`. `tap`: reports for the Lab. `wired`: one client's connections.
 //! - `clients`: runs clients in a world. `workload`: what the clients do in a run, with `transfers` (transactions),
 //!   `audit` (their reader) and `workers` (a share group). `membership`: a broker that joins and leaves.
 //! - `fault`: the faults of a run, as data. `contest`: a fault with a file of its own.
@@ -13,6 +13,7 @@ mod audit;
 pub mod clients;
 mod contest;
 mod fault;
+mod happening;
 mod history;
 pub mod invariants;
 mod membership;
@@ -22,12 +23,17 @@ mod records;
 mod run;
 mod shrink;
 pub mod storage;
+mod tap;
 mod transfers;
+mod wired;
 mod workers;
 mod workload;
 mod world;
 
 pub use fault::{Fault, FaultKind};
+pub use happening::ToClient;
 pub use run::{Outcome, Plan, run, run_and_trace};
 pub use shrink::{Failure, run_seed, shrink};
-pub use world::{ClientConn, Latencies, ToClient, World};
+pub use tap::{ClientConn, Tapped, Ticket, Wire};
+pub use wired::{Said, Wired};
+pub use world::{Impairment, Latencies, World};

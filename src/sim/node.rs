@@ -57,6 +57,7 @@ pub(super) struct ArmedCrash {
     pub(super) seed: u64,
 }
 
+#[derive(Clone)]
 pub(super) struct Node {
     pub(super) config: BrokerConfig,
     pub(super) storage: FaultyStorage,

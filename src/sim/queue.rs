@@ -12,24 +12,24 @@ use crate::time::Instant;
 type Due = (Instant, u64);
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Queue<T> {
     /// The key and the slot of each event. The slot is empty if `take_all` has taken the event.
     heap: BinaryHeap<Reverse<(Due, usize)>>,
     slots: Vec<Option<T>>,
     free: Vec<usize>,
     next_number: u64,
+    last_popped: u64,
 }
 
 impl<T> Default for Queue<T> {
     fn default() -> Self {
-        Self { heap: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), next_number: 0 }
+        Self { heap: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), next_number: 0, last_popped: 0 }
     }
 }
 
 impl<T> Queue<T> {
     pub(super) fn push(&mut self, at: Instant, thing: T) {
-        self.next_number += 1;
         let slot = self.free.pop().unwrap_or_else(|| {
             self.slots.push(None);
             self.slots.len() - 1
@@ -38,12 +38,23 @@ impl<T> Queue<T> {
             *place = Some(thing);
         }
         self.heap.push(Reverse(((at, self.next_number), slot)));
+        self.next_number += 1;
+    }
+
+    /// The number that the next added event gets.
+    pub(super) fn next_number(&self) -> u64 {
+        self.next_number
+    }
+
+    /// The number of the event that `pop` returned last.
+    pub(super) fn last_popped(&self) -> u64 {
+        self.last_popped
     }
 
     /// Takes the first event if it is due at `until` or before.
     pub(super) fn pop(&mut self, until: Instant) -> Option<(Instant, T)> {
         loop {
-            let Reverse(((at, _), slot)) = *self.heap.peek()?;
+            let Reverse(((at, number), slot)) = *self.heap.peek()?;
             let taken_before = self.slots.get(slot).is_none_or(Option::is_none);
             if at > until && !taken_before {
                 return None;
@@ -51,6 +62,7 @@ impl<T> Queue<T> {
             self.heap.pop();
             self.free.push(slot);
             if let Some(thing) = self.slots.get_mut(slot).and_then(Option::take) {
+                self.last_popped = number;
                 return Some((at, thing));
             }
         }

@@ -9,22 +9,18 @@ use crate::broker::{Broker, Conn, Input, Output, SEND_BUFFER_BYTES};
 use crate::config::BrokerConfig;
 use crate::effects::Lane;
 use crate::event::ClusterEvent;
-use crate::log::io::{IoId, IoOp};
-use crate::protocol::checksum::crc32c;
 use crate::rng::Rng;
 use crate::time::{Duration, Instant};
 use crate::types::{BrokerId, Uuid};
 
+use super::happening::{Happening, Stream, ToClient, digest};
 use super::node::{ArmedCrash, Node};
 use super::queue::Queue;
 use super::storage::FaultyStorage;
+use super::tap::{ClientConn, Tap, Tapped, Ticket, Wire};
 
 /// The address of all clients.
 const CLIENT_HOST: &str = "/127.0.0.1";
-
-/// Identifies a connection between a client and a broker.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ClientConn(pub u64);
 
 /// Latencies.
 #[derive(Debug, Clone)]
@@ -41,41 +37,18 @@ impl Default for Latencies {
     }
 }
 
-/// An input for a client.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ToClient {
-    /// The connection is open.
-    Opened(ClientConn),
-    /// The connection has closed.
-    Closed(ClientConn),
-    /// Bytes, in any chunking.
-    Bytes(ClientConn, Bytes),
+/// Faults of one direction of a link between two brokers.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Impairment {
+    /// Added to the time of each message.
+    pub delay: Duration,
+    /// The share of messages that are lost, in thousandths.
+    pub loss_permille: u64,
+    /// Loses every message of partitions' replication. Heartbeats and the quorum's messages get through.
+    pub loses_replication: bool,
 }
 
-#[derive(Debug)]
-enum Happening {
-    /// An input for one incarnation of a broker. Later incarnations never receive it.
-    ToBroker {
-        id: BrokerId,
-        incarnation: u64,
-        /// For a frame from a peer: the sender, and the opening of the link in which it was sent. It is lost if the
-        /// link closes.
-        link: Option<(BrokerId, u64)>,
-        input: Input,
-    },
-    Io {
-        id: BrokerId,
-        incarnation: u64,
-        io: IoId,
-        op: IoOp,
-    },
-    Wake {
-        id: BrokerId,
-        incarnation: u64,
-    },
-    ToClient(ToClient),
-}
-
+#[derive(Clone)]
 struct Line {
     broker: BrokerId,
     incarnation: u64,
@@ -86,7 +59,7 @@ struct Line {
 }
 
 /// All lanes between two brokers.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Link {
     /// Grows each time the link opens.
     life: u64,
@@ -97,11 +70,17 @@ struct Link {
     slower: Duration,
 }
 
-/// A cluster with its clients' connections.
+/// A cluster with its clients' connections. A copy goes on exactly as the original would.
+#[derive(Clone)]
 pub struct World {
     now: Instant,
     rng: Rng,
     latencies: Latencies,
+    /// Added to each latency.
+    latency_min: Duration,
+    /// By sender and receiver.
+    impairments: BTreeMap<(BrokerId, BrokerId), Impairment>,
+    tap: Tap,
     queue: Queue<Happening>,
     nodes: BTreeMap<BrokerId, Node>,
     /// Directed links that are cut.
@@ -127,27 +106,6 @@ pub struct World {
     digest: u64,
 }
 
-#[derive(Debug, Clone, Copy)]
-enum Stream {
-    Peer { from: BrokerId, to: BrokerId, lane: Lane, request: bool },
-    Client { conn: ClientConn, up: bool },
-    Storage(BrokerId),
-}
-
-impl Stream {
-    /// A number that is unique for each stream, for quick searches.
-    fn number(self) -> u64 {
-        let of = |id: BrokerId| u64::from(id.0.unsigned_abs());
-        match self {
-            Stream::Peer { from, to, lane, request } => {
-                of(from) << 36 | of(to) << 4 | (lane as u64) << 1 | u64::from(request)
-            }
-            Stream::Storage(id) => 1 << 62 | of(id),
-            Stream::Client { conn, up } => 1 << 63 | conn.0 << 1 | u64::from(up),
-        }
-    }
-}
-
 impl World {
     /// Starts a cluster of these brokers at time `now`.
     pub fn new(seed: u64, now: Instant, configs: Vec<BrokerConfig>, latencies: Latencies) -> Self {
@@ -155,6 +113,9 @@ impl World {
             now,
             rng: Rng::new(seed),
             latencies,
+            latency_min: Duration::ZERO,
+            impairments: BTreeMap::new(),
+            tap: Tap::default(),
             queue: Queue::default(),
             nodes: BTreeMap::new(),
             cuts: BTreeSet::new(),
@@ -231,6 +192,21 @@ impl World {
     /// Leaves frequent events out of `events` from now on. They would take most of a long run's memory.
     pub fn forget_frequent_events(&mut self) {
         self.keeps_frequent = false;
+    }
+
+    /// The reports since the last call. The first call turns reports on; from then on they take the place of `events`.
+    pub fn take_reports(&mut self) -> Vec<Tapped> {
+        self.tap.0.replace(Vec::new()).unwrap_or_default()
+    }
+
+    /// From now on each message and storage operation takes `min`, and a random time within `latencies` more.
+    pub fn set_latencies(&mut self, min: Duration, latencies: Latencies) {
+        (self.latency_min, self.latencies) = (min, latencies);
+    }
+
+    /// Sets the faults of the messages from one broker to another.
+    pub fn impair(&mut self, from: BrokerId, to: BrokerId, impairment: Impairment) {
+        self.impairments.insert((from, to), impairment);
     }
 
     /// Sets how long each turn keeps a broker's thread busy. Only quotas see it: the world's time does not pass.
@@ -377,6 +353,7 @@ impl World {
                 self.nodes.get_mut(&id).filter(|node| node.broker.is_some() && node.paused_at.is_none());
             if let Some(input) = node.and_then(|node| node.held.pop_front()) {
                 self.steps += 1;
+                self.tap.report(|| Tapped::Resumed(id));
                 self.act(id, input);
                 return true;
             }
@@ -510,8 +487,11 @@ impl World {
 
     /// Sends a client's bytes.
     pub fn send(&mut self, conn: ClientConn, bytes: Bytes) {
-        let input = Input::Frame { from: Conn::Client(conn.0), bytes };
-        self.up(conn, input);
+        let arrives = self.up(conn, Input::Frame { from: Conn::Client(conn.0), bytes: bytes.clone() });
+        if let Some(line) = self.lines.get(&conn) {
+            let wire = Wire::Client(conn, line.broker);
+            self.tap.report(|| Tapped::Sent { wire, is_request: true, bytes, arrives });
+        }
     }
 
     /// Closes a client's connection.
@@ -530,15 +510,15 @@ impl World {
         }
     }
 
-    fn up(&mut self, conn: ClientConn, input: Input) {
-        let Some(line) = self.lines.get_mut(&conn) else { return };
+    fn up(&mut self, conn: ClientConn, input: Input) -> Option<(Ticket, Instant)> {
+        let line = self.lines.get_mut(&conn)?;
         line.broken |= self.hidden.contains(&line.broker);
         if line.broken {
-            return;
+            return None;
         }
         let happening =
             Happening::ToBroker { id: line.broker, incarnation: line.incarnation, link: None, input };
-        self.deliver(Stream::Client { conn, up: true }, happening);
+        Some(self.deliver(Stream::Client { conn, up: true }, happening))
     }
 
     /// The next input for a client, if one has arrived.
@@ -558,14 +538,19 @@ impl World {
         self.now = at;
         self.steps += 1;
         self.digest = digest(self.digest, at, &happening);
+        let ticket = self.queue.last_popped();
         match happening {
             Happening::ToBroker { id, incarnation, link, input } if self.is_current(id, incarnation) => {
                 if link.is_none_or(|(peer, life)| self.life_of(id, peer) == Some(life)) {
+                    self.tap.report(|| Tapped::Arrived(ticket));
                     self.give(id, input);
+                } else {
+                    self.tap.report(|| Tapped::Dropped(ticket));
                 }
             }
             Happening::Io { id, incarnation, io, op } if self.is_current(id, incarnation) => {
                 if let Some(node) = self.nodes.get_mut(&id) {
+                    self.tap.report(|| Tapped::Arrived(ticket));
                     let result = node.storage.execute(op);
                     match node.io_completed() {
                         Some(rng) => self.crash_midway(id, rng),
@@ -575,10 +560,12 @@ impl World {
             }
             Happening::Wake { id, incarnation } if self.is_current(id, incarnation) => {
                 if self.nodes.get(&id).and_then(|node| node.wake_at) == Some(at) {
+                    self.tap.report(|| Tapped::Woke(id));
                     self.give(id, Input::Tick);
                 }
             }
             Happening::ToClient(what) => {
+                self.tap.report(|| Tapped::Arrived(ticket));
                 match &what {
                     ToClient::Closed(conn) => drop(self.lines.remove(conn)),
                     ToClient::Bytes(conn, bytes) => self.took(*conn, bytes.len()),
@@ -587,7 +574,9 @@ impl World {
                 self.inbox.push_back(what);
             }
             // The incarnation has ended.
-            Happening::ToBroker { .. } | Happening::Io { .. } | Happening::Wake { .. } => {}
+            Happening::ToBroker { .. } | Happening::Io { .. } | Happening::Wake { .. } => {
+                self.tap.report(|| Tapped::Dropped(ticket));
+            }
         }
         true
     }
@@ -697,26 +686,18 @@ impl World {
                     let hidden = self.hidden.contains(&id);
                     let Some(line) = self.lines.get_mut(&conn) else { continue };
                     line.broken |= hidden;
-                    if !line.broken {
-                        let what = Happening::ToClient(ToClient::Bytes(conn, bytes));
-                        self.deliver(Stream::Client { conn, up: false }, what);
-                    }
+                    let what = Happening::ToClient(ToClient::Bytes(conn, bytes.clone()));
+                    let arrives =
+                        (!line.broken).then(|| self.deliver(Stream::Client { conn, up: false }, what));
+                    let wire = Wire::Client(conn, id);
+                    self.tap.report(|| Tapped::Sent { wire, is_request: false, bytes, arrives });
                 }
                 Output::Send { to: Conn::Peer { broker: to, lane, outbound }, bytes } => {
                     // A resumed broker that still works through held inputs may not have seen yet that this connection
                     // closed.
                     let ended = node.held.contains(&Input::Closed(Conn::Peer { broker: to, lane, outbound }));
-                    if !ended
-                        && !self.cuts.contains(&(id, to))
-                        && !self.splits.contains(&(id, to))
-                        && let Some(life) = self.life_of(id, to)
-                    {
-                        let from = Conn::Peer { broker: id, lane, outbound: !outbound };
-                        let input = Input::Frame { from, bytes };
-                        let Some(peer) = self.nodes.get(&to) else { continue };
-                        let (incarnation, link) = (peer.incarnation, Some((id, life)));
-                        let what = Happening::ToBroker { id: to, incarnation, link, input };
-                        self.deliver(Stream::Peer { from: id, to, lane, request: outbound }, what);
+                    if !ended {
+                        self.send_to_peer(id, to, lane, outbound, bytes);
                     }
                 }
                 Output::Close(Conn::Client(number)) => {
@@ -726,18 +707,15 @@ impl World {
                 }
                 Output::Close(conn @ Conn::Peer { .. }) => panic!("{id} closed {conn:?}"),
                 Output::Submit { io, op } => {
+                    self.tap.report(|| Tapped::Submitted(self.queue.next_number(), id, op.clone()));
                     self.deliver(Stream::Storage(id), Happening::Io { id, incarnation, io, op });
                 }
                 Output::Event(ClusterEvent::ReadyToStop) => {
-                    self.events.push((self.now, id, ClusterEvent::ReadyToStop));
+                    self.emit(id, ClusterEvent::ReadyToStop);
                     self.crash(id);
                     return;
                 }
-                Output::Event(event) => {
-                    if self.keeps_frequent || event.state_key().is_none() {
-                        self.events.push((self.now, id, event));
-                    }
-                }
+                Output::Event(event) => self.emit(id, event),
                 Output::Wait(deadline) => {
                     node.wake_at = deadline.and_then(|at| node.clock.shows_at(self.now, at));
                     if let Some(at) = node.wake_at {
@@ -749,40 +727,54 @@ impl World {
         }
     }
 
+    fn emit(&mut self, id: BrokerId, event: ClusterEvent) {
+        if let Some(reports) = &mut self.tap.0 {
+            reports.push(Tapped::Event(id, event));
+        } else if self.keeps_frequent || event.state_key().is_none() {
+            self.events.push((self.now, id, event));
+        }
+    }
+
+    fn send_to_peer(&mut self, from: BrokerId, to: BrokerId, lane: Lane, is_request: bool, bytes: Bytes) {
+        let Some(life) = self.life_of(from, to) else { return };
+        let impaired = self.impairments.get(&(from, to)).copied().unwrap_or_default();
+        let lost = self.cuts.contains(&(from, to))
+            || self.splits.contains(&(from, to))
+            || (impaired.loses_replication && lane == Lane::ReplicaFetch)
+            || (impaired.loss_permille > 0 && self.rng.below(1000) < impaired.loss_permille);
+        let conn = Conn::Peer { broker: from, lane, outbound: !is_request };
+        let input = Input::Frame { from: conn, bytes: bytes.clone() };
+        let what = Happening::ToBroker {
+            id: to,
+            incarnation: self.incarnation(to),
+            link: Some((from, life)),
+            input,
+        };
+        let arrives =
+            (!lost).then(|| self.deliver(Stream::Peer { from, to, lane, request: is_request }, what));
+        let wire = if is_request { Wire::Peer(from, to, lane) } else { Wire::Peer(to, from, lane) };
+        self.tap.report(|| Tapped::Sent { wire, is_request, bytes, arrives });
+    }
+
     /// Schedules an event after a random delay, in order within its stream.
-    fn deliver(&mut self, stream: Stream, happening: Happening) {
+    fn deliver(&mut self, stream: Stream, happening: Happening) -> (Ticket, Instant) {
+        let mut min = self.latency_min;
         let max = match stream {
             Stream::Storage(id) => {
                 self.latencies.storage_max + self.nodes.get(&id).map_or(Duration::ZERO, |n| n.storage_slower)
             }
             Stream::Peer { from, to, .. } => {
+                min += self.impairments.get(&(from, to)).map_or(Duration::ZERO, |impaired| impaired.delay);
                 let link = self.links.get(&(from.min(to), from.max(to)));
                 self.latencies.network_max + link.map_or(Duration::ZERO, |link| link.slower)
             }
             Stream::Client { .. } => self.latencies.network_max,
         };
-        let delay = Duration::from_millis(self.rng.below(max.as_millis() as u64 + 1));
+        let delay = min + Duration::from_millis(self.rng.below(max.as_millis() as u64 + 1));
         let end = self.stream_ends.entry(stream.number()).or_default();
         *end = (*end).max(self.now + delay);
-        let at = *end;
+        let (ticket, at) = (self.queue.next_number(), *end);
         self.queue.push(at, happening);
+        (ticket, at)
     }
-}
-
-/// Adds one more event to a digest.
-fn digest(before: u64, at: Instant, happening: &Happening) -> u64 {
-    let (kind, whom, bytes) = match happening {
-        Happening::ToBroker { id, input: Input::Frame { bytes, .. }, .. } => (1, id.0 as u64, Some(bytes)),
-        Happening::ToBroker { id, .. } => (2, id.0 as u64, None),
-        Happening::Io { id, .. } => (3, id.0 as u64, None),
-        Happening::Wake { id, .. } => (4, id.0 as u64, None),
-        Happening::ToClient(ToClient::Bytes(conn, bytes)) => (5, conn.0, Some(bytes)),
-        Happening::ToClient(ToClient::Opened(conn)) => (6, conn.0, None),
-        Happening::ToClient(ToClient::Closed(conn)) => (7, conn.0, None),
-    };
-    let bytes = bytes.map_or(0, |bytes| u64::from(crc32c(bytes)));
-    // The multiplier is FNV's. Any odd number that mixes well would do.
-    [at.0, kind, whom, bytes]
-        .into_iter()
-        .fold(before, |digest, part| (digest ^ part).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23))
 }

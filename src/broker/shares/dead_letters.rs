@@ -40,7 +40,7 @@ const RECORD_OVERHEAD: usize = 36;
 const HEADER_OVERHEAD: usize = 10;
 
 /// The state of a partition's dead letters.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Burial {
     /// Originals are being read, or dead letters written.
     is_busy: bool,

@@ -48,7 +48,7 @@ const DEAD_LETTERS_VERSION: i16 = 2;
 const RETRY: Duration = Duration::from_millis(100);
 
 /// The share groups' partitions that this broker leads, and the requests of their members.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Shares {
     sessions: Sessions,
     partitions: SortedMap<ShareKey, Shared>,
@@ -61,7 +61,7 @@ pub(super) struct Shares {
 }
 
 /// A partition that a share group reads.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Shared {
     /// The epoch in which this broker leads the partition.
     epoch: LeaderEpoch,
@@ -82,7 +82,7 @@ struct Shared {
 }
 
 /// A request of a member.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Waiting {
     session: SessionKey,
     /// The connection that it came in on.
@@ -105,7 +105,7 @@ enum AckResult {
 }
 
 /// The part of a request that asks for records.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Fetch {
     partitions: Vec<LogId>,
     deadline: Instant,
@@ -123,7 +123,7 @@ struct Fetch {
 }
 
 /// Records for a member.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Found {
     log: LogId,
     records: Bytes,

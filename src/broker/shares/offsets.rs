@@ -43,7 +43,7 @@ use super::super::dispatch::Asked;
 use super::questions::{LATEST, Question, list_offsets};
 
 /// A client's request that waits for other brokers.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Job {
     asked: Asked,
     request: Request,

@@ -148,7 +148,7 @@ pub(super) struct Ack {
 }
 
 /// See the file's head.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SharePartition {
     start: i64,
     runs: Vec<Run>,

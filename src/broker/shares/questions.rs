@@ -30,7 +30,7 @@ const EARLIEST: i64 = -2;
 const READ_COMMITTED: i8 = 1;
 
 /// What was asked. An answer counts only in the leader epoch of the question.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum Question {
     /// How far is the group in the partition?
     State(ShareKey, LeaderEpoch),

@@ -18,7 +18,7 @@ const SESSIONS_MAX: usize = 2000;
 /// A group and a member.
 pub(super) type SessionKey = (String, String);
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Session {
     /// The epoch of the next request.
     epoch: i32,
@@ -27,7 +27,7 @@ struct Session {
 }
 
 /// The sessions of this broker.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Sessions {
     open: SortedMap<SessionKey, Session>,
 }

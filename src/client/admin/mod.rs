@@ -37,7 +37,7 @@ enum Target {
     Leaders(String, Option<Vec<i32>>),
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Task {
     call: AdminCall,
     called_at: Instant,
@@ -60,6 +60,7 @@ enum Step {
 }
 
 /// See the module's head.
+#[derive(Clone)]
 pub struct Admin {
     now: Instant,
     timeout: Duration,

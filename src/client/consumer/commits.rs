@@ -30,7 +30,7 @@ const OFFSET_COMMIT_VERSION_MAX: i16 = 9;
 pub(super) type Offsets = (TopicName, i32, i64, Option<String>);
 
 /// A partition's offsets.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Progress {
     /// Every record below this offset is processed.
     processed: Option<i64>,
@@ -55,7 +55,7 @@ impl Progress {
 }
 
 /// A commit in flight.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Commit {
     tag: Tag,
     offsets: Vec<Offsets>,
@@ -64,7 +64,7 @@ struct Commit {
 }
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Commits {
     /// `auto.commit.interval.ms`; `None` leaves commits to the host.
     interval: Option<Duration>,

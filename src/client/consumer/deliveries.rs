@@ -11,7 +11,7 @@ use super::Out;
 use super::api::ConsumerReply;
 
 /// A poll of the host.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Poll {
     call: CallId,
     batches_max: usize,
@@ -19,7 +19,7 @@ struct Poll {
 }
 
 /// A batch that the host works on.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct WithHost {
     /// When the host got it, or last got on with it.
     since: Instant,
@@ -43,7 +43,7 @@ pub(super) struct Finished {
 }
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Deliveries {
     /// `max.poll.records`.
     records_max: usize,

@@ -32,12 +32,14 @@ pub use api::{ConsumerCall, ConsumerEvent, ConsumerOptions, ConsumerReply, Group
 type Out = Outbox<ConsumerReply, ConsumerEvent>;
 
 /// The group that a consumer is a member of.
+#[derive(Clone)]
 struct Group {
     coordinator: Coordinator,
     membership: Box<dyn Membership>,
 }
 
 /// See the module's head.
+#[derive(Clone)]
 pub struct Consumer {
     now: Instant,
     request_timeout: Duration,

@@ -34,7 +34,7 @@ const SHORT_WAIT: Duration = Duration::from_millis(50);
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
 
 /// How to fetch.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct FetchOptions {
     /// `fetch.min.bytes`.
     pub min_bytes: i32,
@@ -65,7 +65,7 @@ struct FetchFrom {
 }
 
 /// A fetch in flight.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Fetching {
     tag: Tag,
     /// The partitions, each with its position's version at the time of the fetch.
@@ -73,7 +73,7 @@ struct Fetching {
 }
 
 /// See the module's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Fetcher {
     options: FetchOptions,
     positions: Positions,

@@ -5,7 +5,7 @@ use crate::sorted::SortedSet;
 use crate::types::{TopicName, TopicPartition};
 
 /// See the module's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Pauses {
     topics: SortedSet<TopicName>,
     partitions: SortedSet<TopicPartition>,

@@ -12,7 +12,7 @@ use super::FetchedBatch;
 pub(super) type Positions = SortedMap<TopicPartition, Position>;
 
 /// The position in a partition.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Position {
     /// The next offset to fetch; `None` until it is known.
     pub fetch_at: Option<i64>,

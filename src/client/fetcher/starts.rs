@@ -21,7 +21,7 @@ pub const EARLIEST: i64 = -2;
 const LIST_OFFSETS_VERSION_MAX: i16 = 10;
 
 /// See the file's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Starts {
     /// The requests in flight: partitions, each with its position's version at the time.
     asked: SortedMap<Tag, Vec<(TopicPartition, u64)>>,

@@ -41,7 +41,7 @@ const LEAVE_VERSION_MAX: i16 = 5;
 const REBALANCE_GRACE: Duration = Duration::from_secs(5);
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Classic {
     options: MemberOptions,
     topics: Vec<TopicName>,
@@ -64,7 +64,7 @@ pub struct Classic {
     events: VecDeque<Event>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Phase {
     Out,
     Waiting {

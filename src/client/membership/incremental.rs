@@ -40,7 +40,7 @@ const UNASSIGNED_PAUSE: Duration = Duration::from_millis(500);
 const LEAVES: i32 = -1;
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Incremental {
     options: MemberOptions,
     /// True for a member of a share group.
@@ -66,7 +66,7 @@ pub struct Incremental {
     events: VecDeque<Event>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Phase {
     Out,
     Joining,

@@ -15,7 +15,7 @@ use super::super::net::Net;
 type Counts = SortedMap<TopicName, i32>;
 
 /// The members among whom the leader divides the partitions.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Division {
     /// Each member's topics.
     subscriptions: SortedMap<String, Vec<TopicName>>,
@@ -53,7 +53,7 @@ impl Division {
 }
 
 /// The number of partitions of each topic when this member last divided them. It starts a rebalance if there are more.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct LastCounts(Option<(Generation, Counts)>);
 
 impl LastCounts {

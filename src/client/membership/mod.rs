@@ -115,7 +115,7 @@ pub enum Event {
 
 /// A member of a group, by one of Kafka's group protocols. It owns its requests and timers; the client gives it the
 /// responses and acts on its events after each call.
-pub trait Membership {
+pub trait Membership: dyn_clone::DynClone {
     /// Who the member is.
     fn member(&self) -> &Member;
     /// Joins the group, or tells it that the member subscribes to other topics.
@@ -143,3 +143,5 @@ pub trait Membership {
     /// When `act` is to be called next. `connected` is true while the coordinator is known.
     fn next_deadline(&self, now: Instant, connected: bool) -> Option<Instant>;
 }
+
+dyn_clone::clone_trait_object!(Membership);

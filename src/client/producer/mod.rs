@@ -153,7 +153,7 @@ pub struct Delay {
     pub error: Option<ErrorCode>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct SendCall {
     acks: i16,
     compression: Compression,
@@ -167,7 +167,7 @@ struct SendCall {
     error: Option<ClientError>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Batch {
     builder: BatchBuilder,
     acks: i16,
@@ -185,7 +185,7 @@ struct Batch {
     last_error: Option<ErrorCode>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Queue {
     batches: VecDeque<Batch>,
     /// The request in flight with the first batch.
@@ -200,7 +200,7 @@ type Place = (TopicName, i32);
 
 /// The first calls in `Producer::waiting`. Their records can't be placed until there is other metadata or room in the
 /// buffer. Until then no turn looks at them, so that a call costs the same however many wait.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Tried {
     count: usize,
     /// The topics of their records. Later calls to these topics wait, too.
@@ -212,6 +212,7 @@ struct Tried {
 }
 
 /// See the module's head.
+#[derive(Clone)]
 pub struct Producer {
     options: ProducerOptions,
     now: Instant,

@@ -50,7 +50,7 @@ enum Phase {
 }
 
 /// Offsets that are to be sent to the transaction.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct SendingOffsets {
     call: CallId,
     deadline: Instant,
@@ -67,7 +67,7 @@ enum Asked {
 }
 
 /// The state of a producer's transactions.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Transactions {
     options: TransactionalOptions,
     coordinator: Coordinator,

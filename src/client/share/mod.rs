@@ -38,7 +38,7 @@ type Out = Outbox<ShareReply, ConsumerEvent>;
 const HEARTBEAT: Duration = Duration::from_secs(5);
 
 /// A poll of the host.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Poll {
     call: CallId,
     records_max: usize,
@@ -46,6 +46,7 @@ struct Poll {
 }
 
 /// See the module's head.
+#[derive(Clone)]
 pub struct ShareConsumer {
     now: Instant,
     request_timeout: Duration,

@@ -48,7 +48,7 @@ pub(super) type Place = (Partition, i64);
 pub(super) type Acks = SortedMap<Place, i8>;
 
 /// The lock of a record.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Lock {
     pub place: Place,
     /// When to extend it, or when it ends if only the host extends it.
@@ -58,7 +58,7 @@ pub(super) struct Lock {
 }
 
 /// A request in flight.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct InFlight {
     pub tag: Tag,
     pub acks: Acks,
@@ -68,7 +68,7 @@ pub(super) struct InFlight {
 }
 
 /// See the file's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Session {
     /// The epoch of the next request.
     pub epoch: i32,

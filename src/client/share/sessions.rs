@@ -39,7 +39,7 @@ struct Answer {
 }
 
 /// See the file's head.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Sessions {
     options: ShareOptions,
     sessions: SortedMap<BrokerId, Session>,

@@ -120,7 +120,7 @@ pub(super) struct InitialDelay {
     pub(super) remaining: Duration,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct ClassicGroup {
     id: String,
     state: State,

@@ -38,7 +38,7 @@ impl Written {
     }
 }
 
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct HardState {
     groups: SortedMap<String, Written>,
     offsets: SortedMap<String, GroupOffsets>,
@@ -64,7 +64,7 @@ impl Pending {
 }
 
 /// Undoes the replay of one record: has the state before it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub enum Undo {
     /// `before`: `None` if there was no such group.
     Group { group: String, before: Option<Written> },

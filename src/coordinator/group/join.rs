@@ -36,6 +36,7 @@ struct Join {
 }
 
 /// A static member that has restarted, and joined with a new id, while its group was stable.
+#[derive(Clone)]
 struct StaticReplaced {
     generation: Generation,
     old_id: String,

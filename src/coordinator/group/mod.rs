@@ -80,7 +80,7 @@ pub struct ClientInfo {
 }
 
 /// State that the shards of all partitions share.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Shared {
     settings: Settings,
     rng: Rng,
@@ -103,7 +103,7 @@ pub struct KnownTopic {
 }
 
 /// Values of broker configs.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Settings {
     session_timeout_min: Duration,
     session_timeout_max: Duration,
@@ -188,7 +188,7 @@ impl Timer {
 }
 
 /// A response to which several partitions contribute.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Gather {
     Fetch { version: i16, groups: Vec<Option<OffsetFetchResponseGroup>> },
     Delete { results: Vec<DeletableGroupResult>, waiting: usize },

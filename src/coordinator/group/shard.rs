@@ -21,7 +21,7 @@ use super::schema::GroupRecord;
 use super::{ShardTurn, Shared, Timer, Wait, runtime};
 
 /// One partition of `__consumer_offsets` that this broker leads.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Shard {
     pub(super) hard: HardState,
     /// The classic groups.

@@ -102,6 +102,7 @@ pub trait Coordinator {
 }
 
 /// A partition being read from its start.
+#[derive(Clone)]
 pub(super) struct Load {
     epoch: LeaderEpoch,
     next: Offset,

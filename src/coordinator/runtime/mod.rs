@@ -22,6 +22,7 @@ mod tests;
 use std::collections::VecDeque;
 
 use bytes::Bytes;
+use dyn_clone::{DynClone, clone_trait_object};
 
 use crate::effects::{Effects, ReplyToken, Turn};
 use crate::protocol::records::{BatchBuilder, BatchOptions};
@@ -45,11 +46,11 @@ pub fn partition_for(key: &str, partitions: usize) -> PartitionIndex {
 /// The state of one partition of a coordinator's topic.
 pub trait Shard: Default {
     /// State that all shards of the coordinator share: settings, random numbers, the cluster's topics.
-    type Shared;
+    type Shared: Clone;
     /// A record of the topic.
-    type Record;
+    type Record: Clone;
     /// Undoes the replay of one record.
-    type Undo;
+    type Undo: Clone;
     /// Identifies a timer. Setting a timer again replaces it.
     type Timer: Ord + Clone;
 
@@ -105,9 +106,18 @@ pub trait Shard: Default {
 }
 
 /// Runs when a write is committed or has failed. After REQUEST_TIMED_OUT the write may still be committed.
-type Then<S> = Box<dyn FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>)>;
+type Then<S> = Box<dyn AfterWrite<S>>;
 /// Reads the committed state when all earlier writes have ended. The error is that of the last write, if it failed.
-type StableRead<S> = Box<dyn FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>)>;
+type StableRead<S> = Box<dyn WhenStable<S>>;
+
+// The Lab copies whole brokers to go back in time, so the callbacks that wait can be copied, too.
+trait AfterWrite<S: Shard>: FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + DynClone {}
+impl<S: Shard, F: FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone> AfterWrite<S> for F {}
+clone_trait_object!(<S> AfterWrite<S> where S: Shard);
+
+trait WhenStable<S: Shard>: FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + DynClone {}
+impl<S: Shard, F: FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone> WhenStable<S> for F {}
+clone_trait_object!(<S> WhenStable<S> where S: Shard);
 
 /// What a shard can do in a turn, apart from changing its own state.
 pub struct ShardTurn<'a, S: Shard> {
@@ -180,7 +190,7 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
     /// the turn.
     pub fn then(
         &mut self,
-        then: impl FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + 'static,
+        then: impl FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone + 'static,
     ) {
         self.then.push(Box::new(then));
     }
@@ -248,6 +258,7 @@ impl PendingWrite {
 }
 
 /// A coordinator: the shards of all partitions of its topic that this broker leads.
+#[derive(Clone)]
 pub struct Runtime<S: Shard> {
     /// State that all shards of the coordinator share.
     pub shared: S::Shared,
@@ -368,7 +379,7 @@ impl<S: Shard> Runtime<S> {
         &mut self,
         turn: &mut Turn<'_>,
         partition: PartitionIndex,
-        read: impl FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + 'static,
+        read: impl FnOnce(&S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone + 'static,
     ) {
         self.on_partition(turn, partition, |known, turn| known.read_stable(turn, Box::new(read)));
     }

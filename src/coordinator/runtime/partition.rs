@@ -25,6 +25,7 @@ use crate::types::{LeaderEpoch, Offset, ProducerId};
 
 use super::{Due, PendingWrite, Shard, ShardTurn, StableRead, Then, WriteId};
 
+#[derive(Clone)]
 pub(super) struct Partition<S: Shard> {
     epoch: LeaderEpoch,
     phase: Phase,
@@ -43,6 +44,7 @@ enum Phase {
     Active,
 }
 
+#[derive(Clone)]
 struct Write<S: Shard> {
     number: u64,
     /// The offset after the last record, once the write is appended.
@@ -55,6 +57,7 @@ struct Write<S: Shard> {
     reads: Vec<StableRead<S>>,
 }
 
+#[derive(Clone)]
 enum Content<R> {
     /// Records, and the producer if they belong to a transaction.
     Records(Option<ProducerId>, Vec<R>),

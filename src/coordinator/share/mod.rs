@@ -31,7 +31,7 @@ pub type ShareCoordinator = runtime::Runtime<Shard>;
 type ShardTurn<'a> = runtime::ShardTurn<'a, Shard>;
 
 /// State that the shards of all partitions share.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Shared {
     write_timeout: Duration,
     /// The number of partitions of `__share_group_state`.

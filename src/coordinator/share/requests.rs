@@ -27,9 +27,13 @@ fn key(group: &str, topic: uuid::Uuid, partition: i32) -> ShareKey {
 }
 
 /// Answers when the writes of this turn are committed.
-fn answer<R: Refuse + 'static>(turn: &mut ShardTurn<'_>, token: ReplyToken, request: R, response: R::Answer)
-where
-    R::Answer: Into<Response> + 'static,
+fn answer<R: Refuse + Clone + 'static>(
+    turn: &mut ShardTurn<'_>,
+    token: ReplyToken,
+    request: R,
+    response: R::Answer,
+) where
+    R::Answer: Into<Response> + Clone + 'static,
 {
     turn.then(move |_, turn, written| match written {
         Ok(()) => turn.reply(token, response),

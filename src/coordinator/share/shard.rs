@@ -10,7 +10,7 @@ use super::schema::ShareRecord;
 use super::{ShardTurn, ShareKey, ShareState, Shared, runtime};
 
 /// One partition of `__share_group_state` that this broker leads.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Shard {
     pub(super) states: SortedMap<ShareKey, ShareState>,
 }

@@ -46,7 +46,7 @@ pub type TransactionCoordinator = runtime::Runtime<Shard>;
 type ShardTurn<'a> = runtime::ShardTurn<'a, Shard>;
 
 /// State that the shards of all partitions share.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Shared {
     settings: Settings,
     /// The number of partitions of `__transaction_state`.
@@ -60,7 +60,7 @@ pub struct Shared {
 }
 
 /// Values of broker configs.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Settings {
     timeout_max_ms: i32,
     /// How long an unused transactional id is kept.

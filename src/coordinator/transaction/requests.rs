@@ -176,7 +176,7 @@ impl TransactionCoordinator {
         turn: &mut Turn<'_>,
         (id, from, version): (&str, Producer, i16),
         partitions: &[TopicPartition],
-        then: impl FnOnce(&mut ShardTurn<'_>, Result<(), ErrorCode>) + 'static,
+        then: impl FnOnce(&mut ShardTurn<'_>, Result<(), ErrorCode>) + Clone + 'static,
     ) -> Result<(), ErrorCode> {
         let mut then = Some(then);
         self.on_transaction(turn, id, |shard, turn| {
@@ -310,7 +310,7 @@ fn result(
 }
 
 /// A response to AddPartitionsToTxn, to which several transactions contribute.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Gather {
     version: i16,
     results: Vec<Option<AddPartitionsToTxnResult>>,

@@ -14,7 +14,7 @@ use super::state::{Producer, Status, Transaction};
 use super::{MarkerOrder, ShardTurn, Shared, Timer, runtime};
 
 /// One partition of `__transaction_state` that this broker leads.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Shard {
     pub(super) transactions: SortedMap<String, Transaction>,
 }

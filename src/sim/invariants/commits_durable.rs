@@ -11,7 +11,7 @@ use crate::types::{BrokerId, LogId, Offset};
 
 use super::{Checked, FaultyStorage, Look, Losses, Violation, World};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct CommitsDurable {
     replicas: BTreeMap<(BrokerId, LogId), Seen>,
 }

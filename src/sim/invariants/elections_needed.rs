@@ -9,7 +9,7 @@ use crate::types::{BrokerId, LeaderEpoch};
 
 use super::{Checked, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct ElectionsNeeded {
     /// The brokers that hear no leader now, and when each broker last heard none.
     without: BTreeSet<BrokerId>,

@@ -9,7 +9,7 @@ use crate::types::{BrokerId, LeaderEpoch, LogId};
 
 use super::{Checked, FaultyStorage, Look, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct EpochsMonotonic {
     quorum: BTreeMap<BrokerId, (u64, LeaderEpoch)>,
     /// The newest state that each broker has stored.

@@ -11,7 +11,7 @@ use crate::types::{Offset, PartitionIndex, TopicName};
 use super::{Checked, Violation};
 
 /// The committed offsets in the log of `__consumer_offsets`.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct GroupOffsetsMonotonic {
     committed: BTreeMap<(String, TopicName, PartitionIndex), Offset>,
 }

@@ -8,7 +8,7 @@ use crate::types::{BrokerId, LogId, Offset};
 
 use super::{Checked, Look, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct HighWatermarkMonotonic {
     last: BTreeMap<(BrokerId, LogId), (u64, Offset)>,
 }

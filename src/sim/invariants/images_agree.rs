@@ -12,7 +12,7 @@ use crate::types::{BrokerId, Offset};
 
 use super::{Checked, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct ImagesAgree {
     by_offset: BTreeMap<Offset, (BrokerId, MetadataImage)>,
     at: BTreeMap<BrokerId, Offset>,

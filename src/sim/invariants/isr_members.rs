@@ -11,7 +11,7 @@ use crate::types::{LogId, Offset, PartitionEpoch};
 use super::commits_durable::stored_end;
 use super::{Checked, History, Losses, Violation, World};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct IsrMembers {
     newest: Offset,
     seen: BTreeMap<LogId, PartitionEpoch>,

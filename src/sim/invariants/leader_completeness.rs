@@ -11,7 +11,7 @@ use crate::types::Offset;
 
 use super::{BatchMark, Checked, History, Look, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct LeaderCompleteness;
 
 impl LeaderCompleteness {

@@ -13,12 +13,12 @@ use super::{BatchMark, Checked, Look, Violation};
 
 type Batches = BTreeMap<Offset, Seen>;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct LogMatching {
     logs: BTreeMap<LogId, BTreeMap<BrokerId, Batches>>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Seen {
     batch: BatchMark,
     before: Option<BatchMark>,

@@ -10,12 +10,12 @@ use crate::types::{BrokerEpoch, BrokerId, LogId};
 use super::World;
 
 /// See the file's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Losses {
     by_broker: BTreeMap<BrokerId, Loss>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Loss {
     /// The broker epoch at the time of the loss.
     epoch: BrokerEpoch,

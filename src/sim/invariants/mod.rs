@@ -117,7 +117,7 @@ impl Look<'_> {
 }
 
 /// The progress of the checks of one replica.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Watch {
     life: u64,
     truncations: u64,
@@ -134,7 +134,7 @@ struct Watch {
 
 /// The state of a broker's logs at the previous check. Most steps change one log or none. Comparing with this state
 /// finds the changed ones without a search for each log.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Seen {
     life: u64,
     quorum: Option<QuorumGlance>,
@@ -143,7 +143,7 @@ struct Seen {
 }
 
 /// The state that changes whenever the metadata log of a node changes.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 struct QuorumGlance {
     leads: Option<LeaderEpoch>,
     truncations: u64,
@@ -153,7 +153,7 @@ struct QuorumGlance {
 }
 
 /// Checks the state of all brokers.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Checker {
     /// The committed history so far.
     pub history: History,
@@ -161,6 +161,8 @@ pub struct Checker {
     pub losses: Losses,
     watches: BTreeMap<(BrokerId, LogId), Watch>,
     seen: BTreeMap<BrokerId, Seen>,
+    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only repeat it.
+    broken: BTreeSet<LogId>,
     one_leader: OneLeader,
     log_matching: LogMatching,
     leader_completeness: LeaderCompleteness,
@@ -263,8 +265,13 @@ impl Checker {
             epoch: status.leader_epoch,
             leads: (status.role == "leader").then_some(status.leader_epoch),
         };
+        if self.broken.contains(&look.id) {
+            return Ok(());
+        }
         self.epochs.partition(&look, status.leader_epoch)?;
-        self.look(world, storage, &look, Some(&status))
+        self.look(world, storage, &look, Some(&status)).inspect_err(|_| {
+            self.broken.insert(look.id);
+        })
     }
 
     /// The progress of the checks of a broker's replicas.
@@ -420,7 +427,7 @@ impl Checker {
 }
 
 /// Whole batches of a replica between two offsets, from memory or storage.
-pub(super) fn read(log: &PartitionLog, storage: &FaultyStorage, from: Offset, to: Offset) -> Bytes {
+pub fn read(log: &PartitionLog, storage: &FaultyStorage, from: Offset, to: Offset) -> Bytes {
     let mut found = BytesMut::new();
     let mut at = from;
     while at < to {

@@ -10,7 +10,7 @@ use super::super::records::RecordName;
 use super::{Checked, Violation};
 
 /// The committed offsets of each producer's records.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct NoDuplicates {
     places: BTreeMap<RecordName, Vec<(TopicPartition, Offset)>>,
 }

@@ -9,7 +9,7 @@ use crate::types::{BrokerId, LeaderEpoch, LogId, Offset};
 use super::{Checked, Look, Violation, World};
 
 /// A leadership that had ended before its leader returned from a pause.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Ended {
     life: u64,
     epoch: LeaderEpoch,
@@ -17,7 +17,7 @@ struct Ended {
 }
 
 /// See the file's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct NoStaleLeaders {
     ended: BTreeMap<(BrokerId, LogId), Ended>,
 }

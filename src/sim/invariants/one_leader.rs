@@ -9,7 +9,7 @@ use crate::types::{BrokerId, LeaderEpoch, LogId};
 
 use super::{Checked, FaultyStorage, Look, Violation, World};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct OneLeader {
     leaders: BTreeMap<(LogId, LeaderEpoch), BrokerId>,
 }

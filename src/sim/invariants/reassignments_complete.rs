@@ -9,7 +9,7 @@ use crate::types::{BrokerId, LogId, Offset, PartitionEpoch};
 
 use super::{Checked, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct ReassignmentsComplete {
     newest: Offset,
     last: BTreeMap<LogId, PartitionState>,

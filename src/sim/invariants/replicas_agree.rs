@@ -7,7 +7,7 @@ use crate::protocol::batch::{batches, validate_stored};
 
 use super::{BatchMark, Checked, History, Look, Violation};
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct ReplicasAgree;
 
 impl ReplicasAgree {

@@ -15,7 +15,7 @@ use super::super::records::RecordName;
 use super::{Checked, Look, Violation};
 
 /// A transaction in one partition, while no committed marker has ended it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Open {
     first: Offset,
     records: Vec<Record>,
@@ -33,7 +33,7 @@ pub enum Ended {
 }
 
 /// See the file's head.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct TransactionsWhole {
     /// The offset up to which each log was read.
     ends: BTreeMap<LogId, Offset>,

@@ -1,0 +1,207 @@
+//! The programs that use the cluster. Each has real clients, and runs on the world's clock.
+
+mod desk;
+mod line;
+mod outlet;
+mod reader;
+mod sender;
+mod status;
+mod worker;
+
+use std::rc::Rc;
+
+use tabmq::protocol::ApiKey;
+use tabmq::protocol::error::wire_name;
+use tabmq::sim::ToClient;
+
+use crate::command::{ConsumerSpec, Content, Name, ProducerSpec, Protocol};
+use crate::fact::{Node, Process, What};
+use crate::hosts::Done;
+use crate::observed::Observed;
+use crate::recorder::Cause;
+use reader::Reader;
+use sender::Sender;
+use status::Status;
+use worker::Worker;
+
+pub use line::{Line, client_options};
+
+#[derive(Clone)]
+pub struct Actor {
+    pub name: Name,
+    pub topic: Name,
+    pub spec: Spec,
+    pub status: Status,
+    /// True if the connection is to break just before the next Produce response arrives.
+    pub loses_ack: bool,
+    /// `None` while it is stopped or crashed.
+    program: Option<Program>,
+}
+
+#[derive(Clone)]
+pub enum Spec {
+    Producer(Rc<ProducerSpec>),
+    Consumer(Rc<ConsumerSpec>),
+}
+
+#[derive(Clone)]
+enum Program {
+    Sender(Box<Sender>),
+    Reader(Box<Reader>),
+    Worker(Box<Worker>),
+}
+
+impl Actor {
+    /// An actor that has not started yet.
+    pub fn new(spec: Spec) -> Self {
+        let (name, topic, pace) = match &spec {
+            Spec::Producer(spec) => (spec.client.clone(), spec.topic.clone(), spec.every_ms),
+            Spec::Consumer(spec) => (spec.client.clone(), spec.topic.clone(), spec.work_ms),
+        };
+        let status = Status {
+            state: Process::Stopped,
+            pace_ms: pace.0,
+            done: 0,
+            partitions: Vec::new(),
+            working: None,
+        };
+        Self { name, topic, spec, status, loses_ack: false, program: None }
+    }
+
+    pub fn group(&self) -> Option<&Name> {
+        if let Spec::Consumer(spec) = &self.spec { Some(&spec.group) } else { None }
+    }
+
+    /// True while it has records to send, results to wait for, or a record to process.
+    pub fn is_busy(&self) -> bool {
+        match &self.program {
+            Some(Program::Sender(sender)) => sender.has_more(&self.status) || !sender.outlet.is_idle(),
+            _ => self.status.working.is_some(),
+        }
+    }
+
+    /// Kafka's name of the error because of which a producer tries again.
+    pub fn hindrance(&self, lab: &Observed) -> Option<String> {
+        let Some(Program::Sender(sender)) = &self.program else { return None };
+        sender.outlet.line.client().delay(lab.world.now())?.error.map(wire_name)
+    }
+
+    pub fn change(&mut self, lab: &mut Observed, to: Process) -> Done {
+        use Process::*;
+        if !matches!(
+            (self.status.state, to),
+            (Stopped | Crashed, Running) | (Running, Stopping) | (Running | Stopping, Crashed)
+        ) {
+            return Err(format!("{} is {}", self.name, format!("{:?}", self.status.state).to_lowercase()));
+        }
+        self.status.state = to;
+        line::note(lab, &self.name, None, What::Process { state: to });
+        match to {
+            Running => self.start(lab),
+            Crashed => self.end(lab),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    pub fn send(&mut self, lab: &mut Observed, key: Option<Name>, content: Content) -> Done {
+        let Some(Program::Sender(sender)) = &mut self.program else {
+            return Err(format!("{} is not a running producer", self.name));
+        };
+        sender.send(lab, &mut self.status, key, content);
+        Ok(())
+    }
+
+    /// Checks that it can seek, and returns its partitions.
+    pub fn seekable(&self) -> Done<Vec<i32>> {
+        match &self.program {
+            Some(Program::Reader(_)) if !self.status.partitions.is_empty() => {
+                Ok(self.status.partitions.clone())
+            }
+            _ => Err(format!("{} has no partitions of a consumer group", self.name)),
+        }
+    }
+
+    pub fn seek(&mut self, lab: &mut Observed, partition: i32, offset: i64) {
+        if let Some(Program::Reader(reader)) = &mut self.program {
+            reader.seek(lab, partition, offset);
+        }
+    }
+
+    /// Takes what has arrived. Returns false if it is for somebody else.
+    pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+        let closed = ToClient::Closed(what.conn());
+        let what = if self.breaks_connection(lab, what) { &closed } else { what };
+        let is_taken = match &mut self.program {
+            Some(Program::Sender(sender)) => sender.outlet.line.take(lab, what),
+            Some(Program::Reader(reader)) => {
+                reader.line.take(lab, what)
+                    || reader.outlet.as_mut().is_some_and(|outlet| outlet.line.take(lab, what))
+            }
+            Some(Program::Worker(worker)) => worker.line.take(lab, what),
+            None => false,
+        };
+        if is_taken {
+            self.act(lab);
+        }
+        is_taken
+    }
+
+    /// Does what is due.
+    pub fn act(&mut self, lab: &mut Observed) {
+        match &mut self.program {
+            Some(Program::Sender(sender)) => sender.act(lab, &mut self.status),
+            Some(Program::Reader(reader)) => reader.act(lab, &mut self.status),
+            Some(Program::Worker(worker)) => worker.act(lab, &mut self.status),
+            None => return,
+        }
+        if let state @ (Process::Stopped | Process::Crashed) = self.status.state {
+            let ended =
+                lab.recorder.add(Node::Client(self.name.clone()), None, Vec::new(), What::Process { state });
+            lab.recorder.cause = Cause::Fact(ended.id);
+            self.end(lab);
+        }
+    }
+
+    fn breaks_connection(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+        if !self.loses_ack || lab.recorder.owner(what.conn()) != Some(&self.name) {
+            return false;
+        }
+        let ack = lab
+            .recorder
+            .arrived
+            .take_if(|fact| fact.frame().is_some_and(|frame| frame.api == ApiKey::Produce));
+        let Some(ack) = ack else { return false };
+        self.loses_ack = false;
+        lab.recorder.dropped(&ack);
+        lab.world.disconnect(what.conn());
+        true
+    }
+
+    fn start(&mut self, lab: &mut Observed) {
+        self.program = Some(match self.spec.clone() {
+            Spec::Producer(spec) => Program::Sender(Box::new(Sender::start(lab, spec))),
+            Spec::Consumer(spec) if spec.protocol == Protocol::Share => {
+                Program::Worker(Box::new(Worker::start(lab, spec)))
+            }
+            Spec::Consumer(spec) => Program::Reader(Box::new(Reader::start(lab, spec))),
+        });
+    }
+
+    fn end(&mut self, lab: &mut Observed) {
+        self.status.working = None;
+        match self.program.take() {
+            Some(Program::Sender(mut sender)) => sender.outlet.hang_up(lab),
+            Some(Program::Reader(mut reader)) => {
+                reader.line.hang_up(lab);
+                reader.outlet.iter_mut().for_each(|outlet| outlet.hang_up(lab));
+                reader.desk.assign(lab, &mut self.status, Vec::new());
+            }
+            Some(Program::Worker(mut worker)) => {
+                worker.line.hang_up(lab);
+                worker.desk.assign(lab, &mut self.status, Vec::new());
+            }
+            None => {}
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! A producer whose records and results are entered in the ledger.
+
+use std::collections::BTreeMap;
+
+use tabmq::client::{
+    CallId, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply, SendResult,
+};
+use tabmq::sim::Said;
+use tabmq::types::{BrokerId, Compression, Offset, TopicName, TopicPartition};
+
+use super::line::{Line, client_options, fail, note};
+use crate::command::{Acks, Content, Name};
+use crate::fact::{Place, RecordId, What, duration};
+use crate::frames::id_header;
+use crate::ledger::{Entry, Told};
+use crate::observed::Observed;
+
+/// The value of a record that no consumer can process.
+pub const POISON: &str = "poison";
+
+/// Kafka's defaults, but for a shorter timeout and no linger.
+pub fn producer_options(name: &Name, brokers: Vec<BrokerId>) -> ProducerOptions {
+    ProducerOptions {
+        client: client_options(name, brokers),
+        idempotent: true,
+        partitioner: Partitioner::Sticky,
+        linger: duration(0),
+        batch_bytes: 16_384,
+        buffer_bytes: 32 << 20,
+        delivery_timeout: duration(30_000),
+        transactional: None,
+        create_topics: false,
+    }
+}
+
+#[derive(Clone)]
+pub struct Outlet {
+    pub line: Line<Producer>,
+    topic: TopicName,
+    acks: Acks,
+    /// The calls without a result, each with its record if it is a send.
+    calls: BTreeMap<CallId, Option<RecordId>>,
+    pub has_failed: bool,
+}
+
+/// A record to send.
+pub struct Draft {
+    pub number: i32,
+    pub key: Option<Name>,
+    pub content: Content,
+    pub partition: Option<i32>,
+    pub original: Option<RecordId>,
+}
+
+impl Outlet {
+    pub fn new(lab: &mut Observed, topic: &str, acks: Acks, options: ProducerOptions) -> Self {
+        let line = Line::new(Name::of(&options.client.client_id), Producer::new(options, lab.rng.next_u64()));
+        Self { line, topic: topic.into(), acks, calls: BTreeMap::new(), has_failed: false }
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    pub fn call(&mut self, lab: &mut Observed, call: ProducerCall) {
+        self.calls.insert(self.line.call(lab, call), None);
+    }
+
+    pub fn send(&mut self, lab: &mut Observed, Draft { number, key, content, partition, original }: Draft) {
+        let (id, name) = (lab.ledger.records.len(), &self.line.name);
+        let record = ProducerRecord {
+            key: key.as_ref().map(|key| key.to_string().into()),
+            value: match content {
+                Content::Plain => Some(format!("{name} #{number}").into()),
+                Content::Poison => Some(POISON.into()),
+                Content::Tombstone => None,
+            },
+            headers: vec![id_header(id)],
+            partition,
+            timestamp: None,
+        };
+        lab.ledger.records.push(Entry {
+            producer: Some(name.clone()),
+            number,
+            topic: self.topic.clone(),
+            key,
+            content,
+            original: original.unwrap_or(id),
+            sent_at: lab.recorder.now,
+            told: Told::Nothing,
+            place: None,
+            copies: 0,
+        });
+        note(lab, name, Some(id), What::Sent);
+        let topics = vec![(self.topic.clone(), vec![record])];
+        let call =
+            ProducerCall::Send { topics, acks: self.acks.0, compression: Compression::None, timeout: None };
+        self.calls.insert(self.line.call(lab, call), Some(id));
+    }
+
+    /// Takes results.
+    pub fn act(&mut self, lab: &mut Observed) {
+        while let Some(said) = self.line.next(lab) {
+            let Said::Reply(call, result) = said else { continue };
+            // One response ends many calls, and is the cause of each.
+            let cause = lab.recorder.cause.clone();
+            match (self.calls.remove(&call).flatten(), result) {
+                (Some(id), Ok(ProducerReply::Sent(results))) => self.sent(lab, id, results.first()),
+                (_, Ok(_)) => {}
+                (record, Err(error)) => {
+                    self.has_failed = true;
+                    record.into_iter().for_each(|id| lab.ledger.records[id].told = Told::Failed);
+                    fail(lab, &self.line.name, record, &error);
+                }
+            }
+            lab.recorder.cause = cause;
+        }
+    }
+
+    pub fn hang_up(&mut self, lab: &mut Observed) {
+        self.line.hang_up(lab);
+        self.calls.values().flatten().for_each(|id| lab.ledger.records[*id].told = Told::Unknown);
+    }
+
+    fn sent(&self, lab: &mut Observed, id: RecordId, result: Option<&SendResult>) {
+        let place = result.and_then(|result| {
+            let tp = TopicPartition::new(self.topic.clone(), result.partition);
+            Some(Place { tp, offset: Offset(result.base_offset?) })
+        });
+        let (now, entry) = (lab.now(), &mut lab.ledger.records[id]);
+        entry.told = if self.acks.0 == 0 { Told::Written(now) } else { Told::Acked(now) };
+        entry.place = place.clone().or(entry.place.take());
+        note(lab, &self.line.name, Some(id), What::Acked { place });
+    }
+}

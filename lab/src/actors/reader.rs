@@ -1,0 +1,208 @@
+//! A program in a consumer group. It may write a record to another topic for each one that it reads.
+//!
+//! For each batch it goes through these phases, and waits for the results of its calls between them:
+//!
+//! | phase | the program |
+//! |---|---|
+//! | poll | asks for a batch; or closes its consumer, if it was told to stop |
+//! | prepare | commits the batch, with `commit: before`; or begins a transaction |
+//! | work | processes the records. At a poison record it gives up the rest of the batch, and gets it again |
+//! | commit | commits what it has processed, with `commit: after`; or ends the transaction |
+//! | finish | gives the batch back |
+
+use std::rc::Rc;
+
+use tabmq::client::{
+    Assignor, CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, GroupProtocol, ProducerCall,
+    ProducerOptions, TransactionalOptions,
+};
+use tabmq::sim::Said;
+use tabmq::types::TopicName;
+
+use super::desk::{Desk, Task};
+use super::line::{Line, client_options, fail};
+use super::outlet::{Draft, Outlet, producer_options};
+use super::status::Status;
+use crate::command::{Acks, Commit, ConsumerSpec, Protocol};
+use crate::fact::{Process, duration};
+use crate::observed::Observed;
+
+const SESSION_TIMEOUT_MS: i32 = 2000;
+const HEARTBEAT_MS: i32 = 300;
+const TRANSACTION_TIMEOUT_MS: i32 = 10_000;
+pub const FETCH_WAIT_MS: i32 = 500;
+pub const POLL_WAIT_MS: i32 = 100;
+
+#[derive(Clone)]
+pub struct Reader {
+    pub line: Line<Consumer>,
+    pub outlet: Option<Outlet>,
+    pub desk: Desk,
+    topic: TopicName,
+    phase: Phase,
+    awaited: Option<CallId>,
+    /// The batch's partition, and the offset at which to go on after it.
+    batch: (i32, i64),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    Poll,
+    Prepare,
+    Work,
+    Commit,
+    Finish,
+    Closed,
+}
+
+impl Reader {
+    pub fn start(lab: &mut Observed, spec: Rc<ConsumerSpec>) -> Self {
+        let topic = TopicName::from(&*spec.topic);
+        let mut line = Line::new(spec.client.clone(), Consumer::new(options(lab, &spec)));
+        line.call(
+            lab,
+            ConsumerCall::Subscribe { topics: vec![topic.clone()], from_beginning: spec.from_beginning },
+        );
+        line.call(lab, ConsumerCall::Start);
+        let outlet = spec.output.as_ref().map(|output| {
+            let (id, timeout) = (spec.client.to_string(), duration(TRANSACTION_TIMEOUT_MS));
+            let transactional = spec.transactional.then_some(TransactionalOptions { id, timeout });
+            let options =
+                ProducerOptions { transactional, ..producer_options(&spec.client, lab.world.ids()) };
+            Outlet::new(lab, output, Acks::ALL, options)
+        });
+        Self {
+            line,
+            outlet,
+            desk: Desk::new(lab, spec),
+            topic,
+            phase: Phase::Poll,
+            awaited: None,
+            batch: (0, 0),
+        }
+    }
+
+    pub fn seek(&mut self, lab: &mut Observed, partition: i32, offset: i64) {
+        self.line.call(lab, ConsumerCall::Seek { topic: self.topic.clone(), partition, offset });
+    }
+
+    pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
+        self.listen(lab, status);
+        let writes = self.outlet.as_ref().is_some_and(|outlet| !outlet.is_idle());
+        if self.awaited.is_none() && !writes && status.state != Process::Crashed {
+            self.phase = self.go_on(lab, status);
+        }
+    }
+
+    fn listen(&mut self, lab: &mut Observed, status: &mut Status) {
+        while let Some(said) = self.line.next(lab) {
+            if let Said::Reply(call, _) = &said {
+                self.awaited.take_if(|awaited| awaited == call);
+            }
+            match said {
+                Said::Reply(_, Ok(ConsumerReply::Batches(batches))) => {
+                    let Some(batch) = batches.first() else { continue };
+                    self.desk.put(lab, batch, 0);
+                    self.batch = (batch.partition, batch.records.last().map_or(0, |last| last.offset.0 + 1));
+                    self.phase = Phase::Prepare;
+                }
+                Said::Reply(_, Ok(_)) => {}
+                Said::Reply(_, Err(error)) => fail(lab, &self.line.name, None, &error),
+                Said::Event(event) => self.desk.hear(lab, status, event),
+            }
+        }
+        if let Some(outlet) = &mut self.outlet {
+            outlet.act(lab);
+            // To go on would leave a record out.
+            if outlet.has_failed {
+                status.state = Process::Crashed;
+            }
+        }
+    }
+
+    /// Does what the phase asks for, and returns the next phase.
+    fn go_on(&mut self, lab: &mut Observed, status: &mut Status) -> Phase {
+        let (spec, topic, (partition, next)) = (self.desk.spec.clone(), self.topic.clone(), self.batch);
+        let commit = |when| {
+            (spec.commit == when).then(|| ConsumerCall::Commit(vec![(topic.clone(), partition, next, None)]))
+        };
+        let (call, phase) = match (self.phase, self.outlet.as_mut().filter(|_| spec.transactional)) {
+            (Phase::Poll, _) if status.state == Process::Stopping => {
+                (Some(ConsumerCall::Close), Phase::Closed)
+            }
+            (Phase::Poll, _) => {
+                (Some(ConsumerCall::Poll { batches_max: 1, wait: duration(POLL_WAIT_MS) }), Phase::Poll)
+            }
+            (Phase::Prepare, Some(transaction)) => {
+                transaction.call(lab, ProducerCall::Begin);
+                (None, Phase::Work)
+            }
+            (Phase::Prepare, None) => (commit(Commit::Before), Phase::Work),
+            (Phase::Work, _) => {
+                if let Some(task) = self.desk.work(lab, status) {
+                    self.finished(lab, &task);
+                }
+                (None, if self.desk.tasks.is_empty() { Phase::Commit } else { Phase::Work })
+            }
+            (Phase::Commit, Some(transaction)) => {
+                let offsets = vec![(topic, partition, next)];
+                transaction.call(lab, ProducerCall::SendOffsets { group: spec.group.to_string(), offsets });
+                transaction.call(lab, ProducerCall::End { commit: true });
+                (None, Phase::Finish)
+            }
+            (Phase::Commit, None) => (commit(Commit::After), Phase::Finish),
+            (Phase::Finish, _) => (Some(ConsumerCall::Processed { topic, partition, next }), Phase::Poll),
+            (Phase::Closed, _) => {
+                status.state = Process::Stopped;
+                (None, Phase::Closed)
+            }
+        };
+        self.awaited = call.map(|call| self.line.call(lab, call));
+        phase
+    }
+
+    fn finished(&mut self, lab: &mut Observed, task: &Task) {
+        if task.is_poison {
+            self.desk.tasks.clear();
+            self.batch.1 = task.place.offset.0;
+        } else if let Some(outlet) = &mut self.outlet {
+            let read = lab.ledger.records[task.record].clone();
+            let original = Some(read.original);
+            outlet.send(
+                lab,
+                Draft {
+                    number: read.number,
+                    key: read.key,
+                    content: read.content,
+                    partition: None,
+                    original,
+                },
+            );
+        }
+    }
+}
+
+fn options(lab: &mut Observed, spec: &ConsumerSpec) -> ConsumerOptions {
+    ConsumerOptions {
+        client: client_options(&spec.client, lab.world.ids()),
+        group_id: Some(spec.group.to_string()),
+        protocol: match spec.protocol {
+            Protocol::Consumer => {
+                GroupProtocol::Consumer { member_id: lab.rng.uuid().to_string(), assignor: None }
+            }
+            _ => GroupProtocol::Classic,
+        },
+        assignors: vec![Assignor::Range.into()],
+        session_timeout: duration(SESSION_TIMEOUT_MS),
+        max_poll_interval: duration(spec.max_poll_ms.0),
+        max_poll_records: Some(spec.batch.0 as usize),
+        heartbeat_interval: duration(HEARTBEAT_MS),
+        auto_commit: None,
+        fetch_min_bytes: 1,
+        fetch_bytes: 1 << 20,
+        partition_bytes: 1 << 16,
+        fetch_wait: duration(FETCH_WAIT_MS),
+        read_committed: spec.read_committed,
+        create_topics: false,
+    }
+}

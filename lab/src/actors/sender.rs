@@ -1,0 +1,61 @@
+//! A program that sends numbered records at a steady pace.
+
+use std::rc::Rc;
+
+use tabmq::client::{Partitioner, ProducerOptions};
+use tabmq::types::BrokerId;
+
+use super::outlet::{Draft, Outlet, producer_options};
+use super::status::Status;
+use crate::command::{Acks, Content, Name, Placement, ProducerSpec};
+use crate::fact::{Process, duration};
+use crate::observed::Observed;
+
+#[derive(Clone)]
+pub struct Sender {
+    spec: Rc<ProducerSpec>,
+    pub outlet: Outlet,
+    last_at: Option<i32>,
+}
+
+impl Sender {
+    pub fn start(lab: &mut Observed, spec: Rc<ProducerSpec>) -> Self {
+        let given = spec.bootstrap.as_ref().map(|brokers| brokers.iter().map(|id| BrokerId(id.0)).collect());
+        let options = ProducerOptions {
+            idempotent: spec.idempotent.unwrap_or(spec.acks == Acks::ALL),
+            partitioner: match spec.partitioner {
+                Placement::RoundRobin => Partitioner::RoundRobin,
+                Placement::Sticky | Placement::Random => Partitioner::Sticky,
+            },
+            linger: duration(spec.linger_ms.0),
+            batch_bytes: spec.batch_bytes.0 as usize,
+            delivery_timeout: duration(spec.timeout_ms.0),
+            ..producer_options(&spec.client, given.unwrap_or_else(|| lab.world.ids()))
+        };
+        Self { outlet: Outlet::new(lab, &spec.topic, spec.acks, options), spec, last_at: None }
+    }
+
+    pub fn has_more(&self, status: &Status) -> bool {
+        status.state == Process::Running && self.spec.count.is_none_or(|count| status.done < count.0)
+    }
+
+    pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
+        if self.has_more(status) && self.last_at.is_none_or(|at| at + status.pace_ms <= lab.now()) {
+            self.last_at = Some(lab.now());
+            let key = self.spec.keys.iter().cycle().nth(status.done as usize).cloned();
+            self.send(lab, status, key, Content::Plain);
+        }
+        self.outlet.act(lab);
+        if status.state == Process::Stopping && self.outlet.is_idle() {
+            status.state = Process::Stopped;
+        }
+    }
+
+    pub fn send(&mut self, lab: &mut Observed, status: &mut Status, key: Option<Name>, content: Content) {
+        // Kafka's clients have no random partitioner, so the program draws the partition.
+        let partition = (self.spec.partitioner == Placement::Random && key.is_none())
+            .then(|| lab.rng.below(lab.ledger.partitions_of(&self.spec.topic).count().max(1) as u64) as i32);
+        status.done += 1;
+        self.outlet.send(lab, Draft { number: status.done, key, content, partition, original: None });
+    }
+}

@@ -1,0 +1,309 @@
+//! What the page asks of a run, as JSON: `{ "seek": { "to": 1500 } }`. `www/js/lab/types.d.ts` has the answers.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tabmq::event::ClusterEvent;
+use tabmq::types::{BrokerId, PartitionIndex};
+
+use crate::actors::Actor;
+use crate::command::Broker;
+use crate::fact::{About, Fact, FactId, RecordId, What, type_of};
+use crate::figures::{Check, Figure};
+use crate::input::{InputError, Read, Whole, read};
+use crate::run::Run;
+use crate::{frames, guests, scene, why};
+
+/// How far a step looks ahead, in ms.
+const SEARCH_MS: i32 = 30_000;
+/// A run has settled after this time with nothing but routine, in ms: longer than any timeout of the Lab's brokers.
+const QUIET_MS: i32 = 5000;
+/// The most facts in a list.
+const LISTED_MAX: usize = 400;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
+enum Call {
+    Seek {
+        to: i32,
+    },
+    /// To the next or the previous fact of a kind: see `is_of`.
+    Step {
+        kind: String,
+        #[serde(default)]
+        back: bool,
+    },
+    Until {
+        check: Check,
+    },
+    Settle {},
+    Add {
+        command: Value,
+    },
+    Remove {
+        index: usize,
+    },
+
+    Clock {},
+    Script {},
+    Scene {
+        cells: Whole<1, 200>,
+    },
+    Ledger {},
+    Logs {},
+    Figure {
+        name: String,
+    },
+    /// The last frames, storage operations and decisions up to now.
+    Traffic {
+        about: Vec<About>,
+        last: usize,
+    },
+    /// The last notable facts up to now.
+    Story {
+        last: usize,
+    },
+    /// Commands, losses and violations, as far as the run was played.
+    Marks {},
+    Explain {
+        fact: FactId,
+    },
+    /// The fact that gave a partition its leader, or its ISR.
+    LastChange {
+        topic: String,
+        partition: i32,
+        elected: bool,
+    },
+    Trace {
+        record: RecordId,
+    },
+
+    /// The brokers' events and processes from a fact on, up to now.
+    Events {
+        from: FactId,
+    },
+    Metrics {},
+    Peek {
+        broker: Broker,
+        #[serde(with = "hex")]
+        frame: Vec<u8>,
+    },
+    /// What has arrived on the connections of `request` commands since the last call.
+    Responses {},
+}
+
+impl Run {
+    /// Answers a call of the page. A call that fails changes nothing.
+    pub fn call(&mut self, call: &Value) -> Read<Value> {
+        Ok(match read(call)? {
+            Call::Seek { to } => {
+                self.seek(to);
+                self.now().into()
+            }
+            Call::Step { kind, back } => self.step(&kind, back).into(),
+            Call::Until { check } => {
+                self.find(SEARCH_MS, |stage, facts| !facts.is_empty() && check.holds(stage)).into()
+            }
+            Call::Settle {} => self.settle().into(),
+            Call::Add { command } => self.add(&command)?.into(),
+            Call::Remove { index } => self.remove(index)?.into(),
+
+            Call::Clock {} => json!({
+                "now": self.now(), "horizon": self.horizon, "limit": self.stage.limit(), "digest": self.digest(),
+                "events": self.events(), "facts": self.facts().len(),
+            }),
+            Call::Script {} => self.script.json(),
+            Call::Scene { cells } => scene::scene(&self.stage, cells.0.into()),
+            Call::Ledger {} => scene::ledger(&self.stage),
+            Call::Logs {} => scene::logs(&self.stage),
+            Call::Figure { name } => {
+                json!(Figure::parse(&name).map_err(|what| InputError::new("name", what))?.of(&self.stage))
+            }
+            Call::Traffic { about, last } => self.traffic(&about, last),
+            Call::Story { last } => self.list(latest(self.facts(), last, Fact::is_notable)),
+            Call::Marks {} => self.list(latest(&self.journal, LISTED_MAX, is_mark)),
+            Call::Explain { fact } => self.explain(fact).into(),
+            Call::LastChange { topic, partition, elected } => {
+                let change = why::last_change(
+                    self.facts(),
+                    &topic.as_str().into(),
+                    PartitionIndex(partition),
+                    elected,
+                );
+                change.map(|fact| fact.id).into()
+            }
+            Call::Trace { record } => {
+                json!({ "record": scene::record(&self.stage, record), "facts": self.trace(record) })
+            }
+
+            Call::Events { from } => {
+                let facts = self.facts().iter().skip(from);
+                json!(
+                    facts
+                        .filter(|fact| matches!(fact.what, What::Event { .. } | What::Process { .. }))
+                        .collect::<Vec<_>>()
+                )
+            }
+            Call::Metrics {} => {
+                let report =
+                    |id| Some(json!({ "broker": id, "report": self.stage.lab.world.broker(id)?.metrics() }));
+                self.stage.hosts.ids().filter_map(report).collect()
+            }
+            Call::Peek { broker, frame } => {
+                guests::peek(&self.stage.lab.world, BrokerId(broker.0), frame.into()).map(hex::encode).into()
+            }
+            Call::Responses {} => self
+                .for_guests
+                .drain(..)
+                .map(|(conn, frame)| json!({ "conn": conn, "frame": frame.map(hex::encode) }))
+                .collect(),
+        })
+    }
+
+    /// Returns the fact at which the clock has stopped.
+    fn step(&mut self, kind: &str, back: bool) -> Option<FactId> {
+        if back {
+            let earlier = self
+                .facts()
+                .iter()
+                .rfind(|fact| (0..self.now()).contains(&fact.at) && is_of(kind, fact))?
+                .clone();
+            self.seek(earlier.at);
+            return Some(earlier.id);
+        }
+        let mut found = None;
+        self.find(SEARCH_MS, |_, facts| {
+            found = facts.iter().find(|fact| is_of(kind, fact)).map(|fact| fact.id);
+            found.is_some()
+        });
+        found
+    }
+
+    /// Goes to the time after which there are only heartbeats and empty fetches.
+    fn settle(&mut self) -> bool {
+        let mut busy_at = self.script.commands.last().map_or(0, |last| last.at).max(self.now());
+        let is_settled = self.find(busy_at - self.now() + SEARCH_MS, |stage, facts| {
+            let matters = |fact: &Rc<Fact>| fact.is_notable() || !fact.records.is_empty() || is_commit(fact);
+            if facts.iter().any(matters)
+                || stage.actors.iter().any(Actor::is_busy)
+                || !stage.operator.is_idle()
+            {
+                busy_at = busy_at.max(stage.now());
+            }
+            stage.now() >= busy_at + QUIET_MS
+        });
+        if is_settled {
+            self.seek(busy_at);
+        }
+        is_settled
+    }
+
+    fn traffic(&self, about: &[About], last: usize) -> Value {
+        self.list(latest(self.facts(), last, |fact| match &fact.what {
+            What::Frame(frame) => about.contains(&frame.about),
+            What::Stored { .. } => {
+                about.contains(if fact.records.is_empty() { &About::Routine } else { &About::Records })
+            }
+            What::Committed { .. } => about.contains(&About::Records),
+            _ => fact.is_notable(),
+        }))
+    }
+
+    fn explain(&self, id: FactId) -> Option<Value> {
+        let fact = self.facts().get(id)?;
+        let later = || self.facts()[id..].iter().map(Rc::as_ref);
+        let is_state = |fact: &Fact| fact.event().is_some() && !fact.is_decision() && !is_commit(fact);
+        let effects = later().filter(|other| other.cause == Some(id) && !is_state(other));
+        let causes = why::why(self.facts(), id)
+            .into_iter()
+            .map(|(link, fact)| json!({ "link": link, "fact": self.shown(fact) }));
+        let mut answer = json!({ "fact": self.shown(fact), "causes": Value::from_iter(causes), "effects": self.list(effects) });
+        if let Some(frame) = fact.frame() {
+            let request = frame.answers.unwrap_or(id);
+            let response =
+                later().find(|other| other.frame().is_some_and(|frame| frame.answers == Some(request)));
+            // The input of the turn in which a parked request was answered is what it has waited for.
+            let awaited = response.and_then(|response| response.cause).filter(|cause| *cause != request);
+            answer["frame"] = json!({
+                "fields": frames::fields(frame), "bytes": hex::encode(&frame.bytes), "request": self.shown(&self.journal[request]),
+                "response": response.map(|fact| self.shown(fact)), "awaited": awaited.map(|id| self.shown(&self.journal[id])),
+            });
+        }
+        Some(answer)
+    }
+
+    /// Everything that happened to a record, with the commit by which each group has left it behind.
+    fn trace(&self, record: RecordId) -> Value {
+        let (mut place, mut groups) = (None, BTreeSet::new());
+        self.list(self.facts().iter().map(Rc::as_ref).filter(|fact| {
+            if let Some(
+                ClusterEvent::OffsetsCommitted { group, topic, partition, offset }
+                | ClusterEvent::SharedRecords { group, topic, partition, start: offset, .. },
+            ) = fact.event()
+            {
+                return place.is_some_and(|(of, at)| of == (topic, *partition) && at < *offset)
+                    && groups.insert(group);
+            }
+            let Some(index) = fact.records.iter().position(|other| *other == record) else { return false };
+            match &fact.what {
+                What::Appended { place: first } => {
+                    place = Some(((&first.tp.topic, first.tp.partition), first.offset.plus(index as i64)))
+                }
+                What::Lost { .. } => place = None,
+                _ => {}
+            }
+            true
+        }))
+    }
+
+    fn list<'a>(&self, facts: impl Iterator<Item = &'a Fact>) -> Value {
+        facts.take(LISTED_MAX).map(|fact| self.shown(fact)).collect()
+    }
+
+    /// A fact with its records as people know them. A frame that was dropped has no time of arrival.
+    fn shown(&self, fact: &Fact) -> Value {
+        let mut json = json!(fact);
+        let entries = || fact.records.iter().filter_map(|id| self.stage.lab.ledger.records.get(*id));
+        json["numbers"] = entries().map(|entry| entry.number).collect();
+        json["lane"] = json!(entries().find_map(|entry| Some(entry.place.as_ref()?.tp.partition)));
+        if let Some(arrives) = fact.frame().and_then(|frame| frame.arrives) {
+            let then = &self.facts()[self.facts().partition_point(|other| other.at < arrives)..];
+            let mut then = then.iter().take_while(|other| other.at == arrives);
+            if then.any(|other| other.cause == Some(fact.id) && matches!(other.what, What::Dropped)) {
+                json["arrives"] = Value::Null;
+            }
+        }
+        json
+    }
+}
+
+/// The last facts since time 0 that are `chosen`, in order.
+fn latest(facts: &[Rc<Fact>], count: usize, chosen: impl Fn(&Fact) -> bool) -> impl Iterator<Item = &Fact> {
+    let newest_first = facts.iter().rev().map(Rc::as_ref).take_while(|fact| fact.at >= 0);
+    newest_first.filter(|fact| chosen(fact)).take(count.min(LISTED_MAX)).collect::<Vec<_>>().into_iter().rev()
+}
+
+/// `kind` is `any`, `frame`, `storage`, `decision`, or the type of a decision such as `brokerFenced`.
+fn is_of(kind: &str, fact: &Fact) -> bool {
+    match kind {
+        "any" => {
+            fact.is_notable()
+                || !fact.records.is_empty()
+                || fact.frame().is_some_and(|frame| frame.about != About::Routine)
+        }
+        "frame" => fact.frame().is_some(),
+        "storage" => matches!(fact.what, What::Stored { .. }),
+        "decision" => fact.is_decision(),
+        _ => fact.is_decision() && fact.event().is_some_and(|event| type_of(event) == kind),
+    }
+}
+
+fn is_commit(fact: &Fact) -> bool {
+    matches!(fact.event(), Some(ClusterEvent::OffsetsCommitted { .. }))
+}
+
+fn is_mark(fact: &Fact) -> bool {
+    matches!(fact.what, What::Command { .. } | What::Violation { .. } | What::Lost { acked: 1.., .. })
+}

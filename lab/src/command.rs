@@ -1,0 +1,359 @@
+//! The commands of a script. `docs/LAB.md` explains each field.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Deref;
+use std::rc::Rc;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::input::{InputError, Read, Whole, read, require, whole, yes};
+
+/// The longest run, in ms.
+pub const TIME_MAX: i32 = 300_000;
+pub const BROKERS_MAX: i32 = 9;
+
+pub type Broker = Whole<1, BROKERS_MAX>;
+pub type Time = Whole<0, TIME_MAX>;
+pub type Pace = Whole<5, 60_000>;
+pub type Count = Whole<0, 5000>;
+
+/// A command and its time.
+#[derive(Debug)]
+pub struct Timed {
+    /// In ms since the start of the run.
+    pub at: i32,
+    pub command: Command,
+    /// The command as it was written, with `at`.
+    pub json: Value,
+}
+
+impl Timed {
+    /// Reads `{ "at": 100, "do": "crash", "broker": 1 }`. `at` counts from `begin`, and is 0 by default.
+    pub fn read(json: &Value, begin: i32) -> Read<Self> {
+        let mut fields = json.as_object().ok_or_else(|| InputError::new("", "must be an object"))?.clone();
+        let at: Time = read(&fields.remove("at").unwrap_or(0.into())).map_err(|error| error.within("at"))?;
+        let Some(Value::String(name)) = fields.remove("do") else {
+            return Err(InputError::new("do", "must be the name of a command"));
+        };
+        // In this form serde can name the field that is wrong.
+        let command: Command = read(&json!({ &name: fields })).map_err(|error| {
+            let place = error.place.strip_prefix(&name).map_or("do", |place| place.trim_start_matches('.'));
+            InputError::new(place, error.what.replace("unknown variant", "unknown word"))
+        })?;
+        command.check()?;
+        let (at, mut json) = (begin + at.0, json.clone());
+        json["at"] = at.into();
+        Ok(Self { at, command, json })
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
+pub enum Command {
+    Crash {
+        broker: Broker,
+    },
+    Stop {
+        broker: Broker,
+    },
+    Start {
+        broker: Broker,
+    },
+    Freeze {
+        broker: Broker,
+    },
+    AddBroker {},
+    RemoveBroker {
+        broker: Broker,
+    },
+    Link {
+        from: Broker,
+        to: Broker,
+        #[serde(default)]
+        cut: bool,
+        #[serde(default)]
+        delay_ms: Whole<0, 60_000>,
+        #[serde(default)]
+        loss_percent: Whole<0, 100>,
+    },
+    Isolate {
+        brokers: Vec<Broker>,
+    },
+    HoldReplication {
+        broker: Broker,
+    },
+    Heal {},
+
+    Topic(TopicSpec),
+    Partitions {
+        topic: Name,
+        count: Whole<1, 12>,
+    },
+    ConfigureTopic {
+        topic: Name,
+        config: Configs,
+    },
+    ConfigureGroup {
+        group: Name,
+        config: Configs,
+    },
+    Reassign {
+        topic: Name,
+        partition: Whole<0, 11>,
+        on: Vec<Broker>,
+    },
+    ElectPreferred {},
+    AddVoter {
+        broker: Broker,
+    },
+
+    Producer(Rc<ProducerSpec>),
+    Consumer(Rc<ConsumerSpec>),
+    Send {
+        client: Name,
+        key: Option<Name>,
+        #[serde(default)]
+        kind: Content,
+    },
+    Seek {
+        client: Name,
+        offset: Option<Count>,
+        time: Option<Time>,
+    },
+    Pace {
+        client: Name,
+        ms: Pace,
+    },
+    LoseAck {
+        client: Name,
+    },
+    CrashClient {
+        client: Name,
+    },
+    StopClient {
+        client: Name,
+    },
+    StartClient {
+        client: Name,
+    },
+
+    Request {
+        conn: u32,
+        broker: Broker,
+        #[serde(with = "hex")]
+        frame: Vec<u8>,
+    },
+    HangUp {
+        conn: u32,
+    },
+}
+
+impl Command {
+    /// Checks the fields that depend on each other.
+    fn check(&self) -> Read<()> {
+        match self {
+            Command::Link { from, to, .. } => require(from != to, "to", "must be another broker"),
+            Command::Seek { offset, time, .. } => {
+                require(offset.is_some() != time.is_some(), "", "needs either `offset` or `time`")
+            }
+            Command::Producer(spec) => require(
+                spec.idempotent != Some(true) || spec.acks == Acks::ALL,
+                "idempotent",
+                "needs acks \"all\"",
+            ),
+            Command::Consumer(spec) => {
+                let writes = spec.output.is_some();
+                require(writes || !spec.transactional, "transactional", "needs an `output` topic")?;
+                require(!writes || spec.protocol != Protocol::Share, "output", "is not for share groups")
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TopicSpec {
+    pub topic: Name,
+    #[serde(default)]
+    pub partitions: Whole<1, 12>,
+    pub replicas: Option<Broker>,
+    pub on: Option<Vec<Broker>>,
+    #[serde(default)]
+    pub config: Configs,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ProducerSpec {
+    pub client: Name,
+    pub topic: Name,
+    #[serde(default = "whole::<500, _, _>")]
+    pub every_ms: Pace,
+    pub count: Option<Count>,
+    #[serde(default)]
+    pub acks: Acks,
+    pub idempotent: Option<bool>,
+    #[serde(default)]
+    pub keys: Vec<Name>,
+    #[serde(default)]
+    pub partitioner: Placement,
+    #[serde(default)]
+    pub linger_ms: Whole<0, 10_000>,
+    #[serde(default = "whole::<16_384, _, _>")]
+    pub batch_bytes: Whole<1, 1_000_000>,
+    #[serde(default = "whole::<30_000, _, _>")]
+    pub timeout_ms: Whole<100, TIME_MAX>,
+    pub bootstrap: Option<Vec<Broker>>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ConsumerSpec {
+    pub client: Name,
+    pub topic: Name,
+    pub group: Name,
+    #[serde(default)]
+    pub protocol: Protocol,
+    #[serde(default = "whole::<20, _, _>")]
+    pub work_ms: Pace,
+    #[serde(default = "whole::<5, _, _>")]
+    pub batch: Whole<1, 500>,
+    #[serde(default)]
+    pub commit: Commit,
+    #[serde(default = "yes")]
+    pub from_beginning: bool,
+    #[serde(default)]
+    pub read_committed: bool,
+    #[serde(default = "whole::<30_000, _, _>")]
+    pub max_poll_ms: Whole<100, TIME_MAX>,
+    pub output: Option<Name>,
+    #[serde(default)]
+    pub transactional: bool,
+    pub crash_after: Option<Whole<1, 5000>>,
+}
+
+/// What a record is for its consumers.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Content {
+    #[default]
+    Plain,
+    /// Every consumer fails to process it.
+    Poison,
+    /// It has no value.
+    Tombstone,
+}
+
+/// How a producer places records without a key.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Placement {
+    #[default]
+    Sticky,
+    RoundRobin,
+    Random,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Protocol {
+    #[default]
+    Classic,
+    /// KIP-848.
+    Consumer,
+    /// KIP-932.
+    Share,
+}
+
+/// When a consumer commits a batch: before or after it has processed the records.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Commit {
+    #[default]
+    After,
+    Before,
+    Never,
+}
+
+/// As on the wire.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "Value")]
+pub struct Acks(pub i16);
+
+impl Acks {
+    pub const ALL: Acks = Acks(-1);
+}
+
+impl Default for Acks {
+    fn default() -> Self {
+        Self::ALL
+    }
+}
+
+impl TryFrom<Value> for Acks {
+    type Error = String;
+
+    fn try_from(json: Value) -> Result<Self, String> {
+        match text_of(&json).as_str() {
+            "0" => Ok(Acks(0)),
+            "1" => Ok(Acks(1)),
+            "all" | "-1" => Ok(Acks::ALL),
+            _ => Err(format!("must be 0, 1 or \"all\", not {json}")),
+        }
+    }
+}
+
+/// Configs by Kafka's names.
+#[derive(Debug, Clone, Default, Deserialize)]
+pub struct Configs(BTreeMap<String, Value>);
+
+impl Configs {
+    pub fn pairs(&self) -> impl Iterator<Item = (String, String)> {
+        self.0.iter().map(|(name, value)| (name.clone(), text_of(value)))
+    }
+}
+
+fn text_of(json: &Value) -> String {
+    json.as_str().map_or_else(|| json.to_string(), str::to_owned)
+}
+
+/// The name of a client, a topic, a group or a key: short enough for the picture, and one word in a check.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+#[serde(try_from = "String")]
+pub struct Name(Rc<str>);
+
+impl Name {
+    pub fn of(name: &str) -> Self {
+        Self(name.into())
+    }
+}
+
+impl TryFrom<String> for Name {
+    type Error = &'static str;
+
+    fn try_from(name: String) -> Result<Self, Self::Error> {
+        let is_word = name.starts_with(char::is_alphabetic)
+            && name.chars().all(|letter| letter.is_alphanumeric() || "._-".contains(letter));
+        if is_word && name.chars().count() <= 24 {
+            return Ok(Self::of(&name));
+        }
+        Err("must begin with a letter, and have at most 24 letters, digits, dots, hyphens and underscores")
+    }
+}
+
+impl Deref for Name {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Display for Name {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}

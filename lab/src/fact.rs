@@ -1,0 +1,236 @@
+//! A fact: one thing that happened in a run. `www/js/lab/types.d.ts` has the same shapes for the page.
+
+use std::rc::Rc;
+
+use bytes::Bytes;
+use serde::{Serialize, Serializer};
+use tabmq::event::ClusterEvent;
+use tabmq::protocol::ApiKey;
+use tabmq::time::{Duration, Instant};
+use tabmq::types::{BrokerId, Offset, TopicPartition};
+
+use crate::command::{Name, Timed};
+
+/// What brokers' clocks show at the start of a run: 2027-01-01, 00:00 UTC.
+const ORIGIN: u64 = 1_798_761_600_000;
+
+/// The brokers' time at `ms` since the start of the run.
+pub fn instant(ms: i32) -> Instant {
+    Instant(ORIGIN.saturating_add_signed(ms.into()))
+}
+
+/// The reverse of `instant`.
+pub fn run_time(at: Instant) -> i32 {
+    (at.0 as i64 - ORIGIN as i64) as i32
+}
+
+pub fn duration(ms: i32) -> Duration {
+    Duration::from_millis(ms.unsigned_abs().into())
+}
+
+/// A fact's position among the facts of its run.
+pub type FactId = usize;
+/// A record's position in the ledger.
+pub type RecordId = usize;
+
+#[derive(Debug, Serialize)]
+pub struct Fact {
+    pub id: FactId,
+    /// In ms since the start of the run. The cluster starts before 0.
+    pub at: i32,
+    /// Who acted.
+    pub node: Node,
+    /// The input of the turn in which the node acted.
+    pub cause: Option<FactId>,
+    /// The records concerned.
+    pub records: Vec<RecordId>,
+    #[serde(flatten)]
+    pub what: What,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(untagged)]
+pub enum Node {
+    Broker(BrokerId),
+    Client(Name),
+}
+
+/// Where a record is.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Place {
+    #[serde(flatten)]
+    pub tp: TopicPartition,
+    pub offset: Offset,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
+pub enum What {
+    Command {
+        #[serde(serialize_with = "as_written")]
+        command: Rc<Timed>,
+    },
+    /// The command that is the cause could not be carried out.
+    Refused {
+        reason: String,
+    },
+    /// A timer was due.
+    Timer,
+    Frame(Frame),
+    /// The frame that is the cause did not reach its receiver.
+    Dropped,
+    /// A storage operation has completed, which was submitted at `since`.
+    Stored {
+        op: &'static str,
+        since: i32,
+        partition: Option<TopicPartition>,
+    },
+    Event {
+        event: Box<ClusterEvent>,
+    },
+    /// A broker's or a client's process has a new state.
+    Process {
+        state: Process,
+    },
+    /// An invariant of the simulator is broken.
+    Violation {
+        invariant: &'static str,
+        what: String,
+    },
+
+    /// A program gave a record to its producer.
+    Sent,
+    /// The producer reported success. With acks=0 it knows no place.
+    Acked {
+        place: Option<Place>,
+    },
+    /// A client reported an error to its program.
+    Failed {
+        error: String,
+    },
+    /// The leader appended records, the first one at `place`.
+    Appended {
+        place: Place,
+    },
+    /// The high watermark has passed the records, and is at `place`.
+    Committed {
+        place: Place,
+    },
+    /// A new leader lacks these records, the first one at `place`. `acked` of them were acknowledged.
+    Lost {
+        place: Place,
+        acked: usize,
+    },
+    /// A consumer's program has begun to work on a record.
+    Delivered {
+        place: Place,
+        times: u32,
+    },
+    /// It has finished the record.
+    Processed {
+        place: Place,
+    },
+    /// A consumer has these partitions now.
+    Assigned {
+        partitions: Vec<i32>,
+    },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Process {
+    Running,
+    Frozen,
+    Stopping,
+    Stopped,
+    Crashed,
+    Removed,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Frame {
+    pub to: Node,
+    #[serde(serialize_with = "by_name")]
+    pub api: ApiKey,
+    pub version: i16,
+    /// For a response: its request.
+    pub answers: Option<FactId>,
+    /// `None` if the network loses the frame.
+    pub arrives: Option<i32>,
+    pub about: About,
+    /// Kafka's name of the first error in a response.
+    pub error: Option<String>,
+    #[serde(skip)]
+    pub bytes: Bytes,
+}
+
+/// What a frame is for, so that a diagram can leave some out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum About {
+    Records,
+    /// Groups and transactions.
+    Groups,
+    /// Elections and metadata.
+    Cluster,
+    /// Heartbeats, empty fetches, and the replication of internal topics.
+    Routine,
+}
+
+impl Fact {
+    pub fn frame(&self) -> Option<&Frame> {
+        if let What::Frame(frame) = &self.what { Some(frame) } else { None }
+    }
+
+    pub fn event(&self) -> Option<&ClusterEvent> {
+        if let What::Event { event } = &self.what { Some(event) } else { None }
+    }
+
+    /// True if the quorum, the controller, a coordinator or a log has decided something that a learner can see.
+    pub fn is_decision(&self) -> bool {
+        use ClusterEvent::*;
+        match self.event() {
+            Some(
+                PartitionChanged { topic, .. }
+                | TopicCreated { topic, .. }
+                | PartitionsCreated { topic, .. }
+                | ConfigChanged { topic, .. }
+                | Truncated { topic, .. }
+                | SegmentRolled { topic, .. }
+                | SegmentsDeleted { topic, .. }
+                | LogCompacted { topic, .. },
+            ) => !is_internal(topic.as_str()),
+            Some(QuorumRole { role, .. }) => ["candidate", "leader", "resigned"].contains(role),
+            Some(
+                ControllerActive { .. } | BrokerFenced { .. } | BrokerUnfenced { .. } | GroupState { .. },
+            ) => true,
+            _ => false,
+        }
+    }
+
+    /// True for what belongs into the story of a run: commands, decisions, and what went wrong.
+    pub fn is_notable(&self) -> bool {
+        use What::*;
+        self.is_decision()
+            || matches!(self.what, Command { .. } | Refused { .. } | Violation { .. } | Lost { .. } | Failed { .. } | Assigned { .. })
+            // A program that ends by itself has no command that tells of it.
+            || (matches!(self.what, Process { .. }) && self.cause.is_none() && self.at >= 0)
+    }
+}
+
+pub fn is_internal(topic: &str) -> bool {
+    topic.starts_with("__")
+}
+
+/// The name by which the page knows an event, such as `brokerFenced`.
+pub fn type_of(event: &ClusterEvent) -> String {
+    serde_json::json!(event)["type"].as_str().unwrap_or_default().to_owned()
+}
+
+fn as_written<S: Serializer>(timed: &Timed, serializer: S) -> Result<S::Ok, S::Error> {
+    timed.json.serialize(serializer)
+}
+
+fn by_name<S: Serializer>(api: &ApiKey, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(&format_args!("{api:?}"))
+}

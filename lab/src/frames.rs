@@ -1,0 +1,149 @@
+//! Looks into frames and batches: which records they carry, and which error.
+
+use bytes::Bytes;
+use tabmq::protocol::batch::batches;
+use tabmq::protocol::error::wire_name;
+use tabmq::protocol::records::{Record, RecordHeader, decode_records};
+use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, decode_request, decode_response};
+
+use crate::fact::{About, Frame, RecordId};
+
+/// Each record of the Lab's producers has its number in the ledger in this header.
+const ID_HEADER: &str = "lab.record";
+
+pub fn id_header(id: RecordId) -> RecordHeader {
+    (ID_HEADER.to_owned(), Some(id.to_string().into()))
+}
+
+pub fn id_of(record: &Record) -> Option<RecordId> {
+    let (_, value) = record.headers.iter().find(|(name, _)| name == ID_HEADER)?;
+    str::from_utf8(value.as_ref()?).ok()?.parse().ok()
+}
+
+/// The Lab's records in some runs of batches.
+pub fn ids_in<'a>(runs: impl Iterator<Item = &'a Bytes>) -> Vec<RecordId> {
+    let each = runs.flat_map(|run| batches(run).map_while(Result::ok).map(|(_, range)| run.slice(range)));
+    each.flat_map(|batch| decode_records(&batch).unwrap_or_default())
+        .filter_map(|record| id_of(&record))
+        .collect()
+}
+
+/// A frame without its length.
+pub fn body(frame: &Bytes) -> Bytes {
+    frame.slice(frame.len().min(4)..)
+}
+
+pub fn produced(request: &Request) -> Vec<RecordId> {
+    let Request::Produce(body) = request else { return Vec::new() };
+    ids_in(body.topic_data.iter().flat_map(|topic| &topic.partition_data).flat_map(|part| &part.records))
+}
+
+/// The batches in a response.
+pub fn fetched(response: &Response) -> Vec<&Bytes> {
+    let runs: Vec<&Bytes> = match response {
+        Response::Fetch(body) => {
+            body.responses.iter().flat_map(|topic| &topic.partitions).flat_map(|part| &part.records).collect()
+        }
+        Response::ShareFetch(body) => {
+            body.responses.iter().flat_map(|topic| &topic.partitions).map(|part| &part.records).collect()
+        }
+        _ => Vec::new(),
+    };
+    runs.into_iter().filter(|run| !run.is_empty()).collect()
+}
+
+/// Kafka's name of the first error in a response about records, a group or a transaction.
+pub fn error_in(response: &Response) -> Option<String> {
+    macro_rules! each {
+        ($topics:expr, $partitions:ident) => {
+            $topics
+                .iter()
+                .flat_map(|topic| &topic.$partitions)
+                .map(|part| part.error_code)
+                .find(|code| *code != 0)?
+        };
+    }
+    let code = match response {
+        Response::Produce(body) => each!(body.responses, partition_responses),
+        Response::Fetch(body) => each!(body.responses, partitions),
+        Response::OffsetCommit(body) => each!(body.topics, partitions),
+        Response::TxnOffsetCommit(body) => each!(body.topics, partitions),
+        Response::AlterPartition(body) => each!(body.topics, partitions),
+        Response::Heartbeat(body) => body.error_code,
+        Response::JoinGroup(body) => body.error_code,
+        Response::SyncGroup(body) => body.error_code,
+        Response::ConsumerGroupHeartbeat(body) => body.error_code,
+        Response::BrokerHeartbeat(body) => body.error_code,
+        Response::EndTxn(body) => body.error_code,
+        _ => 0,
+    };
+    ErrorCode::try_from_code(code).map(wire_name)
+}
+
+/// What the frames of an API are for, unless they carry records or an error.
+pub fn about(api: ApiKey) -> About {
+    use ApiKey::*;
+    match api {
+        Produce | ShareAcknowledge => About::Records,
+        Fetch
+        | ShareFetch
+        | ApiVersions
+        | Heartbeat
+        | BrokerHeartbeat
+        | ConsumerGroupHeartbeat
+        | ShareGroupHeartbeat => About::Routine,
+        FindCoordinator
+        | JoinGroup
+        | SyncGroup
+        | LeaveGroup
+        | OffsetCommit
+        | OffsetFetch
+        | ListOffsets
+        | InitProducerId
+        | AddPartitionsToTxn
+        | AddOffsetsToTxn
+        | TxnOffsetCommit
+        | EndTxn
+        | WriteTxnMarkers
+        | ReadShareGroupState
+        | WriteShareGroupState
+        | InitializeShareGroupState => About::Groups,
+        _ => About::Cluster,
+    }
+}
+
+/// The fields of a frame, a line each, indented as they are nested.
+pub fn fields(frame: &Frame) -> String {
+    let bytes = body(&frame.bytes);
+    let text = match frame.answers {
+        None => decode_request(bytes).map(|request| format!("{:#?}", request.body)),
+        Some(_) => decode_response(frame.api, frame.version, bytes).map(|(_, body)| format!("{body:#?}")),
+    };
+    text.map_or_else(|error| error.to_string(), |text| plain(&text))
+}
+
+/// Takes Rust's brackets out of a pretty `Debug` text, and names error codes.
+fn plain(debug: &str) -> String {
+    let mut text = String::new();
+    let mut is_optional = false;
+    // The first two lines have the API's name.
+    for line in debug.lines().skip(2) {
+        let depth = (line.len() - line.trim_start().len()) / 4;
+        let line = line.trim().trim_end_matches(',');
+        if matches!(line, "}" | "]" | ")") {
+            continue;
+        }
+        if !is_optional {
+            text += &format!("\n{}", "  ".repeat(depth.saturating_sub(2)));
+        }
+        is_optional = line.ends_with("Some(");
+        let line = line.trim_end_matches("Some(").trim_end_matches(['{', '[']);
+        text += &match line.find("b\"").filter(|at| *at == 0 || line[..*at].ends_with(": ")) {
+            Some(at) if line.len() > at + 3 => format!("{}(bytes)", &line[..at]),
+            _ => line.replace(": None", ": null"),
+        };
+        let code = line.strip_prefix("error_code: ").and_then(|code| code.parse().ok());
+        text.extend(code.and_then(ErrorCode::try_from_code).map(|error| format!(" ({})", wire_name(error))));
+    }
+    text.trim_start().to_owned()
+}

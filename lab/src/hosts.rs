@@ -1,0 +1,97 @@
+//! The brokers' processes and the network between them.
+
+use std::collections::BTreeMap;
+
+use tabmq::sim::Impairment;
+use tabmq::types::BrokerId;
+
+use crate::command::{BROKERS_MAX, Broker};
+use crate::fact::{Node, Process, What};
+use crate::observed::Observed;
+use crate::script::Cluster;
+
+/// Done, or the reason why not.
+pub type Done<T = ()> = Result<T, String>;
+
+pub const CUT_PERMILLE: u64 = 1000;
+
+#[derive(Clone, Default)]
+pub struct Hosts {
+    pub states: BTreeMap<BrokerId, Process>,
+    /// By sender and receiver; only those with a fault.
+    pub links: BTreeMap<(BrokerId, BrokerId), Impairment>,
+}
+
+impl Hosts {
+    pub fn ids(&self) -> impl Iterator<Item = BrokerId> {
+        self.states.iter().filter(|(_, state)| **state != Process::Removed).map(|(id, _)| *id)
+    }
+
+    pub fn known(&self, broker: Broker) -> Done<BrokerId> {
+        self.ids().find(|id| id.0 == broker.0).ok_or_else(|| format!("there is no broker {}", broker.0))
+    }
+
+    pub fn all_known(&self, brokers: &[Broker]) -> Done<Vec<BrokerId>> {
+        brokers.iter().map(|broker| self.known(*broker)).collect()
+    }
+
+    /// Starts a new broker with the next id.
+    pub fn add(&mut self, lab: &mut Observed, cluster: &Cluster) -> Done {
+        let id = BrokerId(self.states.len() as i32 + 1);
+        if id.0 > BROKERS_MAX {
+            return Err(format!("a run has at most {BROKERS_MAX} brokers"));
+        }
+        lab.world.join(cluster.config_of(id).map_err(|error| error.to_string())?);
+        self.set(lab, id, Process::Running);
+        Ok(())
+    }
+
+    pub fn change(&mut self, lab: &mut Observed, broker: Broker, to: Process) -> Done {
+        use Process::*;
+        let id = self.known(broker)?;
+        match (self.states[&id], to) {
+            (Running | Frozen | Stopping, Crashed) => lab.world.crash(id),
+            (Running, Stopping) => lab.world.stop(id),
+            (Running, Frozen) => lab.world.pause(id),
+            (Frozen, Running) => lab.world.resume(id),
+            (Crashed | Stopped, Running) => lab.world.start(id),
+            // The storage stays, because the invariants may still count on what it has.
+            (Crashed | Stopped, Removed) => {}
+            (state, _) => return Err(format!("broker {id} is {state:?}").to_lowercase()),
+        }
+        self.set(lab, id, to);
+        Ok(())
+    }
+
+    /// Notes the end of controlled shutdowns.
+    pub fn notice_stops(&mut self, lab: &mut Observed) {
+        for (id, state) in &mut self.states {
+            if *state == Process::Stopping && lab.world.broker(*id).is_none() {
+                *state = Process::Stopped;
+                lab.recorder.add(Node::Broker(*id), None, Vec::new(), What::Process { state: *state });
+            }
+        }
+    }
+
+    /// Changes the faults of each direction of a link that is `chosen`.
+    pub fn impair(
+        &mut self,
+        lab: &mut Observed,
+        chosen: impl Fn(BrokerId, BrokerId) -> bool,
+        change: impl Fn(&mut Impairment),
+    ) {
+        for &from in self.states.keys() {
+            for &to in self.states.keys().filter(|to| **to != from && chosen(from, **to)) {
+                let link = self.links.entry((from, to)).or_default();
+                change(link);
+                lab.world.impair(from, to, *link);
+            }
+        }
+        self.links.retain(|_, link| *link != Impairment::default());
+    }
+
+    fn set(&mut self, lab: &mut Observed, id: BrokerId, state: Process) {
+        self.states.insert(id, state);
+        lab.recorder.note(Node::Broker(id), Vec::new(), What::Process { state });
+    }
+}

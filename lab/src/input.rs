@@ -1,0 +1,101 @@
+//! Reads JSON that people wrote. Each error says where it is.
+
+use std::fmt;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// The version of scripts and lessons that this build reads and writes.
+pub const VERSION: u64 = 1;
+
+/// A mistake in a script, a lesson or a call. Nothing of the input was done.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct InputError {
+    /// The path to the mistake, such as `steps[1].commands[0].broker`. Empty for the input as a whole.
+    pub place: String,
+    /// What is wrong.
+    pub what: String,
+}
+
+pub type Read<T> = Result<T, InputError>;
+
+impl InputError {
+    pub(crate) fn new(place: impl Into<String>, what: impl fmt::Display) -> Self {
+        Self { place: place.into(), what: what.to_string() }
+    }
+
+    /// The same mistake, seen from the input that has this one at `outer`.
+    pub(crate) fn within(self, outer: &str) -> Self {
+        let dot = if self.place.is_empty() { "" } else { "." };
+        Self { place: format!("{outer}{dot}{}", self.place), ..self }
+    }
+}
+
+impl fmt::Display for InputError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let colon = if self.place.is_empty() { "" } else { ": " };
+        write!(f, "{}{colon}{}", self.place, self.what)
+    }
+}
+
+impl std::error::Error for InputError {}
+
+pub fn parse(text: &str) -> Read<Value> {
+    // Some editors on Windows begin a file with a byte order mark.
+    let text = text.trim_start_matches('\u{feff}');
+    serde_json::from_str(text).map_err(|error| InputError::new("", format!("this is not JSON: {error}")))
+}
+
+pub fn read<T: DeserializeOwned>(json: &Value) -> Read<T> {
+    serde_path_to_error::deserialize(json)
+        .map_err(|error| InputError::new(error.path().to_string().trim_matches('.'), error.inner()))
+}
+
+/// Reads a whole file. The version is checked first: a later one may have fields that this build does not know.
+pub fn read_versioned<T: DeserializeOwned>(json: &Value) -> Read<T> {
+    let mut json = json.clone();
+    match json.as_object_mut().and_then(|fields| fields.remove("version")?.as_u64()) {
+        Some(VERSION) => read(&json),
+        Some(later) if later > VERSION => Err(InputError::new(
+            "version",
+            format!("a later tabmq made this file, in version {later}; this one reads version {VERSION}"),
+        )),
+        _ => Err(InputError::new("version", format!("must be {VERSION}"))),
+    }
+}
+
+pub fn require(holds: bool, place: &str, what: impl fmt::Display) -> Read<()> {
+    if holds { Ok(()) } else { Err(InputError::new(place, what)) }
+}
+
+/// A whole number from `MIN` to `MAX`, both included.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "Value")]
+pub struct Whole<const MIN: i32, const MAX: i32>(pub i32);
+
+impl<const MIN: i32, const MAX: i32> TryFrom<Value> for Whole<MIN, MAX> {
+    type Error = String;
+
+    fn try_from(json: Value) -> Result<Self, String> {
+        let number = json.as_i64().and_then(|number| i32::try_from(number).ok());
+        let number = number.filter(|number| (MIN..=MAX).contains(number));
+        number.map(Self).ok_or_else(|| format!("must be a whole number from {MIN} to {MAX}, not {json}"))
+    }
+}
+
+impl<const MIN: i32, const MAX: i32> Default for Whole<MIN, MAX> {
+    fn default() -> Self {
+        Self(MIN)
+    }
+}
+
+/// A default for serde.
+pub fn whole<const VALUE: i32, const MIN: i32, const MAX: i32>() -> Whole<MIN, MAX> {
+    Whole(VALUE)
+}
+
+/// A default for serde.
+pub fn yes() -> bool {
+    true
+}

@@ -1,0 +1,217 @@
+//! The ledger: what producers were told of each record, where the record is, and what groups did with it. Every figure
+//! and verdict comes from here.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use tabmq::event::ClusterEvent;
+use tabmq::protocol::ApiKey;
+use tabmq::types::{
+    BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerId, TopicName, TopicPartition,
+};
+
+use crate::command::{Content, Name};
+use crate::fact::{Fact, Node, Place, RecordId, is_internal, type_of};
+
+/// A record that was sent with acks=0 is under way for at most this long, in ms. Later it counts as missing.
+const UNDER_WAY_MS: i32 = 100;
+
+#[derive(Clone, Default)]
+pub struct Ledger {
+    pub records: Vec<Entry>,
+    /// Without those of internal topics.
+    pub partitions: BTreeMap<TopicPartition, Partition>,
+    pub groups: BTreeMap<Name, Reading>,
+    /// Counts by a figure's name and its subject, such as `("errors", "NOT_ENOUGH_REPLICAS")`.
+    pub counts: BTreeMap<(&'static str, String), i64>,
+}
+
+/// One record.
+#[derive(Clone)]
+pub struct Entry {
+    /// `None` for a record that no producer of the Lab sent, such as a dead letter.
+    pub producer: Option<Name>,
+    /// Among the records of its producer, from 1. A copy has the number of its original.
+    pub number: i32,
+    pub topic: TopicName,
+    pub key: Option<Name>,
+    pub content: Content,
+    /// The record from which a program made this one; otherwise the record itself.
+    pub original: RecordId,
+    pub sent_at: i32,
+    pub told: Told,
+    /// Where the record is, or was last.
+    pub place: Option<Place>,
+    /// How often the record is in its partition. What retention or compaction deleted still counts.
+    pub copies: u32,
+}
+
+/// What the producer told its program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Told {
+    Nothing,
+    /// With acks=0, at this time.
+    Written(i32),
+    Acked(i32),
+    Failed,
+    /// The program ended first, or is not the Lab's.
+    Unknown,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Fate {
+    Waiting,
+    Acked,
+    /// Nobody has confirmed the record, and nobody will.
+    Unconfirmed,
+    Failed,
+    /// Acknowledged, but not in the leader's log.
+    Lost,
+    /// Sent with acks=0, and not in the leader's log.
+    Missing,
+}
+
+impl Entry {
+    pub fn fate(&self, now: i32) -> Fate {
+        match self.told {
+            Told::Nothing => Fate::Waiting,
+            Told::Acked(_) if self.copies == 0 => Fate::Lost,
+            Told::Acked(_) => Fate::Acked,
+            Told::Written(at) if self.copies == 0 && now >= at + UNDER_WAY_MS => Fate::Missing,
+            Told::Written(_) | Told::Unknown => Fate::Unconfirmed,
+            Told::Failed => Fate::Failed,
+        }
+    }
+}
+
+/// A partition as the controller has decided it, with the log of its newest leader.
+#[derive(Clone, Default)]
+pub struct Partition {
+    pub leader: Option<BrokerId>,
+    pub leader_epoch: LeaderEpoch,
+    partition_epoch: PartitionEpoch,
+    pub replicas: Vec<BrokerId>,
+    pub isr: Vec<BrokerId>,
+    pub elr: Vec<BrokerId>,
+    /// The last report of each replica.
+    pub progress: BTreeMap<BrokerId, Progress>,
+    /// The log from which `slots` were read, and in which epoch.
+    pub source: Option<(LogId, LeaderEpoch)>,
+    pub offsets: Progress,
+    pub slots: BTreeMap<Offset, Slot>,
+    /// True if the leader has compacted its log since `slots` were read.
+    pub is_compacted: bool,
+}
+
+#[derive(Clone, Default)]
+pub struct Progress {
+    pub start: Offset,
+    pub high_watermark: Offset,
+    pub end: Offset,
+    /// The base offsets.
+    pub segments: Vec<Offset>,
+}
+
+/// A record in a leader's log.
+#[derive(Clone)]
+pub struct Slot {
+    pub record: RecordId,
+    pub epoch: LeaderEpoch,
+    /// The producer, while the record's transaction is open.
+    pub open: Option<ProducerId>,
+    pub is_aborted: bool,
+    /// By retention or compaction.
+    pub is_deleted: bool,
+}
+
+/// What a group has done.
+#[derive(Clone, Default)]
+pub struct Reading {
+    pub topics: Vec<TopicName>,
+    pub uses: BTreeMap<RecordId, Use>,
+    /// The records in the order in which they were first processed.
+    pub order: Vec<RecordId>,
+    /// Of a share group: the start offsets.
+    pub committed: BTreeMap<TopicPartition, Offset>,
+    /// Since when nobody reads a partition that a member had.
+    pub unowned: BTreeMap<TopicPartition, i32>,
+    /// The sum of all such times that have ended, in ms.
+    pub paused_ms: i32,
+}
+
+#[derive(Clone, Copy, Default, Serialize)]
+pub struct Use {
+    pub delivered: u32,
+    pub processed: u32,
+}
+
+impl Ledger {
+    pub fn count(&mut self, figure: &'static str, subject: &str) {
+        *self.counts.entry((figure, subject.to_owned())).or_default() += 1;
+    }
+
+    pub fn partitions_of<'a>(&'a self, topic: &'a str) -> impl Iterator<Item = &'a TopicPartition> {
+        self.partitions.keys().filter(move |tp| tp.topic.as_str() == topic)
+    }
+
+    /// Takes a frame or a broker's event.
+    pub fn hear(&mut self, fact: &Fact) {
+        if let Some(frame) = fact.frame() {
+            if let (Node::Client(client), ApiKey::Produce) = (&fact.node, frame.api) {
+                self.count("requests", client);
+            }
+            if let Some(error) = &frame.error {
+                self.count("errors", error);
+            }
+        }
+        if let Some(event) = fact.event() {
+            if fact.at >= 0 && fact.is_decision() {
+                self.count("events", &type_of(event));
+            }
+            self.apply(event);
+        }
+    }
+
+    fn apply(&mut self, event: &ClusterEvent) -> Option<()> {
+        use ClusterEvent::*;
+        let tp =
+            |topic: &TopicName, partition: &_| TopicPartition { topic: topic.clone(), partition: *partition };
+        match event {
+            PartitionChanged {
+                topic,
+                partition,
+                leader,
+                leader_epoch,
+                partition_epoch,
+                replicas,
+                isr,
+                ..
+            }
+            | PartitionRole {
+                topic, partition, leader, leader_epoch, partition_epoch, replicas, isr, ..
+            } if !is_internal(topic.as_str()) => {
+                let known = self.partitions.entry(tp(topic, partition)).or_default();
+                // A broker that is behind reports older states.
+                if *partition_epoch >= known.partition_epoch {
+                    (known.leader, known.leader_epoch, known.partition_epoch) =
+                        (*leader, *leader_epoch, *partition_epoch);
+                    (known.replicas, known.isr) = (replicas.clone(), isr.clone());
+                    if let PartitionChanged { elr, .. } = event {
+                        known.elr.clone_from(elr);
+                    }
+                }
+            }
+            LogCompacted { topic, partition, .. } => {
+                self.partitions.get_mut(&tp(topic, partition))?.is_compacted = true
+            }
+            TopicDeleted { topic } => self.partitions.retain(|tp, _| tp.topic != *topic),
+            OffsetsCommitted { group, topic, partition, offset }
+            | SharedRecords { group, topic, partition, start: offset, .. } => {
+                self.groups.get_mut(&Name::of(group))?.committed.insert(tp(topic, partition), *offset);
+            }
+            _ => {}
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,293 @@
+//! A lesson: steps with commands, played once for each setting of one knob. The cluster answers the lesson's question.
+//! `docs/LAB.md` has the format.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::command::{TIME_MAX, Timed};
+use crate::figures::{Check, Count, Figure};
+use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require};
+use crate::run::Run;
+use crate::script::Script;
+
+/// A text by language.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "BTreeMap<String, String>")]
+struct Text(BTreeMap<String, String>);
+
+impl TryFrom<BTreeMap<String, String>> for Text {
+    type Error = &'static str;
+
+    fn try_from(texts: BTreeMap<String, String>) -> Result<Self, Self::Error> {
+        let is_written = texts.values().any(|text| !text.trim().is_empty());
+        if is_written { Ok(Self(texts)) } else { Err("needs a text in at least one language") }
+    }
+}
+
+/// A lesson's file. The page shows the fields that begin with `_`; here they are only checked.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Lesson {
+    #[serde(rename = "title")]
+    _title: Text,
+    #[serde(rename = "summary")]
+    _summary: Text,
+    #[serde(rename = "question")]
+    _question: Text,
+    #[serde(rename = "reason")]
+    _reason: Text,
+    #[serde(default)]
+    seed: u32,
+    cluster: Option<Value>,
+    steps: Vec<Step>,
+    answers: Vec<Answer>,
+    runs: Vec<Setting>,
+    goals: Vec<Goal>,
+    /// The figures by which the runs are compared.
+    #[serde(default)]
+    figures: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Step {
+    #[serde(rename = "text")]
+    _text: Text,
+    #[serde(rename = "action")]
+    _action: Option<Text>,
+    #[serde(rename = "show")]
+    _show: Option<Panel>,
+    ms: Whole<1, 60_000>,
+    #[serde(default)]
+    commands: Vec<Value>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+enum Panel {
+    Story,
+    Messages,
+    Ledger,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Answer {
+    #[serde(rename = "text")]
+    _text: Text,
+    check: Check,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Setting {
+    #[serde(rename = "label")]
+    _label: Text,
+    answer: usize,
+    verdict: Text,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Goal {
+    #[serde(rename = "text")]
+    _text: Text,
+    #[serde(default)]
+    run: usize,
+    step: usize,
+    check: Check,
+}
+
+/// What one run of a lesson has shown.
+#[derive(Debug, Serialize)]
+pub struct Outcome {
+    /// The run's script.
+    pub script: Value,
+    /// The run's digest at its end.
+    pub digest: String,
+    /// The answers whose checks hold at the end.
+    pub answers: Vec<usize>,
+    /// For each step: the goals whose checks hold at its end, also those of other runs and steps.
+    pub goals: Vec<Vec<usize>>,
+    /// At the end: the figures that the lesson names in `figures` and in its verdicts.
+    pub figures: BTreeMap<String, Count>,
+}
+
+impl Lesson {
+    /// Reads a lesson's file.
+    pub fn read(text: &str) -> Read<Self> {
+        let lesson: Self = read_versioned(&parse(text)?)?;
+        let (steps, answers, runs) = (lesson.steps.len(), lesson.answers.len(), lesson.runs.len());
+        for (place, count, min, max) in [
+            ("steps", steps, 2, 12),
+            ("answers", answers, 2, 5),
+            ("runs", runs, 1, 4),
+            ("goals", lesson.goals.len(), 0, 5),
+        ] {
+            require((min..=max).contains(&count), place, format!("must be {min} to {max}, not {count}"))?;
+        }
+        let ms: i32 = lesson.steps.iter().map(|step| step.ms.0).sum();
+        require(ms < TIME_MAX, "steps", format!("must take less than {TIME_MAX} ms together"))?;
+        let below = |place: String, index, count: usize| {
+            require(index < count, &place, format!("must be 0 to {}", count - 1))
+        };
+        for (index, run) in lesson.runs.iter().enumerate() {
+            below(format!("runs[{index}].answer"), run.answer, answers)?;
+        }
+        for (index, goal) in lesson.goals.iter().enumerate() {
+            below(format!("goals[{index}].run"), goal.run, runs)?;
+            below(format!("goals[{index}].step"), goal.step, steps)?;
+        }
+        Ok(lesson)
+    }
+
+    /// Plays every run. Fails if a command is refused, or if a figure is about something that no run has.
+    pub fn play(&self) -> Read<Vec<Outcome>> {
+        let named = self.named_figures()?;
+        let answers = self
+            .answers
+            .iter()
+            .enumerate()
+            .map(|(index, answer)| (format!("answers[{index}].check"), &answer.check));
+        let goals =
+            self.goals.iter().enumerate().map(|(index, goal)| (format!("goals[{index}].check"), &goal.check));
+        let checked = answers
+            .chain(goals)
+            .flat_map(|(place, check)| check.figures().map(move |figure| (place.clone(), figure)));
+        let mut unknown: Vec<_> =
+            checked.chain(named.iter().map(|(place, _, figure)| (place.clone(), figure))).collect();
+        let mut outcomes = Vec::new();
+        for index in 0..self.runs.len() {
+            let (run, goals) = self.play_run(index)?;
+            unknown.retain(|(_, figure)| !figure.has_subject(&run.stage));
+            outcomes.push(Outcome {
+                script: run.script.json(),
+                digest: run.digest(),
+                answers: holding(&run, self.answers.iter().map(|answer| &answer.check)),
+                goals,
+                figures: named
+                    .iter()
+                    .map(|(_, name, figure)| (name.to_string(), figure.of(&run.stage)))
+                    .collect(),
+            });
+        }
+        match unknown.first() {
+            Some((place, Figure { subject: Some(subject), .. })) => {
+                Err(InputError::new(place, format!("no run has a `{subject}` that this figure could count")))
+            }
+            _ => Ok(outcomes),
+        }
+    }
+
+    /// Fails unless each run has given the answer that the file says, and each goal is met where the file says.
+    pub fn confirm(&self, outcomes: &[Outcome]) -> Read<()> {
+        for (index, (run, outcome)) in self.runs.iter().zip(outcomes).enumerate() {
+            let what = match &outcome.answers[..] {
+                [] => "no answer's check holds at the end of this run".to_owned(),
+                [other] => format!("the cluster gives another answer: that of `answers[{other}]`"),
+                _ => "the checks of several answers hold at the end of this run".to_owned(),
+            };
+            require(outcome.answers == [run.answer], &format!("runs[{index}].answer"), what)?;
+        }
+        self.goals.iter().enumerate().try_for_each(|(index, goal)| {
+            let is_met = outcomes[goal.run].goals[goal.step].contains(&index);
+            require(is_met, &format!("goals[{index}].check"), "does not hold at the end of its step")
+        })
+    }
+
+    /// Returns the run at its end, and `Outcome::goals`.
+    fn play_run(&self, index: usize) -> Read<(Run, Vec<Vec<usize>>)> {
+        let commands = self.commands(index)?;
+        let cluster = self.cluster.as_ref().map(|json| self.for_run(json, index)).transpose();
+        let cluster = cluster.map_err(|error| error.within("cluster"))?;
+        let timed = commands.iter().map(|(_, timed, _)| timed.clone()).collect();
+        let mut run = Run::start(Script::new(self.seed, cluster, timed, 0)?)?;
+        let mut goals = Vec::new();
+        for (number, step) in self.steps.iter().enumerate() {
+            run.seek(run.now() + step.ms.0);
+            require(
+                run.stage.limit().is_none(),
+                &format!("steps[{number}]"),
+                "has more records or messages than a run can keep",
+            )?;
+            goals.push(holding(&run, self.goals.iter().map(|goal| &goal.check)));
+        }
+        let mut needed = commands.iter().filter(|(_, _, may_fail)| !may_fail);
+        needed
+            .find_map(|(place, timed, _)| Some(InputError::new(place, run.refusal(0, timed)?)))
+            .map_or(Ok((run, goals)), Err)
+    }
+
+    /// The commands of a run, each with its place in the file, and whether the cluster may refuse it.
+    fn commands(&self, run: usize) -> Read<Vec<(String, Rc<Timed>, bool)>> {
+        let (mut commands, mut begin) = (Vec::new(), 1);
+        for (number, step) in self.steps.iter().enumerate() {
+            for (index, json) in step.commands.iter().enumerate() {
+                let place = format!("steps[{number}].commands[{index}]");
+                let found =
+                    self.command(json, run, begin, step.ms.0).map_err(|error| error.within(&place))?;
+                commands.extend(found.map(|(timed, may_fail)| (place, Rc::new(timed), may_fail)));
+            }
+            begin += step.ms.0;
+        }
+        Ok(commands)
+    }
+
+    /// `None` for a command of other runs.
+    fn command(&self, json: &Value, run: usize, begin: i32, step_ms: i32) -> Read<Option<(Timed, bool)>> {
+        let mut json = self.for_run(json, run)?;
+        let mut take = |name| json.as_object_mut().and_then(|fields| fields.remove(name)).unwrap_or_default();
+        let only: Option<Vec<usize>> = read(&take("only")).map_err(|error| error.within("only"))?;
+        let may_fail: Option<bool> = read(&take("mayFail")).map_err(|error| error.within("mayFail"))?;
+        require(
+            only.iter().flatten().all(|run| *run < self.runs.len()),
+            "only",
+            "names a run that the lesson does not have",
+        )?;
+        let timed = Timed::read(&json, begin)?;
+        require(timed.at < begin + step_ms, "at", format!("must be below the step's {step_ms} ms"))?;
+        Ok(only.is_none_or(|only| only.contains(&run)).then_some((timed, may_fail == Some(true))))
+    }
+
+    /// Replaces each `{ "byRun": [a, b] }` by the value of one run.
+    fn for_run(&self, json: &Value, run: usize) -> Read<Value> {
+        let Value::Object(fields) = json else { return Ok(json.clone()) };
+        if let Some(values) = fields.get("byRun") {
+            let values = values.as_array().filter(|values| values.len() == self.runs.len());
+            return Ok(
+                values.ok_or_else(|| InputError::new("byRun", "needs one value for each run"))?[run].clone()
+            );
+        }
+        fields
+            .iter()
+            .map(|(name, json)| Ok((name, self.for_run(json, run).map_err(|error| error.within(name))?)))
+            .collect()
+    }
+
+    /// The figures in `figures`, and as `{lost}` or `{@lost}` in verdicts: place, name, figure.
+    fn named_figures(&self) -> Read<Vec<(String, &str, Figure)>> {
+        let listed =
+            self.figures.iter().enumerate().map(|(index, name)| (format!("figures[{index}]"), name.as_str()));
+        let quoted = self.runs.iter().enumerate().flat_map(|(index, run)| {
+            let names = run
+                .verdict
+                .0
+                .values()
+                .flat_map(|text| text.split('{').skip(1))
+                .filter_map(|rest| rest.split_once('}'));
+            names.map(move |(name, _)| (format!("runs[{index}].verdict"), name.trim_start_matches('@')))
+        });
+        let parsed = listed.chain(quoted).map(|(place, name)| match Figure::parse(name) {
+            Ok(figure) => Ok((place, name, figure)),
+            Err(what) => Err(InputError::new(place, what)),
+        });
+        parsed.collect()
+    }
+}
+
+fn holding<'a>(run: &Run, checks: impl Iterator<Item = &'a Check>) -> Vec<usize> {
+    checks.enumerate().filter(|(_, check)| check.holds(&run.stage)).map(|(index, _)| index).collect()
+}

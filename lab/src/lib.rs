@@ -1,0 +1,40 @@
+//! The Lab: the simulator's world, driven by a script. Build, seed and commands determine everything, so a run can go
+//! back and forth in time. `docs/LAB.md` is the guide.
+//!
+//! ```text
+//! script ─► stage ─► actors, world ─► recorder ─► facts ─► why, diagram
+//!  (lesson)  (one ms a tick)       └► ledger ───► figures, scene
+//! ```
+//!
+//! - `input`, `command`, `script`, `lesson`: what people write, and its checks.
+//! - `stage`: everything that exists at one moment. `hosts`, `operator`, `actors` and `guests` carry out its commands.
+//! - `observed`: the world with its observers. `recorder` turns the world's reports into `fact`s, with the help of
+//!   `frames`. `ledger` and `logs` know what became of each record.
+//! - `run`: a stage with its past. `calls`: what the page asks of a run; `scene`, `figures` and `why` answer.
+
+mod actors;
+mod calls;
+mod command;
+mod fact;
+mod figures;
+mod frames;
+mod guests;
+mod hosts;
+mod input;
+mod ledger;
+mod lesson;
+mod logs;
+mod observed;
+mod operator;
+mod recorder;
+mod run;
+mod scene;
+mod script;
+mod stage;
+#[cfg(target_arch = "wasm32")]
+mod web;
+mod why;
+
+pub use input::InputError;
+pub use lesson::{Lesson, Outcome};
+pub use run::Run;

@@ -1,0 +1,67 @@
+//! A world with its observers: the recorder, the ledger, and the simulator's invariants.
+
+use std::collections::BTreeSet;
+
+use tabmq::rng::Rng;
+use tabmq::sim::invariants::{Checker, Violation};
+use tabmq::sim::{Tapped, World};
+use tabmq::types::BrokerId;
+
+use crate::fact::{Node, What};
+use crate::ledger::Ledger;
+use crate::logs;
+use crate::recorder::Recorder;
+
+#[derive(Clone)]
+pub struct Observed {
+    pub world: World,
+    pub recorder: Recorder,
+    pub ledger: Ledger,
+    /// For the choices of clients.
+    pub rng: Rng,
+    checker: Checker,
+    /// Invariants that were reported since the last command. One cause breaks them again and again.
+    pub reported: BTreeSet<&'static str>,
+}
+
+impl Observed {
+    pub fn new(mut world: World, rng: Rng) -> Self {
+        world.take_reports();
+        let (recorder, ledger, checker, reported) = Default::default();
+        Self { world, recorder, ledger, rng, checker, reported }
+    }
+
+    /// In ms since the start of the run.
+    pub fn now(&self) -> i32 {
+        self.recorder.now
+    }
+
+    /// Takes note of everything that the world has done since the last call.
+    pub fn observe(&mut self) {
+        let mut reports = self.world.take_reports().into_iter().peekable();
+        // First the input, then what it did to the logs, and then the frames that tell others of it.
+        let is_input =
+            |report: &Tapped| matches!(report, Tapped::Arrived(_) | Tapped::Woke(_) | Tapped::Resumed(_));
+        if let Some(input) = reports.next_if(is_input) {
+            self.recorder.hear(&self.world, input);
+        }
+        while let Some(id) = self.world.next_touched() {
+            logs::look_at(&self.world, id, &mut self.ledger, &mut self.recorder);
+            self.check(id);
+        }
+        for report in reports {
+            if let Some(fact) = self.recorder.hear(&self.world, report) {
+                self.ledger.hear(&fact);
+            }
+        }
+    }
+
+    fn check(&mut self, id: BrokerId) {
+        if let Err(Violation { invariant, what }) = self.checker.look_at(&self.world, id)
+            && self.reported.insert(invariant)
+        {
+            self.ledger.count("violations", invariant);
+            self.recorder.note(Node::Broker(id), Vec::new(), What::Violation { invariant, what });
+        }
+    }
+}

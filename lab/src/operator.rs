@@ -1,0 +1,107 @@
+//! The admin client that carries out the commands about topics, configs and voters.
+
+use std::collections::BTreeMap;
+
+use tabmq::client::{Admin, AdminCall, AdminReply, CallId, NewTopic};
+use tabmq::sim::Said;
+use tabmq::types::BrokerId;
+
+use crate::actors::{Line, client_options};
+use crate::command::{Configs, Name, TopicSpec};
+use crate::fact::{FactId, Node, What, duration, instant};
+use crate::hosts::{Done, Hosts};
+use crate::observed::Observed;
+
+pub const OPERATOR: &str = "admin";
+const TIMEOUT_MS: i32 = 5000;
+const TOPICS_MAX: usize = 8;
+/// Kafka's numbers of the resources that have configs.
+pub const TOPIC: i8 = 2;
+pub const GROUP: i8 = 32;
+
+#[derive(Clone)]
+pub struct Operator {
+    pub line: Line<Admin>,
+    /// The command of each call that has no result yet. For a seek also the consumer that waits for the offsets.
+    calls: BTreeMap<CallId, (FactId, Option<Name>)>,
+    /// The topics that commands have asked for.
+    pub topics: Vec<Name>,
+}
+
+impl Operator {
+    pub fn new(brokers: Vec<BrokerId>) -> Self {
+        let name = Name::of(OPERATOR);
+        let admin = Admin::new(client_options(&name, brokers), duration(TIMEOUT_MS));
+        Self { line: Line::new(name, admin), calls: BTreeMap::new(), topics: Vec::new() }
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    pub fn call(&mut self, lab: &mut Observed, command: FactId, call: AdminCall) {
+        self.calls.insert(self.line.call(lab, call), (command, None));
+    }
+
+    /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who leads.
+    pub fn creation(&mut self, hosts: &Hosts, spec: &TopicSpec) -> Done<AdminCall> {
+        let brokers = spec.on.as_ref().map_or_else(|| Ok(hosts.ids().collect()), |on| hosts.all_known(on))?;
+        let count = spec.replicas.map_or(brokers.len().clamp(1, 3), |replicas| replicas.0 as usize);
+        if count > brokers.len() {
+            return Err(format!("{count} replicas need as many brokers, and there are {}", brokers.len()));
+        }
+        if self.topics.len() >= TOPICS_MAX {
+            return Err(format!("a run has at most {TOPICS_MAX} topics"));
+        }
+        self.topics.push(spec.topic.clone());
+        let from =
+            |first: i32| brokers.iter().cycle().skip(first as usize).take(count).map(|id| id.0).collect();
+        let topic = NewTopic {
+            topic: spec.topic.to_string(),
+            replicas: (0..spec.partitions.0).map(|index| (index, from(index))).collect(),
+            configs: spec.config.pairs().collect(),
+            ..NewTopic::default()
+        };
+        Ok(AdminCall::CreateTopics { topics: vec![topic], validate_only: false })
+    }
+
+    /// Asks for the offsets at a time of the run. `act` returns them.
+    pub fn look_up(&mut self, lab: &mut Observed, command: FactId, consumer: &Name, topic: &Name, time: i32) {
+        let call =
+            AdminCall::ListOffsets { topic: topic.to_string(), timestamp: instant(time).as_timestamp() };
+        self.calls.insert(self.line.call(lab, call), (command, Some(consumer.clone())));
+    }
+
+    /// Takes results. Returns the seeks that can be done now: consumer, partition, offset.
+    pub fn act(&mut self, lab: &mut Observed) -> Vec<(Name, i32, i64)> {
+        let mut seeks = Vec::new();
+        while let Some(said) = self.line.next(lab) {
+            let Said::Reply(call, result) = said else { continue };
+            let Some((command, consumer)) = self.calls.remove(&call) else { continue };
+            let reason =
+                match (result, consumer) {
+                    (Ok(AdminReply::Offsets(offsets)), Some(consumer)) => {
+                        seeks.extend(offsets.iter().filter_map(|at| {
+                            Some((consumer.clone(), at.partition, at.offset.parse().ok()?))
+                        }));
+                        continue;
+                    }
+                    (Ok(AdminReply::Done(false)), _) => "the topic exists already".to_owned(),
+                    (Ok(_), _) => continue,
+                    (Err(error), _) => error.message,
+                };
+            refuse(lab, command, reason);
+        }
+        seeks
+    }
+}
+
+pub fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
+    let changes = config.pairs().map(|(name, value)| (name, Some(value))).collect();
+    AdminCall::AlterConfigs { resources: vec![(resource, name.to_string(), changes)], validate_only: false }
+}
+
+pub fn refuse(lab: &mut Observed, command: FactId, reason: String) {
+    lab.ledger.count("refusals", "");
+    lab.recorder.add(Node::Client(Name::of(OPERATOR)), Some(command), Vec::new(), What::Refused { reason });
+}

@@ -1,0 +1,208 @@
+//! Turns the world's reports into facts, each with its cause.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use tabmq::effects::Lane;
+use tabmq::log::io::IoOp;
+use tabmq::protocol::{ApiKey, decode_request, decode_response};
+use tabmq::sim::{ClientConn, Tapped, Ticket, Wire, World};
+use tabmq::types::{BrokerId, TopicPartition};
+
+use crate::command::Name;
+use crate::fact::{About, Fact, FactId, Frame, Node, RecordId, What, run_time};
+use crate::frames;
+
+/// The most unanswered requests that are remembered for a connection. With acks=0 none is ever answered.
+const UNANSWERED_MAX: usize = 64;
+
+#[derive(Clone, Default)]
+pub struct Recorder {
+    /// The time of the facts, in ms.
+    pub now: i32,
+    /// The number of facts so far.
+    pub count: usize,
+    /// The size of all frames so far.
+    pub bytes: usize,
+    /// Facts that the run has not taken yet.
+    pub fresh: Vec<Rc<Fact>>,
+    pub cause: Cause,
+    /// The client whose turn it is.
+    pub client: Option<Name>,
+    /// The frame that has arrived in this turn.
+    pub arrived: Option<Rc<Fact>>,
+    owners: BTreeMap<ClientConn, Name>,
+    wires: BTreeMap<Wire, Exchange>,
+    frames: BTreeMap<Ticket, Rc<Fact>>,
+    operations: BTreeMap<Ticket, Operation>,
+}
+
+/// The input of the current turn.
+#[derive(Clone, Default)]
+pub enum Cause {
+    #[default]
+    Unknown,
+    Fact(FactId),
+    /// Most timers have no result. A timer becomes a fact with its first one.
+    Timer(Node),
+}
+
+/// What was said on a connection.
+#[derive(Clone, Default)]
+struct Exchange {
+    /// With their correlation ids.
+    unanswered: Vec<(i32, Rc<Fact>)>,
+    last_response: Option<Rc<Fact>>,
+}
+
+#[derive(Clone)]
+struct Operation {
+    broker: BrokerId,
+    op: IoOp,
+    since: i32,
+    cause: Option<FactId>,
+}
+
+impl Recorder {
+    /// Adds a result of the current turn.
+    pub fn note(&mut self, node: Node, records: Vec<RecordId>, what: What) -> Rc<Fact> {
+        let cause = self.cause();
+        self.add(node, cause, records, what)
+    }
+
+    pub fn add(&mut self, node: Node, cause: Option<FactId>, records: Vec<RecordId>, what: What) -> Rc<Fact> {
+        let fact = Rc::new(Fact { id: self.count, at: self.now, node, cause, records, what });
+        self.count += 1;
+        self.fresh.push(fact.clone());
+        fact
+    }
+
+    pub fn owner(&self, conn: ClientConn) -> Option<&Name> {
+        self.owners.get(&conn)
+    }
+
+    /// Takes a report. Returns the frame or the event, if the report is one.
+    pub fn hear(&mut self, world: &World, report: Tapped) -> Option<Rc<Fact>> {
+        match report {
+            Tapped::Sent { wire, is_request, bytes, arrives } => {
+                // The frame may be a part of a much larger buffer.
+                let (bytes, at) = (Bytes::copy_from_slice(&bytes), arrives.map(|(_, at)| run_time(at)));
+                self.bytes += bytes.len();
+                let fact =
+                    if is_request { self.request(wire, bytes, at)? } else { self.response(wire, bytes, at)? };
+                self.frames.extend(arrives.map(|(ticket, _)| (ticket, fact.clone())));
+                return Some(fact);
+            }
+            Tapped::Event(broker, event) => {
+                return Some(self.note(
+                    Node::Broker(broker),
+                    Vec::new(),
+                    What::Event { event: Box::new(event) },
+                ));
+            }
+            Tapped::Submitted(ticket, broker, op) => {
+                let cause = self.cause();
+                self.operations.insert(ticket, Operation { broker, op, since: self.now, cause });
+            }
+            Tapped::Arrived(ticket) => {
+                self.arrived = self.frames.remove(&ticket);
+                let stored = self.operations.remove(&ticket).map(|done| self.stored(world, done));
+                self.cause =
+                    stored.or(self.arrived.clone()).map_or(Cause::Unknown, |fact| Cause::Fact(fact.id));
+            }
+            Tapped::Dropped(ticket) => {
+                self.operations.remove(&ticket);
+                let frame = self.frames.remove(&ticket)?;
+                self.dropped(&frame);
+            }
+            Tapped::Woke(broker) => self.cause = Cause::Timer(Node::Broker(broker)),
+            Tapped::Resumed(_) => self.cause = Cause::Unknown,
+        }
+        None
+    }
+
+    pub fn dropped(&mut self, sent: &Fact) {
+        if let Some(frame) = sent.frame() {
+            self.cause = Cause::Fact(
+                self.add(frame.to.clone(), Some(sent.id), sent.records.clone(), What::Dropped).id,
+            );
+        }
+    }
+
+    fn cause(&mut self) -> Option<FactId> {
+        if let Cause::Timer(node) = self.cause.clone() {
+            self.cause = Cause::Fact(self.add(node, None, Vec::new(), What::Timer).id);
+        }
+        if let Cause::Fact(id) = self.cause { Some(id) } else { None }
+    }
+
+    fn request(&mut self, wire: Wire, bytes: Bytes, arrives: Option<i32>) -> Option<Rc<Fact>> {
+        let request = decode_request(frames::body(&bytes)).ok()?;
+        let (from, to) = match wire {
+            Wire::Client(conn, to) => {
+                (Node::Client(self.owners.entry(conn).or_insert(self.client.clone()?).clone()), to)
+            }
+            Wire::Peer(from, to, _) => (Node::Broker(from), to),
+        };
+        let (api, version) = (request.key, request.version);
+        // A follower's next fetch tells the leader that the records of the last one are stored.
+        let last = self.wires.entry(wire).or_default().last_response.take();
+        let (records, about) = match last.filter(|_| api == ApiKey::Fetch && matches!(wire, Wire::Peer(..))) {
+            Some(last) => (last.records.clone(), last.frame()?.about),
+            None => (frames::produced(&request.body), frames::about(api)),
+        };
+        let frame =
+            Frame { to: Node::Broker(to), api, version, answers: None, arrives, about, error: None, bytes };
+        let fact = self.note(from, records, What::Frame(frame));
+        let unanswered = &mut self.wires.entry(wire).or_default().unanswered;
+        unanswered.push((request.correlation_id, fact.clone()));
+        unanswered.drain(..unanswered.len().saturating_sub(UNANSWERED_MAX));
+        Some(fact)
+    }
+
+    fn response(&mut self, wire: Wire, bytes: Bytes, arrives: Option<i32>) -> Option<Rc<Fact>> {
+        let correlation_id = i32::from_be_bytes(*frames::body(&bytes).first_chunk()?);
+        let unanswered = &mut self.wires.get_mut(&wire)?.unanswered;
+        let (_, request) = unanswered.remove(unanswered.iter().rposition(|(id, _)| *id == correlation_id)?);
+        let Frame { to: from, api, version, .. } = request.frame()?;
+        let (api, version) = (*api, *version);
+        let (_, response) = decode_response(api, version, frames::body(&bytes)).ok()?;
+        let (fetched, error) = (frames::fetched(&response), frames::error_in(&response));
+        let records = if api == ApiKey::Produce {
+            request.records.clone()
+        } else {
+            frames::ids_in(fetched.iter().copied())
+        };
+        let about = match (wire, api) {
+            _ if !records.is_empty() => About::Records,
+            (Wire::Peer(.., Lane::QuorumFetch), _) if !fetched.is_empty() => About::Cluster,
+            (Wire::Client(..), ApiKey::Fetch) if error.is_some() => About::Records,
+            (_, ApiKey::Heartbeat) if error.is_some() => About::Groups,
+            _ => frames::about(api),
+        };
+        let (to, answers) = (request.node.clone(), Some(request.id));
+        let frame = Frame { to, api, version, answers, arrives, about, error, bytes };
+        let fact = self.note(from.clone(), records, What::Frame(frame));
+        self.wires.get_mut(&wire)?.last_response = arrives.map(|_| fact.clone());
+        Some(fact)
+    }
+
+    fn stored(&mut self, world: &World, Operation { broker, op, since, cause }: Operation) -> Rc<Fact> {
+        let partition = op.log().and_then(|log| {
+            let topic = world.broker(broker)?.image().topic(log.topic_id)?;
+            Some(TopicPartition { topic: topic.name.clone(), partition: log.partition })
+        });
+        let (op, records) = match &op {
+            IoOp::Append { chunks, .. } => {
+                ("append", frames::ids_in(chunks.iter().map(|chunk| &chunk.bytes)))
+            }
+            IoOp::Read { .. } => ("read", Vec::new()),
+            IoOp::Truncate { .. } => ("truncate", Vec::new()),
+            IoOp::Rewrite { .. } => ("rewrite", Vec::new()),
+            IoOp::DeleteBefore { .. } | IoOp::DeleteLog { .. } => ("delete", Vec::new()),
+            IoOp::WriteMeta { .. } => ("state", Vec::new()),
+        };
+        self.add(Node::Broker(broker), cause, records, What::Stored { op, since, partition })
+    }
+}

@@ -1,0 +1,175 @@
+//! A stage as the page draws it. `www/js/lab/types.d.ts` has the shapes.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use tabmq::client::murmur2;
+use tabmq::protocol::marker::TxnMarker;
+use tabmq::protocol::records::decode_records;
+use tabmq::types::{BrokerId, Offset, TopicPartition};
+
+use crate::actors::{Actor, Spec};
+use crate::fact::RecordId;
+use crate::figures::{Figure, Measure};
+use crate::hosts::CUT_PERMILLE;
+use crate::ledger::{Fate, Partition};
+use crate::logs::{each_batch, known_id};
+use crate::stage::Stage;
+
+/// The cluster with its clients. Each partition has its last `cells` offsets.
+pub fn scene(stage: &Stage, cells: i64) -> Value {
+    let (controller, voters) = (stage.controller(), stage.voters());
+    let brokers = stage.hosts.ids().map(|id| {
+        let quorum = stage.lab.world.broker(id).map(|broker| broker.quorum());
+        json!({
+            "id": id, "state": stage.hosts.states[&id], "isVoter": voters.contains(&id), "isController": controller == Some(id),
+            "role": quorum.map(|quorum| quorum.role_name()), "epoch": quorum.map(|quorum| quorum.epoch()),
+        })
+    });
+    let links = stage.hosts.links.iter().map(|((from, to), link)| {
+        json!({
+            "from": from, "to": to, "cut": link.loss_permille == CUT_PERMILLE, "held": link.loses_replication,
+            "delayMs": link.delay.as_millis() as u64, "lossPercent": link.loss_permille % CUT_PERMILLE / 10,
+        })
+    });
+    let partitions = stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells));
+    json!({
+        "brokers": Value::from_iter(brokers),
+        "links": Value::from_iter(links),
+        "partitions": Value::from_iter(partitions),
+        "clients": Value::from_iter(stage.actors.iter().map(|actor| client(stage, actor))),
+    })
+}
+
+/// The ledger's figures for each producer, topic and group.
+pub fn ledger(stage: &Stage) -> Value {
+    use Measure::*;
+    let row = |name: &str, measures: &[Measure]| {
+        let of = |measure: &Measure| {
+            json!([measure, Figure { measure: *measure, subject: Some(name.to_owned()) }.of(stage)])
+        };
+        json!({ "name": name, "figures": Value::from_iter(measures.iter().map(of)) })
+    };
+    let written = [Sent, Acked, Waiting, Failed, InLog, Duplicates, Aborted, Deleted, Missing, Lost];
+    let read = [Delivered, DeliveredAgain, Processed, ProcessedAgain, Skipped, Lag];
+    let writes = |actor: &&Actor| !matches!(&actor.spec, Spec::Consumer(spec) if spec.output.is_none());
+    let topics = stage.lab.ledger.partitions.keys().filter(|tp| tp.partition.0 == 0);
+    json!({
+        "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(&actor.name, &written))),
+        "topics": Value::from_iter(topics.map(|tp| row(tp.topic.as_str(), &written))),
+        "groups": Value::from_iter(stage.lab.ledger.groups.keys().map(|group| row(group, &read))),
+    })
+}
+
+/// What is at each offset of each partition, and how often each group has processed it.
+pub fn logs(stage: &Stage) -> Value {
+    let ledger = &stage.lab.ledger;
+    let slots =
+        ledger.partitions.iter().flat_map(|(tp, known)| known.slots.iter().map(move |slot| (tp, slot)));
+    Value::from_iter(slots.filter(|(_, (_, slot))| !slot.is_deleted).map(|(tp, (offset, slot))| {
+        let entry = &ledger.records[slot.record];
+        let uses = ledger.groups.values().filter_map(|group| group.uses.get(&slot.record));
+        json!({
+            "partition": tp.to_string(), "offset": offset, "producer": entry.producer, "number": entry.number,
+            "isAborted": slot.is_aborted, "processed": uses.map(|uses| uses.processed).sum::<u32>(),
+        })
+    }))
+}
+
+/// A record's entry in the ledger; null if it was not sent yet.
+pub fn record(stage: &Stage, id: RecordId) -> Value {
+    let Some(entry) = stage.lab.ledger.records.get(id) else { return Value::Null };
+    json!({
+        "id": id, "producer": entry.producer, "number": entry.number, "key": entry.key, "content": entry.content,
+        "hash": entry.key.as_ref().map(|key| murmur2(key.as_bytes()) & i32::MAX),
+        "place": entry.place, "fate": entry.fate(stage.now()),
+    })
+}
+
+fn client(stage: &Stage, actor: &Actor) -> Value {
+    let mut client = json!(actor.status);
+    client["name"] = json!(actor.name);
+    client["topic"] = json!(actor.topic);
+    client["group"] = json!(actor.group());
+    client["working"] = json!(actor.status.working.map(|id| stage.lab.ledger.records[id].number));
+    client["hindrance"] = json!(actor.hindrance(&stage.lab));
+    if let Spec::Producer(spec) = &actor.spec {
+        client["acks"] = spec.acks.0.into();
+        let own =
+            stage.lab.ledger.records.iter().filter(|entry| entry.producer.as_ref() == Some(&actor.name));
+        let mut fates = BTreeMap::<Fate, u32>::new();
+        own.for_each(|entry| *fates.entry(entry.fate(stage.now())).or_default() += 1);
+        client["fates"] = json!(fates);
+    }
+    client
+}
+
+fn partition(stage: &Stage, tp: &TopicPartition, known: &Partition, cells: i64) -> Value {
+    let progress = |id: &BrokerId| known.progress.get(id).cloned().unwrap_or_default();
+    let end = known.replicas.iter().map(|id| progress(id).end.0).max().unwrap_or(0);
+    // The window moves in jumps, so that the eye can follow a record.
+    let jump = (cells / 4).max(1);
+    let first = Offset((end - cells + jump - 1).max(0) / jump * jump);
+    let replicas = known.replicas.iter().map(|id| {
+        let progress = progress(id);
+        json!({
+            "broker": id, "start": progress.start, "end": progress.end, "segments": progress.segments,
+            "cells": stored(stage, *id, tp, known, first.max(progress.start)),
+        })
+    });
+    let groups = stage.lab.ledger.groups.iter();
+    let committed: BTreeMap<_, _> =
+        groups.filter_map(|(name, group)| Some((name, group.committed.get(tp)?))).collect();
+    json!({
+        "topic": tp.topic, "partition": tp.partition, "leader": known.leader, "leaderEpoch": known.leader_epoch,
+        "isr": known.isr, "elr": known.elr, "highWatermark": known.offsets.high_watermark, "first": first,
+        "committed": committed, "replicas": Value::from_iter(replicas),
+    })
+}
+
+/// The records in a broker's storage, which is there while the broker is down, too.
+fn stored(
+    stage: &Stage,
+    broker: BrokerId,
+    tp: &TopicPartition,
+    known: &Partition,
+    first: Offset,
+) -> Vec<Value> {
+    let (Some(storage), Some((log, _))) = (stage.lab.world.storage(broker), known.source) else {
+        return Vec::new();
+    };
+    let (records, mut cells) = (&stage.lab.ledger.records, Vec::new());
+    for (header, batch) in
+        storage.read(log, first, usize::MAX).iter().flat_map(|chunk| each_batch(&chunk.bytes))
+    {
+        if header.last_offset() < first {
+            continue;
+        }
+        if let Some(marker) = TxnMarker::read(&header, &batch) {
+            cells.push(json!({ "offset": header.base_offset, "state": if marker.commit { "commit" } else { "abort" } }));
+            continue;
+        }
+        for record in
+            decode_records(&batch).unwrap_or_default().iter().filter(|record| record.offset >= first)
+        {
+            let slot =
+                known.slots.get(&record.offset).filter(|slot| slot.epoch == header.partition_leader_epoch);
+            let Some(id) = known_id(records, tp, record).or(slot.map(|slot| slot.record)) else { continue };
+            let entry = &records[id];
+            let state = match slot {
+                None if matches!(entry.fate(stage.now()), Fate::Lost | Fate::Missing) => "lost",
+                None => "stale",
+                Some(slot) if slot.is_aborted => "aborted",
+                Some(slot) if slot.open.is_some() || record.offset >= known.offsets.high_watermark => {
+                    "pending"
+                }
+                Some(_) => "committed",
+            };
+            cells.push(json!({
+                "offset": record.offset, "state": state, "record": id, "number": entry.number, "key": entry.key,
+                "content": entry.content,
+            }));
+        }
+    }
+    cells
+}

@@ -1,0 +1,136 @@
+//! A script: a seed, a cluster, and commands with their times.
+
+use std::rc::Rc;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tabmq::config::{BrokerConfig, Profile};
+use tabmq::types::BrokerId;
+
+use crate::command::{Broker, Configs, Time, Timed};
+use crate::input::{InputError, Read, VERSION, read, read_versioned, require, whole};
+
+pub const COMMANDS_MAX: usize = 5000;
+
+/// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing happens unasked.
+const CONFIGS: [(&str, &str); 17] = [
+    ("auto.leader.rebalance.enable", "false"),
+    ("errors.deadletterqueue.auto.create.topics.enable", "true"),
+    ("group.consumer.heartbeat.interval.ms", "300"),
+    ("group.consumer.session.timeout.ms", "2000"),
+    ("group.share.heartbeat.interval.ms", "300"),
+    ("group.share.min.heartbeat.interval.ms", "100"),
+    ("group.share.min.record.lock.duration.ms", "1000"),
+    ("group.share.record.lock.duration.ms", "2000"),
+    ("log.cleaner.backoff.ms", "1000"),
+    ("log.retention.check.interval.ms", "1000"),
+    ("offsets.topic.num.partitions", "1"),
+    ("replica.fetch.wait.max.ms", "500"),
+    ("request.timeout.ms", "2000"),
+    ("share.coordinator.state.topic.min.isr", "1"),
+    ("share.coordinator.state.topic.num.partitions", "1"),
+    ("transaction.state.log.min.isr", "1"),
+    ("transaction.state.log.num.partitions", "1"),
+];
+const REPLICATION_FACTORS: [&str; 4] = [
+    "default.replication.factor",
+    "offsets.topic.replication.factor",
+    "share.coordinator.state.topic.replication.factor",
+    "transaction.state.log.replication.factor",
+];
+
+#[derive(Debug, Clone)]
+pub struct Script {
+    pub seed: u32,
+    pub cluster: Rc<Cluster>,
+    /// Ascending by time.
+    pub commands: Vec<Rc<Timed>>,
+    /// The time at which the script was saved, in ms.
+    pub until: i32,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    #[serde(default)]
+    seed: u32,
+    cluster: Option<Value>,
+    commands: Vec<Value>,
+    #[serde(default)]
+    until: Time,
+    /// For whoever replays the file, to compare.
+    #[serde(rename = "digest")]
+    _digest: Option<String>,
+}
+
+impl Script {
+    pub fn read(json: &Value) -> Read<Self> {
+        let file: File = read_versioned(json)?;
+        let commands = file.commands.iter().enumerate().map(|(index, json)| {
+            Timed::read(json, 0).map(Rc::new).map_err(|error| error.within(&format!("commands[{index}]")))
+        });
+        Self::new(file.seed, file.cluster, commands.collect::<Read<_>>()?, file.until.0)
+    }
+
+    pub fn new(seed: u32, cluster: Option<Value>, mut commands: Vec<Rc<Timed>>, until: i32) -> Read<Self> {
+        require(commands.len() <= COMMANDS_MAX, "commands", format!("must be at most {COMMANDS_MAX}"))?;
+        let cluster = Cluster::read(cluster.unwrap_or(json!({}))).map_err(|error| error.within("cluster"))?;
+        commands.sort_by_key(|timed| timed.at);
+        Ok(Self { seed, cluster: Rc::new(cluster), commands, until })
+    }
+
+    pub fn json(&self) -> Value {
+        let commands: Vec<&Value> = self.commands.iter().map(|timed| &timed.json).collect();
+        json!({ "version": VERSION, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
+    }
+}
+
+/// The cluster at the start of a run.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Cluster {
+    #[serde(default = "whole::<3, _, _>")]
+    pub brokers: Broker,
+    voters: Option<Vec<Broker>>,
+    #[serde(default)]
+    config: Configs,
+    #[serde(skip)]
+    json: Value,
+}
+
+impl Cluster {
+    fn read(json: Value) -> Read<Self> {
+        let cluster = Self { json: json.clone(), ..read(&json)? };
+        let voters = cluster.voters();
+        let exist = voters.last().is_some_and(|last| last.0 <= cluster.brokers.0);
+        require(
+            exist && voters.is_sorted_by(|a, b| a < b),
+            "voters",
+            "must be brokers of the cluster, ascending",
+        )?;
+        cluster.config_of(BrokerId(1))?;
+        Ok(cluster)
+    }
+
+    /// By default the last three brokers: topics begin on the first ones, which lessons like to crash.
+    pub fn voters(&self) -> Vec<BrokerId> {
+        let last = self.brokers.0;
+        match &self.voters {
+            Some(voters) => voters.iter().map(|id| BrokerId(id.0)).collect(),
+            None if last < 3 => vec![BrokerId(last)],
+            None => (last - 2..=last).map(BrokerId).collect(),
+        }
+    }
+
+    pub fn config_of(&self, id: BrokerId) -> Read<BrokerConfig> {
+        let mut config = BrokerConfig::new(Profile::Lab, id, self.voters());
+        config.cluster_id = "lab".to_owned();
+        let replicas = self.brokers.0.min(3).to_string();
+        let defaults = CONFIGS.into_iter().chain(REPLICATION_FACTORS.map(|name| (name, replicas.as_str())));
+        let defaults = defaults.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        for (name, value) in defaults.chain(self.config.pairs()) {
+            config.set(&name, &value).map_err(|error| InputError::new("config", error))?;
+        }
+        Ok(config)
+    }
+}

@@ -1,0 +1,266 @@
+//! Everything that exists at one moment of a run. A copy of a stage goes on exactly as the original would.
+
+use std::rc::Rc;
+
+use tabmq::client::AdminCall;
+use tabmq::rng::Rng;
+use tabmq::sim::{Impairment, Latencies, World};
+use tabmq::types::BrokerId;
+
+use crate::actors::{Actor, Spec};
+use crate::command::{Command, Name, TIME_MAX, Timed};
+use crate::fact::{FactId, Node, Process, What, duration, instant};
+use crate::guests::{GUEST, Guests};
+use crate::hosts::{CUT_PERMILLE, Done, Hosts};
+use crate::input::{InputError, Read};
+use crate::observed::Observed;
+use crate::operator::{GROUP, OPERATOR, Operator, TOPIC, configuration, refuse};
+use crate::recorder::Cause;
+use crate::script::{Cluster, Script};
+
+/// The cluster starts this long before the run, in ms.
+const BOOT_MS: i32 = 2500;
+const BOOTS_MAX: u64 = 100;
+/// A message or a storage operation takes from this time to twice as long, in ms. So a cause and its effect on another
+/// node are never in the same ms, and a step of the clock can show each.
+const LATENCY_MS: i32 = 3;
+const CLIENTS_MAX: usize = 24;
+const RECORDS_MAX: usize = 5000;
+const FACTS_MAX: usize = 200_000;
+const FRAME_BYTES_MAX: usize = 24 << 20;
+
+#[derive(Clone)]
+pub struct Stage {
+    pub lab: Observed,
+    pub hosts: Hosts,
+    pub actors: Vec<Actor>,
+    pub operator: Operator,
+    pub guests: Guests,
+    cluster: Rc<Cluster>,
+}
+
+impl Stage {
+    /// A running cluster, 1 ms before the run begins.
+    ///
+    /// Elections are random, but the text of a lesson names brokers. So clusters are started with one seed after the
+    /// other, until the last voter wins the first election.
+    pub fn boot(script: &Script) -> Read<Self> {
+        let wanted = script.cluster.voters().pop();
+        for attempt in 0..BOOTS_MAX {
+            let mut stage = Self::new(u64::from(script.seed) * BOOTS_MAX + attempt, script.cluster.clone())?;
+            while stage.now() < -1
+                && stage.controller().is_none_or(|id| Some(id) == wanted)
+                && stage.limit().is_none()
+            {
+                stage.tick(&[]);
+            }
+            let runs = |id| stage.lab.world.broker(id).is_some_and(|broker| broker.is_running());
+            if stage.now() == -1 && stage.controller() == wanted && stage.hosts.ids().all(runs) {
+                return Ok(stage);
+            }
+        }
+        Err(InputError::new(
+            "cluster.config",
+            format!("with these configs the cluster does not start within {BOOT_MS} ms"),
+        ))
+    }
+
+    fn new(seed: u64, cluster: Rc<Cluster>) -> Read<Self> {
+        let latency = duration(LATENCY_MS);
+        let mut world = World::new(seed, instant(-BOOT_MS), Vec::new(), Latencies::default());
+        world.set_latencies(latency, Latencies { network_max: latency, storage_max: latency });
+        let (mut lab, mut hosts) = (Observed::new(world, Rng::new(!seed)), Hosts::default());
+        lab.recorder.now = -BOOT_MS;
+        for _ in 0..cluster.brokers.0 {
+            hosts.add(&mut lab, &cluster).map_err(|reason| InputError::new("cluster", reason))?;
+        }
+        lab.observe();
+        let operator = Operator::new(lab.world.ids());
+        Ok(Self { lab, hosts, actors: Vec::new(), operator, guests: Guests::default(), cluster })
+    }
+
+    pub fn now(&self) -> i32 {
+        self.lab.now()
+    }
+
+    /// The running broker that leads the quorum, unless another voter is in a later epoch.
+    pub fn controller(&self) -> Option<BrokerId> {
+        let awake = self.hosts.ids().filter(|id| self.hosts.states[id] != Process::Frozen);
+        let quorums = awake.filter_map(|id| Some((id, self.lab.world.broker(id)?.quorum())));
+        let (id, newest) = quorums.max_by_key(|(_, quorum)| (quorum.epoch(), quorum.is_leader()))?;
+        newest.is_leader().then_some(id)
+    }
+
+    /// The voters, according to the broker that knows most.
+    pub fn voters(&self) -> Vec<BrokerId> {
+        let brokers = self.hosts.ids().filter_map(|id| self.lab.world.broker(id));
+        let newest = brokers.max_by_key(|broker| broker.replayed());
+        newest.map_or_else(|| self.cluster.voters(), |broker| broker.quorum().voters().collect())
+    }
+
+    /// The limit that the run has reached, if any. It can't go on then.
+    pub fn limit(&self) -> Option<&'static str> {
+        let Observed { recorder, ledger, .. } = &self.lab;
+        let limits = [
+            (self.now() >= TIME_MAX, "time"),
+            (ledger.records.len() >= RECORDS_MAX, "records"),
+            (recorder.count >= FACTS_MAX || recorder.bytes >= FRAME_BYTES_MAX, "facts"),
+        ];
+        limits.into_iter().find_map(|(is_reached, limit)| is_reached.then_some(limit))
+    }
+
+    /// Lets one ms pass, with the commands of that ms.
+    pub fn tick(&mut self, commands: &[Rc<Timed>]) {
+        self.lab.recorder.now += 1;
+        self.run_world();
+        for timed in commands {
+            let what = What::Command { command: timed.clone() };
+            let id = self.lab.recorder.add(Node::Client(Name::of(OPERATOR)), None, Vec::new(), what).id;
+            self.lab.recorder.cause = Cause::Fact(id);
+            self.lab.reported.clear();
+            if let Err(reason) = self.carry_out(id, &timed.command) {
+                refuse(&mut self.lab, id, reason);
+            }
+            self.lab.observe();
+        }
+        self.lab.recorder.cause = Cause::Timer(Node::Client(self.operator.line.name.clone()));
+        let seeks = self.operator.act(&mut self.lab);
+        for actor in &mut self.actors {
+            self.lab.recorder.cause = Cause::Timer(Node::Client(actor.name.clone()));
+            for (name, partition, offset) in &seeks {
+                if *name == actor.name {
+                    actor.seek(&mut self.lab, *partition, *offset);
+                }
+            }
+            actor.act(&mut self.lab);
+        }
+        self.run_world();
+        self.hosts.notice_stops(&mut self.lab);
+    }
+
+    fn run_world(&mut self) {
+        let lab = &mut self.lab;
+        while lab.world.step(instant(lab.now())) {
+            lab.observe();
+            while let Some(what) = lab.world.pop_inbox() {
+                if !self.operator.line.take(lab, &what)
+                    && !self.actors.iter_mut().any(|actor| actor.take(lab, &what))
+                {
+                    self.guests.take(&what);
+                }
+            }
+        }
+    }
+
+    fn carry_out(&mut self, id: FactId, command: &Command) -> Done {
+        let Self { lab, hosts, actors, operator, guests, cluster } = self;
+        match command {
+            Command::Crash { broker } => hosts.change(lab, *broker, Process::Crashed)?,
+            Command::Stop { broker } => hosts.change(lab, *broker, Process::Stopping)?,
+            Command::Start { broker } => hosts.change(lab, *broker, Process::Running)?,
+            Command::Freeze { broker } => hosts.change(lab, *broker, Process::Frozen)?,
+            Command::RemoveBroker { broker } => hosts.change(lab, *broker, Process::Removed)?,
+            Command::AddBroker {} => hosts.add(lab, cluster)?,
+            Command::Link { from, to, cut, delay_ms, loss_percent } => {
+                let ends = (hosts.known(*from)?, hosts.known(*to)?);
+                let loss_permille = if *cut { CUT_PERMILLE } else { loss_percent.0 as u64 * 10 };
+                let faults =
+                    Impairment { delay: duration(delay_ms.0), loss_permille, loses_replication: false };
+                hosts.impair(lab, |from, to| (from, to) == ends, |link| *link = faults);
+            }
+            Command::Isolate { brokers } => {
+                let side = hosts.all_known(brokers)?;
+                hosts.impair(
+                    lab,
+                    |a, b| side.contains(&a) != side.contains(&b),
+                    |link| link.loss_permille = CUT_PERMILLE,
+                );
+            }
+            Command::HoldReplication { broker } => {
+                let held = hosts.known(*broker)?;
+                hosts.impair(lab, |a, b| a == held || b == held, |link| link.loses_replication = true);
+            }
+            Command::Heal {} => hosts.impair(lab, |_, _| true, |link| *link = Impairment::default()),
+
+            Command::Topic(spec) => {
+                let call = operator.creation(hosts, spec)?;
+                operator.call(lab, id, call);
+            }
+            Command::Partitions { topic, count } => {
+                let topics = vec![(topic.to_string(), count.0, Vec::new())];
+                operator.call(lab, id, AdminCall::CreatePartitions { topics, validate_only: false });
+            }
+            Command::ConfigureTopic { topic, config } => {
+                operator.call(lab, id, configuration(TOPIC, topic, config))
+            }
+            Command::ConfigureGroup { group, config } => {
+                operator.call(lab, id, configuration(GROUP, group, config))
+            }
+            Command::Reassign { topic, partition, on } => {
+                let moved = vec![(partition.0, Some(on.iter().map(|broker| broker.0).collect()))];
+                operator.call(
+                    lab,
+                    id,
+                    AdminCall::AlterPartitionReassignments(vec![(topic.to_string(), moved)]),
+                );
+            }
+            Command::ElectPreferred {} => {
+                operator.call(lab, id, AdminCall::ElectLeaders { unclean: false, partitions: None })
+            }
+            Command::AddVoter { broker } => {
+                let new = lab.world.broker(hosts.known(*broker)?).ok_or("a new voter must be running")?;
+                let (directory, host) = (new.quorum().directory(), format!("broker-{}", broker.0));
+                operator.call(lab, id, AdminCall::AddRaftVoter { id: broker.0, directory, host, port: 9092 });
+            }
+
+            Command::Producer(spec) => self.enter(Actor::new(Spec::Producer(spec.clone())), None)?,
+            Command::Consumer(spec) => {
+                self.enter(Actor::new(Spec::Consumer(spec.clone())), spec.output.as_ref())?
+            }
+            Command::Send { client, key, kind } => named(actors, client)?.send(lab, key.clone(), *kind)?,
+            Command::Seek { client, offset, time } => {
+                let actor = named(actors, client)?;
+                let partitions = actor.seekable()?;
+                match offset {
+                    Some(offset) => {
+                        partitions.iter().for_each(|partition| actor.seek(lab, *partition, offset.0.into()))
+                    }
+                    None => operator.look_up(lab, id, client, &actor.topic, time.unwrap_or_default().0),
+                }
+            }
+            Command::Pace { client, ms } => named(actors, client)?.status.pace_ms = ms.0,
+            Command::LoseAck { client } => named(actors, client)?.loses_ack = true,
+            Command::CrashClient { client } => named(actors, client)?.change(lab, Process::Crashed)?,
+            Command::StopClient { client } => named(actors, client)?.change(lab, Process::Stopping)?,
+            Command::StartClient { client } => named(actors, client)?.change(lab, Process::Running)?,
+
+            Command::Request { conn, broker, frame } => guests.send(lab, *conn, hosts.known(*broker)?, frame),
+            Command::HangUp { conn } => guests.hang_up(lab, *conn),
+        }
+        Ok(())
+    }
+
+    fn enter(&mut self, mut actor: Actor, output: Option<&Name>) -> Done {
+        if [OPERATOR, GUEST].contains(&&*actor.name)
+            || self.actors.iter().any(|other| other.name == actor.name)
+        {
+            return Err(format!("the name {} is taken", actor.name));
+        }
+        if self.actors.len() >= CLIENTS_MAX {
+            return Err(format!("a run has at most {CLIENTS_MAX} clients"));
+        }
+        for topic in output.into_iter().chain([&actor.topic]) {
+            if !self.operator.topics.contains(topic) && self.lab.ledger.partitions_of(topic).next().is_none()
+            {
+                return Err(format!("there is no topic {topic}"));
+            }
+        }
+        actor.change(&mut self.lab, Process::Running)?;
+        self.actors.push(actor);
+        Ok(())
+    }
+}
+
+fn named<'a>(actors: &'a mut [Actor], name: &Name) -> Done<&'a mut Actor> {
+    actors.iter_mut().find(|actor| actor.name == *name).ok_or_else(|| format!("there is no client {name}"))
+}

@@ -1,0 +1,294 @@
+//! Goes back from a fact to its cause, step by step.
+//!
+//! Each fact knows the input of its turn. That is not always the reason: the controller announces a decision when a
+//! follower's fetch has committed it, and it fences a broker because of a heartbeat that did *not* come. For such facts
+//! the rules here search the journal for what Kafka's design names as the reason.
+
+use std::rc::Rc;
+
+use serde::Serialize;
+use tabmq::event::ClusterEvent::{self, *};
+use tabmq::protocol::ApiKey;
+use tabmq::types::{BrokerId, PartitionIndex, TopicName};
+
+use crate::command::Command;
+use crate::fact::{About, Fact, FactId, Frame, Node, Process, What};
+
+const STEPS_MAX: usize = 24;
+/// The controller commits a decision within this time after its request, in ms, unless the quorum is in trouble.
+const DECISION_MS: i32 = 500;
+
+/// How a fact explains the one before it in the chain.
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Link {
+    Because,
+    /// It is the last sign of life before a timeout.
+    LastHeard,
+    /// It is the latest fault that concerns the silent node.
+    Fault,
+}
+
+type Steps<'a> = Vec<(Link, &'a Fact)>;
+
+/// The causes of a fact, the nearest first.
+pub fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
+    let mut chain: Steps<'_> = Vec::new();
+    let mut last = id;
+    while chain.len() < STEPS_MAX {
+        let steps = Past { facts: &facts[..last], fact: &facts[last], later: &facts[last..] }
+            .reason()
+            .unwrap_or_default();
+        let Some(&(link, end)) = steps.last() else { break };
+        last = end.id;
+        chain.extend(steps);
+        if matches!(link, Link::LastHeard) {
+            break;
+        }
+    }
+    chain
+}
+
+/// The latest change of a partition that elected a leader; or, without `elected`, the latest of any kind.
+pub fn last_change<'a>(
+    facts: &'a [Rc<Fact>],
+    of: &TopicName,
+    index: PartitionIndex,
+    elected: bool,
+) -> Option<&'a Fact> {
+    let found = facts.iter().rfind(|fact| match fact.event() {
+        Some(PartitionChanged { topic, partition, elected: is, leader, .. }) => {
+            (topic, *partition) == (of, index) && (!elected || *is || leader.is_none())
+        }
+        _ => false,
+    });
+    found.map(Rc::as_ref)
+}
+
+/// A fact with everything before it.
+#[derive(Clone, Copy)]
+struct Past<'a> {
+    facts: &'a [Rc<Fact>],
+    fact: &'a Fact,
+    /// For the other results of the fact's turn.
+    later: &'a [Rc<Fact>],
+}
+
+fn because(fact: Option<&Fact>) -> Option<Steps<'_>> {
+    Some(vec![(Link::Because, fact?)])
+}
+
+impl<'a> Past<'a> {
+    fn reason(self) -> Option<Steps<'a>> {
+        let node = &self.fact.node;
+        let special = match &self.fact.what {
+            What::Event { event } => self.of_event(event),
+            // A fetch or a heartbeat follows the one before it, for ever.
+            What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => return None,
+            What::Frame(frame) => self.of_frame(frame),
+            What::Lost { place, .. } => {
+                because(last_change(self.facts, &place.tp.topic, place.tp.partition, true))
+            }
+            What::Violation { .. } => because(self.in_turn(|fact| matches!(fact.what, What::Lost { .. }))),
+            What::Delivered { .. } => {
+                because(self.with_record(|fact| fact.frame().is_some_and(|frame| frame.to == *node)))
+            }
+            What::Processed { .. } => {
+                because(self.with_record(|fact| matches!(fact.what, What::Delivered { .. })))
+            }
+            What::Sent if !matches!(self.input()?.what, What::Command { .. } | What::Processed { .. }) => {
+                because(self.last(|fact| fact.node == *node && matches!(fact.what, What::Process { .. })))
+            }
+            _ => None,
+        };
+        special.or_else(|| because(self.input()))
+    }
+
+    fn of_event(self, event: &ClusterEvent) -> Option<Steps<'a>> {
+        use ApiKey::*;
+        match event {
+            PartitionChanged { topic, partition, isr, .. } => {
+                let turn = |fact: &Fact| {
+                    matches!(
+                        fact.event(),
+                        Some(
+                            BrokerFenced { .. }
+                                | BrokerUnfenced { .. }
+                                | BrokerRegistered { .. }
+                                | TopicCreated { .. }
+                        )
+                    )
+                };
+                because(self.in_turn(turn)).or_else(|| self.of_change(topic, *partition, isr))
+            }
+            PartitionRole { topic, partition, .. } => {
+                because(last_change(self.facts, topic, *partition, false))
+            }
+            Truncated { topic, partition, .. } => Some(
+                [because(self.input())?, because(last_change(self.facts, topic, *partition, true))?].concat(),
+            ),
+            BrokerFenced { id } => self.silence(&Node::Broker(*id), |frame| frame.api == BrokerHeartbeat),
+            BrokerUnfenced { id } | BrokerRegistered { id } => {
+                let asked = self.heard(&Node::Broker(*id), |frame| {
+                    matches!(frame.api, BrokerHeartbeat | BrokerRegistration)
+                });
+                let back = self.last(|fact| {
+                    matches!(command(fact), Some(Command::Heal {} | Command::Link { cut: false, .. }))
+                        || (fact.node == Node::Broker(*id)
+                            && matches!(fact.what, What::Process { state: Process::Running }))
+                });
+                Some([because(asked)?, because(back)?].concat())
+            }
+            TopicCreated { .. } | PartitionsCreated { .. } | ConfigChanged { .. } | TopicDeleted { .. } => {
+                because(self.admin_request())
+            }
+            ControllerActive { .. } => because(self.own_role(|role, _| role == "leader")),
+            QuorumRole { role: "leader", .. } => Some(
+                [because(self.input())?, because(self.own_role(|role, _| role == "candidate"))?].concat(),
+            ),
+            QuorumRole { role: "candidate" | "prospective", .. } => {
+                let Some(QuorumRole { leader, .. }) = self.own_role(|_, leader| leader.is_some())?.event()
+                else {
+                    return None;
+                };
+                self.silence(&Node::Broker((*leader)?), |frame| {
+                    frame.api == Fetch && frame.to == self.fact.node
+                })
+            }
+            QuorumRole { role: "resigned", .. } => Some(vec![(Link::Fault, self.last(is_broker_fault)?)]),
+            GroupState { group, members, .. } => {
+                let before = self
+                    .last(|fact| matches!(fact.event(), Some(GroupState { group: of, .. }) if of == group))?;
+                let Some(GroupState { members: earlier, .. }) = before.event() else { return None };
+                let gone = earlier.iter().find(|member| !members.contains(member))?;
+                self.silence(&Node::Client(crate::command::Name::of(&gone.client_id)), |_| true)
+            }
+            _ => None,
+        }
+    }
+
+    /// A change of a partition for which somebody has asked.
+    fn of_change(self, topic: &TopicName, partition: PartitionIndex, isr: &[BrokerId]) -> Option<Steps<'a>> {
+        let before = self.facts.iter().rev().find_map(|fact| match fact.event()? {
+            PartitionChanged { topic: of, partition: index, isr: was, leader, .. }
+            | PartitionRole { topic: of, partition: index, isr: was, leader, .. }
+                if (of, *index) == (topic, partition) && fact.at < self.fact.at =>
+            {
+                Some((was, Node::Broker((*leader)?)))
+            }
+            _ => None,
+        });
+        let is_recent = |fact: &&Fact| fact.at + DECISION_MS >= self.fact.at;
+        let ordered = because(self.admin_request().filter(is_recent));
+        let Some((was, leader)) = before.filter(|(was, _)| *was != isr) else { return ordered };
+        // A leader that is the controller asks without a frame.
+        let asked =
+            because(self.heard(&leader, |frame| frame.api == ApiKey::AlterPartition).filter(is_recent));
+        let fetch =
+            |frame: &Frame| frame.api == ApiKey::Fetch && frame.answers.is_none() && frame.to == leader;
+        let follower = match was.iter().find(|id| !isr.contains(id)) {
+            Some(gone) => ordered.or_else(|| self.silence(&Node::Broker(*gone), fetch)),
+            None => because(self.heard(&Node::Broker(*isr.iter().find(|id| !was.contains(id))?), fetch)),
+        };
+        Some(asked.into_iter().chain(follower).flatten().collect())
+    }
+
+    fn of_frame(self, frame: &Frame) -> Option<Steps<'a>> {
+        let is_own = |fact: &Fact| fact.node == self.fact.node;
+        match (&self.fact.node, &frame.to) {
+            // The record's send, or the end of the last attempt.
+            (Node::Client(_), _) if frame.api == ApiKey::Produce => because(self.with_record(|fact| {
+                fact.frame().map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
+            })),
+            (_, Node::Client(_)) => {
+                because(self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Committed { .. })))
+            }
+            _ if frame.answers.is_some() => {
+                because(self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Appended { .. })))
+            }
+            _ => None,
+        }
+    }
+
+    /// The last frame that got through from a node, and the fault that may have silenced the node.
+    fn silence(self, node: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<Steps<'a>> {
+        let is = |broker: &crate::command::Broker| {
+            [node, &self.fact.node].contains(&&Node::Broker(BrokerId(broker.0)))
+        };
+        let fault = self.last(|fact| match (command(fact), node) {
+            (Some(Command::Isolate { brokers }), Node::Broker(_)) => {
+                brokers.iter().any(is) || !self.is_fencing()
+            }
+            (Some(Command::Link { from, to, .. }), Node::Broker(_)) => is(from) || is(to),
+            (Some(Command::HoldReplication { .. }), Node::Broker(_)) => {
+                matches!(self.fact.event(), Some(PartitionChanged { .. }))
+            }
+            _ => fact.node == *node && matches!(fact.what, What::Process { .. }),
+        });
+        // A node that has started since has left its faults behind.
+        let fault = fault.filter(|fact| !matches!(fact.what, What::Process { state: Process::Running }));
+        let heard = self.heard(node, chosen).map(|fact| (Link::LastHeard, fact));
+        Some(heard.into_iter().chain(fault.map(|fact| (Link::Fault, fact))).collect())
+    }
+
+    fn is_fencing(self) -> bool {
+        matches!(self.fact.event(), Some(BrokerFenced { .. }))
+    }
+
+    fn admin_request(self) -> Option<&'a Fact> {
+        use ApiKey::*;
+        let changes = [
+            CreateTopics,
+            DeleteTopics,
+            CreatePartitions,
+            IncrementalAlterConfigs,
+            AlterPartitionReassignments,
+            ElectLeaders,
+        ];
+        self.last(|fact| {
+            fact.frame().is_some_and(|frame| frame.answers.is_none() && changes.contains(&frame.api))
+        })
+    }
+
+    fn own_role(self, chosen: impl Fn(&str, Option<BrokerId>) -> bool) -> Option<&'a Fact> {
+        self.last(|fact| {
+            fact.node == self.fact.node
+                && matches!(fact.event(), Some(QuorumRole { role, leader, .. }) if chosen(role, *leader))
+        })
+    }
+
+    fn heard(self, from: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<&'a Fact> {
+        let has_arrived = |frame: &Frame| frame.arrives.is_some_and(|at| at <= self.fact.at);
+        self.last(|fact| {
+            fact.node == *from && fact.frame().is_some_and(|frame| has_arrived(frame) && chosen(frame))
+        })
+    }
+
+    fn with_record(self, chosen: impl Fn(&Fact) -> bool) -> Option<&'a Fact> {
+        let record = self.fact.records.last()?;
+        self.last(|fact| fact.records.contains(record) && chosen(fact))
+    }
+
+    fn in_turn(self, chosen: impl Fn(&Fact) -> bool) -> Option<&'a Fact> {
+        let same = |fact: &&Rc<Fact>| fact.cause == self.fact.cause;
+        let turn = self.facts.iter().rev().take_while(same).chain(self.later.iter().take_while(same));
+        turn.map(Rc::as_ref).find(|fact| chosen(fact))
+    }
+
+    fn input(self) -> Option<&'a Fact> {
+        self.facts.get(self.fact.cause?).map(Rc::as_ref)
+    }
+
+    fn last(self, chosen: impl Fn(&Fact) -> bool) -> Option<&'a Fact> {
+        self.facts.iter().map(Rc::as_ref).rfind(|fact| chosen(fact))
+    }
+}
+
+fn command(fact: &Fact) -> Option<&Command> {
+    if let What::Command { command } = &fact.what { Some(&command.command) } else { None }
+}
+
+fn is_broker_fault(fact: &Fact) -> bool {
+    use Command::*;
+    matches!(command(fact), Some(Crash { .. } | Stop { .. } | Freeze { .. } | Isolate { .. } | Link { .. }))
+}

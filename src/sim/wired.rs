@@ -1,0 +1,104 @@
+//! A client's state machine, connected with the brokers of a `World`.
+
+use std::collections::BTreeMap;
+
+use crate::client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
+use crate::time::Instant;
+use crate::types::BrokerId;
+
+use super::happening::ToClient;
+use super::tap::ClientConn;
+use super::world::World;
+
+/// What a client tells the program that uses it.
+#[derive(Debug, Clone)]
+pub enum Said<Reply, Event> {
+    /// The result of a call.
+    Reply(CallId, Result<Reply, ClientError>),
+    /// An event that belongs to no call.
+    Event(Event),
+}
+
+/// See the file's head.
+#[derive(Clone)]
+pub struct Wired<C> {
+    machine: C,
+    /// The client's id for each connection, by the world's id, and the reverse.
+    by_world: BTreeMap<ClientConn, ConnId>,
+    by_client: BTreeMap<ConnId, ClientConn>,
+}
+
+impl<C: Client> Wired<C> {
+    /// A client without connections.
+    pub fn new(machine: C) -> Self {
+        Self { machine, by_world: BTreeMap::new(), by_client: BTreeMap::new() }
+    }
+
+    /// The client's state machine.
+    pub fn machine(&self) -> &C {
+        &self.machine
+    }
+
+    /// Gives the client one input, and passes its frames to the world. Returns when the client needs a `Tick`.
+    pub fn give(
+        &mut self,
+        world: &mut World,
+        input: ClientInput<C::Call>,
+        mut hear: impl FnMut(Said<C::Reply, C::Event>),
+    ) -> Option<Instant> {
+        self.machine.handle(world.now(), input);
+        loop {
+            match self.machine.poll_output() {
+                ClientOutput::Net(output) => self.carry_out(world, output),
+                ClientOutput::Reply(call, result) => hear(Said::Reply(call, result)),
+                ClientOutput::Event(event) => hear(Said::Event(event)),
+                ClientOutput::Wait(deadline) => return deadline,
+            }
+        }
+    }
+
+    /// The input for something that has arrived; `None` if it is for another client.
+    pub fn input_for(&mut self, what: &ToClient) -> Option<ClientInput<C::Call>> {
+        let conn = *self.by_world.get(&what.conn())?;
+        Some(match what {
+            ToClient::Opened(_) => ClientInput::Opened(conn),
+            ToClient::Bytes(_, bytes) => ClientInput::Bytes(conn, bytes.clone()),
+            ToClient::Closed(name) => {
+                self.by_world.remove(name);
+                self.by_client.remove(&conn);
+                ClientInput::Closed(conn)
+            }
+        })
+    }
+
+    /// Closes all connections, as the end of the client's process does.
+    pub fn hang_up(&mut self, world: &mut World) {
+        for name in std::mem::take(&mut self.by_world).into_keys() {
+            world.disconnect(name);
+        }
+        self.by_client.clear();
+    }
+
+    fn carry_out(&mut self, world: &mut World, output: NetOutput) {
+        match output {
+            NetOutput::Connect { conn, host, .. } => {
+                // A connection to any other host is refused.
+                let broker = host.strip_prefix("broker-").and_then(|id| id.parse().ok());
+                let name = world.connect(BrokerId(broker.unwrap_or(i32::MAX)));
+                self.by_world.insert(name, conn);
+                self.by_client.insert(conn, name);
+            }
+            NetOutput::Disconnect(conn) => {
+                if let Some(name) = self.by_client.remove(&conn) {
+                    self.by_world.remove(&name);
+                    world.disconnect(name);
+                }
+            }
+            NetOutput::Send { conn, bytes } => {
+                if let Some(name) = self.by_client.get(&conn) {
+                    world.send(*name, bytes);
+                }
+            }
+        }
+    }
+}
