@@ -26,7 +26,8 @@ test:           ## every test
 sim:            ## simulate one cluster and print what happened: make sim SEED=17
 	@cargo run --quiet --profile sim --bin sim -- --seed $(or $(SEED),1) --trace $(or $(LINES),1000)
 
-doc:            ## the Rust documentation, in target/doc/tabmq/
+doc:            ## the package's reference in target/doc/package/, the Rust documentation in target/doc/tabmq/
+	@scripts/api-reference.sh
 	@RUSTDOCFLAGS='-D warnings' cargo doc --no-deps --document-private-items
 
 bench:          ## the log natively, then the browser beside other stores

@@ -15,7 +15,9 @@ mkdir -p "$out"
 # The bundles contain the glue (tabmq.js). The separate file is for unbundled sources (scripts/dev.mjs) and the type checker.
 wasm-bindgen --target web --omit-default-module-path "${profile[@]:2}" --out-dir "$out" --out-name tabmq "$target/$WASM/${profile[1]}/tabmq.wasm"
 node scripts/bundle-sdk.mjs "$out"
-cp www/sdk/{package.json,README.md,*.d.ts} docs/{BUNDLERS,CONNECT,KAFKAJS,NODE,OUTBOX}.md LICENSE "$out/"
+cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,OUTBOX}.md LICENSE NOTICE "$out/"
+# In the package the examples are beside the guides (pack.sh).
+for guide in NODE TABLES; do sed 's|](\.\./examples/|](examples/|g' docs/$guide.md >"$out/$guide.md"; done
 # TypeScript wants types of their own for `require`.
 sed 's/events\.js/events.cjs/' www/sdk/index.d.ts >"$out/index.d.cts"
 cp www/sdk/events.d.ts "$out/events.d.cts"

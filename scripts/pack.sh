@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
-# Packs dist/sdk/ into dist/tabmq.tgz, from which npm installs the package. It contains the page, for `npx tabmq --ui`.
+# Packs dist/sdk/ into dist/tabmq.tgz, from which npm installs the package. It contains the page, for `npx tabmq --ui`, and the
+# examples.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-rm -rf dist/sdk/ui
+rm -rf dist/sdk/{ui,examples}
 mkdir dist/sdk/ui
 cp -R dist/{index.html,js,css,vendor} dist/sdk/ui/
 cp dist/THIRD-PARTY-LICENSES.txt dist/sdk/ui/
+tar -cf - --exclude={node_modules,venv,dist,__pycache__,.pytest_cache,package-lock.json} examples/*/ | tar -xf - -C dist/sdk
+sed 's|docs/||g' examples/README.md >dist/sdk/examples/README.md
 # npm prints the name of the file, which has the version in it.
 packed=$(npm pack --silent --pack-destination dist ./dist/sdk)
 mv "dist/$packed" dist/tabmq.tgz

@@ -55,9 +55,13 @@ impl FromJs for AdminCall {
                 validate_only: field(args, "validateOnly")?,
             },
             "fetchTopicMetadata" => AdminCall::FetchTopicMetadata(field(args, "topics")?),
-            "listOffsets" => {
-                AdminCall::ListOffsets { topic: field(args, "topic")?, timestamp: field(args, "timestamp")? }
-            }
+            "listOffsets" => AdminCall::ListOffsets {
+                topic: field(args, "topic")?,
+                timestamp: field(args, "timestamp")?,
+                partitions: field(args, "partitions")?,
+                read_committed: field::<Option<bool>>(args, "readCommitted")?.unwrap_or(false),
+            },
+            "describeLogDirs" => AdminCall::DescribeLogDirs(field(args, "id")?),
             "deleteRecords" => AdminCall::DeleteRecords {
                 topic: field(args, "topic")?,
                 partitions: field(args, "partitions")?,

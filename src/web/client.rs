@@ -23,12 +23,12 @@ use crate::client::{
     PartitionMeta, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerReply, Strategy,
     TransactionalOptions, partition_of_key,
 };
-use crate::protocol::ApiKey;
 use crate::protocol::error::wire_name;
+use crate::protocol::{ApiKey, ErrorCode};
 use crate::rng::Rng;
 use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, Generation, TopicName};
+use crate::types::{BrokerId, Generation, TopicName, TopicPartition};
 
 use super::args::{FromJs, field};
 use super::clock;
@@ -351,6 +351,14 @@ impl ProducerHost {
         }
     }
 
+    /// See `Producer::refuse_topic`. `code`: Kafka's error code.
+    #[wasm_bindgen(js_name = refuseTopic)]
+    pub fn refuse_topic(&self, topic: &str, code: i16, message: &str) {
+        let Some(error) = ErrorCode::try_from_code(code) else { return };
+        self.engine.machine.borrow_mut().refuse_topic(&TopicName::from(topic), error, message);
+        self.engine.turn();
+    }
+
     /// Resolves when a transaction is open.
     #[wasm_bindgen(js_name = beginTransaction)]
     pub async fn begin_transaction(&self) -> Result<(), JsValue> {
@@ -545,6 +553,12 @@ impl ConsumerHost {
         let assignments = FromJs::from_js(assignments)?;
         self.engine.tell_machine(ConsumerCall::Assign { generation: Generation(generation), assignments });
         Ok(())
+    }
+
+    /// See `Consumer::position`.
+    pub fn position(&self, topic: &str, partition: i32) -> Option<f64> {
+        let tp = TopicPartition::new(topic, partition);
+        self.engine.machine.borrow().position(&tp).map(|offset| offset as f64)
     }
 
     /// True if the partition is paused.

@@ -109,12 +109,22 @@ fn an_admin_manages_topics_configs_and_groups_through_any_broker() {
         let sent = send_to("x", vec![record("a", "a:1"), record("b", "b:1")], -1, None);
         rig.answer(&producer, sent, soon).unwrap();
         for (timestamp, total) in [(-1, 2), (-2, 0)] {
-            let asked = AdminCall::ListOffsets { topic: "x".to_owned(), timestamp };
+            let asked = AdminCall::ListOffsets {
+                topic: "x".to_owned(),
+                timestamp,
+                partitions: None,
+                read_committed: false,
+            };
             let Ok(AdminReply::Offsets(offsets)) = rig.answer(&admin, asked, soon) else { panic!() };
             assert_eq!(offsets.len(), 5);
             assert_eq!(offsets.iter().map(|o| o.offset.parse::<i64>().unwrap()).sum::<i64>(), total);
         }
-        let asked = AdminCall::ListOffsets { topic: "nope".to_owned(), timestamp: -1 };
+        let asked = AdminCall::ListOffsets {
+            topic: "nope".to_owned(),
+            timestamp: -1,
+            partitions: None,
+            read_committed: false,
+        };
         assert_eq!(protocol_error(rig.answer(&admin, asked, soon)), ErrorCode::UnknownTopicOrPartition);
         let Ok(AdminReply::Cluster { brokers, controller, .. }) =
             rig.answer(&admin, AdminCall::DescribeCluster, soon)

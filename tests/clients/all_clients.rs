@@ -32,7 +32,15 @@ fn every_call_ends_by_its_deadline_when_all_brokers_are_down() {
         producer.call(world, ProducerCall::Partitions(TopicName::from("third")));
         admin.call(world, AdminCall::ListGroups);
         admin.call(world, AdminCall::DescribeCluster);
-        admin.call(world, AdminCall::ListOffsets { topic: TOPIC.to_owned(), timestamp: -1 });
+        admin.call(
+            world,
+            AdminCall::ListOffsets {
+                topic: TOPIC.to_owned(),
+                timestamp: -1,
+                partitions: None,
+                read_committed: false,
+            },
+        );
         admin.call(world, AdminCall::DeleteGroups(vec!["x".to_owned()]));
         reader.consumer.call(world, ConsumerCall::Commit(vec![(TopicName::from(TOPIC), 0, 1, None)]));
         reader.consumer.call(world, ConsumerCall::Poll { batches_max: 1, wait: ms(500) });

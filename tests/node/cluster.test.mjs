@@ -171,3 +171,36 @@ test('a cluster that is closed while it starts, or is in use, rejects all calls 
   assert.deepEqual({ code, err }, { code: 0, err: '' })
   assert.deepEqual(out.trim().split('\n'), Array(4).fill('KafkaJSNonRetriableError'))
 })
+
+test("a send to a topic that can't be created fails with the reason, and its records are never written", async (t) => {
+  const kafka = (await open(t, { brokers: 1, config: { 'default.replication.factor': 3 } })).kafka({ logLevel: 0 })
+  const producer = kafka.producer()
+  const send = () => producer.send({ topic: 'orders', messages: [{ value: 'x' }] })
+  await assert.rejects(send(), {
+    type: 'INVALID_REPLICATION_FACTOR',
+    message: /'orders' can't be created.*only 1 broker/,
+  })
+  await kafka.admin().createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1 }] })
+  assert.equal((await send())[0].baseOffset, '0')
+})
+
+test('a paused leader is replaced, and is in sync again after resume', async (t) => {
+  const cluster = await open(t)
+  const kafka = cluster.kafka({ requestTimeout: 1000, logLevel: 0 })
+  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }] })
+  const partition = async () => (await admin.describeTopics({ topics: ['orders'] })).topics[0].partitions[0]
+  const send = async () => (await producer.send({ topic: 'orders', messages: [{ value: 'x' }] }))[0].baseOffset
+  await send()
+  const { leader, leaderEpoch } = await partition()
+  await cluster.pause(leader)
+  assert.equal(await send(), '1')
+  await cluster.resume(leader)
+  await until('it is in sync in a later epoch', async () => {
+    const now = await partition()
+    return now.leaderEpoch > leaderEpoch && now.isr.includes(leader)
+  })
+  assert.equal(await send(), '2', 'the request that waited at the paused broker has written nothing')
+  // The cluster must close all the same.
+  await cluster.pause(leader)
+})

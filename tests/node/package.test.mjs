@@ -1,7 +1,7 @@
 // The package as npm installs it from dist/tabmq.tgz.
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
-import { cp, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { access, cp, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,6 +25,7 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   await run('npm', ['pkg', 'set', 'type=module'], here)
   // Without a registry: kafkajs is here already.
   await run('npm', ['install', '--offline', fromRoot('dist/tabmq.tgz'), fromRoot('node_modules/kafkajs')], here)
+  await checkContents(join(folder, 'node_modules/tabmq'))
   // This process is a test, too, and Node refuses tests within tests.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined }
   const { stdout } = await run(process.execPath, ['--test'], { ...here, env }).catch((error) => error)
@@ -46,6 +47,15 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
   assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
 })
+
+/** The package has its licence, and each file that its guides link to. @param {string} folder */
+async function checkContents(folder) {
+  for (const name of ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt']) await access(join(folder, name))
+  for (const guide of (await readdir(folder, { recursive: true })).filter((name) => name.endsWith('.md'))) {
+    const text = await readFile(join(folder, guide), 'utf8')
+    for (const [, path] of text.matchAll(/\]\((?!https?:)([^)#]+)/g)) await access(join(folder, guide, '..', path))
+  }
+}
 
 /** True if nobody listens on a port of this machine. @param {number} port @returns {Promise<boolean>} */
 const isRefused = (port) =>

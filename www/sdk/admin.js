@@ -23,6 +23,7 @@ import {
   flag,
   list,
   offsetOf,
+  oneOf,
   partitionOf,
   text,
   timeOf,
@@ -37,13 +38,13 @@ const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT
 /**
  * @typedef {import('./index.js').Admin} Api what each call takes and gives is declared there
  * @typedef {{ partition: number, offset: string }[]} Offsets
- * @typedef {import('./index.js').PartitionMetadata} PartitionMetadata
  * @typedef {import('./index.js').OngoingReassignment} OngoingReassignment
  */
 /**
  * The results of the Rust client that this file converts. All others are returned as they are (src/web/admin.rs).
  * @typedef {Object} Answers
- * @property {{ name: string, internal: boolean, partitions: PartitionMetadata[] }[]} fetchTopicMetadata
+ * @property {import('./index.js').TopicDescription[]} fetchTopicMetadata
+ * @property {[topic: string, partition: number, bytes: number][]} describeLogDirs
  * @property {Offsets} listOffsets
  * @property {{ topic: string, partitions: (Offsets[0] & { metadata: string | null })[] }[]} fetchOffsets
  * @property {{ topic: string, partitions: (Offsets[0] & { lag: string | null })[] }[]} fetchShareOffsets
@@ -232,7 +233,38 @@ export class Admin {
 
   /** @type {Api['fetchTopicMetadata']} */
   async fetchTopicMetadata({ topics = undefined } = {}) {
-    return { topics: await this.#call('fetchTopicMetadata', { topics }) }
+    const found = await this.#call('fetchTopicMetadata', { topics })
+    return {
+      topics: found.map(({ name, internal, partitions }) => ({
+        name,
+        internal,
+        partitions: partitions.map(({ leaderEpoch, ...asInKafkajs }) => asInKafkajs),
+      })),
+    }
+  }
+
+  /** @type {Api['describeTopics']} */
+  async describeTopics(given = {}) {
+    return { topics: await this.#call('fetchTopicMetadata', check(given, { topics: anything })) }
+  }
+
+  /** @type {Api['listOffsets']} */
+  async listOffsets(given) {
+    const { topic, partitions, at } = check(given, {
+      topic: text,
+      partitions: anything,
+      at: by(oneOf('logStart', 'lastStable', 'highWatermark'), 'highWatermark'),
+    })
+    const asked = partitions && partitionsOf([{ topic, partitions }])[0][1]
+    if (asked?.length === 0) return []
+    const timestamp = at === 'logStart' ? -2 : -1
+    return this.#call('listOffsets', { topic, partitions: asked, timestamp, readCommitted: at === 'lastStable' })
+  }
+
+  /** @type {Api['describeLogDirs']} */
+  async describeLogDirs(broker) {
+    const found = await this.#call('describeLogDirs', { id: brokerOf(broker, 'broker') })
+    return { replicas: found.map(([topic, partition, bytes]) => ({ topic, partition, bytes })) }
   }
 
   /** @type {Api['fetchTopicOffsets']} */

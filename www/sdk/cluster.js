@@ -7,6 +7,7 @@ import { Catalog } from './catalog.js'
 import { Connections, HOST_PREFIX, PORT } from './connections.js'
 import { moveAway } from './decommission.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from './errors.js'
+import { freeze, thaw } from './freezing.js'
 import { Kafka } from './kafka.js'
 import { wholeOf } from './options.js'
 import { listen, startWorker } from './platform.js'
@@ -344,8 +345,20 @@ export class Cluster {
     this.#gone(id, 'crashed', { silent, reason: 'killed', comesBack: true })
   }
 
+  /** @param {number} id */
+  async pause(id) {
+    const worker = this.#running(id)
+    await freeze(worker, () => this.#workers.get(id) === worker)
+  }
+
+  /** @param {number} id */
+  async resume(id) {
+    thaw(this.#running(id))
+  }
+
   /** A controlled shutdown: the broker's leaderships move to other brokers first. @param {number} id */
   async stop(id) {
+    thaw(this.#running(id))
     this.#running(id).postMessage({ type: 'shutDown' })
     this.#emit({ type: 'workerState', broker: id, facts: { state: 'stopping' } })
     await this.#until(

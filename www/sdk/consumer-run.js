@@ -549,6 +549,11 @@ export class ConsumerRun {
     for (const batch of this.#inHand) batch.isPaused = this.#host.isPaused(batch.topic, batch.partition)
   }
 
+  /** @param {string} topic @param {number} partition */
+  position(topic, partition) {
+    return this.#host.position(topic, partition)
+  }
+
   /** The assigned partitions that are paused. */
   paused() {
     return Object.entries(this.#assignment)

@@ -283,6 +283,14 @@ export class Consumer {
     await this.#running().commit(checked)
   }
 
+  /**
+   * The offset below which a consumer has finished all records of a partition; -1 while it is not known.
+   * @param {Consumer} consumer @param {string} topic @param {number} partition
+   */
+  static position(consumer, topic, partition) {
+    return consumer.#runs.current?.position(topic, partition) ?? -1
+  }
+
   #running() {
     if (!this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is not running: call run first')
     return this.#runs.current

@@ -17,7 +17,7 @@ const COMMON = { timeout: by(whole(100, DAY_MS), 30000), signal: abortSignal, on
 const IMPORT = { ...COMMON, replicationFactor: by(whole(-1, 32767), -1), configEntries: by(list, []) }
 
 /**
- * @param {import('./tab.js').ClusterTab} cluster @param {string} topic @param {any} given
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {any} given
  * @returns {Promise<Record<string, Uint8Array>>}
  */
 export async function exportTopic(cluster, topic, given) {
@@ -53,7 +53,7 @@ export async function exportTopic(cluster, topic, given) {
 }
 
 /**
- * @param {import('./tab.js').ClusterTab} cluster @param {string} topic @param {Record<string, Uint8Array>} files
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {Record<string, Uint8Array>} files
  * @param {any} given
  */
 export async function importTopic(cluster, topic, files, given) {
@@ -118,7 +118,7 @@ export async function checkTopicFiles(files, given = {}) {
 
 /**
  * Runs `work` with its own admin and copier, and closes them afterwards.
- * @template T @param {import('./tab.js').ClusterTab} cluster @param {{ timeout: number }} options
+ * @template T @param {{ kafka: (options: object) => Kafka }} cluster @param {{ timeout: number }} options
  * @param {(admin: import('./admin.js').Admin, copier: import('./tabmq.js').CopierHost) => Promise<T>} work
  * @returns {Promise<T>}
  */

@@ -54,6 +54,11 @@ export interface ClusterOptions {
    * 'exclusive'.
    */
   tabs?: 'shared' | 'exclusive'
+  /**
+   * For a tab that does not share (`tabs: 'exclusive'`, or no SharedWorker). True: `createCluster` waits until the other
+   * tab has closed the cluster, or until `signal` ends the wait. Default false: it rejects with TabmqClusterInUseError.
+   */
+  wait?: boolean
   /** True: this tab becomes the owner, as with `cluster.takeOver()`. Default false. */
   takeOver?: boolean
   /** Ends the wait for the cluster, and closes it. */
@@ -164,6 +169,13 @@ export interface Cluster extends AsyncDisposable {
    * second.)
    */
   kill(id: number, options?: { silent?: boolean }): Promise<void>
+  /**
+   * In Node: freezes a broker, as a long garbage collection would. Its connections stay open, and requests wait. After
+   * `broker.session.timeout.ms` other brokers take over its partitions. Its state in `brokers()` stays 'running'.
+   */
+  pause(id: number): Promise<void>
+  /** Lets a paused broker go on, with all that it had in memory. */
+  resume(id: number): Promise<void>
   stop(id: number, options?: WaitOptions): Promise<void>
   /**
    * Resolves when the broker may lead partitions again. Rejects with TabmqStartError if its storage does not respond
@@ -443,7 +455,12 @@ export interface ConnectOptions extends KafkaOptions {
   /** As in `ClusterOptions`. */
   wasmUrl?: string | URL
 }
-export interface RemoteKafka extends Kafka, AsyncDisposable {
+export interface RemoteKafka
+  extends Kafka, Pick<Cluster, 'fetchBatches' | 'exportTopic' | 'importTopic'>, AsyncDisposable {
+  /** Clients of the same cluster with other options, such as another `clientId`. */
+  withOptions(options?: KafkaOptions): Kafka
+  /** As `cluster.lend`. After `end`, the worker's consumers stay in their groups until their sessions time out. */
+  lend(): { port: Port; end(): void }
   /** Closes all connections. Pending and later calls of the clients reject with KafkaJSNonRetriableError. */
   close(): Promise<void>
 }
@@ -609,7 +626,39 @@ export interface Kafka {
   consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>
   shareConsumer<T = any>(options: ShareConsumerOptions<T> & { decode: 'json' }): ShareConsumer<T>
   shareConsumer<T = Value>(options: ShareConsumerOptions<T>): ShareConsumer<T>
+  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See TABLES.md. */
+  table<T = any>(options: TableOptions<T> & { decode: 'json' }): Table<T>
+  table<T = Value>(options: TableOptions<T>): Table<T>
   logger(): Logger
+}
+
+export interface TableOptions<T = Value> {
+  /** It must exist. With `cleanup.policy=compact` the brokers keep the latest value of each key, however old. */
+  topic: string
+  /** A record that can't be decoded is logged and skipped. */
+  decode?: Decode<T>
+  /** Closes the table. */
+  signal?: AbortSignal
+}
+/** The state of a table at one moment. It never changes. */
+export interface TableSnapshot<T = Value> {
+  /** The latest value by key, as UTF-8 text. A value of null deletes its key. Empty until `isReady`. */
+  readonly rows: ReadonlyMap<string, T>
+  /** True when the table has read what the topic had at the start, up to the first open transaction. */
+  readonly isReady: boolean
+  /** Why the table has stopped by itself; null if it has not. */
+  readonly error: Error | null
+}
+/** A store for Svelte (`$table.rows`) and React (`useSyncExternalStore(table.subscribe, table.getSnapshot)`). */
+export interface Table<T = Value> extends AsyncDisposable {
+  /** Resolves when `isReady` becomes true. Rejects if the table stops before that. */
+  readonly ready: Promise<void>
+  /** Returns the same object until the table changes. */
+  getSnapshot: () => TableSnapshot<T>
+  /** Calls the listener at once, and after changes. Returns a function that removes the listener. */
+  subscribe: (listener: (snapshot: TableSnapshot<T>) => void) => () => void
+  /** Stops reading. The rows stay as they are. */
+  close(): Promise<void>
 }
 
 export type Bytes = string | Uint8Array | null
@@ -1100,6 +1149,13 @@ export interface PartitionMetadata {
   isr: number[]
   offlineReplicas?: number[]
 }
+export interface TopicDescription {
+  name: string
+  /** A topic that is deleted and created again gets another id. */
+  topicId: string
+  internal: boolean
+  partitions: (PartitionMetadata & { leaderEpoch: number })[]
+}
 export interface MemberDescription {
   memberId: string
   clientId: string
@@ -1239,6 +1295,16 @@ export interface Admin extends AsyncDisposable {
     topics?: string[]
   }): Promise<{ topics: { name: string; partitions: PartitionMetadata[] }[] }>
   fetchTopicOffsets(topic: string): Promise<{ partition: number; offset: string; high: string; low: string }[]>
+  /** Not in kafkajs. As `fetchTopicMetadata`, with topic ids and leader epochs. */
+  describeTopics(args?: { topics?: string[] }): Promise<{ topics: TopicDescription[] }>
+  /** Not in kafkajs. One offset of each partition, in the order of the partitions. Default: all, at 'highWatermark'. */
+  listOffsets(args: {
+    topic: string
+    partitions?: number[]
+    at?: 'logStart' | 'lastStable' | 'highWatermark'
+  }): Promise<{ partition: number; offset: string }[]>
+  /** Not in kafkajs. The size of each replica on a broker. */
+  describeLogDirs(broker: number): Promise<{ replicas: { topic: string; partition: number; bytes: number }[] }>
   /** Deletes the records below each offset (`-1`: all committed records), on every replica. Fails with OFFSET_OUT_OF_RANGE,
    *  or POLICY_VIOLATION for a topic whose cleanup.policy has no `delete`. */
   deleteTopicRecords(args: {

@@ -10,6 +10,8 @@ import { Heartbeat } from './heartbeat.js'
  *  @type {Readonly<Record<string, number>>} */
 export const COMMANDS = Object.freeze({
   kill: 10000,
+  pause: 10000,
+  resume: 10000,
   stop: 35000,
   start: 65000,
   addBroker: 65000,

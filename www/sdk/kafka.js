@@ -10,6 +10,7 @@ import { DAY_MS, anything, by, check, func, text, whole } from './options.js'
 import { Producer } from './producer.js'
 import { retryOptions } from './retry.js'
 import { ShareConsumer } from './share-consumer.js'
+import { Table } from './table.js'
 
 /**
  * What the clients of one Kafka object share.
@@ -85,6 +86,11 @@ export class Kafka {
   /** @param {import('./index.js').ShareConsumerOptions} options */
   shareConsumer(options) {
     return new ShareConsumer(this.#shared, options)
+  }
+
+  /** @param {import('./index.js').TableOptions} options */
+  table(options) {
+    return new Table(this.#shared, options)
   }
 
   logger() {

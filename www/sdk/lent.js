@@ -13,8 +13,9 @@ import { closingForMany } from './platform.js'
 /**
  * The page's end.
  * @param {{ end: import('./kafka.js').ClusterEnd, module: WebAssembly.Module, connect: (host: string, port: number,
- *   given: MessagePort) => MessagePort, ended: (leaves: boolean) => void }} parts end: the page's own clients' end of
- *   the cluster; connect: gives the worker's end of a connection to a broker; ended: the worker is gone, and its
+ *   given: MessagePort) => MessagePort | null, ended: (leaves: boolean) => void }} parts end: the page's own clients' end of
+ *   the cluster; connect: gives the worker's end of a connection to a broker, and returns a port that reports the
+ *   broker's end, or null if the connection itself reports that; ended: the worker is gone, and its
  *   members are to leave their groups, or not
  */
 export function lend({ end: cluster, module, connect, ended }) {
@@ -36,6 +37,7 @@ export function lend({ end: cluster, module, connect, ended }) {
     }
     try {
       const end = connect(message.host, message.port, ports[0])
+      if (!end) return
       end.addEventListener('message', closed)
       told.set(id, end)
     } catch {

@@ -22,6 +22,8 @@ export type ToBroker =
   /** Closes the connections of a tab or worker that has ended. */
   | { type: 'disconnectHost'; host: string }
   | { type: 'setLink'; broker: number; cut: boolean; delayMs: number; lossRatio: number }
+  /** See freezing.js. */
+  | { type: 'freeze'; state: Int32Array }
   /** Asks for a controlled shutdown. The response is `stopped`. */
   | { type: 'shutDown' }
   /** Ends the broker at once. The response is `ended`, when its storage is closed. */

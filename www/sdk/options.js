@@ -130,7 +130,7 @@ const isUrl = (value) => value === undefined || typeof value === 'string' || val
 /**
  * @type {{ name: Rule<string>, brokers: Rule<number | undefined>, profile: Rule<'kafka' | 'lab'>,
  *   storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' | 'exclusive'>,
- *   takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
+ *   wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
  *   hubUrl: Rule<string | URL | undefined> }}
  */
 const CLUSTER = {
@@ -147,6 +147,7 @@ const CLUSTER = {
     check: (v) => v !== null && typeof v === 'object',
     want: "an object of broker configs by Kafka's names",
   },
+  wait: by(flag, false),
   tabs: { default: 'shared', check: (v) => v === 'shared' || v === 'exclusive', want: "'shared' or 'exclusive'" },
   takeOver: by(flag, false),
   wasmUrl: url,

@@ -140,7 +140,7 @@ export class Ownership {
 
   /** Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment. @param {string} [why] */
   async #ownSoon(why) {
-    const signal = AbortSignal.timeout(LOCK_WAIT_MS)
+    const signal = this.#options.wait ? this.closed : AbortSignal.timeout(LOCK_WAIT_MS)
     const hold = await this.#presence.claim({ signal }).catch((error) => {
       throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
     })
@@ -516,7 +516,7 @@ export class Ownership {
   /**
    * Lets the owner carry out one of joined.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
-   *   'detach'} name
+   *   'pause' | 'resume' | 'detach'} name
    * @param {...any} args
    */
   command(name, ...args) {

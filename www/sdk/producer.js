@@ -1,4 +1,5 @@
 // A producer in kafkajs's shape.
+import { Admin } from './admin.js'
 import { asking } from './asking.js'
 import { ClientEvents, eventNames } from './client-events.js'
 import { CompressionTypes } from './constants.js'
@@ -34,6 +35,9 @@ const codecs = Object.values(CompressionTypes)
 
 /** How long records may wait for their acknowledgement until the log says so, in ms. Many tests give up after 5 s. */
 const QUIET_MS = 3000
+
+/** The errors of CreateTopics that another attempt would get, too. */
+const REFUSALS = ['INVALID_REPLICATION_FACTOR', 'INVALID_PARTITIONS', 'INVALID_TOPIC_EXCEPTION', 'POLICY_VIOLATION']
 
 /** The options of both `send` and `sendBatch`. */
 const HOW = {
@@ -173,6 +177,7 @@ export class Producer {
       if (!delay) return
       const { topic, partition, ms, error } = delay
       if (ms < QUIET_MS) return this.#watch(false, QUIET_MS - ms)
+      if (partition === null && error === 'UNKNOWN_TOPIC_OR_PARTITION') this.#checkCreation(topic)
       if (!hasSaid) {
         const place = partition === null ? topic : `${topic}-${partition}`
         this.#log.warn(
@@ -185,6 +190,25 @@ export class Producer {
     this.#watching = timer
     // In Node a timer would keep the process alive.
     if (typeof timer === 'object') timer.unref()
+  }
+
+  /**
+   * Metadata does not say why a topic was not created, but a dry run of CreateTopics does. If the controller refuses the
+   * topic, the sends that wait for it fail with that reason.
+   * @param {string} topic
+   */
+  async #checkCreation(topic) {
+    const admin = new Admin(this.#shared, { timeout: QUIET_MS })
+    try {
+      await admin.createTopics({ topics: [{ topic }], validateOnly: true })
+    } catch ({ type, code, message }) {
+      // Brokers that are fenced may be back in a moment.
+      if (!REFUSALS.includes(type) || /fenced/.test(message)) return
+      const sends = this.#sends ?? this.#closing
+      sends?.refuseTopic(topic, code, `The topic '${topic}' can't be created: ${message}`)
+    } finally {
+      admin.disconnect().catch(() => {})
+    }
   }
 
   /**

@@ -2,13 +2,16 @@
 // needs `npx tabmq pipe` (pipe.js).
 import { addressOf, placeAt } from './addresses.js'
 import { asking } from './asking.js'
+import { BatchReader } from './batches.js'
 import {
   KafkaJSConnectionError,
   KafkaJSNonRetriableError,
   KafkaJSRequestTimeoutError,
   TabmqOptionError,
 } from './errors.js'
+import { exportTopic, importTopic } from './files.js'
 import { Kafka } from './kafka.js'
+import { lend } from './lent.js'
 import { openModule } from './module.js'
 import { Pipe } from './pipe.js'
 import { closingForMany, tcp } from './platform.js'
@@ -21,6 +24,7 @@ const ANSWER_WAIT_MS = 10000
  * with the reason when it can't be.
  * @typedef {{ connect: (host: string, port: number, told: (reason: string | null) => void) => MessagePort,
  *   close: () => void }} Route
+ * @typedef {import('./kafka.js').ClusterEnd} ClusterEnd
  */
 
 /** @param {import('./index.js').ConnectOptions} given */
@@ -40,9 +44,12 @@ export async function connectKafka(given) {
   try {
     return await asking(async () => {
       const servers = brokers ?? (await /** @type {Pipe} */ (route).servers())
-      await openModule(wasmUrl)
-      const kafka = await reach(route, servers, closing.signal, options)
-      return Object.assign(kafka, { close, [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]: close })
+      const module = await openModule(wasmUrl)
+      const { kafka, end } = await reach(route, servers, closing.signal, options)
+      return Object.assign(kafka, clusterCalls(end, module, options), {
+        close,
+        [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]: close,
+      })
     }, signal)
   } catch (error) {
     await close()
@@ -66,23 +73,22 @@ async function reach(route, servers, closed, options) {
   let isReached = false
   const givingUp = new AbortController()
   const trouble = () => [...troubles].map(([address, reason]) => `${address}: ${reason}`).join('; ')
-  const kafka = new Kafka(
-    {
-      connect: (host, port) =>
-        route.connect(host, port, (reason) => {
-          const address = addressOf(host, port)
-          if (reason === null) return void troubles.delete(address)
-          if (isReached && !troubles.has(address)) kafka.logger().warn(`${address} can't be reached: ${reason}`)
-          troubles.set(address, reason)
-          if (servers.every((server) => troubles.has(server))) givingUp.abort(new KafkaJSConnectionError(trouble()))
-        }),
-      bootstrapServers: () => servers,
-      closed,
-      onRebalance: () => () => {},
-      brokersStay: () => true,
-    },
-    options,
-  )
+  /** @type {ClusterEnd} */
+  const end = {
+    connect: (host, port) =>
+      route.connect(host, port, (reason) => {
+        const address = addressOf(host, port)
+        if (reason === null) return void troubles.delete(address)
+        if (isReached && !troubles.has(address)) kafka.logger().warn(`${address} can't be reached: ${reason}`)
+        troubles.set(address, reason)
+        if (servers.every((server) => troubles.has(server))) givingUp.abort(new KafkaJSConnectionError(trouble()))
+      }),
+    bootstrapServers: () => servers,
+    closed,
+    onRebalance: () => () => {},
+    brokersStay: () => true,
+  }
+  const kafka = new Kafka(end, options)
   const admin = kafka.admin({ timeout: ANSWER_WAIT_MS, signal: givingUp.signal })
   try {
     await admin.describeCluster()
@@ -97,5 +103,48 @@ async function reach(route, servers, closed, options) {
   }
   troubles.clear()
   isReached = true
-  return kafka
+  return { kafka, end }
+}
+
+/**
+ * The calls of a cluster that need only Kafka's protocol.
+ * @param {ClusterEnd} end @param {WebAssembly.Module} module @param {object} options of the clients
+ */
+function clusterCalls(end, module, options) {
+  const kafka = (others = {}) => new Kafka(end, { ...options, ...others })
+  /** @type {BatchReader | undefined} */ let reader
+  return {
+    withOptions: kafka,
+    lend: () => lendThrough(end, module),
+    fetchBatches: async (given = {}) => (reader ??= new BatchReader(kafka())).fetch(given),
+    /** @param {string} topic */
+    exportTopic: (topic, given = {}) => exportTopic({ kafka }, topic, given),
+    /** @param {string} topic @param {Record<string, Uint8Array>} files */
+    importTopic: (topic, files, given = {}) => importTopic({ kafka }, topic, files, given),
+  }
+}
+
+/**
+ * Lends a client to a worker. This thread has the sockets, so it passes the worker's bytes on.
+ * @param {ClusterEnd} end @param {WebAssembly.Module} module
+ */
+function lendThrough(end, module) {
+  /** @type {Set<() => void>} */ const closers = new Set()
+  return lend({
+    end,
+    module,
+    connect(host, port, worker) {
+      const broker = end.connect(host, port)
+      const close = () => {
+        closers.delete(close)
+        broker.postMessage(null)
+        worker.close()
+      }
+      closers.add(close)
+      broker.onmessage = ({ data }) => worker.postMessage(data)
+      worker.onmessage = ({ data }) => (data === null ? close() : broker.postMessage(data))
+      return null
+    },
+    ended: () => closers.forEach((close) => close()),
+  })
 }

@@ -67,6 +67,11 @@ export class Sends {
     return this.#host.partitions(topic)
   }
 
+  /** Lets the sends fail that wait for a topic. @param {string} topic @param {number} code Kafka's @param {string} message */
+  refuseTopic(topic, code, message) {
+    if (this.#ended === null) this.#host.refuseTopic(topic, code, message)
+  }
+
   beginTransaction() {
     return this.#host.beginTransaction()
   }

@@ -109,6 +109,16 @@ export class ClusterTab {
     return this.#ownership.command('kill', id, options)
   }
 
+  /** @type {Api['pause']} */
+  async pause(id) {
+    return this.#ownership.command('pause', id)
+  }
+
+  /** @type {Api['resume']} */
+  async resume(id) {
+    return this.#ownership.command('resume', id)
+  }
+
   /** A controlled shutdown: the broker's leaderships move to other brokers first. @type {Api['stop']} */
   async stop(id, options = {}) {
     return changing(options, () => this.#ownership.command('stop', id))

@@ -1,6 +1,7 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
 import init, { BrokerHost } from './tabmq.js'
+import { standStill } from './freezing.js'
 import { Reserve } from './reserve.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => self.postMessage(message)
@@ -36,6 +37,9 @@ self.onmessage = async ({ data: message, ports }) => {
       break
     case 'setLink':
       host.setLink(data.broker, data.cut, data.delayMs, data.lossRatio)
+      break
+    case 'freeze':
+      standStill(data.state)
       break
     case 'shutDown':
       host.shutDown()

@@ -102,6 +102,10 @@ pub(super) fn conclude(
                     }
                 }
             }
+            Response::DescribeLogDirs(body) => {
+                check(body.error_code, None, None)?;
+                return Ok(AdminReply::Sizes(sizes_of(body)));
+            }
             Response::DeleteRecords(body) => {
                 for topic in &body.topics {
                     for partition in &topic.partitions {
@@ -370,6 +374,17 @@ fn quorum_of(body: &messages::DescribeQuorumResponse) -> Result<QuorumDescriptio
     })
 }
 
+/// Leaves out the second copy of a replica that moves to another folder.
+fn sizes_of(body: &messages::DescribeLogDirsResponse) -> Vec<(String, i32, i64)> {
+    let mut sizes = Vec::new();
+    for topic in body.results.iter().flat_map(|folder| &folder.topics) {
+        for replica in topic.partitions.iter().filter(|replica| !replica.is_future_key) {
+            sizes.push((topic.name.to_string(), replica.partition_index, replica.partition_size));
+        }
+    }
+    sizes
+}
+
 fn topics_of(body: &messages::MetadataResponse) -> Result<Vec<TopicDescription>, ClientError> {
     let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| id.0).collect();
     let mut topics = Vec::new();
@@ -383,13 +398,19 @@ fn topics_of(body: &messages::MetadataResponse) -> Result<Vec<TopicDescription>,
                 partition_error_code: partition.error_code,
                 partition_id: partition.partition_index,
                 leader: partition.leader_id.0,
+                leader_epoch: partition.leader_epoch,
                 replicas: ids(&partition.replica_nodes),
                 isr: ids(&partition.isr_nodes),
                 offline_replicas: ids(&partition.offline_replicas),
             })
             .collect();
         sort_short(&mut partitions, |a, b| a.partition_id < b.partition_id);
-        topics.push(TopicDescription { name, internal: topic.is_internal, partitions });
+        topics.push(TopicDescription {
+            name,
+            topic_id: topic.topic_id.to_string(),
+            internal: topic.is_internal,
+            partitions,
+        });
     }
     Ok(topics)
 }

@@ -84,7 +84,13 @@ pub enum AdminCall {
         topic: String,
         /// Ms since the Unix epoch, or -1 for the latest offset, -2 for the earliest.
         timestamp: i64,
+        /// `None` for all partitions.
+        partitions: Option<Vec<i32>>,
+        /// True if the latest offset is the last stable offset, not the high watermark.
+        read_committed: bool,
     },
+    /// Read the size of each replica on a broker.
+    DescribeLogDirs(i32),
     /// Delete the records below an offset.
     DeleteRecords {
         /// The topic.
@@ -214,6 +220,8 @@ pub enum AdminReply {
     Topics(Vec<TopicDescription>),
     /// Offsets by partition.
     Offsets(Vec<PartitionOffset>),
+    /// The replicas on a broker: topic, partition and size in bytes.
+    Sizes(Vec<(String, i32, i64)>),
     /// Committed offsets.
     Committed(Vec<CommittedTopic>),
     /// Describe the cluster.
@@ -249,6 +257,7 @@ pub enum AdminReply {
 #[allow(missing_docs)]
 pub struct TopicDescription {
     pub name: String,
+    pub topic_id: String,
     pub internal: bool,
     pub partitions: Vec<PartitionDescription>,
 }
@@ -261,6 +270,7 @@ pub struct PartitionDescription {
     pub partition_error_code: i16,
     pub partition_id: i32,
     pub leader: i32,
+    pub leader_epoch: i32,
     pub replicas: Vec<i32>,
     pub isr: Vec<i32>,
     pub offline_replicas: Vec<i32>,

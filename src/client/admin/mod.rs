@@ -348,7 +348,7 @@ fn given_at_once(task: &Task, now: Instant, error: &ClientError) -> bool {
 
 fn target(call: &AdminCall) -> Target {
     match call {
-        AdminCall::ListOffsets { topic, .. } => Target::Leaders(topic.clone(), None),
+        AdminCall::DescribeLogDirs(id) => Target::Broker(BrokerId(*id)),
         AdminCall::DeleteRecords { topic, partitions } => {
             Target::Leaders(topic.clone(), Some(partitions.iter().map(|(partition, _)| *partition).collect()))
         }
@@ -362,7 +362,8 @@ fn target(call: &AdminCall) -> Target {
         AdminCall::DescribeTransaction(id) | AdminCall::ForceTerminateTransaction(id) => {
             Target::Coordinator(KeyType::Transaction, id.clone())
         }
-        AdminCall::DescribeProducers { topic, partitions } => {
+        AdminCall::ListOffsets { topic, partitions, .. }
+        | AdminCall::DescribeProducers { topic, partitions } => {
             Target::Leaders(topic.clone(), partitions.clone())
         }
         AdminCall::AbortTransaction(txn) => Target::Leaders(txn.topic.clone(), Some(vec![txn.partition])),

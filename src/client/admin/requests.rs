@@ -33,13 +33,13 @@ use crate::protocol::messages::{
     self, AddRaftVoterRequest, AlterPartitionReassignmentsRequest, AlterShareGroupOffsetsRequest,
     ConsumerGroupDescribeRequest, CreatePartitionsRequest, CreateTopicsRequest, DeleteGroupsRequest,
     DeleteRecordsRequest, DeleteShareGroupOffsetsRequest, DeleteTopicsRequest, DescribeClusterRequest,
-    DescribeConfigsRequest, DescribeGroupsRequest, DescribeProducersRequest, DescribeQuorumRequest,
-    DescribeShareGroupOffsetsRequest, DescribeTransactionsRequest, ElectLeadersRequest,
-    IncrementalAlterConfigsRequest, InitProducerIdRequest, LeaveGroupRequest, ListGroupsRequest,
-    ListOffsetsRequest, ListPartitionReassignmentsRequest, ListTransactionsRequest, MetadataRequest,
-    OffsetCommitRequest, OffsetFetchRequest, RemoveRaftVoterRequest, ShareGroupDescribeRequest,
-    UnregisterBrokerRequest, WriteTxnMarkersRequest, add_raft_voter_request, describe_producers_request,
-    describe_quorum_request,
+    DescribeConfigsRequest, DescribeGroupsRequest, DescribeLogDirsRequest, DescribeProducersRequest,
+    DescribeQuorumRequest, DescribeShareGroupOffsetsRequest, DescribeTransactionsRequest,
+    ElectLeadersRequest, IncrementalAlterConfigsRequest, InitProducerIdRequest, LeaveGroupRequest,
+    ListGroupsRequest, ListOffsetsRequest, ListPartitionReassignmentsRequest, ListTransactionsRequest,
+    MetadataRequest, OffsetCommitRequest, OffsetFetchRequest, RemoveRaftVoterRequest,
+    ShareGroupDescribeRequest, UnregisterBrokerRequest, WriteTxnMarkersRequest, add_raft_voter_request,
+    describe_producers_request, describe_quorum_request,
 };
 use crate::protocol::{ErrorCode, Request, Response, StrBytes};
 
@@ -136,13 +136,15 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
             });
             MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false).into()
         }
-        AdminCall::ListOffsets { topic, timestamp } => {
+        AdminCall::DescribeLogDirs(_) => DescribeLogDirsRequest::default().with_topics(None).into(),
+        AdminCall::ListOffsets { topic, timestamp, read_committed, .. } => {
             let asked = partitions.unwrap_or_default().iter().map(|partition| {
                 ListOffsetsPartition::default().with_partition_index(*partition).with_timestamp(*timestamp)
             });
             let topic =
                 ListOffsetsTopic::default().with_name(wire_topic(topic)).with_partitions(asked.collect());
             ListOffsetsRequest::default()
+                .with_isolation_level(i8::from(*read_committed))
                 .with_replica_id(messages::BrokerId(-1))
                 .with_topics(vec![topic])
                 .into()

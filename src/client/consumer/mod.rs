@@ -163,6 +163,12 @@ impl Consumer {
         self.commits.uncommitted().collect()
     }
 
+    /// The offset below which the host has finished all records of a partition. It passes markers and aborted records,
+    /// too. `None` until it is known, and while the host has a batch of the partition.
+    pub fn position(&self, tp: &TopicPartition) -> Option<i64> {
+        self.fetcher.position(tp).filter(|_| !self.deliveries.is_busy_with(|busy| busy == tp))
+    }
+
     /// True while the host has paused the partition.
     pub fn is_paused(&self, topic: &TopicName, partition: i32) -> bool {
         self.fetcher.pauses.contains(&TopicPartition::new(topic.clone(), partition))

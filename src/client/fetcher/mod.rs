@@ -118,6 +118,12 @@ impl Fetcher {
         self.positions.contains_key(tp)
     }
 
+    /// The offset below which all records of a partition have been taken. `None` until it is known.
+    pub fn position(&self, tp: &TopicPartition) -> Option<i64> {
+        let position = self.positions.get(tp)?;
+        position.buffer.front().map(|batch| batch.offsets().0).or(position.fetch_at)
+    }
+
     /// The partitions that are read.
     pub fn partitions(&self) -> impl ExactSizeIterator<Item = &TopicPartition> {
         self.positions.keys()

@@ -41,6 +41,19 @@ impl Producer {
         self.tried.count = self.waiting.len();
     }
 
+    /// Fails the calls that wait for a topic which can't be created. Their records for that topic are never sent.
+    pub fn refuse_topic(&mut self, topic: &TopicName, error: ErrorCode, message: &str) {
+        for call in self.sends.values_mut() {
+            let before = call.unplaced.len();
+            call.unplaced.retain(|(name, _)| name != topic);
+            if call.unplaced.len() < before {
+                call.error = Some(ClientError::protocol(error, Some(message)).at(topic.as_str(), None));
+            }
+        }
+        // The next turn looks at all waiting calls again, and ends those without records.
+        self.tried = Tried::default();
+    }
+
     /// True if all records of the call are in batches.
     fn place_call(&mut self, now: Instant, id: CallId, blocked: &mut SortedSet<TopicName>) -> bool {
         let Some(mut call) = self.sends.remove(&id) else { return true };

@@ -95,6 +95,11 @@ export class Entrance {
     return `ws://${host}:${port}/${this.#command}/${this.#token}`
   }
 
+  /** The address of the page that `answer` serves. @param {string} parameter that gets the token */
+  pageUrl(parameter) {
+    return `http://${new URL(this.url).host}/?${parameter}=${this.#token}`
+  }
+
   /** Why a page may not join; null if it may. @param {import('node:http').IncomingMessage} request */
   #objection({ headers: { host, origin }, url = '' }) {
     // Programs that are no browsers have no origin, and a page that comes from here has this one.

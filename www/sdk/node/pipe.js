@@ -6,6 +6,7 @@ import { PORT_MAX } from '../listening.js'
 import { AHEAD_BYTES, Tunnel } from '../tunnel.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
 import { Entrance, isLoopback } from './entrance.js'
+import { site } from './site.js'
 import { splice } from './splice.js'
 import { socketTo } from './tcp.js'
 
@@ -15,6 +16,7 @@ const HELP = `Lets pages reach a Kafka cluster.
 
     --to ADDRESSES     brokers of the cluster; one is enough, because it names the others
     --tls              connects to the brokers with TLS
+    --ui               serves a page on the cluster: its topics, records, groups and brokers
     --host ADDRESS     the address at which pages find this command (default 127.0.0.1, which only this machine reaches)
     --page-port P      the port for that (default: a free one)
     --origin URL       a site whose pages may connect, such as https://example.com; can be repeated. Pages that come from
@@ -25,6 +27,7 @@ const HELP = `Lets pages reach a Kafka cluster.
 const OPTIONS = /** @type {const} */ ({
   to: { type: 'string' },
   tls: { type: 'boolean' },
+  ui: { type: 'boolean' },
   ...FOR_PAGES,
 })
 
@@ -54,12 +57,14 @@ export async function run(args) {
     origins,
     onRefused: (sentence) => console.error(`tabmq: a page was refused: ${sentence}`),
     onPage: (socket) => pipes.serve(socket),
+    ...(values.ui && { answer: site }),
   })
   await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
   if (!isLoopback(host))
     console.error(
       `tabmq: warning: with --host ${host}, whoever gets the address below can read and change the Kafka cluster`,
     )
+  if (values.ui) console.log(`the page is at ${entrance.pageUrl('pipe')}`)
   console.log(`the cluster has these brokers: ${reach.named.join(', ')}
 ready. Pages reach it with this address:
 

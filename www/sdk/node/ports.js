@@ -3,6 +3,9 @@
 
 /** @typedef {import('node:worker_threads').MessagePort} NodePort */
 
+/** The listener of each port: Deno has no `removeAllListeners`. @type {WeakMap<object, (data: any) => void>} */
+const listeners = new WeakMap()
+
 /**
  * The property `onmessage`. A port does not keep the process alive: see stayAlive in platform.js.
  * @type {PropertyDescriptor & ThisType<NodePort>}
@@ -10,9 +13,12 @@
 export const onmessage = {
   configurable: true,
   set(handler) {
-    this.removeAllListeners('message')
-    if (!handler) return
-    this.on('message', (data) => handler({ data }))
+    const before = listeners.get(this)
+    if (before) this.off('message', before)
+    if (!handler) return void listeners.delete(this)
+    const listener = (/** @type {any} */ data) => handler({ data })
+    listeners.set(this, listener)
+    this.on('message', listener)
     this.unref()
   },
 }
@@ -23,5 +29,7 @@ export const onmessage = {
  */
 export function hangUp(port) {
   const { emit } = /** @type {any} */ (port)
-  emit.call(port, 'message', null)
+  // Deno's `emit` passes no data.
+  if (!process.versions.deno) emit.call(port, 'message', null)
+  else port.dispatchEvent(new MessageEvent('message', { data: null }))
 }

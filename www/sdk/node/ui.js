@@ -1,14 +1,9 @@
 // `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process (../visit.js).
 import { randomUUID } from 'node:crypto'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { FarPort } from '../far-port.js'
 import { Tunnel } from '../tunnel.js'
 import { Entrance } from './entrance.js'
 import { site } from './site.js'
-
-/** The folder of the package. */
-const PACKAGE = fileURLToPath(new URL('.', import.meta.url))
 
 /**
  * Resolves with the page's address. Whoever knows it can use the cluster.
@@ -22,15 +17,13 @@ export async function serveUi(admit, closed, { host, port }) {
     origins: [],
     onRefused: () => {},
     onPage: (socket) => serve(socket, admit),
-    // The page finds the package at /sdk/.
-    answer: site({ '/sdk/': PACKAGE, '/': join(PACKAGE, 'ui') }),
+    answer: site,
   })
   await entrance.open(port)
   if (closed.aborted) entrance.close()
   closed.throwIfAborted()
   closed.addEventListener('abort', () => entrance.close())
-  const { host: place, pathname } = new URL(entrance.url)
-  return `http://${place}/?join=${pathname.split('/').at(-1)}`
+  return entrance.pageUrl('join')
 }
 
 /** @param {import('ws').WebSocket} socket @param {Parameters<typeof serveUi>[0]} admit */
