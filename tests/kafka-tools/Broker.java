@@ -1,5 +1,5 @@
-// Runs Apache Kafka with one broker, which is its own controller: Broker.java PORT FOLDER. The controller has the next port. The
-// data is in the folder, and stays there when the process ends.
+// Runs Apache Kafka with one broker, which is its own controller: Broker.java PORT FOLDER [NAME=VALUE...]. The controller has the next
+// port. The data is in the folder, and stays there when the process ends.
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,8 @@ public class Broker {
     public static void main(String[] args) throws Exception {
         int port = Integer.parseInt(args[0]);
         String file = Path.of(args[1], "server.properties").toString();
-        Files.writeString(Path.of(file), CONFIG.formatted(port, port + 1, args[1]));
+        String more = String.join("\n", java.util.List.of(args).subList(2, args.length));
+        Files.writeString(Path.of(file), CONFIG.formatted(port, port + 1, args[1]) + more);
         String[] format = {"format", "--ignore-formatted", "--cluster-id", "rodWbDbpQa2UPgQwXTuyXw", "--config", file};
         if (kafka.tools.StorageTool.execute(format, System.err) == 0) kafka.Kafka.main(new String[] {file});
     }

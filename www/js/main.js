@@ -20,13 +20,15 @@ const name = option('name') || FIRST
 try {
   app.actions = new Actions()
   app.source = app.actions.source(
-    option('join')
-      ? await joinLive(location.href)
-      : await openLive({
-          ...(await opening(name)),
-          storage: option('storage') === 'memory' ? 'memory' : 'indexeddb',
-          takeOver: option('takeOver') === 'yes',
-        }),
+    option('pipe')
+      ? await (await import('./source/kafka.js')).openKafka(String(option('pipe')))
+      : option('join')
+        ? await joinLive(location.href)
+        : await openLive({
+            ...(await opening(name)),
+            storage: option('storage') === 'memory' ? 'memory' : 'indexeddb',
+            takeOver: option('takeOver') === 'yes',
+          }),
   )
   if (option('takeOver')) history.replaceState(null, '', withoutTakeOver())
   app.store = new Store(app.source)

@@ -34,10 +34,10 @@ class Failure extends View {
   }
 
   render() {
-    const kind = option('join') ? 'far' : kindOf(this.error)
+    const kind = option('join') || option('pipe') ? 'far' : kindOf(this.error)
     const cluster = this.cluster
     return html`<section class="failure" role="alert" data-failure=${kind}>
-      <h1>${t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
+      <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
       ${kind === 'frame' ? '' : html`<p class="mono said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>

@@ -1,11 +1,12 @@
 // The views, in the order of the navigation. To add one, create a file in js/views/ that defines a custom element, and
 // add a line here, its name in both catalogues (`nav.<name>`), and an icon (a path in a box of 24). The view is loaded
 // when it is first opened, and gets the route as its properties `param` (the part after the view's name) and `query`.
+import { option } from '../app.js'
 
 /** @typedef {{ name: string, tag: string, load: () => Promise<unknown>, icon: string }} ViewRoute */
 
 /** @type {ViewRoute[]} */
-export const ROUTES = [
+const ALL = [
   {
     name: 'cluster',
     tag: 'tabmq-cluster',
@@ -57,3 +58,12 @@ export const ROUTES = [
     icon: 'M12 15V4M8 8l4-4 4 4M5 12v7h14v-7',
   },
 ]
+
+const KAFKA_CLUSTER = { tag: 'tabmq-kafka-cluster', load: () => import('../views/cluster/kafka.js') }
+
+/** A real Kafka cluster has no ring, and no experiments: they kill brokers. @type {ViewRoute[]} */
+export const ROUTES = option('pipe')
+  ? ALL.filter(({ name }) => name !== 'note').map((one) =>
+      one.name === 'cluster' ? { ...one, ...KAFKA_CLUSTER } : one,
+    )
+  : ALL

@@ -2,7 +2,7 @@
 import { html, nothing } from 'lit'
 import { View } from '../kit/view.js'
 import { openDialog } from '../kit/dialog.js'
-import { app } from '../app.js'
+import { app, option } from '../app.js'
 import { LANGUAGES, explain, lang, t } from '../i18n/index.js'
 import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { navigate, route } from '../kit/router.js'
@@ -10,6 +10,7 @@ import { stylesReady } from '../kit/styles.js'
 import { ROUTES } from './routes.js'
 import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
 import './failure.js'
+import { kafkaNote } from './kafka-note.js'
 import './full-storage.js'
 import { leaveErrors } from '../kit/toasts.js'
 import '../views/condition.js'
@@ -180,7 +181,7 @@ class Shell extends View {
             ? ''
             : html`<div class="opening">
                 <div class="pulse" aria-hidden="true"></div>
-                <p>${t('shell.opening')}</p>
+                <p>${option('pipe') ? t('kafka.opening') : t('shell.opening')}</p>
               </div>`)
         }
       </main>
@@ -198,6 +199,7 @@ class Shell extends View {
    */
   #elsewhere() {
     const role = app.source?.role
+    if (app.source?.isKafka) return kafkaNote()
     if (app.source?.isFar)
       return role === 'closed'
         ? html`<p class="elsewhere" role="status" data-note="ended">
@@ -240,6 +242,7 @@ class Shell extends View {
   #status() {
     if (this.failure) return t('shell.notStarted')
     if (this.readyMs === null) return t('shell.starting')
+    if (app.source.isKafka && app.store.sources.owner()) return t('silent.kafka')
     const brokers = app.store.brokers()
     return t('shell.up', { up: brokers.filter(({ id }) => app.store.sources.isUp(id)).length, count: brokers.length })
   }

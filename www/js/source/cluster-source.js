@@ -27,6 +27,8 @@
  *   sockets)
  * @property {(action: 'addBroker' | 'decommission') => boolean} can true if the source supports the action
  * @property {boolean} isFar true if the brokers run in Node: this page stores nothing and can't take them over
+ * @property {boolean} [isKafka] true for a cluster that tabmq does not run (kafka.js): views leave out what Kafka does
+ *   not tell its clients
  * @property {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} role whether the brokers run in this tab, in
  *   another, or nowhere
  * @property {() => Promise<void>} takeOver lets the brokers run in this tab
@@ -46,7 +48,7 @@
  * @property {() => Promise<{ usage: number, quota: number, persisted: boolean }>} storage
  * @property {() => Promise<boolean>} persist
  * @property {import('./latency.js').Latency} latency of sends of the page's producers
- * @property {() => ReturnType<import('../../sdk/index.js').Cluster['metrics']>} metrics the brokers' metrics, with
+ * @property {() => ReturnType<import('../../sdk/index.js').Cluster['metrics']>} [metrics] the brokers' metrics, with
  *   Kafka's
  *   names
  * @property {(options?: import('../../sdk/index.js').KafkaOptions) => import('../../sdk/index.js').Kafka} kafka a

@@ -12,7 +12,7 @@
 
 /**
  * The reason why a source can't report, and the time since when (ms since the epoch). Its text is `silent.<why>`.
- * @typedef {{ since: number, why: 'owner' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator',
+ * @typedef {{ since: number, why: 'owner' | 'kafka' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator',
  *   params: Record<string, any> }} Silence
  *
  * @typedef {{ voters: number[], up: number[], together: number, majority: number, spare: number,
@@ -60,6 +60,8 @@ export class Sources {
    * @param {number} at ms since the epoch
    */
   settle(at) {
+    // Kafka's controllers need not be brokers, so the page can't count its voters.
+    if (this.#store.source.isKafka) return this.#is('owner', this.#store.source.role !== 'joined', at)
     const { controller, spare } = this.quorum()
     const changes = [
       this.#is('owner', this.#store.restarting || ['waiting', 'closed'].includes(this.#store.source.role), at),
@@ -106,7 +108,7 @@ export class Sources {
   /** The silence of everything, because the tab that ran the brokers is gone. @returns {Silence | null} */
   owner() {
     const since = this.#since.get('owner')
-    return since === undefined ? null : { since, why: 'owner', params: {} }
+    return since === undefined ? null : { since, why: this.#store.source.isKafka ? 'kafka' : 'owner', params: {} }
   }
 
   /** The silence of the controller, which reports topics, leaders, the ISR and configs. @returns {Silence | null} */

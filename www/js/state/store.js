@@ -69,6 +69,7 @@ const TOUCHES = {
   offsetsCommitted: ['commits'],
   sharedRecords: ['commits'],
   transactionState: ['transactions'],
+  surveyed: ['brokers'],
   linkChanged: ['links'],
   attached: ['page'],
   detached: ['page'],

@@ -65,7 +65,11 @@ export function inWords(event, at) {
   }
   switch (event.type) {
     case 'workerState':
-      return worker(event.facts)
+      if (event.isListed === undefined) return worker(event.facts)
+      return event.isListed ? words('running', {}, 'good') : words('unlisted', {}, 'bad')
+    case 'surveyed':
+      if (event.frequent) return null
+      return event.reason ? words('unanswered', { reason }, 'bad') : words('answers', {}, 'good')
     case 'brokerState':
       return event.state === 'running' ? words('running', {}, 'good') : null
     case 'quorumRole':
@@ -115,6 +119,8 @@ export function inWords(event, at) {
         ? words('damagedOn', { place, from }, 'bad')
         : words('damaged', { place, from, to: to - 1 }, 'bad')
     case 'groupState':
+      if (event.broker === null)
+        return words('groupSeen', { group: event.group, state: event.state, count: event.members.length })
       return grouped(event, reason)
     case 'deadLettersLost':
       return words('deadLettersLost', { group: event.group, place, count: event.count, reason }, 'bad')

@@ -37,7 +37,7 @@ class Storage extends View {
   }
 
   render() {
-    if (app.source.isFar) return html`<p data-usage>${t('storage.far')}</p>`
+    if (app.source.isFar) return html`<p data-usage>${t(app.source.isKafka ? 'kafka.storage' : 'storage.far')}</p>`
     if (option('storage') === 'memory') return html`<p data-usage>${t('storage.memory')}</p>`
     if (!this.found) return html`<p class="note" role="status">${this.#said()}</p>`
     const { usage, quota, persisted } = this.found

@@ -106,7 +106,8 @@ function merged(run) {
 
 /** @param {any} event */
 function who({ broker }) {
-  if (broker === null) return html`<span class="who">${t('timeline.tabs')}</span>`
+  if (broker === null)
+    return html`<span class="who">${app.source.isKafka ? app.source.name : t('timeline.tabs')}</span>`
   return html`<a class="who" tabindex="-1" href=${hrefOf({ kind: 'broker', id: broker })}
     >${t('broker.name', { id: broker })}</a
   >`

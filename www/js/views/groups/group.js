@@ -125,7 +125,7 @@ class Group extends View {
         </details>
       </section>
       ${
-        shares
+        shares && !app.source.isKafka
           ? html`<section class="panel">
               <h2>${t('groups.inFlight')}</h2>
               <p class="hint">${t('groups.inFlightHint')}</p>

@@ -118,7 +118,7 @@ class Groups extends View {
           .empty=${emptyState(t('groups.empty'))}
         ></tabmq-table>
       </section>
-      <tabmq-tasks></tabmq-tasks>
+      ${app.source.isKafka ? '' : html`<tabmq-tasks></tabmq-tasks>`}
       <section class="panel">
         <h2>${t('groups.new')}</h2>
         <p class="hint">${t('groups.newHint')}</p>
@@ -141,12 +141,16 @@ function groupsNow(here) {
       state,
       generation,
       facts:
-        kind === 'classic'
-          ? t('groups.ofGeneration', { generation })
-          : [
-              t('groups.ofEpoch', { generation }),
-              ...(kind === 'share' ? [t('groups.held', { count: inFlight(id).acquired })] : []),
-            ].join(', '),
+        generation < 0
+          ? ''
+          : kind === 'classic'
+            ? t('groups.ofGeneration', { generation })
+            : [
+                t('groups.ofEpoch', { generation }),
+                ...(kind === 'share' && !app.source.isKafka
+                  ? [t('groups.held', { count: inFlight(id).acquired })]
+                  : []),
+              ].join(', '),
       members: members.length,
       lag: total,
       lagSilence: silence,

@@ -104,11 +104,14 @@ class LagPanel extends View {
       .filter((event) => event.type === 'groupState' && event.group === this.group)
       .map(({ at, kind, state, generation, members }) => ({
         at,
-        label: t(kind === 'classic' ? 'groups.mark.state' : 'groups.mark.stateNew', {
-          state,
-          generation,
-          count: members.length,
-        }),
+        label:
+          generation < 0
+            ? state
+            : t(kind === 'classic' ? 'groups.mark.state' : 'groups.mark.stateNew', {
+                state,
+                generation,
+                count: members.length,
+              }),
         own: false,
       }))
     const own = marksOf(this.group).map(({ at, key, params }) => ({

@@ -23,7 +23,7 @@ export const kindOf = (kind) =>
 
 /**
  * The facts that groups of a kind have: the generation of a classic group, the epochs of the others, the assignor.
- * @param {Kind} kind @param {number} generation @param {number} count of members
+ * @param {Kind} kind @param {number} generation -1 if it is not known @param {number} count of members
  * @param {import('../../../sdk/index.js').GroupDescription | null} described
  */
 export function factsOf(kind, generation, count, described) {
@@ -31,7 +31,7 @@ export function factsOf(kind, generation, count, described) {
   const isClassic = kind === 'classic'
   const assigned = described?.assignmentEpoch ?? null
   return [
-    t(isClassic ? 'groups.facts' : 'groups.factsNew', params),
+    generation < 0 ? t('kafka.members', { count }) : t(isClassic ? 'groups.facts' : 'groups.factsNew', params),
     kind === 'consumer' && assigned !== null ? t('groups.assignmentEpoch', { epoch: assigned }) : '',
     described?.protocol ?? '',
   ]

@@ -33,6 +33,7 @@ export function strip(replica, readers, colours) {
         ></i>`
   return html`<div class="offset-strip" aria-hidden="true">
     <div class="track">
+      ${replica.segments.length === 0 ? html`<i class="segment" ${span(logStart, logEnd)}></i>` : ''}
       ${blocks(replica).map(
         ({ from, to, size, active }, index) =>
           html`<i

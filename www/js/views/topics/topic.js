@@ -202,14 +202,16 @@ class Topic extends View {
           <dt>${t('topics.highWatermark')}</dt>
           <dd data-high-watermark>${number(highWatermark)}</dd>
         </div>
-        <div>
-          <dt>${t('topics.logEnd')}</dt>
-          <dd data-log-end>${number(logEnd)}</dd>
-        </div>
-        <div>
-          <dt>${t('topics.segments')}</dt>
-          <dd data-segments>${number(replica.segments.length)}</dd>
-        </div>
+        ${unlessKafka(
+          html`<div>
+              <dt>${t('topics.logEnd')}</dt>
+              <dd data-log-end>${number(logEnd)}</dd>
+            </div>
+            <div>
+              <dt>${t('topics.segments')}</dt>
+              <dd data-segments>${number(replica.segments.length)}</dd>
+            </div>`,
+        )}
         <div>
           <dt>${t('topics.bytes')}</dt>
           <dd>${bytes(replica.bytes)}</dd>
@@ -266,6 +268,7 @@ class Topic extends View {
             <b>${t('topics.partitionNumber', { partition: index })}</b>
             ${t('topics.movingText', { adding: partition.adding.join(', ') || '–', removing: partition.removing.join(', ') || '–' })}
             ${partition.adding.map((/** @type {number} */ id) => {
+              if (app.source.isKafka) return ''
               const there = partition.progress[id]
               const done = there ? Math.max(0, there.logEnd - logStart) : 0
               return html`<span class="copying"
@@ -303,6 +306,9 @@ class Topic extends View {
   }
 }
 customElements.define('tabmq-topic', Topic)
+
+/** For facts that a real Kafka does not tell its clients. @param {import('lit').TemplateResult} part */
+const unlessKafka = (part) => (app.source.isKafka ? '' : part)
 
 const notPreferred = (/** @type {Known} */ { leader, replicas, isr }) =>
   leader !== null && replicas.length > 0 && leader !== replicas[0] && isr.includes(replicas[0])
@@ -351,12 +357,14 @@ function replicasTable(partition, index, logEnd) {
         <tr>
           <th>${t('topics.broker')}</th>
           <th>${t('topics.role')}</th>
-          <th class="number">${t('topics.epoch')}</th>
-          <th class="number">${t('topics.logStart')}</th>
-          <th class="number">${t('topics.highWatermark')}</th>
-          <th class="number">${t('topics.logEnd')}</th>
-          <th class="number">${t('topics.behind')}</th>
-          <th class="number">${t('topics.segments')}</th>
+          ${unlessKafka(
+            html`<th class="number">${t('topics.epoch')}</th>
+              <th class="number">${t('topics.logStart')}</th>
+              <th class="number">${t('topics.highWatermark')}</th>
+              <th class="number">${t('topics.logEnd')}</th>
+              <th class="number">${t('topics.behind')}</th>
+              <th class="number">${t('topics.segments')}</th>`,
+          )}
           <th class="number">${t('topics.bytes')}</th>
         </tr>
       </thead>
@@ -370,16 +378,18 @@ function replicasTable(partition, index, logEnd) {
             <td>
               ${id === leader ? t('topics.role.leader') : isr.includes(id) ? t('topics.role.inSync') : html`<b class="warn">${t('topics.role.outOfSync')}</b>`}${down ? html` <b class="bad">${t('topics.down')}</b>` : ''}
             </td>
-            <td class="number">${number(there?.leaderEpoch >= 0 ? there.leaderEpoch : leaderEpoch)}</td>
+            ${unlessKafka(html`<td class="number">${number(there?.leaderEpoch >= 0 ? there.leaderEpoch : leaderEpoch)}</td>`)}
             ${
-              there
-                ? html`<td class="number">${number(there.logStart)}</td>
-                    <td class="number">${number(there.highWatermark)}</td>
-                    <td class="number">${number(there.logEnd)}</td>
-                    <td class="number">${behind ? html`<b class="warn">${number(behind)}</b>` : number(0)}</td>
-                    <td class="number">${number(there.segments.length)}</td>
-                    <td class="number">${bytes(there.bytes)}</td>`
-                : html`<td class="number" colspan="6">${t('topics.notHeard')}</td>`
+              app.source.isKafka
+                ? html`<td class="number">${there && !down ? bytes(there.bytes) : '–'}</td>`
+                : there
+                  ? html`<td class="number">${number(there.logStart)}</td>
+                      <td class="number">${number(there.highWatermark)}</td>
+                      <td class="number">${number(there.logEnd)}</td>
+                      <td class="number">${behind ? html`<b class="warn">${number(behind)}</b>` : number(0)}</td>
+                      <td class="number">${number(there.segments.length)}</td>
+                      <td class="number">${bytes(there.bytes)}</td>`
+                  : html`<td class="number" colspan="6">${t('topics.notHeard')}</td>`
             }
           </tr>`
         })}
@@ -393,9 +403,9 @@ function legend() {
   const one = (/** @type {string} */ look, /** @type {string} */ text) =>
     html`<li><i class=${look} aria-hidden="true"></i>${text}</li>`
   return html`<ul class="legend" aria-label=${t('topics.legend')}>
-    ${one('segment', t('topics.legend.segments'))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
-    ${one('watermark', t('topics.highWatermark'))}${one('uncommitted', t('topics.legend.uncommitted'))}
-    ${one('pin committed series-1', t('topics.legend.committed'))}${one('pin position series-1', t('topics.legend.position'))}
+    ${unlessKafka(one('segment', t('topics.legend.segments')))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
+    ${one('watermark', t('topics.highWatermark'))}${unlessKafka(one('uncommitted', t('topics.legend.uncommitted')))}
+    ${one('pin committed series-1', t('topics.legend.committed'))}${unlessKafka(one('pin position series-1', t('topics.legend.position')))}
   </ul>`
 }
 

@@ -105,6 +105,8 @@ function suspectsNow() {
   const { model, sources } = app.store
   /** @type {Map<string, { topic: string, partition: number }>} */
   const suspects = new Map()
+  // With an old list of transactions, a healthy one would seem to hang.
+  if (sources.owner()) return suspects
   for (const topic of model.topics.keys()) {
     for (const [partition, known] of sources.partitions(topic).entries()) {
       const offsets = known.leader === null ? null : hiddenIn(leading(known))

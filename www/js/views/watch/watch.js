@@ -108,7 +108,7 @@ class Watch extends View {
           ${chart('bytes', moved, [
             { label: t('watch.bytes.in'), show: byteRate },
             { label: t('watch.bytes.replicated'), show: byteRate },
-            { label: t('watch.bytes.out'), show: byteRate },
+            ...(app.source.isKafka ? [] : [{ label: t('watch.bytes.out'), show: byteRate }]),
           ])}
           ${chart(
             'latency',
@@ -234,7 +234,7 @@ function figuresOf(seconds, counted) {
   return {
     groups: groups.map(({ group }) => group),
     flow: read('records'),
-    bytes: read('bytesIn', 'replicated', 'bytesOut'),
+    bytes: app.source.isKafka ? read('bytesIn', 'replicated') : read('bytesIn', 'replicated', 'bytesOut'),
     latency: read('p50', 'p95', 'p99'),
     lag: [lags.at, ...groups.map(({ total }) => total)],
     isr: read('underReplicated', 'isrChanges', 'elections'),

@@ -1,0 +1,177 @@
+// Turns surveys of a Kafka cluster into the events that tabmq's own brokers would report. An event has the time of the
+// survey that found the change. A change that is undone between two surveys has no event.
+import { ClusterModel } from '../../sdk/model.js'
+
+/** @typedef {import('./survey.js').Survey} Survey */
+
+/** True if `known` lacks one of the facts. @param {any} known @param {object} facts */
+const differs = (known, facts) =>
+  Object.entries(facts).some(([name, value]) => JSON.stringify(known?.[name]) !== JSON.stringify(value))
+
+export class Changes {
+  /** The state after all events so far. */
+  model = new ClusterModel()
+  #listener
+  /** @type {Map<string, string>} */ #topicIds = new Map()
+  /** @type {Map<string, Map<string, string | null>>} */ #configs = new Map()
+
+  /** @param {(event: import('./cluster-source.js').ClusterEvent) => void} listener */
+  constructor(listener) {
+    this.#listener = listener
+  }
+
+  /** @param {Survey} survey */
+  take(survey) {
+    this.#brokers(survey)
+    const ids = new Map(survey.topics.map(({ name, topicId }) => [name, topicId]))
+    for (const [topic, id] of this.#topicIds) {
+      if (ids.get(topic) === id) continue
+      this.#configs.delete(topic)
+      this.tell('topicDeleted', { topic })
+    }
+    this.#topicIds = ids
+    for (const topic of survey.topics) {
+      this.#partitions(topic, survey)
+      this.#progress(topic, survey)
+    }
+    if (survey.configs) this.#changedConfigs(survey.configs)
+    if (survey.groups) this.#groups(survey.groups)
+    if (survey.transactions) this.#transactions(survey.transactions)
+  }
+
+  /** @param {string} type @param {object} facts `frequent: true` keeps the event out of the timeline */
+  tell(type, facts) {
+    const event = { type, broker: null, at: Date.now(), ...facts }
+    this.model.apply(event)
+    this.#listener(event)
+  }
+
+  /** Kafka lists only brokers that are not fenced. Replicas name the others. @param {Survey} survey */
+  #brokers({ brokers, topics }) {
+    const listed = brokers.map(({ nodeId }) => nodeId)
+    const named = topics.flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas))
+    for (const id of new Set([...this.model.brokers.keys(), ...listed, ...named])) {
+      const isListed = listed.includes(id)
+      const facts = { id, state: isListed ? 'running' : 'stopped', roles: ['broker'] }
+      if (differs(this.model.brokers.get(id), facts)) this.tell('workerState', { broker: id, facts, isListed })
+    }
+  }
+
+  /** @param {Survey['topics'][0]} described @param {Survey} survey */
+  #partitions({ name: topic, partitions }, { moves }) {
+    const known = [...(this.model.topics.get(topic) ?? [])]
+    if (partitions.length > known.length) {
+      const facts = { topic, partitions: partitions.length, replicationFactor: partitions[0].replicas.length }
+      this.tell(known.length === 0 ? 'topicCreated' : 'partitionsCreated', facts)
+    }
+    const moving = moves?.topics.find((one) => one.topic === topic)?.partitions
+    for (const { partitionId: partition, leader, leaderEpoch, replicas, isr } of partitions) {
+      const before = known[partition]
+      const move = moving?.find(({ partitionIndex }) => partitionIndex === partition)
+      const [adding, removing] = [move?.addingReplicas ?? [], move?.removingReplicas ?? []]
+      const facts = { leader: leader < 0 ? null : leader, leaderEpoch, replicas, isr, adding, removing }
+      // A broker that lags behind may name an earlier leader.
+      if (!differs(before, facts) || leaderEpoch < before?.leaderEpoch) continue
+      const elected = before?.leader !== facts.leader
+      this.tell('partitionChanged', {
+        topic,
+        partition,
+        ...facts,
+        partitionEpoch: 0,
+        elr: [],
+        elected,
+        frequent: !before,
+      })
+    }
+  }
+
+  /**
+   * Each replica gets its own size and the leader's offsets. Kafka tells clients no log end offset, and no offset of a
+   * follower: the views leave those out.
+   * @param {Survey['topics'][0]} described @param {Survey} survey
+   */
+  #progress({ name: topic, offsets }, { bytes }) {
+    for (const [partition, { replicas, progress }] of (this.model.topics.get(topic) ?? []).entries()) {
+      const found = offsets?.get(partition)
+      if (!found) continue
+      for (const broker of replicas) {
+        const size = bytes.get(`${broker}/${topic}-${partition}`) ?? progress[broker]?.bytes ?? 0
+        const facts = { ...found, logEnd: found.highWatermark, bytes: size }
+        if (differs(progress[broker], facts))
+          this.tell('partitionProgress', { broker, topic, partition, ...facts, frequent: true })
+      }
+    }
+  }
+
+  /** @param {NonNullable<Survey['configs']>} configs */
+  #changedConfigs(configs) {
+    for (const { topic, values } of configs) {
+      const before = this.#configs.get(topic) ?? new Map()
+      this.#configs.set(topic, values)
+      for (const name of new Set([...before.keys(), ...values.keys()]))
+        if (before.get(name) !== values.get(name)) this.tell('configChanged', { topic, name, value: values.get(name) })
+    }
+  }
+
+  /** @param {NonNullable<Survey['groups']>} groups */
+  #groups(groups) {
+    const names = new Set(groups.map(({ groupId }) => groupId))
+    for (const [group, { kind }] of this.model.groups)
+      if (!names.has(group)) this.tell('groupState', { group, kind, state: 'Dead', generation: -1, members: [] })
+    for (const found of groups) {
+      const { groupId: group, groupType: kind, state, groupEpoch } = found
+      const members = found.members.map(({ memberId, clientId, clientHost, groupInstanceId }) => ({
+        id: memberId,
+        clientId,
+        host: clientHost,
+        isStatic: groupInstanceId !== null,
+      }))
+      // Kafka tells the generation of a classic group to its members only.
+      const facts = { kind, state, generation: groupEpoch ?? -1, members }
+      if (differs(this.model.groups.get(group), facts)) this.tell('groupState', { group, ...facts })
+      this.#offsets(found)
+    }
+  }
+
+  /** @param {NonNullable<Survey['groups']>[0]} found */
+  #offsets({ groupId: group, groupType, offsets }) {
+    const known = this.model.groups.get(group)
+    for (const { topic, partitions } of offsets) {
+      for (const { partition, offset: text, lag } of partitions) {
+        const [offset, place] = [Number(text), `${topic}-${partition}`]
+        const event = { group, topic, partition, frequent: true }
+        if (offset < 0) continue
+        if (groupType !== 'share') {
+          if (known?.committed[place] !== offset) this.tell('offsetsCommitted', { ...event, offset })
+          continue
+        }
+        const [replica] = Object.values(this.model.topics.get(topic)?.[partition]?.progress ?? {})
+        const end = replica?.highWatermark ?? offset
+        const facts = { start: offset, end, finished: Number(lag) < 0 ? 0 : Math.max(0, end - offset - Number(lag)) }
+        if (differs(known?.shared[place], facts))
+          this.tell('sharedRecords', { ...event, ...facts, leaderEpoch: 0, acquired: 0, held: [], returned: [] })
+      }
+    }
+  }
+
+  /** @param {NonNullable<Survey['transactions']>} transactions */
+  #transactions(transactions) {
+    const ids = new Set(transactions.map(({ transactionalId }) => transactionalId))
+    for (const id of this.model.transactions.keys())
+      if (!ids.has(id)) this.tell('transactionState', { id, state: 'Dead', frequent: true })
+    for (const { transactionalId: id, ...found } of transactions) {
+      const facts = {
+        state: found.state,
+        producerId: found.producerId,
+        epoch: found.producerEpoch,
+        partitions: found.topics.flatMap(({ topic, partitions }) =>
+          partitions.map((partition) => ({ topic, partition })),
+        ),
+        startedAt: found.transactionStartTimeMs ?? undefined,
+        timeoutMs: found.transactionTimeoutMs,
+      }
+      if (differs(this.model.transactions.get(id), facts))
+        this.tell('transactionState', { id, ...facts, frequent: true })
+    }
+  }
+}
