@@ -12,6 +12,8 @@ import { serve } from '../../scripts/serve.mjs'
 import { CHROMIUM, fromRoot } from './harness.mjs'
 
 const EDITOR = 'vendor/codemirror.js'
+/** No visitor of the site loads these files: only the page of `npx tabmq pipe --ui` does. */
+const FOR_KAFKA = /^js\/(source\/(kafka|survey|changes)|views\/cluster\/kafka)\.js$/
 /** The files of the package that the page loads. The others are for other sites, for Node and for development. */
 const PACKAGE = ['index.js', 'model.js', 'archive.js', 'tabmq_bg.wasm'].map((name) => `sdk/${name}`)
 
@@ -20,6 +22,7 @@ export async function weigh() {
   const weights = { page: 0, libraries: 0, editor: 0, package: 0 }
   for (const name of await readdir(fromRoot('dist'), { recursive: true })) {
     if (!/\.(js|css|html|wasm)$/.test(name) || (name.startsWith('sdk/') && !PACKAGE.includes(name))) continue
+    if (FOR_KAFKA.test(name)) continue
     const part =
       name === EDITOR
         ? 'editor'
