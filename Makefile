@@ -23,8 +23,12 @@ test:           ## every test
 	@scripts/setup.sh test
 	@scripts/test.sh
 
-sim:            ## simulate one cluster and print what happened: make sim SEED=17
+sim:            ## simulate one cluster and print what happened: make sim SEED=17; or a run of the Lab: make sim RUN=run.json
+ifdef RUN
+	@cargo run --quiet --profile sim --package tabmq-lab -- "$(RUN)"
+else
 	@cargo run --quiet --profile sim --bin sim -- --seed $(or $(SEED),1) --trace $(or $(LINES),1000)
+endif
 
 doc:            ## the package's reference in target/doc/package/, the Rust documentation in target/doc/tabmq/
 	@scripts/api-reference.sh

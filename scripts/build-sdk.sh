@@ -12,10 +12,10 @@ profile=(release release --remove-name-section --remove-producers-section)
 if [ "${TABMQ_DEV-}" = 1 ]; then profile=(dev debug); fi
 cargo build --profile "${profile[0]}" --target $WASM --lib
 mkdir -p "$out"
-# The bundles contain the glue (tabmq.js). The separate file is for unbundled sources (scripts/dev.mjs) and the type checker.
+# The bundles contain the glue (tabmq.js). The separate file is for tests of unbundled sources and the type checker.
 wasm-bindgen --target web --omit-default-module-path "${profile[@]:2}" --out-dir "$out" --out-name tabmq "$target/$WASM/${profile[1]}/tabmq.wasm"
 node scripts/bundle-sdk.mjs "$out"
-cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,OUTBOX}.md LICENSE NOTICE "$out/"
+cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,LAB,OUTBOX}.md LICENSE NOTICE "$out/"
 # In the package the examples are beside the guides (pack.sh).
 for guide in NODE TABLES; do sed 's|](\.\./examples/|](examples/|g' docs/$guide.md >"$out/$guide.md"; done
 # TypeScript wants types of their own for `require`.

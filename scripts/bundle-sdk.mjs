@@ -7,6 +7,7 @@
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
 //   ui.js       serves the page in ui/, for `cluster.ui()`
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
+//   elements.js   <tabmq-lab> and <tabmq-cluster>
 //   model.js and archive.js   other parts that only the page (www/js) uses
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
@@ -127,5 +128,6 @@ await bundle('inline.js', {
       .join(''),
   },
 })
+await bundle('elements.js', { format: 'esm' })
 await bundle('model.js', { format: 'esm' })
 await bundle('archive.js', { format: 'esm', external: ['fflate'] })

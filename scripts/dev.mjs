@@ -42,11 +42,13 @@ function onChange(folders, changed) {
   }
 }
 
-if (!((await run('copy-libraries.sh')) && (await run('build-sdk.sh')))) process.exit(1)
-const site = { '/': [`${root}www`, `${root}dist-dev`] }
+const buildWasm = async () => (await run('build-sdk.sh')) && run('build-lab.sh')
+if (!((await run('copy-libraries.sh')) && (await buildWasm()))) process.exit(1)
+// The package is served bundled, because its sources import libraries by name.
+const site = { '/': [`${root}www`, `${root}dist-dev`], '/sdk/': `${root}dist-dev/sdk` }
 const { url, reload } = await serve({ mounts: site, port, reloads: true }).catch((error) => refuse(error, port, 'dev'))
-onChange(['src', 'Cargo.toml'], async () => {
-  if (await run('build-sdk.sh')) reload()
+onChange(['src', 'lab/src', 'www/sdk', 'Cargo.toml'], async () => {
+  if (await buildWasm()) reload()
 })
 onChange(['www'], async () => reload())
 console.log(`tabmq is at ${url}; it reloads after each change (Ctrl-C stops it)`)

@@ -48,10 +48,10 @@ function write(path, packages) {
  *   targets: { kind: string[] }[] }} Crate
  */
 
-/** The crates in the wasm: tabmq's run-time dependencies, direct and indirect. */
-function crates() {
+/** The crates in a wasm: the run-time dependencies of one of ours, direct and indirect. @param {string} crate */
+function crates(crate) {
   const args = ['metadata', '--format-version=1', '--locked', '--filter-platform=wasm32-unknown-unknown']
-  /** @type {{ packages: Crate[], resolve: { root: string, nodes: Node[] } }} */
+  /** @type {{ packages: Crate[], resolve: { nodes: Node[] } }} */
   const metadata = JSON.parse(execFileSync('cargo', args, { cwd: root, maxBuffer: 1 << 28, encoding: 'utf8' }))
   const nodes = new Map(metadata.resolve.nodes.map((node) => [node.id, node]))
   const isMacro = (/** @type {Crate} */ { targets }) => targets.some(({ kind }) => kind.includes('proc-macro'))
@@ -65,10 +65,9 @@ function crates() {
     const runs = needed.filter(({ pkg, dep_kinds }) => !macros.has(pkg) && dep_kinds.some(({ kind }) => kind === null))
     for (const { pkg } of runs) visit(pkg)
   }
-  visit(metadata.resolve.root)
-  found.delete(metadata.resolve.root)
+  for (const { id, name } of metadata.packages) if (name === crate) visit(id)
   return metadata.packages
-    .filter(({ id }) => found.has(id))
+    .filter(({ id, name }) => found.has(id) && !name.startsWith('tabmq'))
     .map(({ name, license, manifest_path, repository }) => ({
       name,
       licence: license,
@@ -91,5 +90,5 @@ function libraries(names) {
   return [...found.values()]
 }
 
-write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates(), ...libraries(PACKAGE)])
-write(join(out, 'THIRD-PARTY-LICENSES.txt'), libraries(PAGE))
+write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates('tabmq'), ...libraries(PACKAGE)])
+write(join(out, 'THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-lab'), ...libraries(PAGE)])

@@ -26,6 +26,7 @@ step_js() {
   node_modules/.bin/eslint .
   # The types of the wasm glue come from any build.
   [ -f dist/sdk/tabmq.d.ts ] || TABMQ_DEV=1 scripts/build-sdk.sh
+  [ -f dist/lab/lab.d.ts ] || scripts/build-lab.sh
   node_modules/.bin/tsc --project tsconfig.json
   node_modules/.bin/tsc --project tests/tsconfig.json
   # The package's types, checked with the strict settings of an app.

@@ -9,10 +9,12 @@ import { FIRST, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
 import { hindranceOfChanges } from './state/hindrances.js'
 import { Store } from './state/store.js'
+import { isEmbedded } from './shell/embedded.js'
 import './shell/shell.js'
 
 applySettings()
 const shell = /** @type {any} */ (document.querySelector('tabmq-shell'))
+await shell.clusterNeeded
 const started = performance.now()
 
 const name = option('name') || FIRST
@@ -26,7 +28,7 @@ try {
         ? await joinLive(location.href)
         : await openLive({
             ...(await opening(name)),
-            storage: option('storage') === 'memory' ? 'memory' : 'indexeddb',
+            storage: isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb',
             takeOver: option('takeOver') === 'yes',
           }),
   )

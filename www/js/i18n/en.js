@@ -1,6 +1,9 @@
 // English. ko.js has the same keys with the same parameters; tests/browser/i18n.test.mjs checks it. A language is one
 // file, so that a translator has all of it and nothing else.
+import lab from './lab/en.js'
+
 export default {
+  ...lab,
   'shell.title': 'tabmq: a Kafka-compatible cluster in this tab',
   'shell.skip': 'Skip to the content',
   'shell.cluster': 'Cluster',

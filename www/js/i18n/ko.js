@@ -1,6 +1,9 @@
 // 한국어. 카프카의 용어는 그대로 두고, 처음 나오는 곳에 우리말 표기를 함께 적는다. 키는 en.js와 같다.
 // 한 언어는 한 파일이다. 옮기는 사람이 전체를 한 곳에서 본다.
+import lab from './lab/ko.js'
+
 export default {
+  ...lab,
   'shell.title': 'tabmq: 이 탭 안에서 돌아가는 카프카 호환 클러스터',
   'shell.skip': '본문으로 건너뛰기',
   'shell.cluster': '클러스터',

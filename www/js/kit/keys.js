@@ -31,6 +31,8 @@ function pressed(event) {
   if (!enabled || event.ctrlKey || event.metaKey || event.altKey || event.isComposing || types(event.composedPath()[0]))
     return
   if (document.querySelector('dialog[open]')) return
+  // Space presses a button that has the focus.
+  if (event.key === ' ' && document.activeElement?.matches('button, summary')) return
   const found = keys.findLast(({ key }) => key === event.key)
   if (!found) return
   event.preventDefault()
@@ -55,7 +57,7 @@ export function showKeys() {
           ${keys.map(
             ({ key, label }) =>
               html`<div>
-                <dt><kbd>${key}</kbd></dt>
+                <dt><kbd>${{ ' ': t('keys.space'), ArrowLeft: '←', ArrowRight: '→' }[key] ?? key}</kbd></dt>
                 <dd>${label()}</dd>
               </div>`,
           )}

@@ -3,7 +3,10 @@
 // when it is first opened, and gets the route as its properties `param` (the part after the view's name) and `query`.
 import { option } from '../app.js'
 
-/** @typedef {{ name: string, tag: string, load: () => Promise<unknown>, icon: string }} ViewRoute */
+/**
+ * @typedef {{ name: string, tag: string, load: () => Promise<unknown>, icon: string, isSimulated?: boolean }} ViewRoute
+ *   isSimulated: the view has the Lab's brokers, and needs no open cluster
+ */
 
 /** @type {ViewRoute[]} */
 const ALL = [
@@ -49,6 +52,20 @@ const ALL = [
     tag: 'tabmq-note',
     load: () => import('../views/note.js'),
     icon: 'M12 6c-2-1.5-5-2-8-1.5v13c3-.5 6 0 8 1.5 2-1.5 5-2 8-1.5v-13c-3-.5-6 0-8 1.5zM12 6v13',
+  },
+  {
+    name: 'lessons',
+    tag: 'tabmq-lessons',
+    load: () => import('../views/lessons/lessons.js'),
+    icon: 'M2 9l10-5 10 5-10 5zM6 11v5c3 3 9 3 12 0v-5',
+    isSimulated: true,
+  },
+  {
+    name: 'lab',
+    tag: 'tabmq-lab',
+    load: () => import('../views/lab/lab.js'),
+    icon: 'M9 3h6M10 3v6l-5 10a1 1 0 0 0 1 2h12a1 1 0 0 0 1-2L14 9V3M7.5 15h9',
+    isSimulated: true,
   },
   { name: 'code', tag: 'tabmq-code', load: () => import('../views/code.js'), icon: 'M9 6l-6 6 6 6M15 6l6 6-6 6' },
   {

@@ -9,6 +9,7 @@ import { navigate, route } from '../kit/router.js'
 import { stylesReady } from '../kit/styles.js'
 import { ROUTES } from './routes.js'
 import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
+import { embed, isEmbedded } from './embedded.js'
 import './failure.js'
 import { kafkaNote } from './kafka-note.js'
 import './full-storage.js'
@@ -37,6 +38,11 @@ class Shell extends View {
   #views = new Map()
   #shown = ''
   /** The name in the address if no view has it. */ #unknown = ''
+  /** True while a view of the Lab is shown. The open cluster's state would be misleading beside it. */
+  #isSimulated = false
+  /** @type {(value?: unknown) => void} */ #needCluster = () => {}
+  /** Resolves when a view needs the cluster. A link to a lesson starts no brokers, and needs no storage. */
+  clusterNeeded = new Promise((resolve) => (this.#needCluster = resolve))
   #takingOver = false
   #takeOverFailure = ''
 
@@ -57,7 +63,7 @@ class Shell extends View {
     }
     addEventListener('hashchange', changed)
     this.own(() => removeEventListener('hashchange', changed))
-    ROUTES.forEach(({ name }, index) =>
+    ROUTES.filter(({ isSimulated }) => !isSimulated).forEach(({ name }, index) =>
       addKey({
         key: String((index + 1) % 10),
         label: () => t('keys.goTo', { view: t(`nav.${name}`) }),
@@ -66,6 +72,8 @@ class Shell extends View {
     )
     addKey({ key: 'p', label: () => t('keys.pause'), run: () => this.#pause() })
     addKey({ key: 't', label: () => t('keys.theme'), run: () => this.#nextTheme() })
+    if (isEmbedded) embed(this)
+    this.#show(false)
   }
 
   /** Shows the views, because the cluster is open. @param {number} ms */
@@ -73,7 +81,7 @@ class Shell extends View {
     this.readyMs = ms
     this.own(app.store.watch(['page', 'held', 'brokers'], () => this.requestUpdate()))
     if (route().name === '') history.replaceState(null, '', '#/cluster')
-    return this.#show(false)
+    return this.#isSimulated ? undefined : this.#show(false)
   }
 
   render() {
@@ -87,7 +95,7 @@ class Shell extends View {
         }}
         >${t('shell.skip')}</a
       >
-      <header class="bar">
+      <header class="bar ${this.#isSimulated ? 'simulated' : ''}">
         <a class="brand" href="#/cluster"
           ><svg viewBox="0 0 32 32" aria-hidden="true">
             <path class="edge" d="M16 7 7 24h18z"></path>
@@ -170,11 +178,7 @@ class Shell extends View {
         </ul>
       </nav>
       <main id="main" tabindex="-1">
-        ${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
-        ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
-        ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
-        ${this.#elsewhere()}
-        ${this.readyMs === null ? '' : html`<tabmq-condition></tabmq-condition><tabmq-full-storage></tabmq-full-storage>`}
+        ${this.#isSimulated ? '' : this.#notices()}
         ${
           this.#view ??
           (this.failure
@@ -187,6 +191,15 @@ class Shell extends View {
       </main>
       <footer><p>${t('shell.trademark')}</p></footer>
       <tabmq-toasts></tabmq-toasts>`
+  }
+
+  /** What stands above each view of the open cluster. */
+  #notices() {
+    return html`${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
+    ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
+    ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
+    ${this.#elsewhere()}
+    ${this.readyMs === null ? '' : html`<tabmq-condition></tabmq-condition><tabmq-full-storage></tabmq-full-storage>`}`
   }
 
   updated() {
@@ -249,10 +262,14 @@ class Shell extends View {
 
   /** Shows the view that the address names. @param {boolean} focus */
   async #show(focus) {
-    if (this.readyMs === null) return
     const { name, param, query } = route()
     const known = ROUTES.find((one) => one.name === name)
     const found = known ?? ROUTES[0]
+    if (!found.isSimulated && this.readyMs === null) {
+      ;[this.#view, this.#shown, this.#isSimulated] = [null, '', false]
+      this.#needCluster()
+      return this.requestUpdate()
+    }
     await found.load()
     await stylesReady()
     if (route().name !== name) return
@@ -263,6 +280,7 @@ class Shell extends View {
     if (found.name === this.#shown) focus = false
     this.#view = view
     this.#shown = found.name
+    this.#isSimulated = found.isSimulated === true
     Object.assign(view, { param, query })
     this.requestUpdate()
     await this.updateComplete
@@ -278,7 +296,7 @@ class Shell extends View {
   }
 
   #pause() {
-    app.store?.pause(!app.store.paused)
+    if (!this.#isSimulated) app.store?.pause(!app.store.paused)
   }
 
   #nextTheme() {

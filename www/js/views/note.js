@@ -2,8 +2,10 @@
 import { html } from 'lit'
 import { Job } from '../kit/job.js'
 import { useStyles } from '../kit/styles.js'
+import { withTerms } from '../kit/terms.js'
 import { View } from '../kit/view.js'
 import { t } from '../i18n/index.js'
+import { LESSONS } from '../lab/course.js'
 import { CHAPTERS } from './note/statements.js'
 
 useStyles('./note/note.css', import.meta.url)
@@ -27,7 +29,7 @@ class Note extends View {
     let number = 0
     return html`<div class="head">
         <h1>${t('note.title')}</h1>
-        <p class="lead">${t('note.lead')}</p>
+        <p class="lead">${t('note.lead')} <a href="#/lessons">${t('note.lessons', { count: LESSONS.length })}</a></p>
       </div>
       ${CHAPTERS.map(
         ({ name, statements }) =>
@@ -44,33 +46,22 @@ class StatementPanel extends View {
   constructor() {
     super()
     this.number = 0
-    /** @type {import('./note/statements.js').Statement} */ this.statement = { id: '' }
+    /** @type {import('./note/statements.js').Statement} */ this.statement = { id: '', lesson: '' }
     /** @type {import('./note/statements.js').Found | null} */ this.found = null
     this.job = new Job(this)
   }
 
   render() {
-    const { id, isNew, experiment } = this.statement
+    const { id, lesson, isNew, experiment } = this.statement
     return html`<section class="panel" aria-labelledby="title-${id}">
       <h3 id="title-${id}"><span class="number">${this.number}</span> ${t(`note.${id}.title`)}</h3>
-      <p>${t(`note.${id}.text`)}</p>
+      <p>${withTerms(t(`note.${id}.text`))}</p>
       ${isNew ? html`<p class="now"><b>${t('note.now')}</b> ${t(`note.${id}.now`)}</p>` : ''}
-      ${
-        experiment
-          ? html`<div class="row">
-              <button
-                type="button"
-                class="primary"
-                data-show=${id}
-                ?disabled=${this.job.running}
-                @click=${() => this.#show(experiment)}
-              >
-                ${t(this.found ? 'note.again' : 'note.show')}
-              </button>
-              ${this.job.view(id)}
-            </div>`
-          : ''
-      }
+      <div class="row">
+        ${experiment ? html`<button type="button" class="primary" data-show=${id} ?disabled=${this.job.running} @click=${() => this.#show(experiment)}>${t(this.found ? 'note.again' : 'note.show')}</button>` : ''}
+        <a class="button" href="#/lessons/${lesson}">${t('note.lesson', { number: LESSONS.indexOf(lesson) + 1 })}</a>
+        ${experiment ? this.job.view(id) : ''}
+      </div>
       ${this.#seen()}
     </section>`
   }

@@ -4,7 +4,7 @@ import * as experiments from './experiments.js'
 
 /**
  * @typedef {import('./experiments.js').Found} Found
- * @typedef {{ id: string, isNew?: boolean, experiment?: (signal: AbortSignal) => Promise<Found> }} Statement isNew: has
+ * @typedef {{ id: string, lesson: string, isNew?: boolean, experiment?: (signal: AbortSignal) => Promise<Found> }} Statement isNew: has
  *   `.now`
  */
 
@@ -13,33 +13,39 @@ export const CHAPTERS = [
   {
     name: 'queue',
     statements: [
-      { id: 'decoupled', experiment: experiments.decoupled },
-      { id: 'shared', experiment: experiments.shared },
-      { id: 'again', isNew: true, experiment: experiments.again },
+      { id: 'decoupled', lesson: 'decoupling', experiment: experiments.decoupled },
+      { id: 'shared', lesson: 'idle-consumer', experiment: experiments.shared },
+      { id: 'again', lesson: 'poison', isNew: true, experiment: experiments.again },
     ],
   },
   {
     name: 'records',
     statements: [
-      { id: 'offsets', experiment: experiments.offsets },
-      { id: 'immutable', experiment: experiments.immutable },
-      { id: 'retention', isNew: true, experiment: experiments.retention },
-      { id: 'keys', experiment: experiments.keys },
-      { id: 'keyless', isNew: true, experiment: experiments.keyless },
-      { id: 'order', experiment: experiments.order },
-      { id: 'batches', experiment: experiments.batches },
+      { id: 'offsets', lesson: 'replay', experiment: experiments.offsets },
+      { id: 'immutable', lesson: 'two-groups', experiment: experiments.immutable },
+      { id: 'retention', lesson: 'retention', isNew: true, experiment: experiments.retention },
+      { id: 'keys', lesson: 'keys', experiment: experiments.keys },
+      { id: 'keyless', lesson: 'no-key', isNew: true, experiment: experiments.keyless },
+      { id: 'order', lesson: 'global-order', experiment: experiments.order },
+      { id: 'batches', lesson: 'linger', experiment: experiments.batches },
     ],
   },
   {
     name: 'servers',
     statements: [
-      { id: 'replicas', experiment: experiments.replicas },
-      { id: 'acks', isNew: true, experiment: experiments.acks },
-      { id: 'election', experiment: experiments.election },
-      { id: 'quorum', isNew: true, experiment: experiments.quorum },
-      { id: 'bootstrap', isNew: true, experiment: experiments.bootstrap },
-      { id: 'growth', experiment: experiments.growth },
+      { id: 'replicas', lesson: 'acks-all', experiment: experiments.replicas },
+      { id: 'acks', lesson: 'acks-1', isNew: true, experiment: experiments.acks },
+      { id: 'election', lesson: 'unclean-election', experiment: experiments.election },
+      { id: 'quorum', lesson: 'split', isNew: true, experiment: experiments.quorum },
+      { id: 'bootstrap', lesson: 'bootstrap', isNew: true, experiment: experiments.bootstrap },
+      { id: 'growth', lesson: 'more-partitions', experiment: experiments.growth },
     ],
   },
-  { name: 'choice', statements: [{ id: 'others' }, { id: 'never' }] },
+  {
+    name: 'choice',
+    statements: [
+      { id: 'others', lesson: 'poison' },
+      { id: 'never', lesson: 'side-effect' },
+    ],
+  },
 ]

@@ -6,7 +6,7 @@
 //
 // Default values are left out. The link has `1.` (the version) and this as JSON, deflated, in
 // base64url; behind `#`, so that no server sees it.
-import { deflateSync, inflateSync } from 'fflate'
+import { pack, unpack } from '../../formats/packed-text.js'
 import { DEFAULTS as GENERATOR } from '../../work/generators.js'
 import { DEFAULTS as MEMBER } from '../../work/members.js'
 import { BROKERS_MAX } from '../../state/clusters.js'
@@ -58,11 +58,7 @@ export function encode(scenario) {
       )
   }
   if (scenario.down.length) brief.down = scenario.down
-  const packed = deflateSync(new TextEncoder().encode(JSON.stringify(brief)), { level: 9 })
-  const text = `${VERSION}.${btoa(String.fromCharCode(...packed))
-    .replace(/\+/g, '-')
-    .replace(/\//g, '_')
-    .replace(/=/g, '')}`
+  const text = `${VERSION}.${pack(JSON.stringify(brief))}`
   if (text.length > TEXT_MAX) throw new ScenarioError('long', '', text.length)
   return text
 }
@@ -75,13 +71,8 @@ export function decode(text) {
   const [, version, packed] = /^(\d+)\.([A-Za-z0-9_-]+)$/.exec(text) ?? []
   if (!version) throw new ScenarioError('text')
   if (Number(version) !== VERSION) throw new ScenarioError('version', '', version)
-  let json
-  try {
-    const bytes = Uint8Array.from(atob(packed.replace(/-/g, '+').replace(/_/g, '/')), (letter) => letter.charCodeAt(0))
-    json = new TextDecoder('utf-8', { fatal: true }).decode(inflateSync(bytes, { out: new Uint8Array(JSON_MAX) }))
-  } catch {
-    throw new ScenarioError('text')
-  }
+  const json = unpack(packed, JSON_MAX)
+  if (json === null) throw new ScenarioError('text')
   let found
   try {
     found = JSON.parse(json)

@@ -1,0 +1,106 @@
+// Kafka's terms in a text. Hover, focus or tap one for two sentences and a link to the lesson that shows it.
+//
+//   ${withTerms('The [[isr|in-sync replicas]] of a partition')}     marked terms, and the first of each other one
+//   ${term('lag', t('groups.lag'))}
+import { html } from 'lit'
+import en from '../i18n/glossary/en.js'
+import ko from '../i18n/glossary/ko.js'
+import lessons from '../i18n/glossary/lessons.js'
+import { lang, t } from '../i18n/index.js'
+import { View } from './view.js'
+
+/** @typedef {Record<string, { name: string, text: string, forms: string[] }>} Glossary */
+
+/** The distance of an explanation from the window's edges, in px. */
+const MARGIN = 8
+
+/** @returns {Glossary} */
+export const glossary = () => (lang() === 'ko' ? ko : en)
+
+/** The address of the lesson that shows a term. @param {string} id */
+export const lessonOf = (id) => `#/lessons/${/** @type {Record<string, string>} */ (lessons)[id]}`
+
+/** @param {string} id @param {string} words */
+export const term = (id, words) =>
+  Object.hasOwn(en, id) ? html`<tabmq-term .term=${id} .words=${words}></tabmq-term>` : words
+
+/** @param {string} text */
+export function withTerms(text) {
+  const parts = text.split(/\[\[(.+?)\]\]/)
+  const seen = new Set(parts.filter((_, index) => index % 2).map((mark) => mark.split('|')[0]))
+  const { ids, pattern } = finder()
+  const found = (/** @type {string} */ words, /** @type {number} */ index) => {
+    const id = index % 2 ? ids.get(words.toLowerCase()) : undefined
+    return id && !seen.has(id) && seen.add(id) ? term(id, words) : words
+  }
+  return parts.map((part, index) => {
+    const [id, words = id] = part.split('|')
+    return index % 2 ? term(id, words) : part.split(pattern).map(found)
+  })
+}
+
+/** @type {Record<string, { ids: Map<string, string>, pattern: RegExp }>} */
+const finders = {}
+
+function finder() {
+  if (finders[lang()]) return finders[lang()]
+  const ids = new Map(
+    Object.entries(glossary()).flatMap(([id, { forms }]) => forms.map((form) => [form.toLowerCase(), id])),
+  )
+  const longestFirst = [...ids.keys()].sort((a, b) => b.length - a.length).map((form) => form.replace(/[.()]/g, '\\$&'))
+  // Not within a word or the name of a config. A Korean term may have a particle behind it.
+  const pattern = new RegExp(`(?<![\\w.가-힣-])(${longestFirst.join('|')})(?![.-]?\\w)`, 'i')
+  return (finders[lang()] = { ids, pattern })
+}
+
+class Term extends View {
+  static properties = { term: {}, words: {}, isOpen: { state: true } }
+
+  constructor() {
+    super()
+    this.term = ''
+    this.words = ''
+    this.isOpen = false
+    for (const type of ['pointerenter', 'focusin', 'click']) this.addEventListener(type, () => (this.isOpen = true))
+    this.addEventListener(
+      'pointerleave',
+      ({ pointerType }) => (this.isOpen &&= pointerType === 'touch' || this.matches(':focus-within')),
+    )
+    this.addEventListener(
+      'focusout',
+      ({ relatedTarget }) =>
+        (this.isOpen &&= this.matches(':hover') || this.contains(/** @type {Node} */ (relatedTarget))),
+    )
+  }
+
+  render() {
+    const { name, text } = glossary()[this.term]
+    // As a popover it is above everything, and the browser closes it on Escape or a tap elsewhere.
+    const tip = html`<span
+      class="tip"
+      popover
+      role="note"
+      @toggle=${(/** @type {ToggleEvent} */ event) => (this.isOpen &&= event.newState === 'open')}
+      ><b>${name}</b> ${text} <a href=${lessonOf(this.term)}>${t('terms.see')}</a></span
+    >`
+    return html`<button
+        type="button"
+        data-term=${this.term}
+        aria-expanded=${this.isOpen}
+        .textContent=${this.words}
+      ></button
+      >${this.isOpen ? tip : ''}`
+  }
+
+  updated() {
+    const [button, tip] = /** @type {[HTMLButtonElement, HTMLElement?]} */ ([...this.children])
+    if (!tip || !this.isConnected) return
+    Object.assign(button, { popoverTargetElement: tip, popoverTargetAction: 'show' })
+    tip.togglePopover(true)
+    const { left, top, bottom } = button.getBoundingClientRect()
+    const fits = bottom + tip.offsetHeight + MARGIN < innerHeight
+    tip.style.left = `${scrollX + Math.max(MARGIN, Math.min(left, document.documentElement.clientWidth - tip.offsetWidth - MARGIN))}px`
+    tip.style.top = `${scrollY + (fits ? bottom : top - tip.offsetHeight)}px`
+  }
+}
+customElements.define('tabmq-term', Term)

@@ -1,0 +1,55 @@
+// Runs, lessons and times in the page's address, and in files.
+import { download } from '../download.js'
+import { pack, unpack } from '../formats/packed-text.js'
+import { t } from '../i18n/index.js'
+import { Mistake } from './engine.js'
+
+/** Longer links do not survive chats and mails. */
+export const LINK_MAX = 8000
+/** The most bytes of a script or a lesson. */
+const JSON_MAX = 4_000_000
+/** The longest run, in ms. */
+const TIME_MAX = 300_000
+
+/** @param {unknown} json */
+export const packed = (json) => pack(JSON.stringify(json))
+
+/** The JSON text in a link. @param {string} text */
+export function unpacked(text) {
+  const json = unpack(text, JSON_MAX)
+  if (!json) throw new Mistake({ place: '', what: t('lab.link.damaged') })
+  return json
+}
+
+/** The JSON text in a file. @param {File} file */
+export async function textOf(file) {
+  if (file.size > JSON_MAX)
+    throw new Mistake({ place: file.name, what: t('lab.file.large', { size: { bytes: JSON_MAX } }) })
+  return file.text()
+}
+
+/** @param {string} name @param {unknown} json */
+export function save(name, json) {
+  download(name, new TextEncoder().encode(`${JSON.stringify(json, null, 2)}\n`), 'application/json')
+}
+
+/** A whole number in the address; undefined if it is absent. @param {URLSearchParams} query @param {string} name */
+export function numberIn(query, name, max = TIME_MAX) {
+  const text = query.get(name)
+  if (text === null) return undefined
+  if (!/^\d+$/.test(text) || Number(text) > max) throw new Mistake({ place: name, what: t('lab.link.number', { max }) })
+  return Number(text)
+}
+
+/** The address of a run at a time. @param {import('./types.js').Script} script @param {number} time */
+export const labAddress = (script, time) => `#/lab?t=${time}&script=${packed(script)}`
+
+/** Changes the address, but not the view. @param {string} hash @param {boolean} isJump true if Back is to undo it */
+export function writeAddress(hash, isJump) {
+  if (hash === location.hash) return
+  try {
+    history[isJump ? 'pushState' : 'replaceState'](null, '', hash)
+  } catch {
+    // Browsers limit how often the address may change. The next change makes up for this one.
+  }
+}

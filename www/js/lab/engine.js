@@ -1,0 +1,87 @@
+// The page's end of the Lab's worker. The worker and its wasm are loaded at the first question.
+
+/** The worker is ended if it gives no answer for this long, in ms. The first answer includes the download. */
+const ANSWER_WAIT_MS = 60000
+
+/** A mistake in a script, a lesson, a link or a command. Nothing of it was done. */
+export class Mistake extends Error {
+  /** @param {{ place: string, what: string }} mistake */
+  constructor({ place, what }) {
+    super(place ? `${place}: ${what}` : what)
+    this.place = place
+  }
+}
+
+export class Engine {
+  /** @type {Worker | null} */ #worker = null
+  /** @type {Map<number, (answer: any) => void>} */ #waiting = new Map()
+  #asked = 0
+  /** Set when the worker has ended, with all its runs. @type {Error | null} */
+  failure = null
+
+  /** @param {string} script its JSON @returns {Promise<number>} the new run */
+  open(script) {
+    return this.#ask('open', script)
+  }
+
+  /** @param {number} run @returns {Promise<number>} */
+  fork(run) {
+    return this.#ask('fork', run)
+  }
+
+  /** @param {number} run */
+  close(run) {
+    return this.#ask('close', run)
+  }
+
+  /**
+   * Makes calls of lab/src/calls.rs, in order. Each answer has the name of its call.
+   * @param {number} run @param {Record<string, object>} calls @returns {Promise<Record<string, any>>}
+   */
+  async call(run, calls) {
+    const answers = await this.#ask('call', run, Object.values(calls))
+    return Object.fromEntries(Object.keys(calls).map((name, index) => [name, JSON.parse(answers[index])]))
+  }
+
+  /** @param {string} lesson its JSON @returns {Promise<import('./types.js').Outcome[]>} */
+  async playLesson(lesson) {
+    return JSON.parse(await this.#ask('playLesson', lesson))
+  }
+
+  /** @returns {Promise<number>} */
+  memoryBytes() {
+    return this.#ask('memoryBytes')
+  }
+
+  /** @param {string} name @param {unknown[]} args @returns {Promise<any>} */
+  async #ask(name, ...args) {
+    if (this.failure) throw this.failure
+    const id = ++this.#asked
+    this.#worker ??= this.#start()
+    this.#worker.postMessage({ id, name, args })
+    const deadline = setTimeout(() => this.#end(`no answer within ${ANSWER_WAIT_MS / 1000} s`), ANSWER_WAIT_MS)
+    const { value, mistake } = await new Promise((resolve) => this.#waiting.set(id, resolve))
+    clearTimeout(deadline)
+    this.#waiting.delete(id)
+    if (this.failure) throw this.failure
+    if (mistake) throw new Mistake(mistake)
+    return value
+  }
+
+  #start() {
+    const worker = new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name: 'tabmq lab' })
+    worker.onmessage = ({ data }) => (data.failure ? this.#end(data.failure) : this.#waiting.get(data.id)?.(data))
+    worker.onerror = (event) => {
+      event.preventDefault()
+      this.#end(event.message ?? 'its script could not be loaded')
+    }
+    return worker
+  }
+
+  /** @param {string} reason */
+  #end(reason) {
+    this.failure = new Error(reason)
+    this.#worker?.terminate()
+    for (const resolve of this.#waiting.values()) resolve({})
+  }
+}

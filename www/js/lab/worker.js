@@ -1,0 +1,38 @@
+// The Lab's worker: it has the wasm and the runs. engine.js sends it `{ id, name, args }`.
+import init, { LabRun, playLesson } from '../../lab/lab.js'
+
+const loading = init()
+/** @type {Map<number, LabRun>} */
+const runs = new Map()
+let lastRun = 0
+
+/** @param {LabRun} run */
+function keep(run) {
+  runs.set(++lastRun, run)
+  return lastRun
+}
+
+const runOf = (/** @type {number} */ id) => /** @type {LabRun} */ (runs.get(id))
+
+/** @type {Record<string, (...args: any[]) => unknown>} */
+const OPERATIONS = {
+  open: (script) => keep(new LabRun(script)),
+  fork: (id) => keep(runOf(id).fork()),
+  close(id) {
+    runOf(id).free()
+    runs.delete(id)
+  },
+  call: (id, /** @type {object[]} */ calls) => calls.map((call) => runOf(id).call(JSON.stringify(call))),
+  playLesson,
+  memoryBytes: async () => (await loading).memory.buffer.byteLength,
+}
+
+onmessage = async ({ data: { id, name, args } }) => {
+  try {
+    await loading
+    postMessage({ id, value: await OPERATIONS[name](...args) })
+  } catch (error) {
+    // The wasm throws a mistake in its input as a text. Anything else is its own failure.
+    postMessage(typeof error === 'string' ? { id, mistake: JSON.parse(error) } : { id, failure: String(error) })
+  }
+}

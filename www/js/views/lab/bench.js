@@ -1,0 +1,114 @@
+// What the Lab and each lesson show: the clock, the picture, and beside it one panel or what the reader has clicked.
+import { html, noChange } from 'lit'
+import { lang, t } from '../../i18n/index.js'
+import './clock.js'
+import { comparison } from './compare.js'
+import { diagram } from './diagram.js'
+import { factList } from './facts.js'
+import { flightsOf } from './flights.js'
+import { details } from './inspector.js'
+import { ledgerView } from './ledger.js'
+import { Part } from './part.js'
+import './picture.js'
+import { scriptView } from './script.js'
+
+/** @typedef {import('../../lab/session.js').Run} Run */
+
+class Bench extends Part {
+  /** True if the reader may give commands. */ isFree = false
+  /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
+  /** @type {unknown} */ #selection = null
+  /** What had the focus before the reader chose something. @type {Element | null} */ #opener = null
+
+  render() {
+    const { run, other, focus } = this.session
+    if (!run) return ''
+    const panels = ['story', 'messages', 'ledger', ...(this.isFree ? ['script'] : []), ...(other ? ['compare'] : [])]
+    const panel = panels.includes(focus.panel) ? focus.panel : 'ledger'
+    const shown = this.session.runs.filter((one) => one === run || (panel === 'compare' && one === other))
+    const tab = (/** @type {string} */ name) =>
+      html`<button
+        type="button"
+        data-panel=${name}
+        aria-pressed=${name === panel && !focus.selection}
+        @click=${() => this.session.lookAt({ panel: name, selection: null })}
+      >
+        ${t(`lab.panel.${name}`)}
+      </button>`
+    return html`<tabmq-clock class="panel" .session=${this.session}></tabmq-clock>
+      <div class="bench-body ${shown.length > 1 ? 'paired' : ''}">
+        ${shown.map((one) => this.#picture(one))}
+        <section class="panel bench-panel" aria-label=${t('lab.panels')}>
+          <div class="bench-tabs">${panels.map(tab)}</div>
+          ${this.#isDrawn(run) ? noChange : this.#content(run, panel, shown)}
+        </section>
+      </div>`
+  }
+
+  updated() {
+    const { selection } = this.session.focus
+    if (selection === this.#selection) return
+    if (!this.#selection) this.#opener = document.activeElement
+    this.#selection = selection
+    if (selection) /** @type {HTMLElement | null} */ (this.querySelector('.bench-details h2'))?.focus()
+  }
+
+  /** `marks` are fetched whenever a panel's data is. @param {Run} run */
+  #isDrawn({ sight }) {
+    const before = this.#drawn
+    this.#drawn = [sight.marks, this.session.other?.sight.marks, lang()]
+    return this.#drawn.every((part, index) => part === before[index])
+  }
+
+  /** @param {Run} run */
+  #picture(run) {
+    const { session } = this
+    const pick = async (/** @type {CustomEvent} */ { detail }) => {
+      if (run !== session.run) await session.choose(run)
+      await session.select(detail)
+    }
+    return html`<section class="panel" aria-label="${t('lab.picture')} ${run.name}">
+      ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
+      <tabmq-picture
+        .scene=${run.sight.scene}
+        .flights=${flightsOf(run.sight, session.isPlaying ? session.speed : 0)}
+        .selection=${run === session.run ? session.focus.selection : null}
+        @pick=${pick}
+        @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
+      ></tabmq-picture>
+    </section>`
+  }
+
+  /** @param {Run} run @param {string} panel @param {Run[]} shown */
+  #content({ sight }, panel, shown) {
+    const { session } = this
+    if (session.focus.selection) {
+      const { title, body } = details(session, sight, session.focus.selection, this.isFree)
+      return html`<div
+        class="bench-details"
+        @keydown=${(/** @type {KeyboardEvent} */ { key }) => key === 'Escape' && this.#close()}
+      >
+        <header>
+          <h2 tabindex="-1">${title}</h2>
+          <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => this.#close()}>×</button>
+        </header>
+        ${body}
+      </div>`
+    }
+    if (panel === 'messages') return diagram(session, sight)
+    if (panel === 'script') return scriptView(session, sight)
+    if (panel === 'compare') return comparison(shown)
+    if (panel === 'ledger') return sight.ledger && ledgerView(sight.ledger)
+    return html`<div class="bench-story" data-list="story">${factList(session, sight.story?.toReversed() ?? [])}</div>`
+  }
+
+  async #close() {
+    await this.session.select(null)
+    const back =
+      this.#opener?.isConnected && this.contains(this.#opener)
+        ? this.#opener
+        : this.querySelector(`[data-panel=${this.session.focus.panel}]`)
+    if (back instanceof HTMLElement) back.focus()
+  }
+}
+customElements.define('tabmq-bench', Bench)

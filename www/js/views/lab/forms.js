@@ -1,0 +1,133 @@
+// Forms for a command and for a check, in the Lab and in the editor of lessons.
+import { html, nothing } from 'lit'
+import { live } from 'lit/directives/live.js'
+import { t } from '../../i18n/index.js'
+import { openDialog } from '../../kit/dialog.js'
+import { COMMANDS, FIELDS, FIGURES, typed, valueOf } from '../../lab/commands.js'
+import { errorNote, figureName } from './words.js'
+
+/**
+ * @typedef {import('../../lab/types.js').Command} Command
+ * @typedef {import('../../kit/field.js').Entered} Entered
+ */
+
+const SIGNS = ['==', '!=', '>', '>=', '<', '<=']
+/** A command's sentence with blanks is its name in the list. */
+const BLANKS = Object.fromEntries(Object.keys(FIELDS).map((name) => [name, '…']))
+
+/**
+ * A dialog that closes when `submit` finds nothing wrong.
+ * @param {() => string} title @param {(update: () => void) => unknown} fields @param {() => Promise<Error | null>} submit
+ */
+export function formDialog(title, fields, submit) {
+  /** @type {Error | null} */ let error = null
+  const submitted = async (/** @type {Event} */ event) => {
+    event.preventDefault()
+    error = await submit()
+    if (error) dialog.update()
+    else dialog.close()
+  }
+  const dialog = openDialog({
+    title,
+    wide: true,
+    body: ({ update }) =>
+      html`<form class="stacked" @submit=${submitted}>
+        ${fields(update)} ${errorNote(error)}
+        <div class="row end"><button class="primary">${t('lab.form.ok')}</button></div>
+      </form>`,
+  })
+}
+
+/**
+ * @param {{ command: Command, others: Command[], inLesson?: boolean, submit: (command: Command) => Promise<Error | null> }} what
+ *   others: their names are offered; inLesson: the command has a time, and may differ by run
+ */
+export function askCommand({ command, others, inLesson = false, submit }) {
+  const texts = Object.fromEntries(Object.entries(command).map(([name, value]) => [name, typed(value)]))
+  const fields = () =>
+    `${inLesson ? 'at=0' : ''} ${COMMANDS[texts.do]} ${inLesson ? 'only= mayFail=false' : ''}`
+      .split(' ')
+      .filter(Boolean)
+      .map((field) => field.split('='))
+  const input = (/** @type {string[]} */ [name, fallback]) => {
+    const kind = FIELDS[name]
+    const offered = Array.isArray(kind) ? kind : kind === 'name' ? others.flatMap((other) => other[name] ?? []) : []
+    return html`<label class=${kind === 'config' ? 'whole' : ''}
+      >${t(`lab.field.${name}`)}${fallback === undefined ? ' *' : ''}
+      <input
+        name=${name}
+        autocomplete="off"
+        autocapitalize="off"
+        list=${offered.length ? `offered-${name}` : nothing}
+        ?required=${fallback === undefined}
+        placeholder=${fallback ?? ''}
+        .value=${live(texts[name] ?? '')}
+        @input=${(/** @type {Entered} */ { target }) => (texts[name] = target.value)}
+      />
+      <datalist id="offered-${name}">
+        ${[...new Set(offered.map(typed))].map((value) => html`<option value=${value}></option>`)}
+      </datalist></label
+    >`
+  }
+  const form = (/** @type {() => void} */ update) =>
+    html`<select
+        name="do"
+        aria-label=${t('lab.form.command')}
+        @change=${(/** @type {Entered} */ { target }) => {
+          texts.do = target.value
+          update()
+        }}
+      >
+        ${Object.keys(COMMANDS).map((name) => html`<option value=${name} .selected=${name === texts.do}>${t(`lab.do.${name}`, BLANKS)}</option>`)}
+      </select>
+      <div class="lab-fields">${fields().map(input)}</div>
+      ${inLesson ? html`<p class="hint">${t('lab.form.byRun')}</p>` : ''}`
+  formDialog(
+    () => t('lab.form.command'),
+    form,
+    () => {
+      const given = fields().filter(([name]) => texts[name]?.trim())
+      return submit({
+        do: texts.do,
+        ...Object.fromEntries(given.map(([name]) => [name, valueOf(FIELDS[name], texts[name].trim())])),
+      })
+    },
+  )
+}
+
+/** The fields of a check such as `lost:shop > 0 and lag == 0`. @param {string} check @param {(check: string) => void} changed */
+export function checkFields(check, changed) {
+  const rows = check
+    .split(' and ')
+    .map((part) => (/^\s*(\w+):?(.*?)\s*([=!<>]=?)\s*(.*)$/.exec(part) ?? ['', 'lost', '', '>', '0']).slice(1))
+  const write = (/** @type {string[][]} */ all) =>
+    changed(
+      all.map(([name, subject, sign, value]) => `${name}${subject && `:${subject}`} ${sign} ${value}`).join(' and '),
+    )
+  const line = (/** @type {string[]} */ row, /** @type {number} */ index) => {
+    const sets =
+      (/** @type {number} */ column) =>
+      (/** @type {Entered} */ { target }) =>
+        write(rows.with(index, row.with(column, target.value.trim())))
+    return html`<div class="check-fields">
+      <select name="figure" aria-label=${t('lab.check.figure')} @change=${sets(0)}>
+        ${FIGURES.map((name) => html`<option value=${name} .selected=${live(name === row[0])}>${figureName(name)}</option>`)}
+      </select>
+      <input
+        name="subject"
+        aria-label=${t('lab.check.subject')}
+        placeholder=${t('lab.check.subject')}
+        .value=${live(row[1])}
+        @input=${sets(1)}
+      />
+      <select name="sign" aria-label=${t('lab.check.sign')} @change=${sets(2)}>
+        ${SIGNS.map((sign) => html`<option .selected=${live(sign === row[2])}>${sign}</option>`)}
+      </select>
+      <input name="value" aria-label=${t('lab.check.value')} .value=${live(row[3])} @input=${sets(3)} />
+      <button type="button" class="small" @click=${() => write(index ? rows.toSpliced(index, 1) : [...rows, row])}>
+        ${t(index ? 'lab.remove' : 'lab.check.and')}
+      </button>
+    </div>`
+  }
+  return rows.map(line)
+}

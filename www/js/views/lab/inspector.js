@@ -1,0 +1,166 @@
+// What the reader has clicked: a fact with its causes, a record with its trace, or a partition.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { term, withTerms } from '../../kit/terms.js'
+import { brokerControls, clientControls } from './controls.js'
+import { factList, sentence } from './facts.js'
+import { nodeName, partitionName, seconds } from './words.js'
+
+/**
+ * @typedef {import('../../lab/session.js').Session} Session
+ * @typedef {import('../../lab/types.js').Sight} Sight
+ * @typedef {import('../../lab/types.js').Explanation} Explanation
+ * @typedef {{ title: unknown, body: unknown }} Details
+ */
+
+/** The invariants that a reader can break on purpose. @type {Record<string, string>} */
+const EXPLAINED = {
+  leader_completeness: 'history',
+  replicas_agree: 'history',
+  high_watermark_monotonic: 'history',
+  isr_members: 'history',
+  group_offsets_monotonic: 'rewind',
+}
+const BYTES_MAX = 2048
+
+/**
+ * @param {Session} session @param {Sight} sight @param {import('../../lab/types.js').Selection} selection
+ * @param {boolean} isFree true if the reader may give commands @returns {Details}
+ */
+export function details(session, { explanation, trace, scene }, selection, isFree) {
+  const absent = { title: t('lab.absent'), body: '' }
+  const controls = (/** @type {unknown} */ buttons) =>
+    isFree ? buttons : html`<p class="hint">${t('lab.onlyFree')}</p>`
+  switch (selection.kind) {
+    case 'fact':
+      return explanation ? ofFact(session, explanation) : absent
+    case 'record':
+      return (trace && ofRecord(session, trace)) ?? absent
+    case 'partition': {
+      const known = scene.partitions.find((one) => partitionName(one) === partitionName(selection))
+      return known ? ofPartition(session, known) : absent
+    }
+    case 'broker': {
+      const broker = scene.brokers.find(({ id }) => id === selection.id)
+      return broker ? { title: nodeName(broker.id), body: controls(brokerControls(session, broker, scene)) } : absent
+    }
+    case 'client': {
+      const client = scene.clients.find(({ name }) => name === selection.name)
+      if (!client) return absent
+      const pace = t(client.group ? 'lab.pace.consumer' : 'lab.pace.producer', {
+        topic: client.topic,
+        ms: client.paceMs,
+      })
+      return {
+        title: client.name,
+        body: html`<p>${pace}</p>
+          ${controls(clientControls(session, client))}`,
+      }
+    }
+  }
+}
+
+/** @param {Session} session @param {Explanation} explanation */
+function ofFact(session, { fact, causes, effects, frame }) {
+  const traces = fact.records
+    .slice(0, 6)
+    .map(
+      (id, index) =>
+        html`<button type="button" class="small" @click=${() => session.select({ kind: 'record', id })}>
+          ${t('lab.trace', { number: String(fact.numbers[index]) })}
+        </button>`,
+    )
+  const body = html`<div class="row">
+      <button type="button" class="small" data-do="go" ?disabled=${fact.at < 0} @click=${() => session.jump(fact.at)}>
+        ${t('lab.goTo', { time: seconds(fact.at) })}</button
+      >${traces}
+    </div>
+    ${fact.kind === 'violation' ? html`<p>${withTerms(t(`lab.invariant.${EXPLAINED[fact.invariant] ?? 'other'}`))}</p>` : ''}
+    ${fact.kind === 'stored' && fact.records.length > 1 ? html`<p>${t('lab.groupCommit', { count: fact.records.length })}</p>` : ''}
+    ${frame ? ofFrame(session, frame) : ''}
+    <h3>${t('lab.why')}</h3>
+    <div data-list="causes">
+      ${
+        causes.length
+          ? factList(
+              session,
+              causes.map((cause) => cause.fact),
+              (index) => t(`lab.link.${causes[index].link}`),
+            )
+          : html`<p class="hint">${fact.kind === 'command' ? t('lab.why.command') : t('lab.why.none')}</p>`
+      }
+    </div>
+    ${
+      effects.length
+        ? html`<h3>${t('lab.effects')}</h3>
+            <div data-list="effects">${factList(session, effects)}</div>`
+        : ''
+    }`
+  return { title: sentence(fact), body }
+}
+
+/** @param {Session} session @param {NonNullable<Explanation['frame']>} frame */
+function ofFrame(session, { fields, bytes, request, response, awaited }) {
+  const lines = bytes.slice(0, BYTES_MAX * 2).match(/.{1,32}/g) ?? []
+  const hex = lines.map(
+    (line, index) => `${(index * 16).toString(16).padStart(4, '0')}  ${line.replace(/..(?!$)/g, '$& ')}`,
+  )
+  const wait = !response
+    ? t('lab.wait.open')
+    : awaited
+      ? t('lab.wait.parked', { ms: response.at - request.arrives })
+      : t('lab.wait.none')
+  return html`<div data-list="wait">
+      <p>${withTerms(wait)}</p>
+      ${factList(
+        session,
+        [request, awaited, response].filter((fact) => fact !== null),
+      )}
+    </div>
+    <details>
+      <summary>${t('lab.fields', { api: request.api, version: request.version })}</summary>
+      <pre tabindex="0">${fields}</pre>
+    </details>
+    <details>
+      <summary>${t('lab.bytes', { count: bytes.length / 2 })}</summary>
+      <pre tabindex="0">${hex.join('\n')}${bytes.length > BYTES_MAX * 2 ? '\n…' : ''}</pre>
+    </details>`
+}
+
+/** @param {Session} session @param {import('../../lab/types.js').Trace} trace */
+function ofRecord(session, { record, facts }) {
+  if (!record) return null
+  const { producer, number, key, hash, place, fate } = record
+  const hashed =
+    producer && key !== null && place
+      ? html`<p>${t('lab.hash', { key, hash: String(hash), partition: place.partition })}</p>`
+      : ''
+  return {
+    title: `${producer ?? ''} #${number}: ${t(`lab.fate.${fate}`)}`,
+    body: html`${hashed}
+      <div data-list="trace">${factList(session, facts)}</div>`,
+  }
+}
+
+/** @param {Session} session @param {import('../../lab/types.js').Partition} known */
+function ofPartition(session, known) {
+  const { topic, partition, leader, leaderEpoch, isr, elr, highWatermark, committed } = known
+  const row = (/** @type {unknown} */ name, /** @type {unknown} */ value, /** @type {unknown} */ of) => {
+    const why = async () =>
+      session.select({ kind: 'fact', id: (await session.ask({ lastChange: { topic, partition, of } })) ?? 0 })
+    return html`<dt>${name}</dt>
+      <dd>
+        ${value}
+        ${of ? html`<button type="button" class="small" data-why=${of} @click=${why}>${t('lab.why')}</button>` : ''}
+      </dd>`
+  }
+  const named = (/** @type {string} */ id) => term(id, t(`lab.figure.${id}`))
+  const body = html`<dl class="facts-list">
+    ${row(named('leader'), leader === null ? '–' : nodeName(leader), 'leader')}
+    ${row(named('leaderEpoch'), leaderEpoch, null)} ${row(named('isr'), isr.join(', ') || '–', 'isr')}
+    ${row(named('elr'), elr.join(', ') || '–', null)}
+    ${row(named('highWatermark'), highWatermark, highWatermark && 'highWatermark')}
+    ${Object.entries(committed).map(([group, offset]) => row(term('commit', `${t('lab.legend.commit')} (${group})`), offset, { group }))}
+  </dl>`
+  return { title: partitionName(known), body }
+}

@@ -1,0 +1,185 @@
+// The Lab for free play: `#/lab?t=<time>&script=<the script, packed>`.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { dropZone } from '../../kit/drop.js'
+import { addKey } from '../../kit/keys.js'
+import { copy } from '../../kit/parts.js'
+import { route } from '../../kit/router.js'
+import { toast } from '../../kit/toasts.js'
+import { LINK_MAX, labAddress, numberIn, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
+import { Session } from '../../lab/session.js'
+import './bench.js'
+import { askCommand, checkFields, formDialog } from './forms.js'
+import { Part } from './part.js'
+import { errorNote } from './words.js'
+
+/** @typedef {import('../../lab/types.js').Sight} Sight */
+
+const FIRST_RUN = JSON.stringify({
+  version: 1,
+  seed: 1,
+  commands: [
+    { do: 'topic', topic: 'orders', partitions: 2, config: { 'min.insync.replicas': 2 } },
+    { at: 100, do: 'producer', client: 'shop', topic: 'orders', partitioner: 'roundRobin' },
+    { at: 100, do: 'consumer', client: 'ann', topic: 'orders', group: 'baristas', workMs: 300 },
+    { at: 100, do: 'consumer', client: 'bob', topic: 'orders', group: 'baristas', workMs: 300 },
+  ],
+})
+
+class Lab extends Part {
+  static properties = { param: {}, query: { attribute: false } }
+  session = new Session()
+
+  constructor() {
+    super()
+    this.query = new URLSearchParams()
+    this.session.remember = (isJump) => {
+      const { run, now } = this.session
+      if (run && route().name === 'lab') writeAddress(labAddress(run.sight.script, now), isJump)
+    }
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.own(addKey({ key: 'f', label: () => t('lab.fork'), run: () => this.session.fork() }))
+    this.own(() => this.session.pause())
+  }
+
+  /** @param {Map<string, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('query')) this.#follow(this.query).catch((error) => this.session.fail(error))
+  }
+
+  render() {
+    const { run, error } = this.session
+    const again = html`<p>
+      <button type="button" data-do="new" @click=${() => this.#open(FIRST_RUN)}>${t('lab.new')}</button>
+    </p>`
+    return html`<div class="head">
+        <h1>${t('nav.lab')}</h1>
+        <p class="lead">${t('lab.lead')}</p>
+      </div>
+      ${
+        run
+          ? html`${this.#tools(run.sight)}<tabmq-bench .session=${this.session} .isFree=${true}></tabmq-bench
+              >${this.#files(run.sight, again)}`
+          : error
+            ? [errorNote(error), again]
+            : html`<p class="note" role="status">${t('lab.loading')}</p>`
+      }`
+  }
+
+  /** @param {Sight} sight */
+  #tools(sight) {
+    const { session } = this
+    const choose = async (/** @type {import('../../lab/session.js').Run} */ run) =>
+      session.remember(await session.choose(run))
+    const runs = session.runs.map(
+      (run) =>
+        html`<button type="button" data-run=${run.name} aria-pressed=${run === session.run} @click=${() => choose(run)}>
+          ${t('lab.run', { name: run.name })}
+        </button>`,
+    )
+    return html`<div class="row">
+      <button type="button" class="primary" data-do="command" @click=${() => this.#command(sight)}>
+        ${t('lab.command')}
+      </button>
+      <button type="button" data-do="until" @click=${() => this.#until()}>${t('lab.until')}</button>
+      <button
+        type="button"
+        data-do="settle"
+        title=${t('lab.settle.title')}
+        @click=${() => session.search('settle', {})}
+      >
+        ${t('lab.settle')}
+      </button>
+      <button
+        type="button"
+        data-do="fork"
+        title=${t('lab.fork.title')}
+        ?disabled=${!session.canFork}
+        @click=${() => session.fork()}
+      >
+        ${t('lab.fork')}
+      </button>
+      ${
+        session.other
+          ? html`<div class="bench-tabs">${runs}</div>
+              <button type="button" class="quiet" data-do="close" @click=${() => session.close()}>
+                ${t('lab.close', { name: session.run?.name })}
+              </button>`
+          : ''
+      }
+    </div>`
+  }
+
+  /** @param {Sight} sight @param {unknown} again */
+  #files(sight, again) {
+    const link = () => {
+      this.session.remember(false)
+      return location.href.length > LINK_MAX ? toast(t('lab.link.long'), 'bad') : copy(location.href)
+    }
+    const take = (/** @type {File} */ file) =>
+      textOf(file).then(
+        (text) => this.#open(text),
+        (error) => this.session.fail(error),
+      )
+    return html`<div class="lab-files">
+      ${again} <button type="button" data-do="link" @click=${link}>${t('lab.link')}</button>
+      <button
+        type="button"
+        data-do="export"
+        title="make sim RUN=run.json"
+        @click=${() => save('run.json', { ...sight.script, until: sight.clock.now, digest: sight.clock.digest })}
+      >
+        ${t('lab.export')}
+      </button>
+      ${dropZone({ label: t('lab.import'), name: 'run', accept: '.json', disabled: false, take })}
+    </div>`
+  }
+
+  /** Shows what the address says. @param {URLSearchParams} query */
+  async #follow(query) {
+    const { session } = this
+    const [time, link] = [numberIn(query, 't'), query.get('script')]
+    const script = link === null ? null : unpacked(link)
+    const known = [session.run, ...session.runs].find(
+      (run) => run && (!script || JSON.stringify(run.sight.script) === script),
+    )
+    if (known && !session.engine.failure) {
+      session.isPlaying = false
+      await session.choose(known)
+      await session.scrub(time ?? session.now)
+      session.remember(false)
+    } else if ((await session.open(script ?? FIRST_RUN, time)) && time === undefined && this.isConnected) session.play()
+  }
+
+  /** @param {string} script */
+  async #open(script) {
+    await this.session.pause()
+    if (await this.session.open(script)) this.session.remember(true)
+    scrollTo({ top: 0 })
+  }
+
+  /** @param {Sight} sight */
+  #command({ script, scene }) {
+    const submit = async (/** @type {import('../../lab/types.js').Command} */ command) =>
+      (await this.session.command(command)) ? null : this.session.error
+    askCommand({ command: { do: 'producer', topic: scene.partitions[0]?.topic }, others: script.commands, submit })
+  }
+
+  #until() {
+    let check = 'lag > 5'
+    const fields = (/** @type {() => void} */ update) =>
+      checkFields(check, (changed) => {
+        check = changed
+        update()
+      })
+    formDialog(
+      () => t('lab.until'),
+      fields,
+      async () => ((await this.session.search('until', { check })) ? null : this.session.error),
+    )
+  }
+}
+customElements.define('tabmq-lab', Lab)

@@ -1,0 +1,131 @@
+// Facts, commands and figures as sentences.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { COMMANDS, typed } from '../../lab/commands.js'
+import { Mistake } from '../../lab/engine.js'
+import { inWords } from '../../state/timeline.js'
+
+/** @typedef {import('../../lab/types.js').Fact} Fact */
+
+/** The number of colours for partitions (picture.css). */
+const LANES = 6
+
+/** The class with a partition's colour. @param {number | null} partition */
+export const laneClass = (partition) => (partition === null ? '' : `lane-${partition % LANES}`)
+
+/** 2.304 s @param {number} ms */
+export const seconds = (ms) => t('lab.seconds', { time: (ms / 1000).toFixed(3) })
+
+/** @param {import('../../lab/types.js').Node} node */
+export const nodeName = (node) => (typeof node === 'number' ? t('lab.broker', { id: node }) : node)
+
+/** orders-0 @param {{ topic: string, partition: number }} place */
+export const partitionName = ({ topic, partition }) => `${topic}-${partition}`
+
+/** #4, #5 @param {number[]} numbers */
+export function recordNames(numbers) {
+  if (numbers.length > 3) return `#${numbers[0]} … #${numbers.at(-1)}`
+  return numbers.map((number) => `#${number}`).join(', ')
+}
+
+/** The name of `lag:billing`. @param {string} figure */
+export function figureName(figure) {
+  const [name, subject] = figure.split(':')
+  return t(`lab.figure.${name}`) + (subject ? ` (${subject})` : '')
+}
+
+/** Why something was not done. @param {Error | null} error */
+export function errorNote(error) {
+  if (!error) return ''
+  const text = t(error instanceof Mistake ? 'lab.mistake' : 'lab.failure', { reason: error.message })
+  return html`<p class="lab-error" role="alert">${text}</p>`
+}
+
+/** A sentence with the required fields, and the optional ones behind it. @param {import('../../lab/types.js').Command} command */
+export function commandWords(command) {
+  const values = Object.fromEntries(Object.entries(command).map(([name, value]) => [name, typed(value)]))
+  const optional = COMMANDS[command.do]?.match(/\w+(?==)/g) ?? []
+  const given = optional
+    .filter((name) => values[name])
+    .map((name) => (name === 'config' ? values[name] : `${name}=${values[name]}`))
+  return t(`lab.do.${command.do}`, values) + (given.length ? ` (${given.join(', ')})` : '')
+}
+
+/** What is written on a frame's arrow. @param {Fact} frame */
+export const frameLabel = ({ api, numbers, error }) => [api, recordNames(numbers), error].filter(Boolean).join(' ')
+
+/** What a fact's node did. @param {Fact} fact @returns {{ text: string, tone?: string }} */
+export function factWords(fact) {
+  const { kind, place } = fact
+  const params = { records: recordNames(fact.numbers), place: place && partitionName(place), offset: place?.offset }
+  switch (kind) {
+    case 'command':
+      return { text: commandWords(fact.command), tone: 'command' }
+    case 'event':
+      return eventWords(fact.event)
+    case 'frame':
+      return frameWords(fact)
+    case 'stored':
+      return {
+        text: t(`lab.stored.${fact.op}`, {
+          what: params.records || (fact.partition ? partitionName(fact.partition) : t('lab.metadata')),
+          ms: fact.at - fact.since,
+        }),
+      }
+    case 'process':
+      return { text: t(`lab.process.${fact.state}`), tone: fact.state === 'crashed' ? 'bad' : '' }
+    case 'acked':
+      return { text: t(place ? 'lab.fact.acked' : 'lab.fact.written', params), tone: 'good' }
+    case 'failed':
+      return {
+        text: t(fact.error === 'poison' ? 'lab.fact.poison' : 'lab.fact.failed', {
+          ...params,
+          error: `${fact.error} ${params.records}`,
+        }),
+        tone: 'bad',
+      }
+    case 'lost':
+      return { text: t('lab.fact.lost', { ...params, acked: fact.acked }), tone: fact.acked ? 'bad' : '' }
+    case 'assigned':
+      return {
+        text: t(fact.partitions.length ? 'lab.fact.assigned' : 'lab.fact.unassigned', {
+          partitions: fact.partitions.join(', '),
+          count: fact.partitions.length,
+        }),
+      }
+    case 'delivered':
+      return {
+        text: t(fact.times > 1 ? 'lab.fact.deliveredAgain' : 'lab.fact.delivered', { ...params, times: fact.times }),
+      }
+    default:
+      return {
+        text: t(`lab.fact.${kind}`, { ...fact, ...params }),
+        tone: ['refused', 'violation', 'dropped'].includes(kind) ? 'bad' : '',
+      }
+  }
+}
+
+/** @param {Fact} frame */
+function frameWords(frame) {
+  const { answers, api, numbers, arrives, error } = frame
+  const params = { what: frameLabel(frame), to: nodeName(frame.to), records: recordNames(numbers) }
+  const kind = answers !== null ? 'response' : api === 'Fetch' && numbers.length ? 'confirms' : 'request'
+  const text = t(`lab.frame.${kind}`, params)
+  return { text: arrives === null ? t('lab.frame.lost', { text }) : text, tone: arrives === null || error ? 'bad' : '' }
+}
+
+/** @param {any} event */
+function eventWords(event) {
+  const words = inWords(event)
+  if (event.unclean && words) return { text: t('lab.fact.unclean', { text: t(words.key, words.params) }), tone: 'bad' }
+  if (words) return { text: t(words.key, words.params), tone: words.tone }
+  if (event.group)
+    return {
+      text: t('lab.fact.groupCommit', {
+        group: event.group,
+        place: partitionName(event),
+        offset: event.offset ?? event.start,
+      }),
+    }
+  return { text: `${event.type} ${event.role ?? ''}` }
+}

@@ -1,0 +1,206 @@
+// The fields of the editor. Each one changes its part of the draft.
+import { html } from 'lit'
+import { live } from 'lit/directives/live.js'
+import { lang, t } from '../../i18n/index.js'
+import { typed, valueOf } from '../../lab/commands.js'
+import { said } from '../../lab/course.js'
+import { askCommand, checkFields } from '../lab/forms.js'
+import { commandWords } from '../lab/words.js'
+
+/**
+ * @typedef {import('../../lab/types.js').Lesson} Lesson
+ * @typedef {import('../../kit/field.js').Entered} Entered
+ */
+
+const PANELS = ['story', 'messages', 'ledger']
+/** What "add" appends to each list. */
+const NEW = {
+  steps: { text: {}, ms: 3000 },
+  answers: { text: {}, check: 'lost > 0' },
+  runs: { label: {}, answer: 0, verdict: {} },
+  goals: { text: {}, step: 0, check: 'acked > 0' },
+}
+
+/** @param {Lesson} draft @param {() => void} edited @param {string} wrong the place of the last mistake */
+export const draftFields = (draft, edited, wrong) => new Fields(draft, edited, wrong).all()
+
+class Fields {
+  /** @param {Lesson} draft @param {() => void} edited @param {string} wrong */
+  constructor(draft, edited, wrong) {
+    this.draft = draft
+    this.edited = edited
+    this.wrong = wrong
+  }
+
+  all() {
+    const { draft } = this
+    const cluster = (draft.cluster ??= {})
+    const names = (/** @type {any[]} */ list) =>
+      list.map((item, index) => `${index}: ${said(item.label ?? item.action ?? item.text).slice(0, 40)}`)
+    return html`<section class="panel">
+        ${this.#text(draft, 'title')} ${this.#text(draft, 'summary')} ${this.#text(draft, 'question', 2)}
+        ${this.#text(draft, 'reason', 3)}
+        <div class="lab-fields">
+          ${this.#value(cluster, 'brokers', 'number')} ${this.#value(cluster, 'voters', 'numbers')}
+          ${this.#value(draft, 'seed', 'number')} ${this.#value(draft, 'figures', 'names')}
+        </div>
+      </section>
+      ${this.#list(
+        'steps',
+        (step) =>
+          html`${this.#text(step, 'text', 2)}
+            <div class="lab-fields">
+              ${this.#text(step, 'action')} ${this.#value(step, 'ms', 'number')}
+              ${this.#choice(
+                step,
+                'show',
+                PANELS.map((name) => t(`lab.panel.${name}`)),
+                PANELS,
+              )}
+            </div>
+            ${this.#commands(step)}`,
+      )}
+      ${this.#list('answers', (answer) => [this.#text(answer, 'text'), this.#check(answer)])}
+      ${this.#list(
+        'runs',
+        (run) =>
+          html`<div class="lab-fields">
+              ${this.#text(run, 'label')} ${this.#choice(run, 'answer', names(draft.answers))}
+            </div>
+            ${this.#text(run, 'verdict', 2)}`,
+      )}
+      ${this.#list(
+        'goals',
+        (goal) =>
+          html`${this.#text(goal, 'text')}
+            <div class="lab-fields">
+              ${this.#choice(goal, 'run', names(draft.runs))} ${this.#choice(goal, 'step', names(draft.steps))}
+            </div>
+            ${this.#check(goal)}`,
+      )}`
+  }
+
+  /** @param {any} owner @param {string} name @param {unknown} value undefined leaves the field out */
+  #set(owner, name, value) {
+    owner[name] = value
+    this.edited()
+  }
+
+  /** @param {keyof typeof NEW} name @param {(item: any) => unknown} fields */
+  #list(name, fields) {
+    /** @type {unknown[]} */ const items = this.draft[name]
+    const item = (/** @type {unknown} */ one, /** @type {number} */ index) =>
+      html`<fieldset class=${this.wrong.startsWith(`${name}[${index}]`) ? 'wrong' : ''} data-place="${name}[${index}]">
+        <legend>
+          <code>${name}[${index}]</code>
+          <button type="button" class="small" @click=${() => this.#set(this.draft, name, items.toSpliced(index, 1))}>
+            ${t('lab.remove')}
+          </button>
+        </legend>
+        ${fields(one)}
+      </fieldset>`
+    return html`<section class="panel">
+      <h2>${t(`editor.list.${name}`)}</h2>
+      <p class="hint">${t(`editor.hint.${name}`, { figure: '{lost}', offsets: '{@lost}' })}</p>
+      ${items.map(item)}
+      <p>
+        <button
+          type="button"
+          data-add=${name}
+          @click=${() => this.#set(this.draft, name, [...items, structuredClone(NEW[name])])}
+        >
+          ${t('editor.add')}
+        </button>
+      </p>
+    </section>`
+  }
+
+  /** The text in the reader's language. @param {any} owner @param {string} name */
+  #text(owner, name, rows = 1) {
+    const entered = (/** @type {Entered} */ { target: { value } }) =>
+      this.#set(owner, name, name === 'action' && !value ? undefined : { ...owner[name], [lang()]: value })
+    return html`<label
+      >${t(`editor.field.${name}`)}<textarea
+        name=${name}
+        rows=${rows}
+        placeholder=${said(owner[name] ?? {})}
+        .value=${live(owner[name]?.[lang()] ?? '')}
+        @input=${entered}
+      ></textarea>
+    </label>`
+  }
+
+  /** @param {any} owner @param {string} name @param {string} kind */
+  #value(owner, name, kind) {
+    const entered = (/** @type {Entered} */ { target: { value } }) =>
+      this.#set(owner, name, value.trim() ? valueOf(kind, value.trim()) : undefined)
+    return html`<label
+      >${t(`editor.field.${name}`)}<input name=${name} .value=${typed(owner[name])} @change=${entered}
+    /></label>`
+  }
+
+  /** @param {any} owner @param {string} name @param {string[]} labels @param {unknown[]} values */
+  #choice(owner, name, labels, values = [...labels.keys()]) {
+    const chosen = values.indexOf(owner[name] ?? values[0])
+    return html`<label
+      >${t(`editor.field.${name}`)}<select
+        name=${name}
+        @change=${(/** @type {Entered} */ { target }) => this.#set(owner, name, values[Number(target.value)])}
+      >
+        ${chosen < 0 ? html`<option selected disabled>–</option>` : ''}
+        ${labels.map((label, index) => html`<option value=${index} .selected=${live(index === chosen)}>${label}</option>`)}
+      </select></label
+    >`
+  }
+
+  /** @param {{ check: string }} owner */
+  #check(owner) {
+    return checkFields(owner.check, (check) => this.#set(owner, 'check', check))
+  }
+
+  /** A step's commands, each with its place on the step's time line. @param {Lesson['steps'][0]} step */
+  #commands(step) {
+    const commands = step.commands ?? []
+    const edit = (/** @type {number} */ index) =>
+      askCommand({
+        command: commands[index] ?? { do: 'crash', broker: 1 },
+        others: this.draft.steps.flatMap((one) => one.commands ?? []),
+        inLesson: true,
+        submit: async (command) => {
+          this.#set(step, 'commands', commands.toSpliced(index, 1, command))
+          return null
+        },
+      })
+    const row = (/** @type {import('../../lab/types.js').Command} */ command, /** @type {number} */ index) =>
+      html`<li>
+        <input
+          type="range"
+          min="0"
+          max=${step.ms - 1}
+          step="10"
+          aria-label=${t('lab.field.at')}
+          .value=${live(String(command.at ?? 0))}
+          @input=${(/** @type {Entered} */ { target }) => this.#set(command, 'at', Number(target.value))}
+        />
+        <time>${typed(command.at ?? 0)} ms</time>
+        <span>${commandWords(command)} ${command.only ? html`<code>runs[${typed(command.only)}]</code>` : ''}</span>
+        <button type="button" class="small" data-do="edit" @click=${() => edit(index)}>${t('editor.change')}</button>
+        <button
+          type="button"
+          class="small"
+          aria-label=${t('lab.remove')}
+          @click=${() => this.#set(step, 'commands', commands.toSpliced(index, 1))}
+        >
+          ×
+        </button>
+      </li>`
+    return html`<ol class="command-list">
+        ${commands.map(row)}
+      </ol>
+      <p>
+        <button type="button" class="small" data-do="command" @click=${() => edit(commands.length)}>
+          ${t('lab.command')}
+        </button>
+      </p>`
+  }
+}

@@ -1,0 +1,116 @@
+// The editor of lessons. The draft is the lesson's file, and is kept in this browser. `?from=<id>` begins with a lesson of
+// the course, `?lesson=<packed>` with one from a link.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { confirm } from '../../kit/dialog.js'
+import { dropZone } from '../../kit/drop.js'
+import { copy } from '../../kit/parts.js'
+import { navigate } from '../../kit/router.js'
+import { store, stored } from '../../kit/settings.js'
+import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
+import { fetchLesson } from '../../lab/course.js'
+import { Mistake } from '../../lab/engine.js'
+import { Part } from '../lab/part.js'
+import { errorNote } from '../lab/words.js'
+import { draftFields } from './draft.js'
+
+/** The lesson with which the first draft begins. */
+const EXAMPLE = 'acks-1'
+
+class Editor extends Part {
+  static properties = { query: { attribute: false } }
+  /** @type {import('../../lab/types.js').Lesson | null} */ #draft = null
+  /** @type {Error | null} */ #error = null
+  #isBusy = false
+
+  constructor() {
+    super()
+    this.query = new URLSearchParams()
+  }
+
+  /** @param {Map<string, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('query')) this.#attempt(() => this.#begin(this.query))
+  }
+
+  render() {
+    const action = (/** @type {string} */ name, /** @type {(address: string) => unknown} */ then) =>
+      html`<button
+        type="button"
+        class=${name === 'try' ? 'primary' : ''}
+        data-do=${name}
+        ?disabled=${!this.#draft}
+        @click=${() => this.#attempt(async () => then(await this.#checked()))}
+      >
+        ${t(`editor.${name}`)}
+      </button>`
+    const take = (/** @type {File} */ file) => this.#attempt(async () => this.#take(await textOf(file)))
+    const edited = () => {
+      store('draft', JSON.stringify(this.#draft))
+      this.requestUpdate()
+    }
+    return html`<div class="head">
+        <h1>${t('lessons.own')}</h1>
+        <p class="lead">${t('editor.lead')}</p>
+      </div>
+      <div class="editor-actions">
+        <div class="row">
+          ${action('try', navigate)} ${action('link', copyLink)}
+          ${action('save', () => save('lesson.json', this.#draft))}
+          <span class="note" role="status">${this.#isBusy ? t('editor.playing') : ''}</span>
+        </div>
+        ${errorNote(this.#error)}
+      </div>
+      ${dropZone({ label: t('editor.open'), name: 'lesson', accept: '.json', disabled: false, take })}
+      ${this.#draft ? draftFields(this.#draft, edited, this.#error instanceof Mistake ? this.#error.place : '') : ''}`
+  }
+
+  /** @param {URLSearchParams} query */
+  async #begin(query) {
+    const [link, from] = [query.get('lesson'), query.get('from')]
+    this.#draft ??= JSON.parse(stored('draft') || 'null')
+    if (link || from || !this.#draft) await this.#take(link ? unpacked(link) : await fetchLesson(from ?? EXAMPLE))
+    // A reload must not begin again.
+    if (this.isConnected) writeAddress('#/lessons/edit', false)
+  }
+
+  /** Makes a lesson the draft, if it is right. @param {string} text */
+  async #take(text) {
+    await this.session.workingEngine().playLesson(text)
+    const [lesson, own] = [JSON.parse(text), stored('draft')]
+    const question = {
+      title: t('editor.replace'),
+      text: t('editor.replace.text'),
+      action: t('editor.replace'),
+      danger: true,
+    }
+    if (own && own !== JSON.stringify(lesson) && !(await confirm(question))) return
+    this.#draft = lesson
+    if (own) store('draft', JSON.stringify(lesson))
+  }
+
+  /** Plays the draft. Returns its address. */
+  async #checked() {
+    await this.session.workingEngine().playLesson(JSON.stringify(this.#draft))
+    return `#/lessons/own?lesson=${packed(this.#draft)}`
+  }
+
+  /** @param {() => Promise<unknown>} work */
+  async #attempt(work) {
+    ;[this.#isBusy, this.#error] = [true, null]
+    this.requestUpdate()
+    await work().catch((error) => (this.#error = error))
+    this.#isBusy = false
+    this.requestUpdate()
+    await this.updateComplete
+    this.querySelector('.wrong')?.scrollIntoView({ block: 'center' })
+  }
+}
+customElements.define('tabmq-lesson-editor', Editor)
+
+/** @param {string} address */
+function copyLink(address) {
+  const { href } = new URL(address, location.href)
+  if (href.length > LINK_MAX) throw new Mistake({ place: '', what: t('lab.link.long') })
+  return copy(href)
+}
