@@ -12,8 +12,8 @@ step_fmt() { cargo fmt --all -- --check && node_modules/.bin/prettier --check --
 step_clippy() {
   cargo clippy --workspace --all-targets -- -D warnings
   # src/web exists on wasm32 only.
-  if has_web_tests; then cargo clippy --target $WASM --lib --test 'web_*' -- -D warnings
-  else cargo clippy --target $WASM --lib -- -D warnings; fi
+  if has_web_tests; then cargo clippy --workspace --target $WASM --lib --test 'web_*' -- -D warnings
+  else cargo clippy --workspace --target $WASM --lib -- -D warnings; fi
 }
 step_native() { cargo test --workspace; }
 step_unit() { cargo test --lib; }
@@ -44,6 +44,8 @@ step_wasm() {
 }
 step_browser() {
   node tests/browser/kafkajs/build.mjs
+  # Builds target/debug/lab, with which lab.test.mjs compares the browsers. After the step `native` it is there.
+  cargo test --quiet --workspace --test lab --no-run
   # One file at a time, because each starts browsers and clusters, and some depend on timing.
   node --test --test-concurrency=1 --test-reporter=spec tests/browser/*.test.mjs
 }

@@ -70,11 +70,10 @@ enum Call {
     Explain {
         fact: FactId,
     },
-    /// The fact that gave a partition its leader, or its ISR.
     LastChange {
         topic: String,
         partition: i32,
-        elected: bool,
+        of: why::Property,
     },
     Trace {
         record: RecordId,
@@ -125,13 +124,9 @@ impl Run {
             Call::Story { last } => self.list(latest(self.facts(), last, Fact::is_notable)),
             Call::Marks {} => self.list(latest(&self.journal, LISTED_MAX, is_mark)),
             Call::Explain { fact } => self.explain(fact).into(),
-            Call::LastChange { topic, partition, elected } => {
-                let change = why::last_change(
-                    self.facts(),
-                    &topic.as_str().into(),
-                    PartitionIndex(partition),
-                    elected,
-                );
+            Call::LastChange { topic, partition, of } => {
+                let change =
+                    why::last_change(self.facts(), &topic.as_str().into(), PartitionIndex(partition), &of);
                 change.map(|fact| fact.id).into()
             }
             Call::Trace { record } => {
@@ -267,7 +262,7 @@ impl Run {
         let mut json = json!(fact);
         let entries = || fact.records.iter().filter_map(|id| self.stage.lab.ledger.records.get(*id));
         json["numbers"] = entries().map(|entry| entry.number).collect();
-        json["lane"] = json!(entries().find_map(|entry| Some(entry.place.as_ref()?.tp.partition)));
+        json["lane"] = json!(entries().find_map(|entry| entry.lane()));
         if let Some(arrives) = fact.frame().and_then(|frame| frame.arrives) {
             let then = &self.facts()[self.facts().partition_point(|other| other.at < arrives)..];
             let mut then = then.iter().take_while(|other| other.at == arrives);

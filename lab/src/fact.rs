@@ -200,6 +200,8 @@ impl Fact {
                 | SegmentsDeleted { topic, .. }
                 | LogCompacted { topic, .. },
             ) => !is_internal(topic.as_str()),
+            // A moment later the group is stable.
+            Some(GroupState { state: "CompletingRebalance", .. }) => false,
             Some(QuorumRole { role, .. }) => ["candidate", "leader", "resigned"].contains(role),
             Some(
                 ControllerActive { .. } | BrokerFenced { .. } | BrokerUnfenced { .. } | GroupState { .. },

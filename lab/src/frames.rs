@@ -38,6 +38,17 @@ pub fn produced(request: &Request) -> Vec<RecordId> {
     ids_in(body.topic_data.iter().flat_map(|topic| &topic.partition_data).flat_map(|part| &part.records))
 }
 
+/// The group whose offsets a request commits.
+pub fn committing_group(frame: &Frame) -> Option<String> {
+    let is_commit =
+        frame.answers.is_none() && matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit);
+    match decode_request(is_commit.then(|| body(&frame.bytes))?).ok()?.body {
+        Request::OffsetCommit(body) => Some(body.group_id.to_string()),
+        Request::TxnOffsetCommit(body) => Some(body.group_id.to_string()),
+        _ => None,
+    }
+}
+
 /// The batches in a response.
 pub fn fetched(response: &Response) -> Vec<&Bytes> {
     let runs: Vec<&Bytes> = match response {

@@ -73,6 +73,11 @@ pub enum Fate {
 }
 
 impl Entry {
+    /// The record's partition, which gives it its colour.
+    pub fn lane(&self) -> Option<i32> {
+        Some(self.place.as_ref()?.tp.partition.0)
+    }
+
     pub fn fate(&self, now: i32) -> Fate {
         match self.told {
             Told::Nothing => Fate::Waiting,

@@ -67,8 +67,12 @@ impl Operator {
 
     /// Asks for the offsets at a time of the run. `act` returns them.
     pub fn look_up(&mut self, lab: &mut Observed, command: FactId, consumer: &Name, topic: &Name, time: i32) {
-        let call =
-            AdminCall::ListOffsets { topic: topic.to_string(), timestamp: instant(time).as_timestamp() };
+        let call = AdminCall::ListOffsets {
+            topic: topic.to_string(),
+            timestamp: instant(time).as_timestamp(),
+            partitions: None,
+            read_committed: false,
+        };
         self.calls.insert(self.line.call(lab, call), (command, Some(consumer.clone())));
     }
 

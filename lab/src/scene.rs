@@ -16,6 +16,9 @@ use crate::ledger::{Fate, Partition};
 use crate::logs::{each_batch, known_id};
 use crate::stage::Stage;
 
+/// How many of a group's last records the ledger lists.
+const ORDER_MAX: usize = 30;
+
 /// The cluster with its clients. Each partition has its last `cells` offsets.
 pub fn scene(stage: &Stage, cells: i64) -> Value {
     let (controller, voters) = (stage.controller(), stage.voters());
@@ -53,11 +56,19 @@ pub fn ledger(stage: &Stage) -> Value {
     let written = [Sent, Acked, Waiting, Failed, InLog, Duplicates, Aborted, Deleted, Missing, Lost];
     let read = [Delivered, DeliveredAgain, Processed, ProcessedAgain, Skipped, Lag];
     let writes = |actor: &&Actor| !matches!(&actor.spec, Spec::Consumer(spec) if spec.output.is_none());
+    let groups = stage.lab.ledger.groups.iter().map(|(name, group)| {
+        let last = group.order.iter().rev().take(ORDER_MAX).rev().map(|id| &stage.lab.ledger.records[*id]);
+        let mut row = row(name, &read);
+        row["order"] = last
+            .map(|entry| json!({ "number": entry.number, "key": entry.key, "lane": entry.lane() }))
+            .collect();
+        row
+    });
     let topics = stage.lab.ledger.partitions.keys().filter(|tp| tp.partition.0 == 0);
     json!({
         "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(&actor.name, &written))),
         "topics": Value::from_iter(topics.map(|tp| row(tp.topic.as_str(), &written))),
-        "groups": Value::from_iter(stage.lab.ledger.groups.keys().map(|group| row(group, &read))),
+        "groups": Value::from_iter(groups),
     })
 }
 

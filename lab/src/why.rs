@@ -6,13 +6,15 @@
 
 use std::rc::Rc;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tabmq::event::ClusterEvent::{self, *};
+use tabmq::event::GroupMember;
 use tabmq::protocol::ApiKey;
 use tabmq::types::{BrokerId, PartitionIndex, TopicName};
 
-use crate::command::Command;
+use crate::command::{Broker, Command, Name};
 use crate::fact::{About, Fact, FactId, Frame, Node, Process, What};
+use crate::frames::committing_group;
 
 const STEPS_MAX: usize = 24;
 /// The controller commits a decision within this time after its request, in ms, unless the quorum is in trouble.
@@ -49,20 +51,41 @@ pub fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
     chain
 }
 
-/// The latest change of a partition that elected a leader; or, without `elected`, the latest of any kind.
+/// Something that a partition has.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Property {
+    Leader,
+    /// Every change of the partition names it.
+    Isr,
+    HighWatermark,
+    /// A group's committed offset.
+    Group(String),
+}
+
+/// The latest fact that has set a property of a partition.
 pub fn last_change<'a>(
     facts: &'a [Rc<Fact>],
-    of: &TopicName,
+    name: &TopicName,
     index: PartitionIndex,
-    elected: bool,
+    property: &Property,
 ) -> Option<&'a Fact> {
-    let found = facts.iter().rfind(|fact| match fact.event() {
-        Some(PartitionChanged { topic, partition, elected: is, leader, .. }) => {
-            (topic, *partition) == (of, index) && (!elected || *is || leader.is_none())
+    let is = |topic: &TopicName, partition: &PartitionIndex| (topic, *partition) == (name, index);
+    facts.iter().map(Rc::as_ref).rfind(|fact| match (property, fact.event()) {
+        (Property::Leader, Some(PartitionChanged { topic, partition, elected: true, .. }))
+        | (Property::Isr, Some(PartitionChanged { topic, partition, .. })) => is(topic, partition),
+        (
+            Property::Group(of),
+            Some(
+                OffsetsCommitted { group, topic, partition, .. }
+                | SharedRecords { group, topic, partition, .. },
+            ),
+        ) => group == of && is(topic, partition),
+        (Property::HighWatermark, _) => {
+            matches!(&fact.what, What::Committed { place } if is(&place.tp.topic, &place.tp.partition))
         }
         _ => false,
-    });
-    found.map(Rc::as_ref)
+    })
 }
 
 /// A fact with everything before it.
@@ -87,17 +110,23 @@ impl<'a> Past<'a> {
             What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => return None,
             What::Frame(frame) => self.of_frame(frame),
             What::Lost { place, .. } => {
-                because(last_change(self.facts, &place.tp.topic, place.tp.partition, true))
+                because(last_change(self.facts, &place.tp.topic, place.tp.partition, &Property::Leader))
             }
             What::Violation { .. } => because(self.in_turn(|fact| matches!(fact.what, What::Lost { .. }))),
             What::Delivered { .. } => {
                 because(self.with_record(|fact| fact.frame().is_some_and(|frame| frame.to == *node)))
             }
+            What::Assigned { .. } if self.input()?.frame().is_some() => {
+                let is_own =
+                    |member: &GroupMember| matches!(node, Node::Client(name) if **name == *member.client_id);
+                let state = self.last(|fact| matches!(fact.event(), Some(GroupState { members, .. }) if members.iter().any(is_own)));
+                Some([because(self.input())?, because(state).unwrap_or_default()].concat())
+            }
             What::Processed { .. } => {
                 because(self.with_record(|fact| matches!(fact.what, What::Delivered { .. })))
             }
             What::Sent if !matches!(self.input()?.what, What::Command { .. } | What::Processed { .. }) => {
-                because(self.last(|fact| fact.node == *node && matches!(fact.what, What::Process { .. })))
+                because(self.process_of(node))
             }
             _ => None,
         };
@@ -122,10 +151,14 @@ impl<'a> Past<'a> {
                 because(self.in_turn(turn)).or_else(|| self.of_change(topic, *partition, isr))
             }
             PartitionRole { topic, partition, .. } => {
-                because(last_change(self.facts, topic, *partition, false))
+                because(last_change(self.facts, topic, *partition, &Property::Isr))
             }
             Truncated { topic, partition, .. } => Some(
-                [because(self.input())?, because(last_change(self.facts, topic, *partition, true))?].concat(),
+                [
+                    because(self.input())?,
+                    because(last_change(self.facts, topic, *partition, &Property::Leader))?,
+                ]
+                .concat(),
             ),
             BrokerFenced { id } => self.silence(&Node::Broker(*id), |frame| frame.api == BrokerHeartbeat),
             BrokerUnfenced { id } | BrokerRegistered { id } => {
@@ -156,12 +189,27 @@ impl<'a> Past<'a> {
                 })
             }
             QuorumRole { role: "resigned", .. } => Some(vec![(Link::Fault, self.last(is_broker_fault)?)]),
+            OffsetsCommitted { group, .. } => {
+                because(self.last(|fact| fact.frame().and_then(committing_group).as_ref() == Some(group)))
+            }
+            GroupState { group, state: "Stable", kind: "classic", .. } => because(self.group_state(group)),
             GroupState { group, members, .. } => {
-                let before = self
-                    .last(|fact| matches!(fact.event(), Some(GroupState { group: of, .. }) if of == group))?;
-                let Some(GroupState { members: earlier, .. }) = before.event() else { return None };
-                let gone = earlier.iter().find(|member| !members.contains(member))?;
-                self.silence(&Node::Client(crate::command::Name::of(&gone.client_id)), |_| true)
+                let before = self.group_state(group);
+                let earlier = match before.and_then(Fact::event) {
+                    Some(GroupState { members, .. }) => members.as_slice(),
+                    _ => &[],
+                };
+                let client = |member: &GroupMember| Node::Client(Name::of(&member.client_id));
+                if let Some(gone) = earlier.iter().find(|member| !members.contains(member)) {
+                    return self.silence(&client(gone), |_| true);
+                }
+                let Some(new) = members.iter().find(|member| !earlier.contains(member)).map(client) else {
+                    return because(before);
+                };
+                let joined = self.heard(&new, |frame| {
+                    matches!(frame.api, JoinGroup | ConsumerGroupHeartbeat | ShareGroupHeartbeat)
+                });
+                Some([because(joined)?, because(self.process_of(&new))?].concat())
             }
             _ => None,
         }
@@ -200,6 +248,13 @@ impl<'a> Past<'a> {
             (Node::Client(_), _) if frame.api == ApiKey::Produce => because(self.with_record(|fact| {
                 fact.frame().map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
             })),
+            (Node::Client(_), _) if matches!(frame.api, ApiKey::OffsetCommit | ApiKey::TxnOffsetCommit) => {
+                // The last record that the program has processed or fetched.
+                because(self.last(|fact| {
+                    !fact.records.is_empty()
+                        && fact.frame().map_or(is_own(fact), |earlier| earlier.to == self.fact.node)
+                }))
+            }
             (_, Node::Client(_)) => {
                 because(self.with_record(|fact| is_own(fact) && matches!(fact.what, What::Committed { .. })))
             }
@@ -212,9 +267,7 @@ impl<'a> Past<'a> {
 
     /// The last frame that got through from a node, and the fault that may have silenced the node.
     fn silence(self, node: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<Steps<'a>> {
-        let is = |broker: &crate::command::Broker| {
-            [node, &self.fact.node].contains(&&Node::Broker(BrokerId(broker.0)))
-        };
+        let is = |broker: &Broker| [node, &self.fact.node].contains(&&Node::Broker(BrokerId(broker.0)));
         let fault = self.last(|fact| match (command(fact), node) {
             (Some(Command::Isolate { brokers }), Node::Broker(_)) => {
                 brokers.iter().any(is) || !self.is_fencing()
@@ -229,6 +282,14 @@ impl<'a> Past<'a> {
         let fault = fault.filter(|fact| !matches!(fact.what, What::Process { state: Process::Running }));
         let heard = self.heard(node, chosen).map(|fact| (Link::LastHeard, fact));
         Some(heard.into_iter().chain(fault.map(|fact| (Link::Fault, fact))).collect())
+    }
+
+    fn process_of(self, node: &Node) -> Option<&'a Fact> {
+        self.last(|fact| fact.node == *node && matches!(fact.what, What::Process { .. }))
+    }
+
+    fn group_state(self, of: &str) -> Option<&'a Fact> {
+        self.last(|fact| matches!(fact.event(), Some(GroupState { group, .. }) if group == of))
     }
 
     fn is_fencing(self) -> bool {

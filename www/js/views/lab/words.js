@@ -1,6 +1,6 @@
 // Facts, commands and figures as sentences.
 import { html } from 'lit'
-import { t } from '../../i18n/index.js'
+import { inReadersWords, t } from '../../i18n/index.js'
 import { COMMANDS, typed } from '../../lab/commands.js'
 import { Mistake } from '../../lab/engine.js'
 import { inWords } from '../../state/timeline.js'
@@ -116,6 +116,7 @@ function frameWords(frame) {
 
 /** @param {any} event */
 function eventWords(event) {
+  if (event.type === 'groupState') return { text: groupWords(event) }
   const words = inWords(event)
   if (event.unclean && words) return { text: t('lab.fact.unclean', { text: t(words.key, words.params) }), tone: 'bad' }
   if (words) return { text: t(words.key, words.params), tone: words.tone }
@@ -128,4 +129,18 @@ function eventWords(event) {
       }),
     }
   return { text: `${event.type} ${event.role ?? ''}` }
+}
+
+/** Names members by their clients, and not by their long ids. @param {import('../../../sdk/index.js').ClusterEventFacts['groupState']} event */
+function groupWords({ group, state, members, reason }) {
+  const params = {
+    group,
+    members: members
+      .map(({ clientId }) => clientId)
+      .sort()
+      .join(', '),
+    reason: inReadersWords(reason).replace(/-?[\da-f]{8}-[\da-f-]{27}/g, ''),
+  }
+  const phase = !members.length ? 'empty' : state === 'Stable' ? 'stable' : 'changing'
+  return t(`lab.groupState.${phase}`, params)
 }
