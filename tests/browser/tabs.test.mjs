@@ -530,16 +530,69 @@ test('without a network a tab that joined takes over the brokers of a closed one
   assert.deepEqual([sent.length, await role(second)], [1, 'owner'])
 })
 
-test('a page whose browser has no SharedWorker says why it can not join', { timeout: 120_000 }, async (t) => {
-  const { site, browser } = await openTabs(t, 1)
+test('a page whose browser has no SharedWorker says why it can not join, or waits', { timeout: 120_000 }, async (t) => {
+  const { site, browser, tabs } = await openTabs(t, 1)
   const second = await browser.open(`${site.url}/pages/blank.html`)
   const error = await second.evaluate(async () => {
     delete (/** @type {any} */ (globalThis).SharedWorker)
-    const { open } = await import('/pages/tabs.js')
+    const { open, here } = await import('/pages/tabs.js')
+    const waits = [{ signal: AbortSignal.timeout(500) }, {}].map((options) => open({ wait: true, ...options }))
+    here().waits = Promise.all(
+      waits.map((wait) =>
+        wait.then(
+          ({ role }) => role,
+          ({ name }) => name,
+        ),
+      ),
+    )
     return open().then(
       () => null,
       ({ name, message }) => `${name}: ${message}`,
     )
   })
   assert.match(error, /TabmqClusterInUseError: .*no SharedWorker/)
+  await tabs[0].close()
+  assert.deepEqual(await second.evaluate('waits'), ['TimeoutError', 'owner'])
 })
+
+test(
+  'four tabs lose no acked record while ten owners are closed, crash or freeze',
+  { skip: !process.env.TEN_OWNERS && 'it takes minutes: scripts/test.sh owners', timeout: 900_000 },
+  async (t) => {
+    const { site, browser, tabs } = await openTabs(t, 4)
+    await createOrders(tabs[0])
+    /** @type {string[][]} */ const loads = []
+    for (let round = 0; round < 10; round++) {
+      const how = ['closed', 'crashed', 'frozen'][round % 3]
+      const at = (await Promise.all(tabs.map(role))).indexOf('owner')
+      const [owner, others] = [tabs[at], tabs.toSpliced(at, 1)]
+      const pid = how === 'closed' ? 0 : await rendererOf(owner)
+      for (const [place, page] of tabs.entries()) await startLoad(page, `${round}-${place}-`)
+      // 5,000 records in each of the four places, at least.
+      await Promise.all(tabs.map((page) => moreAcked(page, 500)))
+      loads.push(await owner.evaluate('load.acked'))
+      const begun = performance.now()
+      const took = () => `${Math.round(performance.now() - begun)} ms`
+      if (how === 'closed') await owner.close()
+      else process.kill(pid, how === 'frozen' ? 'SIGSTOP' : 'SIGKILL')
+      const isReplaced = async () => (await Promise.all(others.map(role))).includes('owner')
+      await until('another tab is the owner', isReplaced, { timeoutMs: 60_000 }).finally(() => {
+        // Only now, because a frozen tab may block the storage of a broker that was writing.
+        if (how === 'frozen') process.kill(pid, 'SIGCONT')
+      })
+      const replaced = took()
+      await Promise.all(others.map((page) => moreAcked(page, 10)))
+      t.diagnostic(`${how}: a new owner after ${replaced}, acks in all tabs after ${took()}`)
+      for (const { acked, failed } of await Promise.all((how === 'frozen' ? tabs : others).map(endLoad))) {
+        assert.deepEqual(failed, [])
+        loads.push(acked)
+      }
+      if (how === 'frozen') continue
+      tabs[at] = await browser.open(`${site.url}/pages/blank.html`)
+      assert.equal(await openIn(tabs[at]), 'joined')
+    }
+    const records = await readAll(tabs[0])
+    t.diagnostic(`${records.length} records`)
+    checkRecords(records, loads.flat())
+  },
+)
