@@ -13,7 +13,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 36] = [
+const FOUND: [(u64, &str); 37] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -29,6 +29,10 @@ const FOUND: [(u64, &str); 36] = [
         "! a broker that became leader while it asked about a transaction's other partitions refused its records for good",
     ),
     (2214, "a broker that had left waited for the answer to its request to leave, which was lost"),
+    (
+        2262,
+        "! a consumer forgot the leader epoch when a broker did not know the topic, and went back to an old leader",
+    ),
     (4363, "a commit and a change of voters in one turn were judged by the voters after it"),
     (5447, "! a vote that could not be stored was given when it was asked for again"),
     (6273, "! an offset that the coordinator refused, not having heard of the topic, was taken as committed"),

@@ -192,6 +192,9 @@ pub struct Net {
     brokers: SortedMap<BrokerId, (String, u16)>,
     controller: Option<BrokerId>,
     topics: SortedMap<TopicName, TopicMeta>,
+    /// The newest leader epoch seen of each partition, with its topic's id (nil until that is known). It is not a part of
+    /// `topics`, because a broker that lags behind may leave the topic or the partition out.
+    newest_epochs: SortedMap<TopicPartition, (Uuid, i32)>,
     metadata_version: u64,
     wanted: SortedSet<TopicName>,
     allow_create: bool,
@@ -224,6 +227,7 @@ impl Net {
             brokers: SortedMap::new(),
             controller: None,
             topics: SortedMap::new(),
+            newest_epochs: SortedMap::new(),
             metadata_version: 0,
             wanted: SortedSet::new(),
             allow_create: true,
@@ -265,6 +269,7 @@ impl Net {
         self.wanted.remove(topic);
         self.missing.remove(topic);
         self.topics.remove(topic);
+        self.newest_epochs.retain(|tp, _| tp.topic != *topic);
     }
 
     /// Requests metadata, unless a request is in flight. Later requests of a series wait longer.
@@ -318,6 +323,8 @@ impl Net {
     /// Notes that records up to leader epoch `epoch` were read. Older leaders may lack these records (KIP-320), so the
     /// partition has no leader until the metadata names one that is at least as new.
     pub fn leader_epoch_is(&mut self, now: Instant, tp: &TopicPartition, epoch: i32) {
+        let (_, newest) = self.newest_epochs.entry(tp.clone()).or_default();
+        *newest = epoch.max(*newest);
         let meta = self.topics.get_mut(&tp.topic);
         let meta = meta.and_then(|topic| topic.partitions.get_mut(&tp.partition.0));
         if let Some(meta) = meta.filter(|meta| meta.leader_epoch.is_some_and(|known| known < epoch)) {
@@ -592,7 +599,7 @@ impl Net {
                 (partition, later.cloned().unwrap_or(meta))
             };
             let partitions = partitions.map(latest);
-            let meta = TopicMeta {
+            let mut meta = TopicMeta {
                 error: ErrorCode::try_from_code(topic.error_code),
                 id: topic.topic_id,
                 internal: topic.is_internal,
@@ -601,6 +608,7 @@ impl Net {
             if meta.error.is_none() {
                 self.missing.remove(&name);
             }
+            self.drop_old_leaders(&name, &mut meta);
             self.topics.insert(name, meta);
         }
         let incomplete = |name: &TopicName| {
@@ -614,6 +622,21 @@ impl Net {
             false => METADATA_AGE_MAX,
         };
         self.refresh_at = earliest(self.refresh_at, Some(now + age));
+    }
+
+    /// Removes the leaders that are older than one seen before. Without a topic id, a lower epoch may be that of a new topic.
+    fn drop_old_leaders(&mut self, name: &TopicName, topic: &mut TopicMeta) {
+        for (partition, meta) in &mut topic.partitions {
+            let Some(epoch) = meta.leader_epoch.filter(|_| !topic.id.is_nil()) else { continue };
+            let (id, newest) =
+                self.newest_epochs.entry(TopicPartition::new(name.clone(), *partition)).or_default();
+            if epoch < *newest && (id.is_nil() || *id == topic.id) {
+                (meta.leader, meta.leader_epoch) = (None, Some(*newest));
+            } else {
+                *newest = epoch;
+            }
+            *id = topic.id;
+        }
     }
 
     /// Times requests out, and refreshes metadata when it is due.
@@ -711,5 +734,39 @@ impl Net {
         self.refresh_at = None;
         self.refreshing = None;
         self.closed = true;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::messages::metadata_response::{
+        MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+    };
+
+    /// True if partition 0 has a leader after metadata with this topic id and leader epoch. `None` leaves the partition out.
+    fn is_led(net: &mut Net, id: u128, epoch: Option<i32>) -> bool {
+        let partition = epoch.map(|epoch| MetadataResponsePartition::default().with_leader_epoch(epoch));
+        let topic = MetadataResponseTopic::default()
+            .with_name(Some(super::super::wire_topic("t")))
+            .with_topic_id(Uuid::from_u128(id))
+            .with_partitions(partition.into_iter().collect());
+        let body = MetadataResponse::default().with_brokers(vec![MetadataResponseBroker::default()]);
+        net.learn(Instant(0), body.with_topics(vec![topic]));
+        net.leader(&"t".into(), 0).is_some()
+    }
+
+    #[test]
+    fn an_old_leader_is_not_used_even_if_the_partition_was_unknown_in_between() {
+        let net = &mut Net::new(String::new(), Vec::new(), RETRY);
+        net.leader_epoch_is(Instant(0), &TopicPartition::new("t", 0), 2);
+        assert!(!is_led(net, 7, Some(1)), "the group's commit is of a later epoch");
+        // The topic is unknown, or only the partition.
+        for id in [0, 7] {
+            assert!(is_led(net, 7, Some(3)));
+            assert!(!is_led(net, id, None));
+            assert!(!is_led(net, 7, Some(2)));
+        }
+        assert!(is_led(net, 8, Some(0)), "a new topic with the same name");
     }
 }
