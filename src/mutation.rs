@@ -79,6 +79,40 @@ pub enum Mutation {
     SureWithoutMajority,
     /// A consumer sends waiting commits in the next generation, where they overwrite those of other members.
     CommitsOutliveGeneration,
+    /// A fetch does not list an aborted transaction whose marker is behind the fetched records.
+    LateAbortNotListed,
+    /// The open transaction of a fenced producer is committed.
+    FencingCommits,
+    /// A new producer gets the epoch of its predecessor, which is not fenced.
+    InitKeepsEpoch,
+    /// A transaction has only the partitions that were added last.
+    AddForgetsPartitions,
+    /// A transaction stays open after its timeout.
+    TimeoutAbortsNothing,
+    /// A new transaction coordinator does not write the markers of decided transactions.
+    MarkersNotResumed,
+    /// A marker whose write failed is not sent again.
+    FailedMarkerCounts,
+    /// The offsets of an aborted transaction are committed.
+    AbortCommitsOffsets,
+    /// The offsets of a committed transaction are dropped.
+    CommitDropsOffsets,
+    /// A member of a consumer group gets a partition that another member is still giving up.
+    AssignBeforeRevoked,
+    /// A share group's acknowledgement is confirmed before it is written.
+    AcceptBeforeWritten,
+    /// A member of a share group keeps a record after its lock has ended.
+    LocksNeverExpire,
+    /// A share group delivers a record once more than its limit allows.
+    OneDeliveryTooMany,
+    /// A member of a share group gets records that another member has.
+    AcquireHeldRecords,
+    /// A new leader reads the accepted records in a share group's state as available.
+    NewLeaderForgetsAccepted,
+    /// A released record is never delivered again.
+    ReleaseArchives,
+    /// A record that is delivered again keeps its delivery count.
+    RedeliveryNotCounted,
     /// A share group gives a dead letter up when its first write fails.
     GiveUpDeadLetters,
     /// A consumer whose fetch begins with the marker of an aborted transaction also leaves out the producer's next one.
@@ -106,7 +140,7 @@ pub enum Mutation {
 
 impl Mutation {
     /// The bugs that the fixed seeds find.
-    pub const ALL: [Mutation; 38] = [
+    pub const ALL: [Mutation; 56] = [
         Mutation::AckBeforeDurable,
         Mutation::AckOneBeforeDurable,
         Mutation::VoteBeforePersisted,
@@ -145,6 +179,24 @@ impl Mutation {
         Mutation::SureByNewLeader,
         Mutation::GiveUpDeadLetters,
         Mutation::MarkersBeginNothing,
+        Mutation::ReadOpenTransactions,
+        Mutation::LateAbortNotListed,
+        Mutation::FencingCommits,
+        Mutation::InitKeepsEpoch,
+        Mutation::AddForgetsPartitions,
+        Mutation::TimeoutAbortsNothing,
+        Mutation::MarkersNotResumed,
+        Mutation::FailedMarkerCounts,
+        Mutation::AbortCommitsOffsets,
+        Mutation::CommitDropsOffsets,
+        Mutation::AssignBeforeRevoked,
+        Mutation::AcceptBeforeWritten,
+        Mutation::LocksNeverExpire,
+        Mutation::OneDeliveryTooMany,
+        Mutation::AcquireHeldRecords,
+        Mutation::NewLeaderForgetsAccepted,
+        Mutation::ReleaseArchives,
+        Mutation::RedeliveryNotCounted,
     ];
     /// The bugs that the fixed seeds miss. Longer runs of the simulator or unit tests find them.
     pub const RARE: [Mutation; 9] = [

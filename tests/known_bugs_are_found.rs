@@ -11,11 +11,20 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use tabmq::mutation::{Mutation, switch_on};
 use tabmq::sim::{Plan, run};
 
+/// Bugs that only a late seed finds. That seed is tried first, to save time.
+const LATE: [(Mutation, u64); 3] = [
+    (Mutation::SureByNewLeader, 157),
+    (Mutation::CommitsOutliveGeneration, 171),
+    (Mutation::FollowerCommitsUnflushedTail, 642),
+];
+
 /// The first seed that finds the bug, and the invariant that failed.
 fn found_by(bug: Mutation) -> Option<(u64, String)> {
     switch_on(Some(bug));
     let finds = |seed| Some((seed, run(&Plan::draw(seed)).violation?.to_string()));
-    let found = seeds::fixed().into_iter().find_map(finds);
+    let mut seeds = seeds::fixed();
+    seeds.sort_by_key(|seed| !LATE.contains(&(bug, *seed)));
+    let found = seeds.into_iter().find_map(finds);
     switch_on(None);
     found
 }

@@ -5,6 +5,7 @@
 use crate::controller::MetadataImage;
 use crate::coordinator::{MarkerOrder, TransactionCoordinator};
 use crate::effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use crate::mutation::{Mutation, mutated};
 use crate::protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use crate::protocol::messages::write_txn_markers_response::WritableTxnMarkerResult;
 use crate::protocol::messages::{self, WriteTxnMarkersRequest};
@@ -141,6 +142,7 @@ impl Markers {
             for tp in asked.partitions {
                 match answers.get(at).and_then(|answer| error_of(answer, &tp)) {
                     Some(0) => {}
+                    _ if mutated(Mutation::FailedMarkerCounts) => {}
                     // Another broker has become the coordinator, and writes the markers, or the transaction has long ended.
                     Some(code)
                         if [ErrorCode::TransactionCoordinatorFenced, ErrorCode::InvalidProducerEpoch]

@@ -26,7 +26,8 @@ impl PartitionLog {
         let first = self.segments.partition_point(|segment| segment.base <= from).saturating_sub(1);
         let mut found = Vec::new();
         for aborted in self.segments.iter().skip(first).flat_map(|segment| &segment.aborted) {
-            if aborted.marker >= from && aborted.first < to {
+            let first = if mutated(Mutation::LateAbortNotListed) { aborted.marker } else { aborted.first };
+            if aborted.marker >= from && first < to {
                 found.push(*aborted);
             }
             if aborted.stable >= to {

@@ -24,25 +24,31 @@ pub(super) struct Audit {
     seen: BTreeSet<(RecordName, TopicPartition)>,
 }
 
+/// The options of a consumer with `read_committed`, without a group.
+pub(super) fn committed_reader(client: ClientOptions) -> ConsumerOptions {
+    ConsumerOptions {
+        client,
+        group_id: None,
+        protocol: GroupProtocol::Classic,
+        assignors: Vec::new(),
+        session_timeout: Duration::from_millis(1500),
+        max_poll_interval: Duration::from_millis(3000),
+        max_poll_records: None,
+        heartbeat_interval: Duration::from_millis(200),
+        auto_commit: None,
+        fetch_min_bytes: 1,
+        fetch_bytes: 64 * 1024,
+        partition_bytes: 2 * 1024,
+        fetch_wait: Duration::from_millis(300),
+        read_committed: true,
+        create_topics: false,
+    }
+}
+
 impl Audit {
     pub(super) fn start(world: &mut World, clients: &mut Clients, client: ClientOptions) -> Self {
-        let handle = clients.add(Consumer::new(ConsumerOptions {
-            client,
-            group_id: None,
-            protocol: GroupProtocol::Classic,
-            assignors: Vec::new(),
-            session_timeout: Duration::from_millis(1500),
-            max_poll_interval: Duration::from_millis(3000),
-            max_poll_records: None,
-            heartbeat_interval: Duration::from_millis(200),
-            auto_commit: None,
-            fetch_min_bytes: 1,
-            fetch_bytes: 64 * 1024,
-            partition_bytes: 300,
-            fetch_wait: Duration::from_millis(300),
-            read_committed: true,
-            create_topics: false,
-        }));
+        let handle =
+            clients.add(Consumer::new(ConsumerOptions { partition_bytes: 300, ..committed_reader(client) }));
         handle.call(
             world,
             ConsumerCall::Subscribe { topics: vec![TopicName::from(PAIRS)], from_beginning: true },

@@ -4,7 +4,8 @@
 //! - `world`: the brokers' hosts, the network and virtual time. `node` and `storage`: one host. `queue`: the events
 //!   that are scheduled, each a `happening`. `tap`: reports for the Lab. `wired`: one client's connections.
 //! - `clients`: runs clients in a world. `workload`: what the clients do in a run, with `transfers` (transactions),
-//!   `audit` (their reader) and `workers` (a share group). `membership`: a broker that joins and leaves.
+//!   `audit` (their reader), `relay` (read, process, write) and `workers` (a share group).
+//!   `membership`: a broker that joins and leaves.
 //! - `fault`: the faults of a run, as data. `contest`: a fault with a file of its own.
 //! - `run`: one seed from beginning to end. `shrink`: removes the faults that a failure does not need.
 //! - `history`: the committed records. `invariants`: the rules that must hold, one file each.
@@ -20,6 +21,7 @@ mod membership;
 mod node;
 mod queue;
 mod records;
+mod relay;
 mod run;
 mod shrink;
 pub mod storage;

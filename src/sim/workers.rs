@@ -1,19 +1,21 @@
 //! The members of a share group (KIP-932) in some runs. They accept the records of `ledger`, or sometimes release them for
 //! another member. A member's process may end at any moment. In some of these runs, they also reject records, and in some of
-//! those the group has a topic for dead letters.
+//! those the group has a topic for dead letters. Now and then a member stalls with a record for longer than its lock lasts. If the
+//! member renews its locks, it accepts the record later; otherwise it forgets the record.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::client::{
     AdminCall, CallId, ClientOptions, ConsumerEvent, Outcome, ShareBatch, ShareCall, ShareConsumer,
     ShareOptions, ShareReply,
 };
+use crate::event::ClusterEvent;
 use crate::rng::Rng;
-use crate::time::Duration;
+use crate::time::{Duration, Instant};
 use crate::types::{Offset, TopicName, TopicPartition};
 
 use super::clients::{Clients, Handle};
-use super::invariants::{Checked, Checker, DeadLetters, Violation};
+use super::invariants::{AcceptedIsFinal, Checked, Checker, DeadLetters, OneHolder, Violation};
 use super::records::Told;
 use super::world::World;
 
@@ -27,6 +29,10 @@ const MEMBERS: usize = 2;
 const OF_GROUP: i8 = 32;
 /// From this delivery on a record is not released. A later one may be its last.
 const RELEASES_MAX: i16 = 3;
+/// With dead letters, every member releases one in this many records at each delivery.
+const POISON_EVERY: i64 = 29;
+/// How long a member stalls. A lock lasts 2 s.
+const STALL: Duration = Duration::from_millis(2500);
 
 /// What the members do with bad records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,6 +53,11 @@ struct Member {
     name: String,
     handle: Handle<ShareConsumer>,
     poll: Option<CallId>,
+    renews: bool,
+    /// The records with which it stalls: until when, the delivery, and the offset.
+    stalled: Vec<(Instant, u64, Offset)>,
+    /// The accepted records whose confirmation it waits for.
+    accepting: BTreeMap<CallId, Offset>,
 }
 
 /// All members, and what they have accepted.
@@ -56,6 +67,10 @@ pub(super) struct Workers {
     /// Chooses the records to reject.
     bad: Rng,
     dead: DeadLetters,
+    holders: OneHolder,
+    finals: AcceptedIsFinal,
+    /// The number of the world's events that were checked.
+    events_checked: usize,
     client: ClientOptions,
     members: Vec<Member>,
     started: u64,
@@ -72,7 +87,20 @@ impl Workers {
             1 => Rejects::WithoutDeadLetters,
             _ => Rejects::WithDeadLetters,
         };
-        Self { rng, rejects, bad, dead, client, members, started: 0, accepted, running: false }
+        Self {
+            rng,
+            rejects,
+            bad,
+            dead,
+            holders: OneHolder::default(),
+            finals: AcceptedIsFinal::default(),
+            events_checked: 0,
+            client,
+            members,
+            started: 0,
+            accepted,
+            running: false,
+        }
     }
 
     /// The group begins with the first record, and a record may be delivered often: each process that ends costs one
@@ -111,6 +139,7 @@ impl Workers {
     fn member(&mut self, world: &mut World, clients: &mut Clients) -> Member {
         self.started += 1;
         let name = format!("worker {}", self.started);
+        let renews = self.rng.below(2) == 0;
         let options = ShareOptions {
             client: ClientOptions { client_id: name.clone(), ..self.client.clone() },
             group_id: GROUP.to_owned(),
@@ -119,12 +148,13 @@ impl Workers {
             strict_limit: self.rng.below(2) == 0,
             fetch_wait: Duration::from_millis(300),
             create_topics: false,
-            extends_locks: true,
+            extends_locks: renews,
         };
         let handle = clients.add(ShareConsumer::new(options));
         handle.call(world, ShareCall::Subscribe(vec![TopicName::from(LEDGER)]));
         handle.call(world, ShareCall::Start);
-        let mut member = Member { name, handle, poll: None };
+        let mut member =
+            Member { name, handle, poll: None, renews, stalled: Vec::new(), accepting: BTreeMap::new() };
         member.poll(world);
         member
     }
@@ -137,9 +167,7 @@ impl Workers {
         told: &mut Told,
         checker: &Checker,
     ) -> Checked {
-        if let Some(letters) = checker.history.named(&TopicPartition::new(DEAD, 0)) {
-            self.dead.look(letters, self.rejects.deliveries_max())?;
-        }
+        self.check_brokers(world, checker)?;
         for at in 0..self.members.len() {
             let Some(member) = self.members.get_mut(at) else { continue };
             for (_, event) in member.handle.take_events() {
@@ -150,7 +178,18 @@ impl Workers {
             }
             let (poll, name) = (member.poll, member.name.clone());
             let mut polled = false;
-            for (when, call, result) in member.handle.take_replies() {
+            let now = world.now();
+            while let Some((_, delivery, offset)) = member.stalled.pop_if(|(until, ..)| *until <= now) {
+                self.accepted.insert(offset.0);
+                member.accept(world, delivery, offset);
+            }
+            let replies = member.handle.take_replies();
+            for (_, call, result) in &replies {
+                if let Some(offset) = member.accepting.remove(call).filter(|_| result.is_ok()) {
+                    self.finals.confirmed(offset.0, &checker.share_state);
+                }
+            }
+            for (when, call, result) in replies {
                 if poll != Some(call) {
                     continue;
                 }
@@ -172,6 +211,21 @@ impl Workers {
                 member.poll(world);
             }
         }
+        self.finals.written(&checker.share_state)
+    }
+
+    /// Checks the new dead letters, and the leaders' new events about the records that members have.
+    fn check_brokers(&mut self, world: &World, checker: &Checker) -> Checked {
+        if let Some(letters) = checker.history.named(&TopicPartition::new(DEAD, 0)) {
+            self.dead.look(letters, self.rejects.deliveries_max())?;
+        }
+        for (.., event) in world.events().iter().skip(self.events_checked) {
+            if let ClusterEvent::SharedRecords { leader_epoch, held, .. } = event {
+                self.holders.look(*leader_epoch, held, self.rejects.deliveries_max())?;
+                self.finals.held(*leader_epoch, held)?;
+            }
+        }
+        self.events_checked = world.events().len();
         Ok(())
     }
 
@@ -183,6 +237,10 @@ impl Workers {
             Rejects::WithDeadLetters => self.dead.has(*offset),
             _ => self.dead.is_rejected(*offset),
         };
+        let start = checker.share_state.start;
+        if start < log.end().0 {
+            return Some(format!("the share group has not finished record {start} of {LEDGER}"));
+        }
         let mut offsets = 0..log.end().0;
         let missing = offsets.find(|offset| !self.accepted.contains(offset) && !is_done(offset))?;
         let end = log.end();
@@ -192,14 +250,26 @@ impl Workers {
 
     fn finish(&mut self, world: &mut World, member: usize, batch: &ShareBatch) {
         for (delivery, record) in (batch.first_delivery..).zip(&batch.batch.records) {
-            let outcome = self.outcome(batch.delivery_count, record.offset);
-            if let Some(member) = self.members.get(member) {
-                member.handle.call(world, ShareCall::Finish { delivery, outcome });
+            let stalls = self.running && batch.delivery_count == 1 && self.rng.below(50) == 0;
+            let outcome = (!stalls).then(|| self.outcome(batch.delivery_count, record.offset));
+            let Some(member) = self.members.get_mut(member) else { return };
+            match outcome {
+                None if member.renews => {
+                    member.stalled.insert(0, (world.now() + STALL, delivery, record.offset))
+                }
+                None => {}
+                Some(Outcome::Accept) if self.rng.below(2) == 0 => {
+                    member.accept(world, delivery, record.offset)
+                }
+                Some(outcome) => drop(member.handle.call(world, ShareCall::Finish { delivery, outcome })),
             }
         }
     }
 
     fn outcome(&mut self, deliveries: i16, offset: Offset) -> Outcome {
+        if self.rejects == Rejects::WithDeadLetters && offset.0 % POISON_EVERY == 0 {
+            return Outcome::Release;
+        }
         if self.rejects != Rejects::Nothing && self.bad.below(12) == 0 {
             self.dead.rejects(offset);
             return Outcome::Reject;
@@ -213,6 +283,12 @@ impl Workers {
 }
 
 impl Member {
+    /// Accepts a record, and asks for the broker's confirmation.
+    fn accept(&mut self, world: &mut World, delivery: u64, offset: Offset) {
+        let call = self.handle.call(world, ShareCall::Acknowledge { delivery, outcome: Outcome::Accept });
+        self.accepting.insert(call, offset);
+    }
+
     fn poll(&mut self, world: &mut World) {
         let call = ShareCall::Poll { records_max: 10, wait: Duration::from_millis(500) };
         self.poll = Some(self.handle.call(world, call));

@@ -18,13 +18,14 @@ use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant, earliest};
 use crate::types::{BrokerId, Compression, Offset, TopicName, TopicPartition, Uuid};
 
-use super::audit::Audit;
+use super::audit::{Audit, committed_reader};
 use super::clients::{Clients, Handle};
 use super::invariants::{
-    AckedRecordsKept, Checked, Checker, ConsumersSeeCommitted, OneOwner, PartitionOrder, Violation,
+    AckedRecordsKept, Checked, Checker, ConsumersSeeCommitted, OneOwner, PartitionOrder, RESULTS, Violation,
 };
 use super::membership::Membership;
 use super::records::{RecordName, Told};
+use super::relay::Relay;
 use super::transfers::{PAIRS, PARTITIONS, Transfers};
 use super::workers::{LEDGER, Workers};
 use super::world::World;
@@ -96,6 +97,8 @@ pub struct Workload {
     audit: Option<Audit>,
     /// In some runs.
     workers: Option<Workers>,
+    /// In some runs.
+    relay: Option<Relay>,
     admin: Handle<Admin>,
     /// The actions of the admin client, with their times.
     plans: Vec<(Instant, Plan)>,
@@ -147,7 +150,10 @@ impl Workload {
         let mut own = Rng::new(seed ^ 0x7ab5);
         let [kind, ..] = &PRODUCERS;
         let options = producer_options(kind, &mut own, brokers);
-        let transfers = Transfers::new(own, options);
+        let transfers = Transfers::new(own, options.clone());
+        let mut relays = Rng::new(seed ^ 0x11fa);
+        let reader = committed_reader(client_options("relay", brokers));
+        let relay = (relays.below(6) == 0).then(|| Relay::new(relays, options, reader));
         let mut protocols = Rng::new(seed ^ 0x848);
         let mut shares = Rng::new(seed ^ 0x932);
         let bad = Rng::new(seed ^ 0x1191);
@@ -161,6 +167,7 @@ impl Workload {
             transfers,
             audit: None,
             workers,
+            relay,
             admin,
             plans: Vec::new(),
             admin_calls: 0,
@@ -234,7 +241,8 @@ impl Workload {
 
     /// Requests the creation of the topics.
     pub fn create_topics(&mut self, world: &mut World) {
-        let topics = TOPICS.iter().map(|(name, partitions, replicas, configs)| NewTopic {
+        let results = self.relay.as_ref().map(|_| (RESULTS, 1, 3, Configs::default()));
+        let topics = TOPICS.iter().chain(&results).map(|(name, partitions, replicas, configs)| NewTopic {
             topic: (*name).to_owned(),
             partitions: Some(*partitions),
             replication_factor: Some(*replicas),
@@ -255,6 +263,9 @@ impl Workload {
         self.transfers.start(&mut self.clients, world.now());
         if let Some(workers) = &mut self.workers {
             workers.start(world, &mut self.clients);
+        }
+        if let Some(relay) = &mut self.relay {
+            relay.start(world, &mut self.clients);
         }
         for index in 0..self.readers.len() {
             self.start_reader(world, index);
@@ -385,6 +396,7 @@ impl Workload {
         self.sending = false;
         self.transfers.stop();
         self.workers.iter_mut().for_each(Workers::stop);
+        self.relay.iter_mut().for_each(Relay::stop);
         self.probes = 0;
         for load in &mut self.producers {
             load.send(world, &mut self.rng);
@@ -427,6 +439,9 @@ impl Workload {
         }
         if let Some(workers) = &mut self.workers {
             workers.gather(world, &mut self.clients, &mut self.told, checker)?;
+        }
+        if let Some(relay) = &mut self.relay {
+            relay.gather(world, &mut self.clients, &mut self.told, checker);
         }
         // Success does not matter here: an attempt whose response was lost may have created or deleted the topic.
         self.admin_calls -= self.admin.take_replies().len();
@@ -492,6 +507,9 @@ impl Workload {
             return Some(still);
         }
         if let Some(still) = self.workers.as_ref().and_then(|workers| workers.waits_for(checker)) {
+            return Some(still);
+        }
+        if let Some(still) = self.relay.as_ref().and_then(|relay| relay.waits_for(checker)) {
             return Some(still);
         }
         if let Some(still) = self.membership.as_ref().and_then(Membership::waits_for) {

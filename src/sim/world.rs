@@ -728,9 +728,11 @@ impl World {
     }
 
     fn emit(&mut self, id: BrokerId, event: ClusterEvent) {
+        // The invariants of share groups need these.
+        let is_checked = matches!(event, ClusterEvent::SharedRecords { .. });
         if let Some(reports) = &mut self.tap.0 {
             reports.push(Tapped::Event(id, event));
-        } else if self.keeps_frequent || event.state_key().is_none() {
+        } else if self.keeps_frequent || is_checked || event.state_key().is_none() {
             self.events.push((self.now, id, event));
         }
     }

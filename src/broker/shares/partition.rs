@@ -22,6 +22,7 @@ use std::rc::Rc;
 use crate::config::ShareGroupConfig;
 use crate::coordinator::{ShareState, StateBatch};
 use crate::event::{ClusterEvent, HeldRecords};
+use crate::mutation::{Mutation, mutated};
 use crate::protocol::ErrorCode;
 use crate::time::{Instant, earliest};
 use crate::types::{LeaderEpoch, Offset, TopicPartition};
@@ -81,7 +82,8 @@ struct Record {
 
 impl Record {
     fn is_free(&self) -> bool {
-        self.state == State::Available && self.next.is_none()
+        (self.state == State::Available && self.next.is_none())
+            || (mutated(Mutation::AcquireHeldRecords) && self.is_held())
     }
 
     /// True if a member has it and has not acknowledged it.
@@ -91,7 +93,7 @@ impl Record {
 
     /// The state after its member has given it back.
     fn released(&self, config: &ShareGroupConfig) -> State {
-        match self.deliveries >= config.deliveries_max {
+        match self.deliveries >= config.deliveries_max + i16::from(mutated(Mutation::OneDeliveryTooMany)) {
             true if config.dead_letters => State::Exhausted,
             true => State::Archived,
             false => State::Available,
@@ -174,7 +176,7 @@ impl SharePartition {
         };
         for batch in written.iter().filter(|batch| batch.last >= batch.first && batch.last >= start) {
             let state = match batch.state {
-                2 => State::Acknowledged,
+                2 if !mutated(Mutation::NewLeaderForgetsAccepted) => State::Acknowledged,
                 // The state does not say why, so this is a guess, as in Kafka.
                 3 if batch.deliveries >= config.deliveries_max => State::Exhausted,
                 3 => State::Rejected,
@@ -274,12 +276,14 @@ impl SharePartition {
             alone = is_last_chance;
             let last = run.last.min(end_of_read).min(first + if alone { 1 } else { left } - 1);
             left -= last - first + 1;
-            acquired.push(Acquired { first, last, deliveries: run.record.deliveries + 1 });
+            let deliveries = run.record.deliveries + i16::from(!mutated(Mutation::RedeliveryNotCounted));
+            acquired.push(Acquired { first, last, deliveries });
             if alone {
                 break;
             }
         }
-        let holder = Some((wanted.member.clone(), wanted.now + wanted.config.lock_duration));
+        let lock = wanted.config.lock_duration * if mutated(Mutation::LocksNeverExpire) { 1000 } else { 1 };
+        let holder = Some((wanted.member.clone(), wanted.now + lock));
         for one in &acquired {
             self.change(one.first, one.last, |record| {
                 *record = Record {
@@ -397,6 +401,7 @@ impl SharePartition {
                             return;
                         }
                         ACCEPT => State::Acknowledged,
+                        RELEASE if mutated(Mutation::ReleaseArchives) => State::Archived,
                         RELEASE => record.released(config),
                         REJECT if config.dead_letters => State::Rejected,
                         GAP | REJECT => State::Archived,

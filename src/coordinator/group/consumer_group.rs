@@ -17,6 +17,7 @@
 
 use bytes::Bytes;
 
+use crate::mutation::{Mutation, mutated};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::types::{LogId, TopicId, TopicName};
 
@@ -443,7 +444,8 @@ fn toward_target(
     let mut state = MemberState::Stable;
     for place in target.iter().filter(|place| !current.assigned.contains_key(place)) {
         // What this member has just given up is free.
-        if group.is_owned(*place) && !current.revoking.contains_key(place) {
+        let is_owned = group.is_owned(*place) && !mutated(Mutation::AssignBeforeRevoked);
+        if is_owned && !current.revoking.contains_key(place) {
             state = MemberState::Waiting;
         } else {
             assigned.insert(*place, epoch);

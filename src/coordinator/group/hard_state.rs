@@ -6,6 +6,7 @@
 
 use std::rc::Rc;
 
+use crate::mutation::{Mutation, mutated};
 use crate::sorted::SortedMap;
 use crate::types::{PartitionIndex, ProducerId, TopicName};
 
@@ -173,7 +174,8 @@ impl HardState {
     /// Commits or drops the pending offsets of a producer.
     pub(super) fn end_transaction(&mut self, producer: ProducerId, commit: bool) -> Undo {
         let ended = self.take_pending(|_, one| one.producer == producer);
-        let committed = ended.iter().filter(|_| commit);
+        let commit = commit && !mutated(Mutation::CommitDropsOffsets);
+        let committed = ended.iter().filter(|_| commit || mutated(Mutation::AbortCommitsOffsets));
         let commits = committed.map(|(order, one)| {
             self.commit(&one.group, &one.topic, one.partition, one.value.clone(), *order)
         });

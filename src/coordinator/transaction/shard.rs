@@ -4,6 +4,7 @@
 use bytes::Bytes;
 
 use crate::event::ClusterEvent;
+use crate::mutation::{Mutation, mutated};
 use crate::protocol::ErrorCode;
 use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant};
@@ -54,7 +55,9 @@ impl runtime::Shard for Shard {
         let known: Vec<(String, Transaction)> =
             self.transactions.iter().map(|(id, txn)| (id.clone(), txn.clone())).collect();
         for (id, txn) in known {
-            self.follow(turn, &id, &txn);
+            if !(mutated(Mutation::MarkersNotResumed) && txn.status.is_prepared()) {
+                self.follow(turn, &id, &txn);
+            }
         }
     }
 
@@ -84,6 +87,7 @@ impl runtime::Shard for Shard {
 
     fn due(&mut self, turn: &mut ShardTurn<'_>, timer: Timer) {
         match timer {
+            Timer::Timeout { .. } if mutated(Mutation::TimeoutAbortsNothing) => {}
             Timer::Timeout { id } => self.abort_late(turn, id),
             Timer::Complete { id, producer } => self.markers_written(turn, &id, producer),
             Timer::Expiry => self.expire(turn),

@@ -8,6 +8,7 @@
 //!
 //! A *prepared* transaction is decided: its markers are being written, and cannot be undone.
 
+use crate::mutation::{Mutation, mutated};
 use crate::protocol::ErrorCode;
 use crate::sorted::SortedSet;
 use crate::types::{ProducerEpoch, ProducerId, TopicPartition};
@@ -170,6 +171,7 @@ impl Transaction {
                     }));
                 }
                 let (epoch, last_epoch) = match expected {
+                    None if mutated(Mutation::InitKeepsEpoch) => (known.epoch, None),
                     None => (known.epoch.next(), None),
                     Some(epoch) if epoch == known.epoch => (known.epoch.next(), Some(known.epoch)),
                     // The response to an earlier request was lost.
@@ -183,7 +185,9 @@ impl Transaction {
 
     /// The state that aborts an open transaction whose producer is gone or too slow. Its producer is fenced.
     pub(super) fn fenced(&self, now: i64, new_id: impl FnOnce() -> ProducerId) -> Transaction {
-        self.prepared(Status::PrepareAbort, EPOCH_PER_TRANSACTION, now, new_id)
+        let status =
+            if mutated(Mutation::FencingCommits) { Status::PrepareCommit } else { Status::PrepareAbort };
+        self.prepared(status, EPOCH_PER_TRANSACTION, now, new_id)
     }
 
     fn check_producer(&self, (id, epoch): Producer) -> Result<(), ErrorCode> {
@@ -211,6 +215,9 @@ impl Transaction {
                 Transaction { started_at: Some(now), partitions: SortedSet::new(), ..self.clone() }
             }
         };
+        if mutated(Mutation::AddForgetsPartitions) {
+            next.partitions.clear();
+        }
         next.partitions.extend(partitions.iter().cloned());
         Ok(Some(Transaction { status: Status::Ongoing, version, updated_at: now, ..next }))
     }

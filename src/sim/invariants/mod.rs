@@ -1,12 +1,14 @@
 //! The invariants: rules that hold at every moment of a run, one file each, with their sources. After each step of the
 //! run, the checker looks at everything that the step may have changed.
 
+mod accepted_is_final;
 mod acked_records_kept;
 mod commits_durable;
 mod consumers_see_committed;
 mod dead_letters;
 mod elections_needed;
 mod epochs_monotonic;
+mod exactly_once;
 mod group_offsets_monotonic;
 mod high_watermark_monotonic;
 mod images_agree;
@@ -16,12 +18,14 @@ mod log_matching;
 mod losses;
 mod no_duplicates;
 mod no_stale_leaders;
+mod one_holder;
 mod one_leader;
 mod one_owner;
 mod partition_order;
 mod progress;
 mod reassignments_complete;
 mod replicas_agree;
+mod revoked_first;
 mod transactions_whole;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +34,9 @@ use std::fmt;
 use bytes::{Bytes, BytesMut};
 
 use crate::broker::Broker;
-use crate::config::OFFSETS_TOPIC;
+use crate::config::{OFFSETS_TOPIC, SHARES_TOPIC};
+use crate::coordinator::ShareState;
+use crate::coordinator::share::schema::ShareRecord;
 use crate::log::{PartitionLog, ReadOutcome};
 use crate::protocol::batch::batches;
 use crate::protocol::records::Record;
@@ -41,12 +47,15 @@ use super::history::{BatchMark, History};
 use super::storage::FaultyStorage;
 use super::world::World;
 
+pub use accepted_is_final::AcceptedIsFinal;
 pub use acked_records_kept::AckedRecordsKept;
 pub use consumers_see_committed::ConsumersSeeCommitted;
 pub use dead_letters::DeadLetters;
+pub use exactly_once::{ExactlyOnce, RESULTS};
 pub use group_offsets_monotonic::GroupOffsetsMonotonic;
 pub use no_duplicates::NoDuplicates;
 pub use no_stale_leaders::NoStaleLeaders;
+pub use one_holder::OneHolder;
 pub use one_owner::OneOwner;
 pub use partition_order::PartitionOrder;
 pub use progress::{all_caught_up, metadata_caught_up};
@@ -64,6 +73,7 @@ use losses::Losses;
 use one_leader::OneLeader;
 use reassignments_complete::ReassignmentsComplete;
 use replicas_agree::ReplicasAgree;
+use revoked_first::RevokedFirst;
 
 /// A broken invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -182,6 +192,11 @@ pub struct Checker {
     pub group_offsets: GroupOffsetsMonotonic,
     /// Checks transactions.
     pub transactions: TransactionsWhole,
+    /// Checks the results of a program that reads, processes and writes.
+    pub exactly_once: ExactlyOnce,
+    revoked_first: RevokedFirst,
+    /// The committed state of a run's share group, which reads one partition.
+    pub share_state: ShareState,
 }
 
 impl Checker {
@@ -399,6 +414,13 @@ impl Checker {
         for record in new {
             if tp.topic.as_str() == OFFSETS_TOPIC.name {
                 self.group_offsets.record(record)?;
+                self.revoked_first.record(record)?;
+            } else if tp.topic.as_str() == SHARES_TOPIC.name {
+                let decoded =
+                    record.key.as_ref().and_then(|key| ShareRecord::decode(key, record.value.as_ref()));
+                self.share_state = decoded.and_then(|record| record.value).unwrap_or_default();
+            } else if tp.topic.as_str() == RESULTS {
+                self.exactly_once.result(record)?;
             } else {
                 self.no_duplicates.record(tp, record)?;
             }

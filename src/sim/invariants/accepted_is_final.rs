@@ -1,0 +1,52 @@
+//! When a broker has confirmed that a member accepted a record, the record is finished in `__share_group_state`, stays
+//! finished, and is never delivered again (KIP-932, "Durable share-partition state"). As in Kafka, a deposed leader that
+//! has not heard of its successor may still deliver the record.
+
+use std::collections::BTreeMap;
+
+use crate::coordinator::ShareState;
+use crate::event::HeldRecords;
+use crate::types::LeaderEpoch;
+
+use super::{Checked, Violation};
+
+/// The numbers of the states "acknowledged" and "archived".
+const FINISHED: [i8; 2] = [2, 4];
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct AcceptedIsFinal {
+    /// The confirmed records, each with the leader epoch of the group's state at that time.
+    confirmed: BTreeMap<i64, i32>,
+}
+
+impl AcceptedIsFinal {
+    /// A member has got the confirmation for the record at `offset`. `state` is the group's committed state.
+    pub fn confirmed(&mut self, offset: i64, state: &ShareState) {
+        self.confirmed.entry(offset).or_insert(state.leader_epoch);
+    }
+
+    /// Checks the group's committed state.
+    pub fn written(&self, state: &ShareState) -> Checked {
+        for (offset, _) in self.confirmed.range(state.start..) {
+            let batch = state.batches.iter().find(|batch| (batch.first..=batch.last).contains(offset));
+            if batch.is_none_or(|batch| !FINISHED.contains(&batch.state)) {
+                return violation(format!("record {offset} was accepted, but is not finished in {state:?}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the records that members have according to the leader of `epoch`.
+    pub fn held(&self, epoch: LeaderEpoch, held: &[HeldRecords]) -> Checked {
+        let mut confirmed = held.iter().flat_map(|held| self.confirmed.range(held.first.0..=held.last.0));
+        match confirmed.find(|(_, since)| **since <= epoch.0) {
+            Some((offset, _)) => violation(format!("record {offset} was accepted, and is delivered again")),
+            None => Ok(()),
+        }
+    }
+}
+
+fn violation(what: String) -> Checked {
+    Err(Violation { invariant: "accepted_is_final", what })
+}

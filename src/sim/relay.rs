@@ -1,0 +1,217 @@
+//! A program that reads, processes and writes, in some runs. It reads `ledger` in a group, and sends one result for each
+//! record together with the group's offset in a transaction (`invariants/exactly_once.rs`).
+//!
+//! ```text
+//! Beginning ──► Reading ──► Sending ──► Committing ──► Beginning ...
+//! ```
+//!
+//! After each step a new process may take over the transactional id. The old process ends, or works on as a zombie. A
+//! process ends at its first error. The last process of a run ends within a transaction, which only the timeout aborts.
+
+use crate::client::{
+    CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, FetchedBatch, GroupProtocol, Producer,
+    ProducerCall, ProducerOptions, ProducerRecord, TransactionalOptions,
+};
+use crate::rng::Rng;
+use crate::time::Duration;
+use crate::types::{Compression, TopicName, TopicPartition};
+
+use super::clients::{Clients, Handle};
+use super::invariants::{Checker, RESULTS};
+use super::records::Told;
+use super::workers::LEDGER;
+use super::world::World;
+
+/// The group, and the transactional id.
+const RELAY: &str = "relay";
+const TIMEOUT: Duration = Duration::from_millis(1500);
+const WAIT: Duration = Duration::from_millis(500);
+/// One in this many steps starts a new process.
+const STEPS_PER_PROCESS: u64 = 30;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Step {
+    Beginning,
+    Reading(CallId),
+    /// The number of calls without a result.
+    Sending(u8),
+    Committing,
+    /// The process sends a result that it will never commit.
+    Abandoning,
+    Ended,
+}
+
+struct Process {
+    name: String,
+    producer: Handle<Producer>,
+    consumer: Handle<Consumer>,
+    step: Step,
+    has_joined: bool,
+    /// The offset after the last record that this process has sent a result for.
+    next: i64,
+}
+
+/// All processes of the program.
+pub(super) struct Relay {
+    rng: Rng,
+    producer: ProducerOptions,
+    consumer: ConsumerOptions,
+    processes: Vec<Process>,
+    started: u64,
+    running: bool,
+    /// True once a process has been told to abandon its transaction.
+    abandons: bool,
+}
+
+impl Relay {
+    /// Starts no process yet.
+    pub(super) fn new(rng: Rng, producer: ProducerOptions, consumer: ConsumerOptions) -> Self {
+        let transactional = Some(TransactionalOptions { id: RELAY.to_owned(), timeout: TIMEOUT });
+        let producer = ProducerOptions { transactional, idempotent: true, ..producer };
+        let consumer = ConsumerOptions { group_id: Some(RELAY.to_owned()), ..consumer };
+        Self { rng, producer, consumer, processes: Vec::new(), started: 0, running: true, abandons: false }
+    }
+
+    /// Starts a process that takes over the transactional id.
+    pub(super) fn start(&mut self, world: &mut World, clients: &mut Clients) {
+        self.started += 1;
+        let name = format!("{RELAY} {}", self.started);
+        let protocol = GroupProtocol::Consumer { member_id: name.clone(), assignor: None };
+        let consumer = clients.add(Consumer::new(ConsumerOptions { protocol, ..self.consumer.clone() }));
+        let producer = clients.add(Producer::new(self.producer.clone(), self.rng.next_u64()));
+        producer.call(world, ProducerCall::Begin);
+        let step = Step::Beginning;
+        self.processes.push(Process { name, producer, consumer, step, has_joined: false, next: 0 });
+    }
+
+    /// Replaces no more processes that work.
+    pub(super) fn stop(&mut self) {
+        self.running = false;
+    }
+
+    /// Takes the results of all calls, and makes the next calls.
+    pub(super) fn gather(
+        &mut self,
+        world: &mut World,
+        clients: &mut Clients,
+        told: &mut Told,
+        checker: &Checker,
+    ) {
+        let mut starts = false;
+        let newest = self.processes.len().saturating_sub(1);
+        for (at, process) in self.processes.iter_mut().enumerate() {
+            let before = process.step;
+            process.gather(world, told);
+            if process.step == before || at != newest {
+                continue;
+            }
+            if self.running && self.rng.below(STEPS_PER_PROCESS) == 0 {
+                starts = true;
+                if self.rng.below(2) == 0 {
+                    process.step = Step::Ended;
+                }
+            }
+            starts |= process.step == Step::Ended && before != Step::Abandoning;
+            let is_idle = matches!(process.step, Step::Reading(_)) && missing(checker).is_none();
+            if is_idle && !self.running && !std::mem::replace(&mut self.abandons, true) {
+                process.send(world, -1..0);
+                process.step = Step::Abandoning;
+            }
+        }
+        for process in self.processes.extract_if(.., |process| process.step == Step::Ended) {
+            told.push((world.now(), format!("{}: its process ends", process.name)));
+            clients.kill(world, &process.producer);
+            clients.kill(world, &process.consumer);
+        }
+        // A record may arrive after the last process has ended.
+        if starts || (self.abandons && self.processes.is_empty() && missing(checker).is_some()) {
+            self.start(world, clients);
+        }
+    }
+
+    /// The work that is still missing; `None` when each record has its result.
+    pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
+        missing(checker).map(|offset| format!("record {offset} of {LEDGER} has no committed result"))
+    }
+}
+
+/// The first record without a committed result.
+fn missing(checker: &Checker) -> Option<i64> {
+    let next = checker.exactly_once.next();
+    (next < checker.history.named(&TopicPartition::new(LEDGER, 0))?.end()).then_some(next.0)
+}
+
+impl Process {
+    fn gather(&mut self, world: &mut World, told: &mut Told) {
+        for (when, _, result) in self.producer.take_replies() {
+            told.push((when, format!("{}: {result:?}", self.name)));
+            self.step = if result.is_ok() { self.proceed(world) } else { Step::Ended };
+        }
+        for (when, call, result) in self.consumer.take_replies() {
+            if self.step != Step::Reading(call) {
+                continue;
+            }
+            let batches = if let Ok(ConsumerReply::Batches(batches)) = result { batches } else { Vec::new() };
+            self.step = match batches.first() {
+                Some(batch) => {
+                    told.push((when, format!("{}: reads {:?}", self.name, batch.offsets())));
+                    self.process(world, batch)
+                }
+                None => self.read(world),
+            };
+        }
+    }
+
+    /// The step after a call of the producer has succeeded.
+    fn proceed(&mut self, world: &mut World) -> Step {
+        match self.step {
+            Step::Beginning => self.read(world),
+            Step::Sending(1) => {
+                self.producer.call(world, ProducerCall::End { commit: true });
+                Step::Committing
+            }
+            Step::Sending(open) => Step::Sending(open - 1),
+            Step::Committing => {
+                self.producer.call(world, ProducerCall::Begin);
+                Step::Beginning
+            }
+            Step::Reading(_) | Step::Abandoning | Step::Ended => Step::Ended,
+        }
+    }
+
+    fn read(&mut self, world: &mut World) -> Step {
+        // The group's offset is final only now that the producer has fenced its predecessors.
+        if !std::mem::replace(&mut self.has_joined, true) {
+            let topics = vec![TopicName::from(LEDGER)];
+            self.consumer.call(world, ConsumerCall::Subscribe { topics, from_beginning: true });
+            self.consumer.call(world, ConsumerCall::Start);
+        }
+        Step::Reading(self.consumer.call(world, ConsumerCall::Poll { batches_max: 1, wait: WAIT }))
+    }
+
+    fn process(&mut self, world: &mut World, batch: &FetchedBatch) -> Step {
+        let (first, next) = batch.offsets();
+        self.consumer.call(world, ConsumerCall::Processed { topic: batch.topic.clone(), partition: 0, next });
+        // A consumer that joins again during a transaction gets that transaction's records again.
+        let new = first.max(self.next)..next;
+        if new.is_empty() {
+            return self.read(world);
+        }
+        self.next = next;
+        self.send(world, new);
+        let offsets = vec![(batch.topic.clone(), 0, next)];
+        self.producer.call(world, ProducerCall::SendOffsets { group: RELAY.to_owned(), offsets });
+        Step::Sending(2)
+    }
+
+    fn send(&self, world: &mut World, offsets: std::ops::Range<i64>) {
+        let results = offsets.map(|offset| ProducerRecord {
+            value: Some(offset.to_string().into()),
+            partition: Some(0),
+            ..ProducerRecord::default()
+        });
+        let topics = vec![(TopicName::from(RESULTS), results.collect())];
+        let send = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
+        self.producer.call(world, send);
+    }
+}
