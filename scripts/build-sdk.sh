@@ -14,6 +14,7 @@ cargo build --profile "${profile[0]}" --target $WASM --lib
 mkdir -p "$out"
 # The bundles contain the glue (tabmq.js). The separate file is for tests of unbundled sources and the type checker.
 wasm-bindgen --target web --omit-default-module-path "${profile[@]:2}" --out-dir "$out" --out-name tabmq "$target/$WASM/${profile[1]}/tabmq.wasm"
+if [ "${TABMQ_DEV-}" != 1 ]; then node scripts/order-wasm.mjs "$out/tabmq_bg.wasm"; fi
 node scripts/bundle-sdk.mjs "$out"
 cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,LAB,OUTBOX}.md LICENSE NOTICE "$out/"
 # In the package the examples are beside the guides (pack.sh).

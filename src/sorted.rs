@@ -7,6 +7,7 @@
 //! memory.
 
 use std::borrow::Borrow;
+use std::cmp::Ordering;
 use std::fmt;
 use std::ops::RangeFrom;
 
@@ -53,6 +54,22 @@ fn item<T>((item, ()): &(T, ())) -> &T {
 
 fn into_item<T>((item, ()): (T, ())) -> T {
     item
+}
+
+/// A binary search that the wasm has only once. `compare` compares the entry at an index with the wanted key.
+#[inline]
+fn search(length: usize, compare: &dyn Fn(usize) -> Ordering) -> Result<usize, usize> {
+    // It begins with the last entry, since most new keys belong at the end.
+    let (mut from, mut to, mut at) = (0, length, length.saturating_sub(1));
+    while from < to {
+        match compare(at) {
+            Ordering::Less => from = at + 1,
+            Ordering::Equal => return Ok(at),
+            Ordering::Greater => to = at,
+        }
+        at = from.midpoint(to);
+    }
+    Err(from)
 }
 
 /// Sorts a list of at most some hundred items, by insertion. Like the types above, it saves some kB of wasm for each type of
@@ -135,11 +152,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        match self.entries.last() {
-            // A shortcut, since most new keys belong at the end.
-            Some((last, _)) if last.borrow() < key => Err(self.entries.len()),
-            _ => self.entries.binary_search_by(|(known, _)| known.borrow().cmp(key)),
-        }
+        search(self.entries.len(), &|at| self.entries[at].0.borrow().cmp(key))
     }
 
     /// The value of a key.

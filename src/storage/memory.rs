@@ -21,7 +21,7 @@ struct StoredLog {
 #[derive(Debug, Clone, Default)]
 pub struct MemoryStorage {
     meta: SortedMap<String, Bytes>,
-    logs: BTreeMap<LogId, StoredLog>,
+    logs: SortedMap<LogId, StoredLog>,
 }
 
 impl MemoryStorage {

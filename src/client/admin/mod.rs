@@ -4,8 +4,6 @@ mod answers;
 mod calls;
 mod requests;
 
-use std::collections::BTreeMap;
-
 use crate::config::KeyType;
 use crate::protocol::messages::FindCoordinatorRequest;
 use crate::protocol::{ErrorCode, Request, Response, StrBytes};
@@ -68,7 +66,7 @@ pub struct Admin {
     net: Net,
     out: Outbox<AdminReply, ()>,
     /// Not a `SortedMap`: there may be thousands, because the host makes one call for each group.
-    tasks: BTreeMap<CallId, Task>,
+    tasks: SortedMap<CallId, Task>,
     closed: bool,
 }
 
@@ -127,7 +125,7 @@ impl Admin {
             request_timeout: options.request_timeout,
             net,
             out: Outbox::default(),
-            tasks: BTreeMap::new(),
+            tasks: SortedMap::new(),
             closed: false,
         }
     }

@@ -1,0 +1,226 @@
+// Puts similar functions of a wasm file next to each other, and keeps one of those that are equal: order-wasm.mjs FILE
+//
+// gzip finds a repetition only within 32 kB, and Rust repeats each generic function for many types. So the order of the functions
+// decides about a tenth of the gzipped size. No instruction changes, except for the numbers of the functions in it.
+// The format is in chapter 5 of the WebAssembly specification. What this script does not know of it ends the build.
+import { readFileSync, writeFileSync } from 'node:fs'
+
+const SECTION = { custom: 0, types: 3, globals: 6, exports: 7, start: 8, elements: 9, code: 10 }
+/** Functions are compared by their pieces of this many bytes. */
+const PIECE_BYTES = 6
+/** A piece that more functions have says little about them, and takes long to look up. */
+const SHARERS_MAX = 1000
+/** How far back a piece counts as a repetition, in bytes. */
+const WINDOW_BYTES = 20_000
+
+/** Reads bytes, and notes the places of function numbers in them. */
+class Reader {
+  at = 0
+  references = []
+
+  constructor(bytes) {
+    this.bytes = bytes
+  }
+
+  get isOver() {
+    return this.at >= this.bytes.length
+  }
+
+  byte() {
+    return this.bytes[this.at++]
+  }
+
+  /** An unsigned LEB128. It also skips a signed one. */
+  number() {
+    for (let value = 0, factor = 1; ; factor *= 128) {
+      const byte = this.byte()
+      value += (byte & 127) * factor
+      if (!(byte & 128)) return value
+    }
+  }
+
+  list(read) {
+    return Array.from({ length: this.number() }, read)
+  }
+
+  /** Bytes after their length. */
+  block() {
+    const length = this.number()
+    return new Reader(this.bytes.subarray(this.at, (this.at += length)))
+  }
+
+  reference() {
+    this.references.push({ from: this.at, target: this.number(), to: this.at })
+  }
+
+  /** Reads one instruction, and returns its code. */
+  instruction() {
+    const code = this.byte()
+    // call, return_call, ref.func
+    if (code === 0x10 || code === 0x12 || code === 0xd2) this.reference()
+    // f32.const, f64.const
+    else if (code === 0x43 || code === 0x44) this.at += code === 0x43 ? 4 : 8
+    else for (let left = this.operands(code); left > 0; left--) this.number()
+    return code
+  }
+
+  /** How many numbers follow an instruction's code. */
+  operands(code) {
+    if ([0x00, 0x01, 0x05, 0x0b, 0x0f, 0x1a, 0x1b, 0xd1].includes(code) || (code >= 0x45 && code <= 0xc4)) return 0
+    if ([0x02, 0x03, 0x04, 0x0c, 0x0d, 0x3f, 0x40, 0x41, 0x42, 0xd0].includes(code) || (code >= 0x20 && code <= 0x26))
+      return 1
+    if ([0x11, 0x13, 0x1c].includes(code) || (code >= 0x28 && code <= 0x3e)) return 2
+    // br_table
+    if (code === 0x0e) return this.number() + 1
+    // Saturating conversions, and operations on whole memories and tables.
+    const count = code === 0xfc ? [0, 0, 0, 0, 0, 0, 0, 0, 2, 1, 2, 1, 2, 1, 2, 1, 1, 1][this.number()] : undefined
+    return count ?? unknown(`the instruction 0x${code?.toString(16)}`)
+  }
+
+  constant() {
+    while (this.instruction() !== 0x0b);
+  }
+
+  /** The bytes with new function numbers. */
+  renumbered(numberOf) {
+    let at = 0
+    const parts = []
+    for (const { from, to, target } of this.references) {
+      parts.push(this.bytes.subarray(at, from), number(numberOf(target)))
+      at = to
+    }
+    return Buffer.concat([...parts, this.bytes.subarray(at)])
+  }
+}
+
+function unknown(what) {
+  throw new Error(`scripts/order-wasm.mjs does not know ${what}`)
+}
+
+function number(value) {
+  const bytes = []
+  for (; value >= 128; value >>>= 7) bytes.push((value & 127) | 128)
+  return Buffer.from([...bytes, value])
+}
+
+const block = (bytes) => Buffer.concat([number(bytes.length), bytes])
+const list = (items) => Buffer.concat([number(items.length), ...items])
+
+/** Notes the function numbers in a section other than the code. */
+function findReferences(id, section) {
+  if (id === SECTION.start) section.reference()
+  if (id === SECTION.custom && section.block().bytes.toString() === 'name') unknown('the names of functions')
+  if (id === SECTION.globals)
+    section.list(() => {
+      // The type, and whether it is mutable.
+      section.at += 2
+      section.constant()
+    })
+  if (id === SECTION.exports)
+    section.list(() => {
+      section.block()
+      return section.byte() === 0 ? section.reference() : section.number()
+    })
+  if (id === SECTION.elements)
+    section.list(() => {
+      if (section.number() !== 0) unknown('this kind of table elements')
+      section.constant()
+      section.list(() => section.reference())
+    })
+}
+
+function readFunction(body) {
+  // The local variables: how many of which type.
+  body.list(() => [body.number(), body.byte()])
+  while (!body.isOver) body.instruction()
+  return body
+}
+
+/** For each function its pieces, each with all functions that have it. */
+function sharedPieces(bodies) {
+  const known = new Map()
+  const all = bodies.map(({ bytes }, index) => {
+    const pieces = []
+    for (let at = 0; at + PIECE_BYTES <= bytes.length; at++) {
+      let hash = 0
+      for (let next = at; next < at + PIECE_BYTES; next++) hash = Math.imul(hash ^ bytes[next], 0x01000193)
+      if (!known.has(hash)) known.set(hash, { sharers: [], inWindow: 0 })
+      const piece = known.get(hash)
+      if (piece.sharers.at(-1) === index) continue
+      piece.sharers.push(index)
+      pieces.push(piece)
+    }
+    return pieces
+  })
+  return all.map((pieces) => pieces.filter(({ sharers }) => sharers.length > 1 && sharers.length <= SHARERS_MAX))
+}
+
+/** The indexes of the functions in their new order: next is always the one that repeats most of those just before it. */
+function similarOrder(bodies) {
+  const pieces = sharedPieces(bodies)
+  const scores = new Float64Array(bodies.length)
+  const move = (index, step) => {
+    for (const piece of pieces[index]) {
+      piece.inWindow += step
+      if (piece.inWindow !== Math.max(step, 0)) continue
+      for (const other of piece.sharers) scores[other] += step / pieces[other].length
+    }
+  }
+  const order = []
+  for (let oldest = 0, bytes = 0; order.length < bodies.length;) {
+    let best = 0
+    for (let index = 1; index < scores.length; index++) if (scores[index] > scores[best]) best = index
+    order.push(best)
+    scores[best] = -Infinity
+    move(best, 1)
+    for (bytes += bodies[best].bytes.length; bytes > WINDOW_BYTES && order[oldest] !== best; oldest++) {
+      bytes -= bodies[order[oldest]].bytes.length
+      move(order[oldest], -1)
+    }
+  }
+  return order
+}
+
+/** For each function, the index of the first one that is equal to it. Callers of equal functions may be equal, too. */
+function originals(bodies, types, imported) {
+  for (let found = bodies.map((_, index) => index); ;) {
+    const firsts = new Map()
+    const numberOf = (old) => (old < imported ? old : imported + found[old - imported])
+    const next = bodies.map((body, index) => {
+      const text = `${types[index]} ${body.renumbered(numberOf).toString('latin1')}`
+      if (!firsts.has(text)) firsts.set(text, index)
+      return firsts.get(text)
+    })
+    if (next.every((first, index) => first === found[index])) return found
+    found = next
+  }
+}
+
+function ordered(wasm) {
+  const [header, file, sections] = [wasm.subarray(0, 8), new Reader(wasm.subarray(8)), []]
+  while (!file.isOver) sections.push([file.byte(), file.block()])
+  const [typeSection, code] = [SECTION.types, SECTION.code].map((id) => new Map(sections).get(id))
+  const types = typeSection.list(() => typeSection.number())
+  const bodies = code.list(() => readFunction(code.block()))
+  // Imported functions have the first numbers.
+  const imported = WebAssembly.Module.imports(new WebAssembly.Module(wasm)).filter(
+    ({ kind }) => kind === 'function',
+  ).length
+  const firsts = originals(bodies, types, imported)
+  const kept = [...new Set(firsts)]
+  const order = similarOrder(kept.map((index) => bodies[index])).map((at) => kept[at])
+  const numbers = new Map(order.map((index, place) => [index, imported + place]))
+  const numberOf = (old) => (old < imported ? old : numbers.get(firsts[old - imported]))
+  const content = (id, section) => {
+    if (id === SECTION.types) return list(order.map((index) => number(types[index])))
+    if (id === SECTION.code) return list(order.map((index) => block(bodies[index].renumbered(numberOf))))
+    findReferences(id, section)
+    return section.renumbered(numberOf)
+  }
+  return Buffer.concat([header, ...sections.flatMap(([id, section]) => [number(id), block(content(id, section))])])
+}
+
+const wasm = ordered(readFileSync(process.argv[2]))
+// Throws if the result is not valid.
+new WebAssembly.Module(wasm)
+writeFileSync(process.argv[2], wasm)
