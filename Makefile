@@ -1,5 +1,5 @@
 # Each command first sets up what it needs; when everything is there that takes a moment.
-.PHONY: help run dev build check test sim doc bench setup clean
+.PHONY: help run dev build check test compare sim doc bench setup clean
 
 help:           ## list these commands
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-7s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -22,6 +22,9 @@ check:          ## what a commit must pass: layout, lints, types, unit tests (ab
 test:           ## every test
 	@scripts/setup.sh test
 	@scripts/test.sh
+
+compare: build  ## real clients and Kafka's tools, with tabmq and with Apache Kafka (minutes; needs Java, Go and Python)
+	@node --test-reporter=spec tests/beside-kafka/compare.mjs
 
 sim:            ## simulate one cluster and print what happened: make sim SEED=17; or a run of the Lab: make sim RUN=run.json
 ifdef RUN

@@ -265,3 +265,22 @@ impl std::fmt::Display for Compression {
         f.write_str(self.name())
     }
 }
+
+/// Kafka's longest topic name, in bytes.
+const NAME_LENGTH_MAX: usize = 249;
+
+/// Kafka's rules for topic names.
+pub fn check_topic_name(name: &str) -> Result<(), String> {
+    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
+    match name {
+        "" => Err("Topic name is invalid: it is empty.".to_owned()),
+        "." | ".." => Err(format!("Topic name is invalid: '{name}' is not allowed.")),
+        _ if name.len() > NAME_LENGTH_MAX => {
+            Err(format!("Topic name is invalid: it is longer than {NAME_LENGTH_MAX} characters."))
+        }
+        _ if !name.chars().all(legal) => Err(format!(
+            "Topic name is invalid: '{name}' contains one or more characters other than ASCII letters, digits, '.', '_' and '-'."
+        )),
+        _ => Ok(()),
+    }
+}

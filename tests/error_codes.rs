@@ -533,6 +533,30 @@ fn cases() -> Vec<Case> {
             &[69],
         ),
         case("to delete those, too", 0, delete_shares("g", "t"), &[69]),
+        case(
+            "a member id longer than a UUID",
+            1,
+            share_member("s", 0).with_member_id(text(&"m".repeat(37))),
+            &[42],
+        ),
+        case(
+            "a consumer group without a name",
+            1,
+            ConsumerGroupDescribeRequest::default().with_group_ids(vec![GroupId::default()]),
+            &[24],
+        ),
+        case(
+            "a share group without a name",
+            1,
+            ShareGroupDescribeRequest::default().with_group_ids(vec![GroupId::default()]),
+            &[24],
+        ),
+        case(
+            "a producer epoch without a producer id",
+            5,
+            InitProducerIdRequest::default().with_transactional_id(None).with_producer_epoch(0),
+            &[42],
+        ),
     ]
 }
 

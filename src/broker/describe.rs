@@ -2,7 +2,7 @@
 //! come from this broker's image.
 
 use crate::config::{ConfigEntry, Kind, client_metrics_entries, group_entries, topic_entries};
-use crate::controller::{Resource, check_topic_name};
+use crate::controller::Resource;
 use crate::effects::ReplyToken;
 use crate::protocol::messages::describe_cluster_response::DescribeClusterBroker;
 use crate::protocol::messages::describe_configs_request::DescribeConfigsResource;
@@ -17,7 +17,7 @@ use crate::protocol::messages::{
     ListConfigResourcesResponse,
 };
 use crate::protocol::{ErrorCode, Refuse, Serve, StrBytes};
-use crate::types::TopicName;
+use crate::types::{TopicName, check_topic_name};
 
 use super::Broker;
 use super::dispatch::Asked;

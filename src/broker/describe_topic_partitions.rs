@@ -1,7 +1,7 @@
 //! DescribeTopicPartitions 0 (KIP-966): partitions with their eligible leader replicas, one page per request.
 
 use crate::config::InternalTopic;
-use crate::controller::{PartitionState, check_topic_name};
+use crate::controller::PartitionState;
 use crate::effects::ReplyToken;
 use crate::protocol::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
@@ -9,7 +9,8 @@ use crate::protocol::messages::describe_topic_partitions_response::{
 use crate::protocol::messages::{self, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 use crate::protocol::{ErrorCode, Refuse, Serve, StrBytes};
 use crate::sorted::SortedMap;
-use crate::types::{BrokerId, PartitionIndex, TopicName};
+use crate::sorted::SortedSet;
+use crate::types::{BrokerId, PartitionIndex, TopicName, check_topic_name};
 
 use super::Broker;
 use super::dispatch::Asked;
@@ -28,13 +29,11 @@ impl Broker {
         if request.cursor.as_ref().is_some_and(|cursor| cursor.partition_index < 0) {
             return self.fx.reply(token, request.refuse(0, ErrorCode::InvalidRequest, ""));
         }
-        let mut names: Vec<TopicName> =
+        let mut names: SortedSet<TopicName> =
             request.topics.iter().map(|topic| TopicName::from(topic.name.as_str())).collect();
         if names.is_empty() {
             names = self.image.topics().map(|(_, topic)| topic.name.clone()).collect();
         }
-        names.sort();
-        names.dedup();
         let (first, mut from) = match &request.cursor {
             Some(cursor) => (TopicName::from(cursor.topic_name.as_str()), cursor.partition_index),
             None => (TopicName::from(""), 0),

@@ -258,6 +258,10 @@ impl Serve<FetchRequest, Asked, ()> for Broker {
 
 impl Serve<InitProducerIdRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: InitProducerIdRequest, asked: Asked) {
+        // A producer names both its id and its epoch, or neither (KIP-360).
+        if (request.producer_id.0 == -1) != (request.producer_epoch == -1) {
+            return self.fx.reply(asked.token, request.refuse(asked.version, ErrorCode::InvalidRequest, ""));
+        }
         let turn = Turn { now: asked.now, fx: &mut self.fx };
         if request.transactional_id.is_some() {
             let call = Call { turn, token: asked.token, version: asked.version };

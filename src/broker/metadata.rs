@@ -2,7 +2,7 @@
 //! client's request for an unknown topic creates the topic if `auto.create.topics.enable` and the request allow it.
 
 use crate::config::{Creation, InternalTopic};
-use crate::controller::{PartitionState, Topic, check_topic_name};
+use crate::controller::{PartitionState, Topic};
 use crate::coordinator::{ClientInfo, partition_for};
 use crate::effects::ReplyToken;
 use crate::protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
@@ -17,7 +17,7 @@ use crate::protocol::messages::{
 };
 use crate::protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
 use crate::time::Instant;
-use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName};
+use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
 
 use super::dispatch::Asked;
 use super::{Broker, Origin};

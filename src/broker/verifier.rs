@@ -241,6 +241,9 @@ impl Serve<ProduceRequest, Asked, ()> for Broker {
 
 impl Serve<TxnOffsetCommitRequest, Asked, ()> for Broker {
     fn serve(&mut self, request: TxnOffsetCommitRequest, asked: Asked) {
+        if request.group_id.is_empty() {
+            return self.fx.reply(asked.token, request.refuse(asked.version, ErrorCode::InvalidGroupId, ""));
+        }
         let partition = partition_for(&request.group_id, self.coordinators.groups.offsets_partitions());
         let tp = TopicPartition { topic: TopicName::from(OFFSETS_TOPIC.name), partition };
         let producer = (ProducerId(request.producer_id.0), ProducerEpoch(request.producer_epoch));

@@ -34,7 +34,6 @@ use mutations::Bucket;
 pub use partition::{PartitionChange, PartitionState};
 pub use quotas::{QuotaEntity, QuotaValue};
 pub use record::{MetadataRecord, Resource};
-pub use topics::check_topic_name;
 
 /// A decision of the controller: records to append, a response, and events. The response and the events are sent when
 /// the records are committed.

@@ -14,7 +14,7 @@ use crate::protocol::messages::{
 };
 use crate::protocol::{ErrorCode, StrBytes};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName};
+use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
 
 use crate::event::ClusterEvent;
 
@@ -24,8 +24,6 @@ use super::placement::place;
 use super::record::{MetadataRecord, Resource};
 use super::{Controller, Decision, Moment};
 
-/// Kafka's longest topic name, in bytes.
-const NAME_LENGTH_MAX: usize = 249;
 /// The most partitions of a topic. All their logs are on one machine.
 const PARTITIONS_MAX: usize = 1_000;
 
@@ -488,22 +486,6 @@ fn same_width(assignments: &[Vec<BrokerId>], replication: usize) -> Result<(), R
             );
             Err((ErrorCode::InvalidReplicaAssignment, message))
         }
-    }
-}
-
-/// Kafka's rules for topic names.
-pub fn check_topic_name(name: &str) -> Result<(), String> {
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
-    match name {
-        "" => Err("Topic name is invalid: it is empty.".to_owned()),
-        "." | ".." => Err(format!("Topic name is invalid: '{name}' is not allowed.")),
-        _ if name.len() > NAME_LENGTH_MAX => {
-            Err(format!("Topic name is invalid: it is longer than {NAME_LENGTH_MAX} characters."))
-        }
-        _ if !name.chars().all(legal) => Err(format!(
-            "Topic name is invalid: '{name}' contains one or more characters other than ASCII letters, digits, '.', '_' and '-'."
-        )),
-        _ => Ok(()),
     }
 }
 

@@ -13,6 +13,9 @@ pub mod runtime;
 pub mod share;
 pub mod transaction;
 
+/// The longest id of a share group's member, in bytes: that of a UUID.
+pub const SHARE_MEMBER_ID_MAX: usize = 36;
+
 /// A regular expression that matches only whole texts, as those in requests do.
 fn whole_match(pattern: &str) -> Result<regex_lite::Regex, regex_lite::Error> {
     regex_lite::Regex::new(&format!("^(?:{pattern})$"))

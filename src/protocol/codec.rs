@@ -42,7 +42,7 @@ pub trait Field {
     /// Writes the value, or replaces it by the one that is read.
     fn visit(&mut self, codec: &mut Codec);
 
-    /// The same for a value that may be null. A nullable struct begins with an int8: 1, or -1 for null.
+    /// The same for a value that may be null. A nullable struct begins with an int8: 1, or -1 for null (0 in a tagged field).
     fn visit_nullable(field: &mut Option<Self>, codec: &mut Codec)
     where
         Self: Default,
@@ -67,6 +67,8 @@ pub struct Codec {
     null_since: i16,
     /// True if the next value can be null.
     nullable: bool,
+    /// True within a tagged field.
+    is_tagged: bool,
     /// The tag of the field that is being read.
     tag: Option<u32>,
     /// How many tagged fields of the current struct have been written.
@@ -101,6 +103,7 @@ impl Codec {
             elements: 0,
             null_since: 0,
             nullable: false,
+            is_tagged: false,
             tag: None,
             tags: 0,
         }
@@ -160,6 +163,7 @@ impl Codec {
         if self.version < since {
             return;
         }
+        let was_tagged = std::mem::replace(&mut self.is_tagged, true);
         if let Io::Write(_) = self.io {
             if !is_default {
                 let before = self.set_output(BytesMut::new());
@@ -178,6 +182,7 @@ impl Codec {
         if let Io::Invent(_) = self.io {
             field.visit(self);
         }
+        self.is_tagged = was_tagged;
     }
 
     /// A struct: its fields, then its tagged fields.
@@ -334,8 +339,9 @@ impl Codec {
     /// Writes or reads whether a nullable struct is there.
     fn marker(&mut self, is_some: bool) -> bool {
         let nullable = std::mem::take(&mut self.nullable);
-        let marker: i8 = if is_some || !nullable { 1 } else { -1 };
-        i8::from_be_bytes(self.fixed(marker.to_be_bytes())) >= 0
+        let null = if self.is_tagged { 0 } else { -1 };
+        let marker: i8 = if is_some || !nullable { 1 } else { null };
+        i8::from_be_bytes(self.fixed(marker.to_be_bytes())) > null
     }
 
     /// Writes bytes with their length, or returns those that are read.
@@ -426,21 +432,29 @@ impl Field for Bytes {
     }
 }
 
+/// A plain loop: `resize_with` and iterators would add several functions to the wasm for each of 200 types.
+fn visit_elements<T: Field + Default>(elements: &mut Vec<T>, length: usize, codec: &mut Codec) {
+    if codec.reads() {
+        *elements = Vec::with_capacity(length);
+    }
+    for at in 0..length {
+        if at == elements.len() {
+            elements.push(T::default());
+        }
+        elements[at].visit(codec);
+    }
+}
+
 impl<T: Field + Default> Field for Vec<T> {
     fn visit(&mut self, codec: &mut Codec) {
         let length = codec.count(Some(self.len())).unwrap_or(0);
-        self.resize_with(length, T::default);
-        self.iter_mut().for_each(|element| element.visit(codec));
+        visit_elements(self, length, codec);
     }
 
     fn visit_nullable(field: &mut Option<Self>, codec: &mut Codec) {
         match codec.count(field.as_ref().map(Vec::len)) {
             None => *field = None,
-            Some(length) => {
-                let elements = field.get_or_insert_default();
-                elements.resize_with(length, T::default);
-                elements.iter_mut().for_each(|element| element.visit(codec));
-            }
+            Some(length) => visit_elements(field.get_or_insert_default(), length, codec),
         }
     }
 }

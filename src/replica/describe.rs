@@ -13,7 +13,7 @@ use crate::protocol::messages::{
     DescribeLogDirsResponse, DescribeProducersRequest, DescribeProducersResponse,
 };
 use crate::protocol::{ErrorCode, Refuse, StrBytes};
-use crate::types::{TopicName, TopicPartition};
+use crate::types::{TopicName, TopicPartition, check_topic_name};
 
 use super::replicas::Replicas;
 
@@ -114,6 +114,7 @@ fn producers_of(
     topic: &messages::TopicName,
     index: i32,
 ) -> Result<Vec<ProducerState>, ErrorCode> {
+    check_topic_name(topic).map_err(|_| ErrorCode::InvalidTopicException)?;
     let partition = replicas.led_in(replicas.directory.named(topic, index)?, None)?;
     let producers = partition.log.producers().iter().map(|(id, entry)| {
         ProducerState::default()

@@ -1,51 +1,15 @@
 // The package's clients and `mirror` with a real broker: Apache Kafka.
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { connectKafka, createCluster, logLevel, mirror } from '../../dist/sdk/node.js'
-import { defer, freePorts, until } from './harness.mjs'
-
-const SCRIPT = fileURLToPath(new URL('../../scripts/kafka-tools.sh', import.meta.url))
-
-/** Starts a broker. Resolves with its address, or with null if Kafka is not to be had here. @param {import('node:test').TestContext} t */
-async function startKafka(t) {
-  const folder = await mkdtemp(join(tmpdir(), 'tabmq-kafka-'))
-  const port = await freePorts(2)
-  const child = spawn(SCRIPT, ['Broker.java', String(port), folder])
-  const closed = once(child, 'close')
-  defer(t, async () => {
-    child.kill('SIGKILL')
-    await closed
-    await rm(folder, { recursive: true })
-  })
-  const printed = { out: '', err: '' }
-  child.stdout.on('data', (text) => (printed.out += text))
-  child.stderr.on('data', (text) => (printed.err += text))
-  const address = `127.0.0.1:${port}`
-  // The first run downloads Kafka.
-  for (;;) {
-    if (printed.out === 'SKIPPED\n') {
-      t.diagnostic(printed.err)
-      return null
-    }
-    assert.equal(child.exitCode, null, printed.err)
-    const kafka = await connectKafka({ brokers: [address] }).catch(() => null)
-    await kafka?.close()
-    if (kafka) return address
-    await new Promise((resolve) => setTimeout(resolve, 100))
-  }
-}
+import { startKafka } from './apache-kafka.mjs'
+import { defer, until } from './harness.mjs'
 
 test(
   'all clients work with Apache Kafka, and copies from it and to it are complete',
   { timeout: 240_000 },
   async (t) => {
-    const address = await startKafka(t)
+    const address = (await startKafka(t))?.address
     if (!address) return
     const kafka = await connectKafka({ brokers: [address] })
     const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 'shop' })]

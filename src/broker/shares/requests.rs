@@ -3,7 +3,9 @@
 //!
 //! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
 
+use crate::coordinator::SHARE_MEMBER_ID_MAX;
 use crate::effects::ReplyToken;
+use crate::mutation::{Mutation, mutated};
 use crate::protocol::messages::share_acknowledge_response::{
     self as acknowledged, ShareAcknowledgeTopicResponse,
 };
@@ -26,8 +28,6 @@ use super::{AckResult, Conn, Fetch, Waiting};
 
 /// The first version in which members may hold records for longer.
 const RENEW_VERSION: i16 = 2;
-/// The longest id of a member: that of a UUID as text.
-const MEMBER_ID_MAX: usize = 36;
 /// `ShareAcquireMode`: never more records than asked for.
 const EXACTLY: i8 = 1;
 
@@ -103,7 +103,7 @@ impl Broker {
         let Some(group) = group else {
             return refused(ErrorCode::InvalidRequest, "Invalid group id in the request.");
         };
-        match member.filter(|member| !member.is_empty() && member.len() <= MEMBER_ID_MAX) {
+        match member.filter(|member| !member.is_empty() && member.len() <= SHARE_MEMBER_ID_MAX) {
             Some(member) => {
                 let config = self.share_config(group.as_str());
                 self.shares.of_group(group.as_str()).for_each(|shared| shared.config = config);
@@ -129,6 +129,7 @@ impl Broker {
             return AckResult::Failed(ErrorCode::InvalidRecordState, "The record is not acquired.");
         };
         match records.acknowledge(now, member, acks, &config) {
+            Ok(_) if mutated(Mutation::AcceptBeforeWritten) => AckResult::Done,
             Ok(write) => write.map_or(AckResult::Done, AckResult::Writing),
             Err((error, message)) => AckResult::Failed(error, message),
         }

@@ -146,6 +146,7 @@ impl GroupCoordinator {
                 empty().with_error_code(error.code()).with_error_message(Some(wire(&message)))
             };
             let partition = match self.partition_of(name) {
+                _ if name.is_empty() => return empty().with_error_code(ErrorCode::InvalidGroupId.code()),
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };

@@ -399,14 +399,17 @@ fn decode_subscriber(value: ConsumerGroupMemberMetadataValue) -> Subscriber {
         pattern: owned(value.subscribed_topic_regex),
         rebalance_timeout_ms: value.rebalance_timeout_ms,
         assignor: owned(value.server_assignor),
-        classic: value.classic_member_metadata.map(|classic| ClassicClient {
-            session_timeout_ms: classic.session_timeout_ms,
-            protocols: classic
-                .supported_protocols
-                .into_iter()
-                .map(|protocol| (protocol.name.to_string(), protocol.metadata))
-                .collect(),
-        }),
+        // Earlier versions of tabmq left the field out instead of writing null. Its default has no protocols.
+        classic: value.classic_member_metadata.filter(|classic| !classic.supported_protocols.is_empty()).map(
+            |classic| ClassicClient {
+                session_timeout_ms: classic.session_timeout_ms,
+                protocols: classic
+                    .supported_protocols
+                    .into_iter()
+                    .map(|protocol| (protocol.name.to_string(), protocol.metadata))
+                    .collect(),
+            },
+        ),
     }
 }
 
@@ -528,6 +531,17 @@ mod tests {
         let digits: Vec<u8> = text.bytes().filter(|byte| !byte.is_ascii_whitespace()).collect();
         let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();
         digits.chunks(2).map(byte).collect()
+    }
+
+    #[test]
+    fn a_member_that_is_not_classic_says_so_with_a_null_as_in_kafka() {
+        let value = ConsumerGroupMemberMetadataValue::default();
+        let with_null = encode_numbered(0, value.clone().with_classic_member_metadata(None));
+        // One tagged field: its tag, its size, and null.
+        assert!(with_null.ends_with(&hex("01 00 01 00")));
+        for bytes in [with_null, encode_numbered(0, value)] {
+            assert_eq!(decode_subscriber(decode_numbered(bytes, 0).unwrap()).classic, None);
+        }
     }
 
     fn offset(expire_timestamp: Option<i64>) -> GroupRecord {

@@ -5,6 +5,7 @@
 
 use std::rc::Rc;
 
+use crate::coordinator::SHARE_MEMBER_ID_MAX;
 use crate::effects::{ReplyToken, Turn};
 use crate::protocol::messages::share_group_describe_response::{self as described, DescribedGroup, Member};
 use crate::protocol::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
@@ -34,6 +35,9 @@ pub(super) fn malformed(request: &ShareGroupHeartbeatRequest) -> Result<(), Refu
     if request.member_id.trim().is_empty() {
         return invalid("MemberId can't be empty.");
     }
+    if request.member_id.len() > SHARE_MEMBER_ID_MAX {
+        return invalid("MemberId is too long.");
+    }
     if request.group_id.trim().is_empty() {
         return invalid("GroupId can't be empty.");
     }
@@ -47,7 +51,7 @@ pub(super) fn malformed(request: &ShareGroupHeartbeatRequest) -> Result<(), Refu
         epoch if epoch < LEAVES => return invalid("MemberEpoch is invalid."),
         _ => {}
     }
-    match fits_schema(&request.group_id) && fits_schema(&request.member_id) {
+    match fits_schema(&request.group_id) {
         true => Ok(()),
         false => invalid("A text is longer than 32767 bytes."),
     }
@@ -229,6 +233,7 @@ impl GroupCoordinator {
         let groups = request.group_ids.iter().map(|name| {
             let empty = || DescribedGroup::default().with_group_id(name.clone());
             let partition = match self.partition_of(name) {
+                _ if name.is_empty() => return empty().with_error_code(ErrorCode::InvalidGroupId.code()),
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };

@@ -112,6 +112,9 @@ impl ShareCoordinator {
 
     /// The partition that has the state of `key`, or the reason why this broker does not serve it.
     fn partition_of(&self, key: &ShareKey) -> Result<PartitionIndex, ErrorCode> {
+        if key.log.partition.0 < 0 {
+            return Err(ErrorCode::InvalidRequest);
+        }
         let partition = partition_for(&key.to_string(), self.shared.partitions);
         self.check_serves(partition).map(|()| partition)
     }

@@ -64,6 +64,7 @@ impl Shard {
         key: &ShareKey,
         epoch: i32,
     ) -> Result<ShareState, ErrorCode> {
+        check_epoch(epoch)?;
         let state = self.states.get(key).cloned().unwrap_or_default();
         if state.leader_epoch > epoch {
             return Err(ErrorCode::FencedLeaderEpoch);
@@ -81,6 +82,7 @@ impl Shard {
         key: &ShareKey,
         state: ShareState,
     ) -> Result<(), ErrorCode> {
+        check_epoch(state.epoch.min(state.leader_epoch))?;
         let before = self.states.get(key).ok_or(ErrorCode::FencedStateEpoch)?;
         if before.leader_epoch > state.leader_epoch {
             return Err(ErrorCode::FencedLeaderEpoch);
@@ -100,6 +102,7 @@ impl Shard {
         epoch: i32,
         start: i64,
     ) -> Result<(), ErrorCode> {
+        check_epoch(epoch)?;
         let before = self.states.get(key);
         if before.is_some_and(|before| before.epoch > epoch) {
             return Err(ErrorCode::FencedStateEpoch);
@@ -124,4 +127,8 @@ impl Shard {
             turn.write(records);
         }
     }
+}
+
+fn check_epoch(epoch: i32) -> Result<(), ErrorCode> {
+    if epoch < 0 { Err(ErrorCode::InvalidRequest) } else { Ok(()) }
 }

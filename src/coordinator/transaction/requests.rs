@@ -85,7 +85,7 @@ impl Serve<InitProducerIdRequest, Call<'_>, ()> for TransactionCoordinator {
             return call.reply(refused(error, version));
         }
         let expected =
-            (request.producer_id.0 >= 0).then(|| producer((request.producer_id, request.producer_epoch)));
+            (request.producer_id.0 != -1).then(|| producer((request.producer_id, request.producer_epoch)));
         let served = self.on_transaction(&mut call.turn, &id, |shard, turn| {
             let (known, now) = (shard.transactions.get(&id), turn.now.as_timestamp());
             let decided = turn
@@ -206,6 +206,9 @@ impl TransactionCoordinator {
         from: Producer,
         partitions: &[TopicPartition],
     ) -> Result<Vec<Option<ErrorCode>>, ErrorCode> {
+        if id.is_empty() {
+            return Err(ErrorCode::InvalidRequest);
+        }
         let shard = self.partition_of(id).map(|partition| self.shard(partition))?;
         let txn = shard.and_then(|shard| shard.transactions.get(id));
         let txn = txn.ok_or(ErrorCode::InvalidProducerIdMapping)?;

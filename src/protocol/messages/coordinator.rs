@@ -73,7 +73,7 @@ message! { consumer_group_member_metadata_value::ConsumerGroupMemberMetadataValu
         subscribed_topic_regex: Option<StrBytes>;
         rebalance_timeout_ms: i32 = -1;
         server_assignor: Option<StrBytes>;
-        [tag 0] classic_member_metadata: Option<ClassicMemberMetadata>;
+        [tag 0] classic_member_metadata: Option<ClassicMemberMetadata> = empty();
     }
     ClassicMemberMetadata {
         session_timeout_ms: i32;
