@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Fuzzes the decoders of foreign bytes: scripts/fuzz.sh [minutes per target, default 10] [targets, default all]
+# Fuzzes the decoders of foreign bytes, and a running broker: scripts/fuzz.sh [minutes per target, default 10] [targets, default all]
 # The targets are in fuzz/targets. Failing inputs go to fuzz/found/<target>, from where tests/fuzz_targets_hold.rs runs them again.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 minutes=${1:-10}
 [ $# = 0 ] || shift
-if [ $# = 0 ]; then set -- batches frames import recovery; fi
+if [ $# = 0 ]; then set -- batches frames import recovery requests; fi
 if ! cargo fuzz --version >/dev/null 2>&1; then
   echo "fuzz: installing cargo-fuzz (about 2 min)"
   cargo install --quiet --locked cargo-fuzz || { echo "SKIPPED: cargo-fuzz can't be installed here"; exit 0; }

@@ -57,6 +57,14 @@ fn a_damaged_log_opens_and_returns_only_stored_records() {
     drive("recovery", bodies::recovery::run, bodies::recovery::seeds(), 6000);
 }
 
+#[test]
+fn a_broker_survives_any_requests_about_transactions_and_groups() {
+    for seed in bodies::requests::seeds() {
+        assert_eq!(bodies::requests::refusals(&seed), [], "the fuzzer begins with valid requests");
+    }
+    drive("requests", bodies::requests::run, bodies::requests::seeds(), 100);
+}
+
 /// Writes the seeds for `scripts/fuzz.sh`, which sets the folder.
 #[test]
 fn seeds_are_written() {
@@ -66,6 +74,7 @@ fn seeds_are_written() {
         ("frames", bodies::frames::seeds()),
         ("import", bodies::import::seeds()),
         ("recovery", bodies::recovery::seeds()),
+        ("requests", bodies::requests::seeds()),
     ] {
         let folder = Path::new(&folder).join(name);
         std::fs::create_dir_all(&folder).expect("a folder for seeds");

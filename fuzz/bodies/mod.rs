@@ -8,4 +8,5 @@ pub mod batches;
 pub mod frames;
 pub mod import;
 pub mod recovery;
+pub mod requests;
 mod script;
