@@ -1,7 +1,7 @@
 // Puts similar functions of a wasm file next to each other, and keeps one of those that are equal: order-wasm.mjs FILE
 //
 // gzip finds a repetition only within 32 kB, and Rust repeats each generic function for many types. So the order of the functions
-// decides about a tenth of the gzipped size. No instruction changes, except for the numbers of the functions in it.
+// decides about a tenth of the gzipped size. Instructions change only in function numbers and alignment hints.
 // The format is in chapter 5 of the WebAssembly specification. What this script does not know of it ends the build.
 import { readFileSync, writeFileSync } from 'node:fs'
 
@@ -12,6 +12,10 @@ const PIECE_BYTES = 6
 const SHARERS_MAX = 1000
 /** How far back a piece counts as a repetition, in bytes. */
 const WINDOW_BYTES = 20_000
+/** Loads and stores promise an alignment of at most 2^2 bytes. It is only a hint, and so more of them are equal. */
+const ALIGNMENT_MAX = 2
+
+const accessesMemory = (code) => code >= 0x28 && code <= 0x3e
 
 /** Reads bytes, and notes the places of function numbers in them. */
 class Reader {
@@ -56,6 +60,7 @@ class Reader {
   /** Reads one instruction, and returns its code. */
   instruction() {
     const code = this.byte()
+    if (accessesMemory(code)) this.bytes[this.at] = Math.min(this.bytes[this.at], ALIGNMENT_MAX)
     // call, return_call, ref.func
     if (code === 0x10 || code === 0x12 || code === 0xd2) this.reference()
     // f32.const, f64.const
@@ -69,7 +74,7 @@ class Reader {
     if ([0x00, 0x01, 0x05, 0x0b, 0x0f, 0x1a, 0x1b, 0xd1].includes(code) || (code >= 0x45 && code <= 0xc4)) return 0
     if ([0x02, 0x03, 0x04, 0x0c, 0x0d, 0x3f, 0x40, 0x41, 0x42, 0xd0].includes(code) || (code >= 0x20 && code <= 0x26))
       return 1
-    if ([0x11, 0x13, 0x1c].includes(code) || (code >= 0x28 && code <= 0x3e)) return 2
+    if ([0x11, 0x13, 0x1c].includes(code) || accessesMemory(code)) return 2
     // br_table
     if (code === 0x0e) return this.number() + 1
     // Saturating conversions, and operations on whole memories and tables.

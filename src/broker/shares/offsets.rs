@@ -263,7 +263,7 @@ impl Broker {
             Request::DeleteShareGroupOffsets(request) => self.deleted(&request, &found).into(),
             Request::AlterShareGroupOffsets(request) => {
                 let refusal = request.refuse(version, ErrorCode::NotCoordinator, "");
-                let answers = (self.altered(&request).into(), refusal.into());
+                let answers = (self.altered(&request), refusal);
                 let turn = &mut Turn { now, fx: &mut self.fx };
                 return self.coordinators.groups.raise_share_group(turn, token, &request.group_id, answers);
             }

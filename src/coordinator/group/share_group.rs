@@ -10,10 +10,10 @@ use crate::effects::{ReplyToken, Turn};
 use crate::protocol::messages::share_group_describe_response::{self as described, DescribedGroup, Member};
 use crate::protocol::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
 use crate::protocol::messages::{
-    ShareGroupDescribeRequest, ShareGroupDescribeResponse, ShareGroupHeartbeatRequest,
-    ShareGroupHeartbeatResponse,
+    AlterShareGroupOffsetsResponse, ShareGroupDescribeRequest, ShareGroupDescribeResponse,
+    ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
+use crate::protocol::{ErrorCode, StrBytes};
 use crate::types::TopicName;
 
 use super::consumer_group::{ConsumerGroup, GroupKind, by_topic};
@@ -210,7 +210,7 @@ impl GroupCoordinator {
         turn: &mut Turn<'_>,
         token: ReplyToken,
         name: &str,
-        (done, refusal): (Response, Response),
+        (done, refusal): (AlterShareGroupOffsetsResponse, AlterShareGroupOffsetsResponse),
     ) {
         let Ok(partition) = self.partition_of(name) else { return turn.fx.reply(token, refusal) };
         self.on_shard(turn, partition, |shard, turn| {

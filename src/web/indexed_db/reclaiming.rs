@@ -29,9 +29,10 @@ const LOGS_MAX: usize = 64;
 const STEPS: usize = 60;
 /// Reads of a step: few, because brokers write and read in between.
 const READS: usize = 200;
-/// Offsets that are looked for in each log, up to two to the power of `OFFSET_BITS`.
+/// Offsets that are looked for in each log, up to 2^32.
 const OFFSETS: usize = 500;
-const OFFSET_BITS: f64 = 32.0;
+/// The factor from one of these offsets to the next: 2^(32/500). `exp2` would add a table of 4 kB to the wasm.
+const OFFSET_FACTOR: f64 = 1.045360100205165;
 
 /// What was deleted, and how much was done about it.
 #[derive(Default)]
@@ -85,7 +86,7 @@ impl Reclaiming {
                 let Some(log) = logs.get(read % logs.len().max(1)) else { break };
                 // Near the log's beginning they are close to each other: how far it reached is not known any more.
                 let at = read / logs.len() % OFFSETS;
-                let offset = (OFFSET_BITS * at as f64 / OFFSETS as f64).exp2().floor();
+                let offset = OFFSET_FACTOR.powi(at as i32).floor();
                 // Between two offsets there never was a row.
                 chunks.get(&Array::of2(
                     &JsValue::from_str(&log.to_string()),
