@@ -59,7 +59,10 @@ fn is_fuzzed(key: i16) -> bool {
 }
 
 fn responses(data: &[u8]) -> Vec<Response> {
-    let mut client = Client::of_new_broker();
+    thread_local! {
+    static NEW: Client = Client::of_new_broker();
+    }
+    let mut client = NEW.with(Client::clone);
     let topic = client.world.broker(BROKER).and_then(|broker| broker.image().topic_named(&"fields".into()));
     let topic_id = topic.expect("the topic was created").0.0;
     let mut data = data.to_vec();
@@ -87,6 +90,7 @@ fn wait_for_broker(world: &mut World) {
     });
 }
 
+#[derive(Clone)]
 struct Client {
     world: World,
     conn: ClientConn,

@@ -294,7 +294,7 @@ impl Broker {
                 Some(Found { start, finished, leader_epoch, end: Ok(end) }) => empty
                     .with_start_offset(*start)
                     .with_leader_epoch(*leader_epoch)
-                    .with_lag((end - start - i64::from(*finished)).max(0)),
+                    .with_lag(end.saturating_sub(*start).saturating_sub((*finished).into()).max(0)),
             }
         };
         let topics = match &group.topics {

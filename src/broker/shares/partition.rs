@@ -183,8 +183,9 @@ impl SharePartition {
                 4 => State::Archived,
                 _ => State::Available,
             };
-            partition.fill(batch.first, State::Available, 0);
-            partition.push(batch.last, state, batch.deliveries);
+            // Any client can write a state, with any numbers.
+            partition.fill(batch.first.max(start), State::Available, 0);
+            partition.push(batch.last.min(i64::MAX - 1), state, batch.deliveries.clamp(0, i16::MAX - 1));
         }
         partition.advance();
         partition

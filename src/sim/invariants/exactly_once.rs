@@ -7,7 +7,7 @@ use crate::types::Offset;
 use super::{Checked, Violation};
 
 /// The topic of the results. It has one partition.
-pub const RESULTS: &str = "results";
+pub const RESULTS: &str = "relay.results";
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
