@@ -5,12 +5,12 @@
 // sides are kept in target/beside-kafka/.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { KAFKA_SCRIPT, startKafka } from '../node/apache-kafka.mjs'
+import { SCRIPT as KAFKA_SCRIPT, startKafka } from '../node/apache.mjs'
 import { open } from '../node/harness.mjs'
 import { DIFFERENCES } from './differences.mjs'
 import { tools } from './tools.mjs'
@@ -61,12 +61,12 @@ const PROGRAMS = {
 /** @type {Record<string, (t: import('node:test').TestContext) => Promise<Side>>} */
 const SIDES = {
   async kafka(t) {
-    const broker = await startKafka(t, {
-      ...CONFIG,
-      'transaction.abort.timed.out.transaction.cleanup.interval.ms': 200,
-    })
-    assert.ok(broker, 'Apache Kafka could not be installed')
-    return { address: broker.address, segment: async (topic) => join(broker.folder, `data/${topic}-0`, SEGMENT) }
+    const data = join(OUT, 'kafka-data')
+    await rm(data, { recursive: true, force: true })
+    const config = { ...CONFIG, 'log.dirs': data, 'transaction.abort.timed.out.transaction.cleanup.interval.ms': 200 }
+    const address = await startKafka(t, { configs: Object.entries(config).map((entry) => entry.join('=')) })
+    assert.ok(address, 'Apache Kafka could not be installed')
+    return { address, segment: async (topic) => join(data, `${topic}-0`, SEGMENT) }
   },
   async tabmq(t) {
     const cluster = await open(t, { brokers: 1, profile: 'kafka', config: CONFIG })

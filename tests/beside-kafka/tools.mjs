@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { connectKafka } from '../../dist/sdk/node.js'
-import { KAFKA_SCRIPT } from '../node/apache-kafka.mjs'
+import { SCRIPT as KAFKA_SCRIPT } from '../node/apache.mjs'
 import { until } from '../node/harness.mjs'
 
 /** Kafka's scripts and the classes that they run. @type {Record<string, string>} */

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { connectKafka, createCluster, logLevel, mirror } from '../../dist/sdk/node.js'
-import { startKafka } from './apache-kafka.mjs'
+import { startKafka } from './apache.mjs'
 import { defer, until } from './harness.mjs'
 
 test(
   'all clients work with Apache Kafka, and copies from it and to it are complete',
   { timeout: 240_000 },
   async (t) => {
-    const address = (await startKafka(t))?.address
+    const address = await startKafka(t)
     if (!address) return
     const kafka = await connectKafka({ brokers: [address] })
     const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 'shop' })]

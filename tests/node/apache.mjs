@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { connectKafka } from '../../dist/sdk/node.js'
 import { defer, freePorts } from './harness.mjs'
 
-const SCRIPT = fileURLToPath(new URL('../../scripts/kafka-tools.sh', import.meta.url))
+export const SCRIPT = fileURLToPath(new URL('../../scripts/kafka-tools.sh', import.meta.url))
 
 /**
  * Resolves with the address of the first broker, or with null if Kafka is not to be had here.
