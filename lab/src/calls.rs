@@ -50,6 +50,8 @@ enum Call {
     Script {},
     Scene {
         cells: Whole<1, 200>,
+        #[serde(default)]
+        back: u32,
     },
     Ledger {},
     Logs {},
@@ -114,7 +116,7 @@ impl Run {
                 "events": self.events(), "facts": self.facts().len(),
             }),
             Call::Script {} => self.script.json(),
-            Call::Scene { cells } => scene::scene(&self.stage, cells.0.into()),
+            Call::Scene { cells, back } => scene::scene(&self.stage, cells.0.into(), back.into()),
             Call::Ledger {} => scene::ledger(&self.stage),
             Call::Logs {} => scene::logs(&self.stage),
             Call::Figure { name } => {

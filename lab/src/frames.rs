@@ -1,12 +1,15 @@
 //! Looks into frames and batches: which records they carry, and which error.
 
+use std::str::FromStr;
+
 use bytes::Bytes;
 use tabmq::protocol::batch::batches;
 use tabmq::protocol::error::wire_name;
 use tabmq::protocol::records::{Record, RecordHeader, decode_records};
 use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, decode_request, decode_response};
+use tabmq::types::{Offset, TopicPartition};
 
-use crate::fact::{About, Frame, RecordId};
+use crate::fact::{About, Frame, Place, RecordId};
 
 /// Each record of the Lab's producers has its number in the ledger in this header.
 const ID_HEADER: &str = "lab.record";
@@ -16,7 +19,18 @@ pub fn id_header(id: RecordId) -> RecordHeader {
 }
 
 pub fn id_of(record: &Record) -> Option<RecordId> {
-    let (_, value) = record.headers.iter().find(|(name, _)| name == ID_HEADER)?;
+    header(record, ID_HEADER)
+}
+
+/// Where the original of a dead letter is (KIP-1191).
+pub fn source_of_dead_letter(record: &Record) -> Option<Place> {
+    let topic: String = header(record, "__dlq.errors.topic")?;
+    let tp = TopicPartition::new(topic.as_str(), header(record, "__dlq.errors.partition")?);
+    Some(Place { tp, offset: Offset(header(record, "__dlq.errors.offset")?) })
+}
+
+fn header<T: FromStr>(record: &Record, wanted: &str) -> Option<T> {
+    let (_, value) = record.headers.iter().find(|(name, _)| name == wanted)?;
     str::from_utf8(value.as_ref()?).ok()?.parse().ok()
 }
 

@@ -15,7 +15,7 @@ use tabmq::types::{BrokerId, Offset, TopicPartition};
 
 use crate::command::{Content, Name};
 use crate::fact::{Node, Place, RecordId, What};
-use crate::frames::id_of;
+use crate::frames::{id_of, source_of_dead_letter};
 use crate::ledger::{Entry, Ledger, Partition, Progress, Slot, Told};
 use crate::recorder::Recorder;
 
@@ -126,9 +126,12 @@ impl Leader<'_> {
     /// Enters a record that no producer of the Lab has sent.
     fn enter(&mut self, record: &Record) -> RecordId {
         let id = self.records.len();
+        let source = source_of_dead_letter(record);
+        let original = self.records.iter().rfind(|entry| source.is_some() && entry.place == source);
+        let number = original.map_or(record.offset.0 as i32 + 1, |entry| entry.number);
         self.records.push(Entry {
             producer: None,
-            number: record.offset.0 as i32 + 1,
+            number,
             topic: self.tp.topic.clone(),
             key: record.key.as_ref().map(|key| Name::of(&String::from_utf8_lossy(key))),
             content: Content::Plain,

@@ -1,6 +1,7 @@
 //! A stage as the page draws it. `www/js/lab/types.d.ts` has the shapes.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use serde_json::{Value, json};
 use tabmq::client::murmur2;
@@ -19,8 +20,8 @@ use crate::stage::Stage;
 /// How many of a group's last records the ledger lists.
 const ORDER_MAX: usize = 30;
 
-/// The cluster with its clients. Each partition has its last `cells` offsets.
-pub fn scene(stage: &Stage, cells: i64) -> Value {
+/// The cluster with its clients. Each partition has `cells` offsets: its last ones, or those `back` offsets earlier.
+pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     let (controller, voters) = (stage.controller(), stage.voters());
     let brokers = stage.hosts.ids().map(|id| {
         let quorum = stage.lab.world.broker(id).map(|broker| broker.quorum());
@@ -35,7 +36,8 @@ pub fn scene(stage: &Stage, cells: i64) -> Value {
             "delayMs": link.delay.as_millis() as u64, "lossPercent": link.loss_permille % CUT_PERMILLE / 10,
         })
     });
-    let partitions = stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells));
+    let partitions =
+        stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells, back));
     json!({
         "brokers": Value::from_iter(brokers),
         "links": Value::from_iter(links),
@@ -115,17 +117,17 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
     client
 }
 
-fn partition(stage: &Stage, tp: &TopicPartition, known: &Partition, cells: i64) -> Value {
+fn partition(stage: &Stage, tp: &TopicPartition, known: &Partition, cells: i64, back: i64) -> Value {
     let progress = |id: &BrokerId| known.progress.get(id).cloned().unwrap_or_default();
     let end = known.replicas.iter().map(|id| progress(id).end.0).max().unwrap_or(0);
     // The window moves in jumps, so that the eye can follow a record.
     let jump = (cells / 4).max(1);
-    let first = Offset((end - cells + jump - 1).max(0) / jump * jump);
+    let first = Offset((end - back - cells + jump - 1).max(0) / jump * jump);
     let replicas = known.replicas.iter().map(|id| {
         let progress = progress(id);
         json!({
             "broker": id, "start": progress.start, "end": progress.end, "segments": progress.segments,
-            "cells": stored(stage, *id, tp, known, first.max(progress.start)),
+            "cells": stored(stage, *id, tp, known, first.max(progress.start)..first.plus(cells)),
         })
     });
     let groups = stage.lab.ledger.groups.iter();
@@ -144,16 +146,16 @@ fn stored(
     broker: BrokerId,
     tp: &TopicPartition,
     known: &Partition,
-    first: Offset,
+    shown: Range<Offset>,
 ) -> Vec<Value> {
     let (Some(storage), Some((log, _))) = (stage.lab.world.storage(broker), known.source) else {
         return Vec::new();
     };
     let (records, mut cells) = (&stage.lab.ledger.records, Vec::new());
     for (header, batch) in
-        storage.read(log, first, usize::MAX).iter().flat_map(|chunk| each_batch(&chunk.bytes))
+        storage.read(log, shown.start, usize::MAX).iter().flat_map(|chunk| each_batch(&chunk.bytes))
     {
-        if header.last_offset() < first {
+        if header.last_offset() < shown.start || header.base_offset >= shown.end {
             continue;
         }
         if let Some(marker) = TxnMarker::read(&header, &batch) {
@@ -161,7 +163,7 @@ fn stored(
             continue;
         }
         for record in
-            decode_records(&batch).unwrap_or_default().iter().filter(|record| record.offset >= first)
+            decode_records(&batch).unwrap_or_default().iter().filter(|record| shown.contains(&record.offset))
         {
             let slot =
                 known.slots.get(&record.offset).filter(|slot| slot.epoch == header.partition_leader_epoch);

@@ -28,8 +28,8 @@ export class Session {
   /** Why the last action failed. @type {Error | null} */ error = null
   /** The last search that found nothing: `step`, `until` or `settle`. */ missed = ''
   /** The fact at which a step has stopped. @type {import('./types.js').Fact | null} */ found = null
-  /** What the reader looks at. `cells`: how many records fit into a lane. */
-  focus = { panel: 'story', about: ['records'], cells: 16, selection: /** @type {Selection | null} */ (null) }
+  /** What the reader looks at. `cells`: how many records fit into a lane; `back`: how many newer ones it hides. */
+  focus = { panel: 'story', about: ['records'], cells: 16, back: 0, selection: /** @type {Selection | null} */ (null) }
   /** Writes the address: a new entry of the history after a jump. @type {(isJump: boolean) => void} */
   remember = () => {}
 
@@ -82,6 +82,7 @@ export class Session {
   async play() {
     if (this.isPlaying || !this.run) return
     Object.assign(this, { isPlaying: true, error: null, missed: '', found: null })
+    this.focus.back = 0
     const play = ++this.#plays
     const goesOn = () => this.isPlaying && play === this.#plays
     for (let [before, owed] = [performance.now(), 0]; goesOn();) {
@@ -236,10 +237,10 @@ export class Session {
 
   /** The call for each part of a `Sight`. @param {boolean} withLists @returns {Record<string, object>} */
   #calls(withLists) {
-    const { panel, about, cells, selection } = this.focus
+    const { panel, about, cells, back, selection } = this.focus
     const picture = {
       clock: { clock: {} },
-      scene: { scene: { cells } },
+      scene: { scene: { cells, back } },
       flights: { traffic: { about: ['records'], last: 48 } },
     }
     if (!withLists) return picture
@@ -266,7 +267,7 @@ export class Session {
   #enter(run) {
     this.runs = [...this.runs, run].sort((a, b) => a.name.localeCompare(b.name))
     this.run = run
-    this.focus.selection = null
+    Object.assign(this.focus, { selection: null, back: 0 })
   }
 
   /** @param {Run} run */

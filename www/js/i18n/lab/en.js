@@ -96,6 +96,8 @@ export default {
   'lab.legend.offset': 'offset',
   'lab.legend.commit': "group's committed offset",
   'lab.legend.segment': 'new segment',
+  'lab.page.earlier': '◂ Earlier records',
+  'lab.page.later': 'Later records ▸',
   'lab.panels': 'What happened',
   'lab.panel.story': 'Story',
   'lab.panel.messages': 'Messages',

@@ -96,6 +96,8 @@ export default {
   'lab.legend.offset': '오프셋',
   'lab.legend.commit': '그룹이 커밋한 오프셋',
   'lab.legend.segment': '새 세그먼트',
+  'lab.page.earlier': '◂ 이전 레코드',
+  'lab.page.later': '다음 레코드 ▸',
   'lab.panels': '일어난 일',
   'lab.panel.story': '경과',
   'lab.panel.messages': '메시지',

@@ -76,7 +76,27 @@ class Bench extends Part {
         @pick=${pick}
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
       ></tabmq-picture>
+      ${this.#paging(run)}
     </section>`
+  }
+
+  /** Buttons for the records that do not fit into the lanes. @param {Run} run */
+  #paging({ sight }) {
+    const { cells, back } = this.session.focus
+    const hasEarlier = sight.scene.partitions.some(({ first }) => first > 0)
+    const button = (/** @type {string} */ name, /** @type {boolean} */ can, /** @type {number} */ by) =>
+      html`<button
+        type="button"
+        class="small quiet"
+        data-do=${name}
+        ?disabled=${!can}
+        @click=${() => this.session.lookAt({ back: Math.max(0, back + by * Math.ceil(cells / 2)) })}
+      >
+        ${t(`lab.page.${name}`)}
+      </button>`
+    return hasEarlier || back
+      ? html`<p class="bench-paging">${button('earlier', hasEarlier, 1)}${button('later', back > 0, -1)}</p>`
+      : ''
   }
 
   /** @param {Run} run @param {string} panel @param {Run[]} shown */
