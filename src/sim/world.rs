@@ -184,6 +184,11 @@ impl World {
         self.nodes.get(&id).map(|node| &node.storage)
     }
 
+    /// The configs with which a broker starts.
+    pub(super) fn config(&self, id: BrokerId) -> Option<&BrokerConfig> {
+        self.nodes.get(&id).map(|node| &node.config)
+    }
+
     /// All events of brokers so far.
     pub fn events(&self) -> &[(Instant, BrokerId, ClusterEvent)] {
         &self.events

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::config::topic_value;
+use crate::controller::Resource;
 use crate::log::stored_batches;
 use crate::quorum::snapshot_end;
 use crate::replica::ReplicaStatus;
@@ -60,7 +62,7 @@ impl CommitsDurable {
             let without = counted.iter().copied().filter(|id| !has(*id));
             let (enough, missing): (bool, Vec<BrokerId>) = match status {
                 Some(_) => {
-                    let enough = counted.len() >= MIN_ISR.min(replicas(world, look));
+                    let enough = counted.len() >= min_isr(world, look).unwrap_or(0);
                     (enough, without.filter(|id| !exempt(*id)).collect())
                 }
                 None => {
@@ -87,13 +89,16 @@ impl CommitsDurable {
     }
 }
 
-/// `min.insync.replicas` in all runs.
-const MIN_ISR: usize = 2;
-
-fn replicas(world: &World, look: &Look<'_>) -> usize {
-    let image = world.broker(look.broker).map(|broker| broker.image());
-    let state = image.and_then(|image| image.partition(look.id.topic_id, look.id.partition));
-    state.map_or(0, |state| state.replicas.len())
+/// The topic's `min.insync.replicas`, but at most the number of replicas. It comes from the configs, not from the replica
+/// that is being checked.
+fn min_isr(world: &World, look: &Look<'_>) -> Option<usize> {
+    const NAME: &str = "min.insync.replicas";
+    let image = world.broker(look.broker)?.image();
+    let replicas = image.partition(look.id.topic_id, look.id.partition)?.replicas.len();
+    let topic = Resource::Topic(image.topic(look.id.topic_id)?.name.clone());
+    let set = image.config(&topic, NAME).or_else(|| image.config(&Resource::Broker(None), NAME));
+    let min = topic_value(world.config(look.broker)?, NAME, set).parse().unwrap_or(usize::MAX);
+    Some(replicas.min(min))
 }
 
 /// The end of the metadata log in a voter's storage, if it is the storage that the leader knows as this voter's.
