@@ -262,6 +262,8 @@ pub enum Placement {
 pub enum Protocol {
     #[default]
     Classic,
+    /// The classic protocol with KIP-429.
+    Cooperative,
     /// KIP-848.
     Consumer,
     /// KIP-932.

@@ -1,4 +1,4 @@
-//! Java's `range` and `roundrobin` assignors, which divide a group's partitions among its members.
+//! The `range`, `roundrobin` and `cooperative-sticky` assignors, which divide a group's partitions among its members.
 
 use bytes::Bytes;
 
@@ -14,6 +14,9 @@ pub enum Assignor {
     RoundRobin,
     /// `RoundRobin` under the name that kafkajs gives its default assigner, so that both libraries can be in one group.
     KafkaJsRoundRobin,
+    /// Moves only the partitions that an even division needs (KIP-429). A member with no other assignor goes on reading
+    /// during a rebalance.
+    CooperativeSticky,
 }
 
 /// The assignor of a group's leader.
@@ -56,21 +59,23 @@ impl Assignor {
             Assignor::Range => "range",
             Assignor::RoundRobin => "roundrobin",
             Assignor::KafkaJsRoundRobin => "RoundRobinAssigner",
+            Assignor::CooperativeSticky => "cooperative-sticky",
         }
     }
 
-    /// The assignor of this name.
+    /// The eager assignor of this name.
     pub fn by_name(name: &str) -> Option<Assignor> {
         let all = [Assignor::Range, Assignor::RoundRobin, Assignor::KafkaJsRoundRobin];
         all.into_iter().find(|assignor| assignor.name() == name)
     }
 
     /// Divides partitions among members. `counts` has the number of partitions of each topic; each member comes with
-    /// its subscription.
+    /// its subscription. `owned` has the partitions that members still read.
     pub fn assign(
         self,
         members: &SortedMap<String, Vec<TopicName>>,
         counts: &SortedMap<TopicName, i32>,
+        owned: &SortedMap<String, Assignment>,
     ) -> SortedMap<String, Assignment> {
         let mut assignments: SortedMap<String, Assignment> =
             members.keys().map(|member| (member.clone(), Assignment::new())).collect();
@@ -84,6 +89,29 @@ impl Assignor {
         };
         let names: Vec<&String> = members.keys().collect();
         match self {
+            Assignor::CooperativeSticky => {
+                let owns = |member: &String, topic: &TopicName, partition: i32| {
+                    owned
+                        .get(member)
+                        .and_then(|owned| owned.get(topic))
+                        .is_some_and(|owned| owned.contains(&partition))
+                };
+                let mut seats = Vec::new();
+                for (topic, count) in counts {
+                    for partition in 0..*count {
+                        let member = names.iter().position(|m| wants(m, topic) && owns(m, topic, partition));
+                        seats.push(Seat { topic, partition, member });
+                    }
+                }
+                balance(&mut seats, names.len(), |member, topic| wants(names[member], topic));
+                for Seat { topic, partition, member } in seats {
+                    let Some(member) = member.map(|member| names[member]) else { continue };
+                    // A partition that moves goes to nobody. Its owner gives it up, and starts a second rebalance.
+                    if names.iter().all(|other| *other == member || !owns(other, topic, partition)) {
+                        give(member, topic, partition);
+                    }
+                }
+            }
             Assignor::Range => {
                 for (topic, count) in counts {
                     let takers: Vec<&String> = names.iter().copied().filter(|m| wants(m, topic)).collect();
@@ -125,6 +153,35 @@ impl Assignor {
     }
 }
 
+/// A partition, and the index of the member that is to read it.
+struct Seat<'a> {
+    topic: &'a TopicName,
+    partition: i32,
+    member: Option<usize>,
+}
+
+/// Gives partitions to their least busy subscribers: first the free partitions, then those of the busiest members.
+fn balance(seats: &mut [Seat<'_>], members: usize, wants: impl Fn(usize, &TopicName) -> bool) {
+    let mut loads = vec![0; members];
+    seats.iter().filter_map(|seat| seat.member).for_each(|member| loads[member] += 1);
+    // Each pass takes one partition from the members that have `level` partitions. The free ones count as the most.
+    let free = seats.len() + 2;
+    for level in (2..=free).rev() {
+        for seat in &mut *seats {
+            if seat.member.map_or(free, |member| loads[member]) < level {
+                continue;
+            }
+            let takers =
+                (0..members).filter(|member| loads[*member] + 1 < level && wants(*member, seat.topic));
+            let Some(taker) = takers.min_by_key(|member| loads[*member]) else { continue };
+            loads[taker] += 1;
+            if let Some(giver) = seat.member.replace(taker) {
+                loads[giver] -= 1;
+            }
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -137,8 +194,31 @@ mod tests {
                 ((*member).to_owned(), topics.iter().map(|t| TopicName::from(*t)).collect())
             })
             .collect();
-        let assignments = assignor.assign(&members, &counts);
+        let assignments = assignor.assign(&members, &counts, &SortedMap::new());
         assignments.into_iter().map(|(member, assignment)| format!("{member} {assignment:?}")).collect()
+    }
+
+    /// One cooperative rebalance of a topic, from each member's partitions to its next ones.
+    fn cooperate(count: i32, owned: &[&[i32]]) -> Vec<Vec<i32>> {
+        let topic = TopicName::from("t");
+        let owned: SortedMap<String, Assignment> = ('a'..)
+            .zip(owned)
+            .map(|(member, owned)| (member.to_string(), [(topic.clone(), owned.to_vec())].into()))
+            .collect();
+        let members = owned.keys().map(|member| (member.clone(), vec![topic.clone()])).collect();
+        let assignments = Assignor::CooperativeSticky.assign(&members, &[(topic, count)].into(), &owned);
+        assignments.into_values().map(|assignment| assignment.into_values().flatten().collect()).collect()
+    }
+
+    #[test]
+    fn only_surplus_partitions_move_and_only_after_their_owner_gave_them_up() {
+        assert_eq!(cooperate(6, &[&[0, 1], &[2, 3, 4, 5], &[]]), [vec![0, 1], vec![4, 5], vec![]]);
+        assert_eq!(cooperate(6, &[&[0, 1], &[4, 5], &[]]), [[0, 1], [4, 5], [2, 3]]);
+    }
+
+    #[test]
+    fn a_partition_that_two_members_claim_is_taken_from_both() {
+        assert_eq!(cooperate(3, &[&[0, 1], &[1, 2, 9]]), [[0], [2]]);
     }
 
     /// The examples in the documentation of Java's assignors.

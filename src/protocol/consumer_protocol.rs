@@ -9,15 +9,32 @@ use crate::types::TopicName;
 use super::StrBytes;
 use super::codec::{Codec, Message};
 use super::messages::consumer_protocol_assignment::TopicPartition;
+use super::messages::consumer_protocol_subscription::TopicPartition as Owned;
 use super::messages::{self, ConsumerProtocolAssignment, ConsumerProtocolSubscription};
 use super::wire::decode_numbered;
 
 const VERSION: i16 = 0;
+/// The first version of a subscription that has the owned partitions.
+const OWNED_VERSION: i16 = 1;
 
 /// Encodes a member's subscription.
 pub fn encode_subscription(topics: &[TopicName]) -> Bytes {
+    write(subscription(topics), VERSION)
+}
+
+/// Encodes the subscription of a member that keeps its partitions while it joins (KIP-429).
+pub fn encode_owning_subscription(topics: &[TopicName], owned: &SortedMap<TopicName, Vec<i32>>) -> Bytes {
+    let owned = owned.iter().map(|(topic, partitions)| {
+        Owned::default()
+            .with_topic(messages::TopicName(StrBytes::from_string(topic.to_string())))
+            .with_partitions(partitions.clone())
+    });
+    write(subscription(topics).with_owned_partitions(owned.collect()), OWNED_VERSION)
+}
+
+fn subscription(topics: &[TopicName]) -> ConsumerProtocolSubscription {
     let names = topics.iter().map(|topic| StrBytes::from_string(topic.to_string())).collect();
-    write(ConsumerProtocolSubscription::default().with_topics(names))
+    ConsumerProtocolSubscription::default().with_topics(names)
 }
 
 /// The topics of a member's subscription; `None` if it is malformed.
@@ -33,7 +50,7 @@ pub fn encode_assignment(topics: &SortedMap<TopicName, Vec<i32>>) -> Bytes {
             .with_topic(messages::TopicName(StrBytes::from_string(topic.to_string())))
             .with_partitions(partitions.clone())
     });
-    write(ConsumerProtocolAssignment::default().with_assigned_partitions(topics.collect()))
+    write(ConsumerProtocolAssignment::default().with_assigned_partitions(topics.collect()), VERSION)
 }
 
 /// A member's assignment; `None` if it is malformed. No bytes mean an empty assignment.
@@ -61,10 +78,10 @@ pub fn has_user_data(assignment: &Bytes) -> bool {
     read.and_then(|assignment| assignment.user_data).is_some_and(|data| !data.is_empty())
 }
 
-fn write(mut message: impl Message) -> Bytes {
+fn write(mut message: impl Message, version: i16) -> Bytes {
     let mut bytes = BytesMut::new();
-    bytes.put_i16(VERSION);
-    match Codec::write(bytes, &mut message, VERSION, i16::MAX) {
+    bytes.put_i16(version);
+    match Codec::write(bytes, &mut message, version, i16::MAX) {
         Ok(bytes) => bytes.freeze(),
         // Brokers refuse longer topic names.
         Err(error) => panic!("topics can't be written: {error}"),

@@ -192,7 +192,10 @@ fn options(lab: &mut Observed, spec: &ConsumerSpec) -> ConsumerOptions {
             }
             _ => GroupProtocol::Classic,
         },
-        assignors: vec![Assignor::Range.into()],
+        assignors: vec![match spec.protocol {
+            Protocol::Cooperative => Assignor::CooperativeSticky.into(),
+            _ => Assignor::Range.into(),
+        }],
         session_timeout: duration(SESSION_TIMEOUT_MS),
         max_poll_interval: duration(spec.max_poll_ms.0),
         max_poll_records: Some(spec.batch.0 as usize),

@@ -8,12 +8,17 @@
 //! | assigning | divides the partitions, once it knows the metadata of all topics | syncing |
 //! | syncing | has sent SyncGroup | stable |
 //! | stable | has its partitions and sends heartbeats | waiting, when the group rebalances or the coordinator has removed the member |
+//!
+//! An eager member gives up all partitions before it joins. A cooperative member (KIP-429) keeps them. If its next assignment
+//! lacks some, it gives up those and joins once more, so that the leader can assign them to others.
 
 use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::consumer_protocol::{decode_assignment, encode_subscription};
+use crate::protocol::consumer_protocol::{
+    decode_assignment, encode_owning_subscription, encode_subscription,
+};
 use crate::protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use crate::protocol::messages::leave_group_request::MemberIdentity;
 use crate::protocol::messages::sync_group_request::SyncGroupRequestAssignment;
@@ -25,9 +30,10 @@ use crate::time::{Duration, Instant, earliest};
 use crate::types::{Generation, TopicName};
 
 use super::super::NetError;
-use super::super::assignor::{Assignment, Strategy};
+use super::super::assignor::{Assignment, Assignor, Strategy};
 use super::super::coordinator::Turn;
 use super::super::net::{Lane, RETRY, Tag};
+use super::incremental::without;
 use super::leader::{Division, LastCounts};
 use super::{Event, HostState, Member, MemberOptions, Membership};
 
@@ -52,6 +58,8 @@ pub struct Classic {
     assignor: String,
     /// Also after `Event::Revoked`, until the next assignment.
     assignment: Assignment,
+    /// The part of `assignment` that a cooperative member reads on. Empty for an eager member.
+    kept: Assignment,
     /// The JoinGroup or SyncGroup in flight.
     asking: Option<Tag>,
     heartbeat: Option<Tag>,
@@ -128,7 +136,11 @@ impl Membership for Classic {
     }
 
     fn on_error(&mut self, now: Instant, error: ErrorCode) {
+        let joins = matches!(self.phase, Phase::Joining | Phase::Assigning(_) | Phase::Syncing);
         match error {
+            // The rebalance has overtaken a commit. JoinGroup or SyncGroup will tell whether the member is still in.
+            ErrorCode::IllegalGeneration | ErrorCode::RebalanceInProgress
+                if joins && self.is_cooperative() => {}
             // The member is no longer in this generation. The partitions' new members will read the records again.
             ErrorCode::IllegalGeneration | ErrorCode::FencedInstanceId => {
                 self.lost(now, ErrorCode::IllegalGeneration);
@@ -195,6 +207,7 @@ impl Classic {
             leader_id: String::new(),
             assignor: String::new(),
             assignment: Assignment::new(),
+            kept: Assignment::new(),
             asking: None,
             heartbeat: None,
             heartbeat_at: None,
@@ -206,11 +219,17 @@ impl Classic {
         }
     }
 
+    fn is_cooperative(&self) -> bool {
+        matches!(self.options.assignors[..], [Strategy::Own(Assignor::CooperativeSticky)])
+    }
+
     /// Joins again, after a change of the subscription or when the group rebalances.
     fn rejoin(&mut self, now: Instant) {
         match self.phase {
             Phase::Waiting { .. } => return,
-            Phase::Stable => self.events.push_back(Event::Revoked(self.assignment.clone())),
+            Phase::Stable if !self.is_cooperative() => {
+                self.events.push_back(Event::Revoked(self.assignment.clone()))
+            }
             _ => {}
         }
         let force_at = now + self.options.rebalance_timeout;
@@ -229,6 +248,7 @@ impl Classic {
         if let Phase::Waiting { force_at, .. } = &mut self.phase {
             *force_at = now;
         }
+        self.kept.clear();
         let partitions = std::mem::take(&mut self.assignment);
         self.events.push_back(Event::Lost { partitions, error });
     }
@@ -236,7 +256,8 @@ impl Classic {
     fn check_session(&mut self, turn: &mut Turn<'_>, host: HostState) {
         let session = self.options.session_timeout;
         let stable = matches!(self.phase, Phase::Stable);
-        if stable && self.heard_at.is_some_and(|at| at + session <= turn.now) {
+        let reads = stable || (self.is_waiting() && !self.kept.is_empty());
+        if reads && self.heard_at.is_some_and(|at| at + session <= turn.now) {
             // The coordinator has removed a member that it did not hear for a session timeout.
             self.heard_at = None;
             self.lost(turn.now, ErrorCode::IllegalGeneration);
@@ -263,6 +284,9 @@ impl Classic {
         let subscription = encode_subscription(&self.topics);
         let protocols = self.options.assignors.iter().map(|strategy| {
             let metadata = match strategy {
+                Strategy::Own(Assignor::CooperativeSticky) => {
+                    encode_owning_subscription(&self.topics, &self.kept)
+                }
                 Strategy::Own(_) => subscription.clone(),
                 Strategy::Host { metadata, .. } => metadata.clone(),
             };
@@ -303,6 +327,7 @@ impl Classic {
                     self.sync(turn, Vec::new());
                 }
             }
+            Some(error @ ErrorCode::UnknownMemberId) if !self.kept.is_empty() => self.lost(turn.now, error),
             Some(error @ (ErrorCode::MemberIdRequired | ErrorCode::UnknownMemberId)) => {
                 let required = error == ErrorCode::MemberIdRequired;
                 self.member.id = if required { body.member_id.to_string() } else { String::new() };
@@ -323,6 +348,9 @@ impl Classic {
         match error {
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
                 turn.coordinator.lost(turn.now);
+            }
+            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId if !self.kept.is_empty() => {
+                self.lost(turn.now, error)
             }
             ErrorCode::IllegalGeneration => self.member.generation = None,
             ErrorCode::UnknownMemberId => self.member = Member::default(),
@@ -386,13 +414,18 @@ impl Classic {
         if let Some(error) = error {
             return self.join_again(turn, error);
         }
-        let Some(partitions) = decode_assignment(assignment) else {
+        let Some(mut partitions) = decode_assignment(assignment) else {
             return self.join_again(turn, ErrorCode::UnknownServerError);
         };
         for topic in partitions.keys() {
             turn.net.want_topic(turn.now, topic);
         }
         self.assignment = partitions.clone();
+        let revoked = without(&self.kept, &partitions);
+        if self.is_cooperative() {
+            partitions = without(&partitions, &self.kept);
+            self.kept = self.assignment.clone();
+        }
         self.phase = Phase::Stable;
         self.heard_at = Some(turn.now);
         self.heartbeat_at = Some(turn.now + self.options.heartbeat_interval);
@@ -402,6 +435,13 @@ impl Classic {
             assignor: self.assignor.clone(),
             partitions,
         });
+        if !revoked.is_empty() {
+            for (topic, partitions) in &revoked {
+                self.assignment.entry(topic.clone()).or_default().extend(partitions);
+            }
+            self.events.push_back(Event::Revoked(revoked));
+            self.rejoin(turn.now);
+        }
     }
 
     fn beat(&mut self, turn: &mut Turn<'_>) {

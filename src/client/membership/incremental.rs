@@ -376,7 +376,7 @@ fn of_consumer_group(body: ShareGroupHeartbeatResponse) -> ConsumerGroupHeartbea
 }
 
 /// The partitions of `all` that are not in `others`.
-fn without(all: &Assignment, others: &Assignment) -> Assignment {
+pub(super) fn without(all: &Assignment, others: &Assignment) -> Assignment {
     let mut rest = all.clone();
     for (topic, partitions) in &mut rest {
         let others = others.get(topic);

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::mutation::{Mutation, mutated};
-use crate::protocol::consumer_protocol::{decode_subscription, encode_assignment};
+use crate::protocol::consumer_protocol::{decode_owned, decode_subscription, encode_assignment};
 use crate::protocol::messages::join_group_response::JoinGroupResponseMember;
 use crate::sorted::SortedMap;
 use crate::types::{Generation, TopicName};
@@ -47,7 +47,8 @@ impl Division {
 
     /// Each member's assignment, encoded.
     pub fn assign(&self, assignor: Assignor, counts: &Counts) -> Vec<(String, Bytes)> {
-        let assignments = assignor.assign(&self.subscriptions, counts).into_iter();
+        let owned = self.metadata.iter().map(|(member, metadata)| (member.clone(), decode_owned(metadata)));
+        let assignments = assignor.assign(&self.subscriptions, counts, &owned.collect()).into_iter();
         assignments.map(|(member, assignment)| (member, encode_assignment(&assignment))).collect()
     }
 }

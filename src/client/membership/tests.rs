@@ -1,6 +1,8 @@
 //! A member by the classic protocol, alone: there is no consumer and no broker, and each test answers its requests.
 
-use crate::protocol::consumer_protocol::{decode_assignment, encode_assignment, encode_subscription};
+use crate::protocol::consumer_protocol::{
+    decode_assignment, decode_owned, encode_assignment, encode_subscription,
+};
 use crate::protocol::messages::join_group_response::JoinGroupResponseMember;
 use crate::protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use crate::protocol::messages::{
@@ -30,9 +32,13 @@ struct Alone {
 impl Alone {
     /// A member that subscribes to a topic of two partitions, and knows its coordinator.
     fn subscribed() -> Self {
+        Self::with(Assignor::Range)
+    }
+
+    fn with(assignor: Assignor) -> Self {
         let request_timeout = Duration::from_secs(30);
         let options = MemberOptions {
-            assignors: vec![Assignor::Range.into()],
+            assignors: vec![assignor.into()],
             session_timeout: SESSION,
             heartbeat_interval: HEARTBEAT,
             rebalance_timeout: REBALANCE,
@@ -275,4 +281,38 @@ fn a_member_follows_its_coordinator_and_gives_up_only_when_it_is_refused_for_goo
     assert_eq!(alone.answer(joins, failed(ErrorCode::GroupAuthorizationFailed)), None);
     assert_eq!(alone.events(), [Event::Refused(ErrorCode::GroupAuthorizationFailed)]);
     assert_eq!(alone.after(REBALANCE), None);
+}
+
+/// The partitions that a member says it still has when it joins.
+fn claims(asked: &Option<(Tag, Request)>) -> Assignment {
+    let Some((_, Request::JoinGroup(body))) = asked else { panic!("{asked:?}") };
+    decode_owned(&body.protocols[0].metadata)
+}
+
+#[test]
+fn a_cooperative_member_gives_up_only_the_partition_that_moves_and_joins_again() {
+    let mut alone = Alone::with(Assignor::CooperativeSticky);
+    alone.join();
+    let joins = alone.heartbeat(Some(ErrorCode::RebalanceInProgress));
+    alone.machine.on_error(alone.now, ErrorCode::IllegalGeneration);
+    assert_eq!((claims(&joins), alone.events()), (partitions(&[0, 1]), vec![]));
+    let syncs = alone.answer(joins, joined("me", "other", 2, &[]));
+    let joins = alone.answer(syncs, synced(&[1, 2]));
+    let events = alone.events();
+    let [Event::Assigned { partitions: added, .. }, Event::Revoked(revoked)] = &events[..] else {
+        panic!("{events:?}")
+    };
+    assert_eq!((added, revoked), (&partitions(&[2]), &partitions(&[0])));
+    assert_eq!(claims(&joins), partitions(&[1, 2]));
+}
+
+#[test]
+fn a_cooperative_member_that_was_removed_while_it_joined_loses_its_partitions() {
+    let mut alone = Alone::with(Assignor::CooperativeSticky);
+    alone.join();
+    let joins = alone.heartbeat(Some(ErrorCode::RebalanceInProgress));
+    let error = ErrorCode::UnknownMemberId;
+    let joins = alone.answer(joins, JoinGroupResponse::default().with_error_code(error.code()));
+    assert_eq!(alone.events(), [Event::Lost { partitions: partitions(&[0, 1]), error }]);
+    assert!(claims(&joins).is_empty());
 }
