@@ -513,10 +513,10 @@ fn cases() -> Vec<Case> {
         ),
         case("offsets in a topic that does not exist", 1, describe_shares("s", "nowhere", &[0]), &[0, 0]),
         case("to delete offsets of a share group that does not exist", 0, delete_shares("s", "t"), &[69]),
-        // Creates the topic with the groups' states.
-        case("the coordinator of a share group's partition", 6, coordinators(2, &[SHARE_KEY]), &[0, 15]),
         case("new offsets of a share group without a name", 0, alter_shares("", "t", &[0]), &[24]),
+        // Creates the topic with the groups' states, and waits for it.
         case("new offsets of a share group", 0, alter_shares("s", "t", &[0, 9]), &[0, 0, 3]),
+        case("the coordinator of a share group's partition", 6, coordinators(2, &[SHARE_KEY]), &[0, 0]),
         case("new offsets in a topic that does not exist", 0, alter_shares("s", "nowhere", &[0]), &[0, 3]),
         case("offsets of a share group", 1, describe_shares("s", "t", &[0, 1, 9]), &[0, 0, 0, 0]),
         case("to delete offsets of a share group", 0, delete_shares("s", "t"), &[0, 0]),

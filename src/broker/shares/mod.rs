@@ -189,7 +189,7 @@ impl Broker {
         }
         self.shares.release_gone();
         let keys: Vec<ShareKey> = self.shares.partitions.keys().cloned().collect();
-        let mut next = None;
+        let mut next = self.retry_jobs(now);
         for key in keys {
             let deadline = self.tend(now, &key);
             next = earliest(next, deadline);

@@ -35,11 +35,12 @@ use crate::protocol::messages::{
 };
 use crate::protocol::{ErrorCode, Refuse, Request, Response, Serve, StrBytes};
 use crate::sorted::SortedMap;
-use crate::time::Instant;
+use crate::time::{Instant, earliest};
 use crate::types::{BrokerId, LogId, PartitionIndex, TopicId, TopicName};
 
 use super::super::Broker;
 use super::super::dispatch::Asked;
+use super::RETRY;
 use super::questions::{LATEST, Question, list_offsets};
 
 /// A client's request that waits for other brokers.
@@ -53,7 +54,14 @@ pub(super) struct Job {
     has_failed: bool,
     /// True in the second step.
     is_second: bool,
+    /// When to begin again, after new offsets could not be written.
+    retry_at: Option<Instant>,
+    retries: u32,
 }
+
+/// How often new offsets are written again. The first such request of a cluster creates the share coordinators' topic, and
+/// Kafka lets the request wait for it (`PersisterStateManager`).
+const RETRIES_MAX: u32 = 20;
 
 /// Where a group is in a partition.
 #[derive(Debug, Clone, Copy)]
@@ -104,7 +112,16 @@ impl Broker {
     fn begin_job(&mut self, asked: Asked, request: Request, verb: Verb, keys: Vec<(ShareKey, i64)>) {
         let (now, token) = (asked.now, asked.token);
         let found = SortedMap::new();
-        let job = Job { asked, request, found, unanswered: 0, has_failed: false, is_second: false };
+        let job = Job {
+            asked,
+            request,
+            found,
+            unanswered: 0,
+            has_failed: false,
+            is_second: false,
+            retry_at: None,
+            retries: 0,
+        };
         self.shares.jobs.insert(token, job);
         self.ask_coordinators(now, token, verb, keys);
         self.go_on(now, token);
@@ -232,6 +249,11 @@ impl Broker {
     /// Takes the next step when all have answered.
     fn go_on(&mut self, now: Instant, token: ReplyToken) {
         let Some(job) = self.shares.jobs.get_mut(&token).filter(|job| job.unanswered == 0) else { return };
+        if job.has_failed && matches!(job.request, Request::AlterShareGroupOffsets(_)) {
+            job.retry_at = Some(now + RETRY);
+            self.shares.next_deadline = earliest(self.shares.next_deadline, job.retry_at);
+            return;
+        }
         let is_first = !std::mem::replace(&mut job.is_second, true);
         if is_first && !job.has_failed {
             match job.request {
@@ -250,6 +272,26 @@ impl Broker {
         if let Some(job) = self.shares.jobs.remove(&token) {
             self.end_job(now, job);
         }
+    }
+
+    /// Begins failed jobs again. Returns when the next one is due.
+    pub(super) fn retry_jobs(&mut self, now: Instant) -> Option<Instant> {
+        let due = self.shares.jobs.iter().filter(|(_, job)| job.retry_at.is_some_and(|at| at <= now));
+        let due: Vec<ReplyToken> = due.map(|(token, _)| *token).collect();
+        for token in due {
+            let Some(job) = self.shares.jobs.remove(&token) else { continue };
+            match job.request {
+                Request::AlterShareGroupOffsets(request) if job.retries < RETRIES_MAX => {
+                    // From the beginning, because the group may have members by now.
+                    Serve::serve(self, request, Asked { now, ..job.asked });
+                    if let Some(again) = self.shares.jobs.get_mut(&token) {
+                        again.retries = job.retries + 1;
+                    }
+                }
+                _ => self.end_job(now, job),
+            }
+        }
+        self.shares.jobs.values().filter_map(|job| job.retry_at).min()
     }
 
     fn end_job(&mut self, now: Instant, Job { asked, request, found, has_failed, .. }: Job) {
