@@ -152,6 +152,30 @@ fn the_clock_stops_where_a_check_first_holds_and_where_nothing_is_due() {
 }
 
 #[test]
+fn a_changed_config_causes_no_election() {
+    let mut run = played(&script(), 500);
+    let epoch = figure(&mut run, "quorumEpoch");
+    let config = json!({ "share.auto.offset.reset": "earliest" });
+    ask(
+        &mut run,
+        "add",
+        json!({ "command": { "do": "configureGroup", "group": "tasks", "config": config } }),
+    );
+    run.seek(1900);
+    assert_eq!(figure(&mut run, "quorumEpoch"), epoch);
+}
+
+#[test]
+fn the_only_member_of_a_group_commits_nothing_after_its_eviction() {
+    let mut script = script();
+    script["commands"][2]["maxPollMs"] = 200.into();
+    script["commands"][2]["workMs"] = 400.into();
+    let mut run = played(&script, 9000);
+    assert_ne!(figure(&mut run, "failures:ann")["value"], 0);
+    assert_eq!(figure(&mut run, "lag"), figure(&mut run, "inLog"));
+}
+
+#[test]
 fn a_wrong_command_says_where_and_changes_nothing() {
     let mut run = played(&script(), 3000);
     let before = (sight(&mut run), ask(&mut run, "script", json!({})));

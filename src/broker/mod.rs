@@ -200,6 +200,8 @@ pub struct Broker {
     stopped: bool,
     /// The time of the last `Output::Wait`.
     wake_at: Option<Instant>,
+    /// The time of the last input.
+    turn_at: Instant,
 }
 
 impl Broker {
@@ -246,6 +248,7 @@ impl Broker {
             creating: SortedSet::new(),
             stopped: false,
             wake_at: None,
+            turn_at: now,
         };
         broker.settle(now);
         broker

@@ -16,7 +16,9 @@ use super::Broker;
 impl Broker {
     /// Detects a pause. Must be the first call of each turn.
     pub(super) fn notice_pause(&mut self, now: Instant) {
-        let Some(late) = self.wake_at.take().map(|at| now.since(at)) else { return };
+        // A part that wants another turn at once names a time in the past.
+        let last_turn = std::mem::replace(&mut self.turn_at, now);
+        let Some(late) = self.wake_at.take().map(|at| now.since(at.max(last_turn))) else { return };
         if late < self.config.quorum_fetch_timeout().min(self.config.broker_session_timeout() / 2) {
             return;
         }

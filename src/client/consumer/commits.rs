@@ -73,6 +73,8 @@ pub(super) struct Commits {
     partitions: SortedMap<TopicPartition, Progress>,
     /// The generation in which they were assigned.
     generation: Option<Generation>,
+    /// Why the member has lost its partitions, until its next assignment.
+    lost: Option<ErrorCode>,
     /// True if the group's committed offsets are known.
     pub known: bool,
     fetch: Option<Tag>,
@@ -90,6 +92,7 @@ impl Commits {
             request_timeout,
             partitions: SortedMap::new(),
             generation: None,
+            lost: None,
             known: false,
             fetch: None,
             fetch_at: None,
@@ -118,6 +121,7 @@ impl Commits {
             self.add(tp.clone());
         }
         self.generation = Some(generation);
+        self.lost = None;
         if !added.is_empty() {
             self.known = false;
             self.fetch = None;
@@ -136,7 +140,7 @@ impl Commits {
     /// The partitions are lost, and nothing can be committed for them. The host's commits fail with this error.
     pub fn lose(&mut self, partitions: &[TopicPartition], error: ErrorCode, out: &mut Out) {
         self.partitions.retain(|tp, _| !partitions.contains(tp));
-        self.generation = None;
+        self.lost = self.generation.take().map(|_| error).or(self.lost);
         self.commit = None;
         self.fail_calls(&ClientError::protocol(error, None), out);
     }
@@ -383,6 +387,10 @@ impl Commits {
     ) {
         if self.is_over(member) {
             return out.reply(call, Err(ClientError::protocol(ErrorCode::RebalanceInProgress, None)));
+        }
+        // The commit would have no generation, and an empty group takes such a commit for an admin's.
+        if let Some(error) = self.lost {
+            return out.reply(call, Err(ClientError::protocol(error, None)));
         }
         self.calls.push_back((call, offsets, now + self.request_timeout));
     }
