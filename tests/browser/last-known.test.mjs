@@ -196,7 +196,9 @@ test(
     await kill(page, [2])
     for (const lang of /** @type {const} */ (['en', 'ko'])) {
       await page.selectOption('select[name=lang]', lang)
-      for (const view of await page.$$eval('nav a', (links) => links.map((link) => link.getAttribute('href')))) {
+      // The Lab and the lessons have brokers of their own.
+      const ofCluster = 'nav a:not([href="#/lab"], [href="#/lessons"])'
+      for (const view of await page.$$eval(ofCluster, (links) => links.map((link) => link.getAttribute('href')))) {
         await show(page, view)
         await says(page, '[data-condition]', sentence(lang, 'condition.majority', { up: 1, count: 3, majority: 2 }))
         await says(page, '[data-condition] .lasting', { en: /^for \d+ (sec|min)$/, ko: /^\d+(초|분)째$/ }[lang])

@@ -109,6 +109,13 @@ await until(
     )) > 8,
 )
 await take('watch')
+
+await go('#/lessons/acks-1?step=2&t=7000')
+await page.click('.clock-scrubber .lost')
+await page.waitForSelector('[data-list=causes]')
+await page.fill('tabmq-clock input', '7000')
+await page.waitForSelector('[data-now="7000"]')
+await take('lab')
 await context.close()
 await site.close()
 await rm(profile, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 })
