@@ -16,3 +16,9 @@ export const app = /** @type {any} */ ({})
 
 /** The value of a parameter of the page's address (`?name=shop`). @param {string} name */
 export const option = (name) => new URLSearchParams(location.search).get(name)
+
+/** The time on the brokers' clocks, in ms since the epoch. In the Lab it is not the browser's. */
+export const clusterTime = () => app.source?.now?.() ?? Date.now()
+
+/** Called when the Lab's clock has gone back. A module that keeps facts outside the store forgets them then. @type {Set<() => void>} */
+export const atRewind = new Set()

@@ -1,5 +1,5 @@
 // Opens the cluster, and shows the page.
-import { app, option } from './app.js'
+import { app, atRewind, option } from './app.js'
 import { Demo } from './demo.js'
 import { applySettings } from './kit/settings.js'
 import { explainWaits } from './kit/waiting.js'
@@ -14,7 +14,8 @@ import './shell/shell.js'
 
 applySettings()
 const shell = /** @type {any} */ (document.querySelector('tabmq-shell'))
-await shell.clusterNeeded
+const isLab = option('source') === 'lab'
+if (!isLab) await shell.clusterNeeded
 const started = performance.now()
 
 const name = option('name') || FIRST
@@ -22,25 +23,28 @@ const name = option('name') || FIRST
 try {
   app.actions = new Actions()
   app.source = app.actions.source(
-    option('pipe')
-      ? await (await import('./source/kafka.js')).openKafka(String(option('pipe')))
-      : option('join')
-        ? await joinLive(location.href)
-        : await openLive({
-            ...(await opening(name)),
-            storage: isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb',
-            takeOver: option('takeOver') === 'yes',
-          }),
+    isLab
+      ? await (await import('./shell/lab-source.js')).openLab()
+      : option('pipe')
+        ? await (await import('./source/kafka.js')).openKafka(String(option('pipe')))
+        : option('join')
+          ? await joinLive(location.href)
+          : await openLive({
+              ...(await opening(name)),
+              storage: isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb',
+              takeOver: option('takeOver') === 'yes',
+            }),
   )
   if (option('takeOver')) history.replaceState(null, '', withoutTakeOver())
   app.store = new Store(app.source)
   measureLags()
   explainWaits(hindranceOfChanges)
-  app.kafka = app.actions.kafka(app.source.kafka({ clientId: 'page' }))
-  app.admin = app.kafka.admin()
   app.demo = new Demo()
-  // For the browser's console, and for tests.
-  Object.assign(globalThis, { tabmq: { ...app, cluster: app.source.cluster } })
+  if (isLab) {
+    atRewind.add(makeClients).add(() => app.actions.clear())
+    app.source.subscribe(({ type }) => type === 'rewound' && atRewind.forEach((forget) => forget()))
+    await /** @type {import('./source/lab/source.js').LabSource} */ (app.source).begin()
+  } else makeClients()
   await shell.opened(performance.now() - started)
   document.body.dataset.ready = 'true'
   // A link with a scenario must not start the demo, and the cluster of a test must not get its topic.
@@ -50,6 +54,13 @@ try {
   console.warn(error)
   shell.failure = { error, cluster: name }
   document.body.dataset.failed = error.name ?? 'Error'
+}
+
+function makeClients() {
+  app.kafka = app.actions.kafka(app.source.kafka({ clientId: 'page' }))
+  app.admin = app.kafka.admin()
+  // For the browser's console, and for tests.
+  Object.assign(globalThis, { tabmq: { ...app, cluster: app.source.cluster } })
 }
 
 /** Removes `takeOver` from the address, so that a reload does not take the cluster over again. */

@@ -27,15 +27,18 @@ const ANSWER_WAIT_MS = 10000
  * @typedef {import('./kafka.js').ClusterEnd} ClusterEnd
  */
 
-/** @param {import('./index.js').ConnectOptions} given */
+/**
+ * @param {import('./index.js').ConnectOptions & { route?: Route }} given route: not public; the page's way to the brokers
+ *   of its Lab. They may all be down, so none has to answer.
+ */
 export async function connectKafka(given) {
-  const { brokers, url, ssl = false, wasmUrl, signal, ...options } = given ?? {}
+  const { brokers, url, ssl = false, wasmUrl, signal, route: own, ...options } = given ?? {}
   signal?.throwIfAborted()
   if (url !== undefined) {
     if (brokers !== undefined) throw new TabmqOptionError('brokers', 'is of no use with url: npx tabmq pipe knows them')
     if (ssl) throw new TabmqOptionError('ssl', 'is of no use with url: start npx tabmq pipe with --tls')
   } else if (brokers !== undefined) checkBrokers(brokers)
-  const route = url === undefined ? tcp(brokers, ssl) : new Pipe(String(url))
+  const route = own ?? (url === undefined ? tcp(brokers, ssl) : new Pipe(String(url)))
   const closing = closingForMany()
   const close = async () => {
     closing.abort(new KafkaJSNonRetriableError('The connection to the cluster was closed'))
@@ -45,7 +48,7 @@ export async function connectKafka(given) {
     return await asking(async () => {
       const servers = brokers ?? (await /** @type {Pipe} */ (route).servers())
       const module = await openModule(wasmUrl)
-      const { kafka, end } = await reach(route, servers, closing.signal, options)
+      const { kafka, end } = await reach(route, servers, closing.signal, options, !own)
       return Object.assign(kafka, clusterCalls(end, module, options), {
         close,
         [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]: close,
@@ -68,7 +71,7 @@ function checkBrokers(brokers) {
  * Resolves with the clients' factory when a broker has answered.
  * @param {Route} route @param {string[]} servers @param {AbortSignal} closed @param {any} options
  */
-async function reach(route, servers, closed, options) {
+async function reach(route, servers, closed, options, mustAnswer = true) {
   /** Why addresses can't be reached, as logged. @type {Map<string, string>} */ const troubles = new Map()
   let isReached = false
   const givingUp = new AbortController()
@@ -89,6 +92,7 @@ async function reach(route, servers, closed, options) {
     brokersStay: () => true,
   }
   const kafka = new Kafka(end, options)
+  if (!mustAnswer) return { kafka, end }
   const admin = kafka.admin({ timeout: ANSWER_WAIT_MS, signal: givingUp.signal })
   try {
     await admin.describeCluster()

@@ -19,3 +19,10 @@ export function route() {
 export function navigate(hash) {
   location.hash = hash
 }
+
+/** Notes a view's state in the address. The Lab's run and time stay. @param {URLSearchParams} query */
+export function replaceQuery(query) {
+  const { name, query: before } = route()
+  const kept = [...before].filter(([key]) => ['t', 'script'].includes(key))
+  history.replaceState(history.state, '', `#/${name}?${new URLSearchParams([...query, ...kept])}`)
+}

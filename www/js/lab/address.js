@@ -44,11 +44,22 @@ export function numberIn(query, name, max = TIME_MAX) {
 /** The address of a run at a time. @param {import('./types.js').Script} script @param {number} time */
 export const labAddress = (script, time) => `#/lab?t=${time}&script=${packed(script)}`
 
-/** Changes the address, but not the view. @param {string} hash @param {boolean} isJump true if Back is to undo it */
-export function writeAddress(hash, isJump) {
-  if (hash === location.hash) return
+/** The page's address with a source; null for the live cluster. @param {'lab' | null} source @param {string} hash */
+export function sourceAddress(source, hash) {
+  const address = new URL(hash, location.href)
+  if (source) address.searchParams.set('source', source)
+  else address.searchParams.delete('source')
+  return address.href
+}
+
+/**
+ * Changes the address, but not the view.
+ * @param {string} hash @param {boolean} isJump true if Back is to undo it @param {object | null} [state] of the entry
+ */
+export function writeAddress(hash, isJump, state = null) {
+  if (hash === location.hash && !state) return
   try {
-    history[isJump ? 'pushState' : 'replaceState'](null, '', hash)
+    history[isJump ? 'pushState' : 'replaceState'](state, '', hash)
   } catch {
     // Browsers limit how often the address may change. The next change makes up for this one.
   }

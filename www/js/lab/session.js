@@ -32,6 +32,8 @@ export class Session {
   focus = { panel: 'story', about: ['records'], cells: 16, back: 0, selection: /** @type {Selection | null} */ (null) }
   /** Writes the address: a new entry of the history after a jump. @type {(isJump: boolean) => void} */
   remember = () => {}
+  /** Awaited after each look at the run, before the next action. @type {(run: Run) => Promise<void>} */
+  follow = async () => {}
 
   /** @type {Set<() => void>} */ #watchers = new Set()
   /** @type {Promise<unknown>} */ #last = Promise.resolve()
@@ -194,6 +196,14 @@ export class Session {
     return this.lookAt({ selection })
   }
 
+  /** An action of a client, not of the reader: it leaves the address and the notes. @param {() => Promise<unknown>} action */
+  quietly(action) {
+    return this.#inTurn(async () => {
+      await action()
+      await this.#look(undefined, !this.isPlaying)
+    })
+  }
+
   /** An action that Back undoes. @param {() => Promise<unknown>} action */
   async #change(action) {
     this.remember(false)
@@ -232,6 +242,7 @@ export class Session {
     Object.assign(run.sight, await this.engine.call(run.id, to === undefined ? calls : at(to)))
     if (other && this.focus.panel === 'compare')
       Object.assign(other.sight, await this.engine.call(other.id, at(this.now)))
+    await this.follow(run)
     if (withLists) this.#listedAt = performance.now()
   }
 

@@ -79,8 +79,9 @@ const ALL = [
 const KAFKA_CLUSTER = { tag: 'tabmq-kafka-cluster', load: () => import('../views/cluster/kafka.js') }
 
 /** A real Kafka cluster has no ring, and no experiments: they kill brokers. @type {ViewRoute[]} */
-export const ROUTES = option('pipe')
-  ? ALL.filter(({ name }) => name !== 'note').map((one) =>
-      one.name === 'cluster' ? { ...one, ...KAFKA_CLUSTER } : one,
-    )
-  : ALL
+export const ROUTES =
+  option('pipe') && option('source') !== 'lab'
+    ? ALL.filter(({ name }) => name !== 'note').map((one) =>
+        one.name === 'cluster' ? { ...one, ...KAFKA_CLUSTER } : one,
+      )
+    : ALL

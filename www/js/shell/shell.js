@@ -2,7 +2,7 @@
 import { html, nothing } from 'lit'
 import { View } from '../kit/view.js'
 import { openDialog } from '../kit/dialog.js'
-import { app, option } from '../app.js'
+import { app, atRewind, option } from '../app.js'
 import { LANGUAGES, explain, lang, t } from '../i18n/index.js'
 import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { navigate, route } from '../kit/router.js'
@@ -80,6 +80,7 @@ class Shell extends View {
   opened(ms) {
     this.readyMs = ms
     this.own(app.store.watch(['page', 'held', 'brokers'], () => this.requestUpdate()))
+    atRewind.add(() => this.#renewViews())
     if (route().name === '') history.replaceState(null, '', '#/cluster')
     return this.#isSimulated ? undefined : this.#show(false)
   }
@@ -131,6 +132,7 @@ class Shell extends View {
             class="pause ${app.store?.paused ? 'on' : ''}"
             aria-pressed=${app.store?.paused ? 'true' : 'false'}
             ?disabled=${!app.store}
+            ?hidden=${app.source?.isLab}
             title=${t('shell.pauseTitle')}
             @click=${() => this.#pause()}
           >
@@ -212,6 +214,7 @@ class Shell extends View {
    */
   #elsewhere() {
     const role = app.source?.role
+    if (app.source?.isLab) return html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>`
     if (app.source?.isKafka) return kafkaNote()
     if (app.source?.isFar)
       return role === 'closed'
@@ -289,6 +292,12 @@ class Shell extends View {
     if (focus) this.#focusView()
   }
 
+  /** Drops the views with all that they have fetched, because the Lab's clock has gone back. The editor keeps its text. */
+  async #renewViews() {
+    for (const { name, isSimulated } of ROUTES) if (!isSimulated && name !== 'code') this.#views.delete(name)
+    if (!this.#views.has(this.#shown)) await this.#show(false)
+  }
+
   #focusView() {
     const main = /** @type {HTMLElement} */ (this.querySelector('main'))
     main.focus({ preventScroll: true })
@@ -296,7 +305,7 @@ class Shell extends View {
   }
 
   #pause() {
-    if (!this.#isSimulated) app.store?.pause(!app.store.paused)
+    if (!this.#isSimulated && !app.source?.isLab) app.store?.pause(!app.store.paused)
   }
 
   #nextTheme() {

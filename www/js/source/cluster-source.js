@@ -1,5 +1,5 @@
 // The source of the views' data: a snapshot and then events, and the actions on a cluster. The live cluster (live.js)
-// is one source. A simulator of the same brokers could be another, without changes in the views.
+// is one source. A real Kafka cluster (kafka.js) and a run of the Lab (lab/source.js) are the others.
 
 /**
  * @typedef {import('../../sdk/model.js').Broker} Broker
@@ -9,7 +9,7 @@
  * @typedef {{ cut: boolean, delayMs: number, lossRatio: number }} LinkFaults of one direction
  * @typedef {{ type: string, broker: number | null, at: number, [field: string]: any }} ClusterEvent src/event.rs lists
  *   them; the page adds `workerState` and `linkChanged`, and without a broker `ownerGone`, `ownerChanged` and
- *   `ownerFailed`
+ *   `ownerFailed`. The Lab adds `secondPassed`, `clockStopped` and `rewound` (forget everything: all events follow again)
  *
  * @typedef {object} Snapshot the current state; the caller may keep and change it
  * @property {Map<number, Broker>} brokers
@@ -26,9 +26,12 @@
  *   has (export, import,
  *   sockets)
  * @property {(action: 'addBroker' | 'decommission') => boolean} can true if the source supports the action
- * @property {boolean} isFar true if the brokers run in Node: this page stores nothing and can't take them over
+ * @property {boolean} isFar true if the brokers run in Node or in the Lab: this page stores nothing and can't take them over
  * @property {boolean} [isKafka] true for a cluster that tabmq does not run (kafka.js): views leave out what Kafka does
  *   not tell its clients
+ * @property {boolean} [isLab] true for a run of the Lab
+ * @property {() => number} [now] the brokers' time in ms since the epoch, if it is not the browser's
+ * @property {() => void} [play] starts a clock that is paused, for work that needs time to pass
  * @property {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} role whether the brokers run in this tab, in
  *   another, or nowhere
  * @property {() => Promise<void>} takeOver lets the brokers run in this tab

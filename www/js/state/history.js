@@ -52,7 +52,7 @@ export class History {
   /**
    * @param {import('../source/cluster-source.js').ClusterSource} source @param {() => number} [now] ms since the epoch
    */
-  constructor(source, now = () => Date.now()) {
+  constructor(source, now = () => source.now?.() ?? Date.now()) {
     this.source = source
     this.now = now
     this.#begun = this.#second = Math.floor(now() / 1000)

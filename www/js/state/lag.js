@@ -1,6 +1,6 @@
 // The lag of groups: the high watermark minus the committed offset, or the number of records that a share group has not
 // finished. It is sampled once a second from the store, and all views and charts show the same sample.
-import { app } from '../app.js'
+import { app, clusterTime } from '../app.js'
 
 const EVERY_MS = 1000
 /** The maximum number of samples: ten minutes. */
@@ -41,7 +41,17 @@ const marks = new Map()
 /** Starts to take a sample every second. */
 export function begin() {
   app.store.watch(['lags'], () => (latest = next))
-  setInterval(sample, EVERY_MS)
+  if (app.source.isLab) app.source.subscribe(followLab)
+  else setInterval(sample, EVERY_MS)
+}
+
+/** Goes by the Lab's clock. @param {{ type: string }} event */
+function followLab({ type }) {
+  if (type === 'secondPassed') sample()
+  if (type === 'clockStopped') measureAll()
+  if (type !== 'rewound') return
+  times.length = 0
+  for (const known of [latest, next, kept, marks]) known.clear()
 }
 
 /** The lag in the latest sample. For a newer group it is measured now. @param {string} group @returns {Lag} */
@@ -82,7 +92,7 @@ export function historyOfAll(seconds) {
  */
 export function mark(group, key, params) {
   const list = marks.get(group) ?? []
-  list.push({ at: Date.now(), key, params })
+  list.push({ at: clusterTime(), key, params })
   marks.set(group, list.slice(-MARKS_MAX))
 }
 
@@ -127,11 +137,16 @@ export function endOf({ leader, progress }) {
   return known ? known.highWatermark : Math.max(0, ...Object.values(progress).map(({ highWatermark }) => highWatermark))
 }
 
+function measureAll() {
+  next = new Map([...app.store.model.groups.keys()].map((group) => [group, measured(group)]))
+  app.store.changed('lags')
+}
+
 function sample() {
   if (app.store.paused) return
   const { groups } = app.store.model
-  next = new Map([...groups.keys()].map((group) => [group, measured(group)]))
-  times.push(Date.now() / 1000)
+  measureAll()
+  times.push(clusterTime() / 1000)
   for (const group of [...kept.keys()]) if (!groups.has(group)) kept.delete(group)
   /** @returns {(number | null)[]} */
   const past = () => new Array(times.length - 1).fill(null)
@@ -151,5 +166,4 @@ function sample() {
   if (times.length > SAMPLES_MAX)
     for (const list of [times, ...[...kept.values()].flatMap(({ total, places }) => [total, ...places.values()])])
       list.shift()
-  app.store.changed('lags')
 }

@@ -79,6 +79,10 @@ export class Sources {
     return true
   }
 
+  #now() {
+    return this.#store.source.now?.() ?? Date.now()
+  }
+
   /** @returns {Quorum} */
   quorum() {
     const { brokers, controller: active } = this.#store.model
@@ -133,10 +137,10 @@ export class Sources {
     if (this.isUp(leader)) return null
     const { brokers } = this.#store.model
     if (leader !== null)
-      return { since: brokers.get(leader)?.since ?? Date.now(), why: 'leader', params: { id: leader } }
+      return { since: brokers.get(leader)?.since ?? this.#now(), why: 'leader', params: { id: leader } }
     // The silence began when the last replica went down.
     const since = Math.max(0, ...replicas.filter((id) => !this.isUp(id)).map((id) => brokers.get(id)?.since ?? 0))
-    return { since: since || Date.now(), why: 'noLeader', params: {} }
+    return { since: since || this.#now(), why: 'noLeader', params: {} }
   }
 
   /**

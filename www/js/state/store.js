@@ -75,6 +75,7 @@ const TOUCHES = {
   detached: ['page'],
   ownerGone: ['page'],
   ownerChanged: ['page'],
+  clockStopped: ['page', 'traffic', 'commits'],
 }
 
 export class Store {
@@ -220,7 +221,7 @@ export class Store {
    * @param {string} what
    */
   rate(what) {
-    return this.#meters.get(what)?.perSecond(performance.now()) ?? 0
+    return this.#meters.get(what)?.perSecond(this.#meterTime()) ?? 0
   }
 
   /**
@@ -240,6 +241,21 @@ export class Store {
     }
   }
 
+  #meterTime() {
+    return this.source.now?.() ?? performance.now()
+  }
+
+  /** Starts from nothing, because the Lab's clock has gone back. */
+  #forget() {
+    this.model.forget()
+    this.timeline = []
+    for (const known of [this.recent, this.refusing, this.#meters]) known.clear()
+    this.sources = new Sources(this)
+    this.#take()
+    this.history.end()
+    this.history = new History(this.source)
+  }
+
   #take() {
     const { brokers, controller, topics, groups, transactions, links } = this.source.snapshot()
     Object.assign(this.model, { brokers, controller })
@@ -253,7 +269,7 @@ export class Store {
         transactions: new Map([...kept.transactions, ...transactions]),
       })
     this.links = links
-    this.sources.settle(Date.now())
+    this.sources.settle(this.source.now?.() ?? Date.now())
     this.#growth.take(this.model.topics)
     for (const slices of Object.values(TOUCHES)) for (const slice of slices) this.#dirty.add(slice)
     this.#dirty.add('timeline')
@@ -271,6 +287,7 @@ export class Store {
   /** @param {ClusterEvent} event */
   #add(event) {
     const { frequent, broker } = event
+    if (event.type === 'rewound') return this.#forget()
     if (this.paused) {
       // The snapshot at the end of the pause contains the other events.
       if (!frequent) {
@@ -319,7 +336,7 @@ export class Store {
     // If the high watermark rises, the broker's storage accepts writes again.
     if (highWatermark > (known?.progress[broker]?.highWatermark ?? Infinity)) this.refusing.delete(broker)
     const { committed, bytes } = this.#growth.progressed(event)
-    const now = performance.now()
+    const now = this.#meterTime()
     const leader = known?.leader ?? broker
     if (bytes) this.#meter(leader === broker ? `written/${broker}` : `replicated/${leader}>${broker}`).add(now, bytes)
     if (committed) {
@@ -355,7 +372,7 @@ export class Store {
     if (![...this.#watchers].some(({ slices }) => slices.has('traffic'))) return
     this.#timer = window.setTimeout(() => {
       this.#timer = 0
-      const now = performance.now()
+      const now = this.#meterTime()
       if ([...this.#meters.values()].some((meter) => meter.perSecond(now) > 0)) this.#tick()
       if (!this.paused) this.changed('traffic')
     }, RATES_EVERY_MS)

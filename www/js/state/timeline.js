@@ -161,6 +161,7 @@ function grouped({ kind, group, state, generation, members }, reason) {
 function worker({ state, reason }) {
   switch (state) {
     case 'crashed':
+      if (reason === 'frozen') return words('frozen', {}, 'bad')
       return reason === 'killed'
         ? words('killed', {}, 'bad')
         : words('crashed', { reason: inReadersWords(reason) }, 'bad')

@@ -5,7 +5,7 @@
 //   html`No majority ${lasting(silence.since)}`
 import { html } from 'lit'
 import { View } from '../kit/view.js'
-import { app } from '../app.js'
+import { app, clusterTime } from '../app.js'
 import { duration, t } from '../i18n/index.js'
 import { silenceInWords } from '../state/hindrances.js'
 
@@ -20,13 +20,15 @@ export const lasting = (since) => html`<tabmq-lasting .since=${since}></tabmq-la
 
 /** The time since a moment, in whole seconds or minutes. @param {number} since ms since the epoch */
 function age(since) {
-  const ms = Math.max(SECOND_MS, Date.now() - since)
+  const ms = Math.max(SECOND_MS, clusterTime() - since)
   const unit = ms < MINUTE_MS ? SECOND_MS : MINUTE_MS
   return duration(Math.floor(ms / unit) * unit)
 }
 
 /** Updates itself every second. */
 class Aging extends View {
+  static slices = ['page']
+
   connectedCallback() {
     super.connectedCallback()
     const timer = setInterval(() => {
@@ -59,7 +61,7 @@ class Lasting extends Aging {
 
   constructor() {
     super()
-    this.since = Date.now()
+    this.since = clusterTime()
   }
 
   render() {

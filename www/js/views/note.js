@@ -1,5 +1,6 @@
 // Learn: what message queues do, statement by statement. Each one is shown on the open cluster.
 import { html } from 'lit'
+import { app } from '../app.js'
 import { Job } from '../kit/job.js'
 import { useStyles } from '../kit/styles.js'
 import { withTerms } from '../kit/terms.js'
@@ -97,6 +98,7 @@ class StatementPanel extends View {
   /** @param {NonNullable<import('./note/statements.js').Statement['experiment']>} experiment */
   #show(experiment) {
     this.found = null
+    app.source.play?.()
     return this.job.run(t('note.working'), async ({ signal }) => {
       // A request that no broker answers ends only after its deadline.
       const cancelled = new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))

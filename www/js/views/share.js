@@ -22,14 +22,16 @@ class Share extends View {
   }
 
   render() {
-    const { isFar, isKafka } = app.source
+    const { isFar, isKafka, isLab } = app.source
     return html`<div class="head">
         <h1>${t('share.title')}</h1>
-        <p class="lead">${t(isKafka ? 'kafka.storage' : isFar ? 'storage.far' : 'share.lead')}</p>
+        <p class="lead">
+          ${t(isLab ? 'lab.source.storage' : isKafka ? 'kafka.storage' : isFar ? 'storage.far' : 'share.lead')}
+        </p>
       </div>
       <div class="share-layout">
         ${isFar ? '' : panel(t('share.clusters'), html`<tabmq-clusters></tabmq-clusters>`)}
-        ${isKafka ? '' : panel(t('share.keep'), html`<tabmq-keep></tabmq-keep>`)}
+        ${isKafka || isLab ? '' : panel(t('share.keep'), html`<tabmq-keep></tabmq-keep>`)}
         ${isFar ? '' : panel(t('clients.title'), html`<tabmq-clients></tabmq-clients>`)}
         ${isFar ? '' : panel(t('share.scenario'), html`<tabmq-scenario .query=${this.query}></tabmq-scenario>`)}
         ${panel(t('share.didTitle'), html`<tabmq-commands></tabmq-commands>`)}

@@ -37,6 +37,7 @@ class Storage extends View {
   }
 
   render() {
+    if (app.source.isLab) return html`<p data-usage>${t('lab.source.storage')}</p>`
     if (app.source.isFar) return html`<p data-usage>${t(app.source.isKafka ? 'kafka.storage' : 'storage.far')}</p>`
     if (option('storage') === 'memory') return html`<p data-usage>${t('storage.memory')}</p>`
     if (!this.found) return html`<p class="note" role="status">${this.#said()}</p>`

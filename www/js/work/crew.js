@@ -1,5 +1,5 @@
 // Runs workers and keeps their state, by id. Generators and group members both use it.
-import { app } from '../app.js'
+import { app, atRewind } from '../app.js'
 
 /** The time in which a worker must stop before it is terminated, in ms. */
 const STOP_WAIT_MS = 8000
@@ -24,6 +24,7 @@ export class Crew {
 
   /** @param {string} role @param {(entry: any, message: any) => void} heard handles the worker's other messages */
   constructor(role, heard = () => {}) {
+    atRewind.add(() => this.#dismiss())
     this.#role = role
     this.#heard = heard
   }
@@ -100,6 +101,13 @@ export class Crew {
   crash(id) {
     const entry = this.#entries.get(id)
     if (entry && ['starting', 'running', 'stopping'].includes(entry.state)) this.#end(entry, 'crashed')
+  }
+
+  #dismiss() {
+    for (const { id } of this.list()) {
+      this.crash(id)
+      this.remove(id)
+    }
   }
 
   /** Removes a worker that has ended from the list. @param {string} id */

@@ -1,6 +1,6 @@
 // Transactions of the page's own producers, for people who want to see an open one. Each has a producer with a transactional
 // id of its own.
-import { app } from '../app.js'
+import { app, atRewind } from '../app.js'
 
 /** The coordinator aborts a transaction that is open for longer, in ms. */
 const TIMEOUT_MS = 5 * 60_000
@@ -12,6 +12,7 @@ const TIMEOUT_MS = 5 * 60_000
 
 /** By transactional id. @type {Map<string, Own>} */
 const own = new Map()
+atRewind.add(() => own.clear())
 /** @type {Set<() => void>} */
 const listeners = new Set()
 

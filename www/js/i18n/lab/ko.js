@@ -225,6 +225,17 @@ export default {
   'lab.do.electPreferred': '선호 리더 선출',
   'lab.do.configureTopic': '토픽 {topic} 설정: {config}',
   'lab.do.configureGroup': '그룹 {group} 설정: {config}',
+  'lab.source.show': '이 실행을 모든 화면에서 보기',
+  'lab.source.note': '모든 화면이 이 시계가 가리키는 시점의 실험실 실행을 보여 줍니다.',
+  'lab.source.back': '실험실로 돌아가기',
+  'lab.source.leave': '실시간 클러스터 보기',
+  'lab.source.storage':
+    '실험실은 이 브라우저에 아무것도 저장하지 않습니다. 이 실행을 보관하려면 실험실에서 링크를 복사하거나 내보내세요.',
+  'lab.source.notHere': '실험실 실행에서는 할 수 없습니다.',
+  'lab.source.late':
+    '실행 시간으로 {seconds}초가 지났지만 브로커 {id}의 작업이 끝나지 않았습니다. 시계가 가는 동안 계속됩니다.',
+  'lab.source.full': '실행 하나는 화면에서 보낸 요청을 {size}까지만 받습니다. 더 적게 보내거나 새 실행을 시작하세요.',
+  'event.frozen': '멈췄습니다: 다시 시작할 때까지 응답하지 않습니다',
   'lab.do.request': '페이지의 화면이 브로커 {broker}에 요청을 보냄',
   'lab.do.hangUp': '페이지의 화면이 연결을 닫음',
   'lab.form.command': '명령',

@@ -54,7 +54,7 @@ class BrokerCard extends View {
     >
       <header>
         <h2>${t('broker.name', { id })}</h2>
-        <span class="state">${t(`state.${state}`)}</span>
+        <span class="state">${stateInWords(broker)}</span>
       </header>
       <p class="role">
         ${controller ? html`<span class="badge">${t('broker.controller')}</span> ` : ''}${quorumRole(broker)}
@@ -170,7 +170,7 @@ class BrokerCard extends View {
         return html` <dl class="facts-list">
             <dt>${t('broker.state')}</dt>
             <dd>
-              ${t(`state.${broker.state}`)}${broker.reason && broker.reason !== 'killed' ? `: ${inReadersWords(broker.reason)}` : ''}
+              ${stateInWords(broker)}${broker.reason && !['killed', 'frozen'].includes(broker.reason) ? `: ${inReadersWords(broker.reason)}` : ''}
             </dd>
             <dt>${t('broker.quorum')}</dt>
             <dd>${quorumRole(broker)}</dd>
@@ -182,7 +182,7 @@ class BrokerCard extends View {
             </dd>
             <dt>${t('broker.stores')}</dt>
             <dd data-stores>
-              ${t('broker.storesWith', { stored: { bytes: app.store.model.storageBytes(id) }, memory: { bytes: app.source.memoryBytes(id) } })}
+              ${app.source.isLab ? bytes(app.store.model.storageBytes(id)) : t('broker.storesWith', { stored: { bytes: app.store.model.storageBytes(id) }, memory: { bytes: app.source.memoryBytes(id) } })}
             </dd>
           </dl>
           ${action('kill', up, () => app.source.kill(id), true)}
@@ -220,3 +220,6 @@ function quorumRole({ state, quorumRole, quorumEpoch, roles }) {
   if (!roles.includes('controller')) return t('quorum.observer')
   return quorumRole ? t('quorum.voter', { role: t(`quorum.${quorumRole}`), epoch: quorumEpoch }) : t('quorum.joining')
 }
+
+/** In the model, a frozen broker of the Lab counts as crashed. @param {import('../../source/cluster-source.js').Broker} broker */
+const stateInWords = ({ state, reason }) => (reason === 'frozen' ? t('lab.state.frozen') : t(`state.${state}`))

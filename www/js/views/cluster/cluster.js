@@ -41,7 +41,7 @@ class Cluster extends View {
       </div>
       ${voters.length % 2 === 0 ? html`<p class="hint-box" data-even-voters>${evenVoters(voters.length)}</p>` : ''}
       <div class="cluster-layout">
-        <tabmq-story></tabmq-story>
+        ${app.source.isLab ? '' : html`<tabmq-story></tabmq-story>`}
         <tabmq-ring
           .pointed=${kind === 'broker' ? Number(ids[0]) : null}
           .link=${kind === 'link' ? ids.map(Number) : null}

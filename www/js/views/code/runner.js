@@ -1,6 +1,6 @@
 // Runs the user's code as a module in its own worker, made from a blob (no `eval`). So the code can't block the page,
 // and can always be stopped. One program runs at a time, and continues while another view is shown.
-import { app } from '../../app.js'
+import { app, atRewind } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 
 const LINES_MAX = 500
@@ -176,3 +176,4 @@ export class Runner {
 
 /** The runner of this page. */
 export const runner = new Runner()
+atRewind.add(() => runner.stop())

@@ -118,7 +118,7 @@ class Groups extends View {
           .empty=${emptyState(t('groups.empty'))}
         ></tabmq-table>
       </section>
-      ${app.source.isKafka ? '' : html`<tabmq-tasks></tabmq-tasks>`}
+      ${app.source.isKafka || app.source.isLab ? '' : html`<tabmq-tasks></tabmq-tasks>`}
       <section class="panel">
         <h2>${t('groups.new')}</h2>
         <p class="hint">${t('groups.newHint')}</p>

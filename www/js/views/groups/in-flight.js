@@ -4,7 +4,7 @@ import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { css } from '../../kit/css.js'
 import { emptyState } from '../../kit/parts.js'
-import { app } from '../../app.js'
+import { app, clusterTime } from '../../app.js'
 import { duration, number, t } from '../../i18n/index.js'
 import { inFlight } from '../../state/shared.js'
 import { lastKnown } from '../last-known.js'
@@ -38,7 +38,7 @@ class InFlightView extends View {
   render() {
     const { rows, acquired } = inFlight(this.group)
     if (rows.length === 0) return emptyState(t('groups.nothingInFlight'))
-    const now = Date.now()
+    const now = clusterTime()
     return html`<div class="scroll" tabindex="0" role="region" aria-label=${t('groups.inFlight')}>
         <table class="in-flight">
           <thead>

@@ -1,13 +1,14 @@
 // The Lab for free play: `#/lab?t=<time>&script=<the script, packed>`.
 import { html } from 'lit'
+import { option } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { dropZone } from '../../kit/drop.js'
 import { addKey } from '../../kit/keys.js'
 import { copy } from '../../kit/parts.js'
 import { route } from '../../kit/router.js'
 import { toast } from '../../kit/toasts.js'
-import { LINK_MAX, labAddress, numberIn, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
-import { Session } from '../../lab/session.js'
+import { LINK_MAX, labAddress, save, sourceAddress, textOf, writeAddress } from '../../lab/address.js'
+import { FIRST_RUN, follow, session } from '../../lab/free-play.js'
 import './bench.js'
 import { askCommand, checkFields, formDialog } from './forms.js'
 import { Part } from './part.js'
@@ -15,24 +16,17 @@ import { errorNote } from './words.js'
 
 /** @typedef {import('../../lab/types.js').Sight} Sight */
 
-const FIRST_RUN = JSON.stringify({
-  version: 1,
-  seed: 1,
-  commands: [
-    { do: 'topic', topic: 'orders', partitions: 2, config: { 'min.insync.replicas': 2 } },
-    { at: 100, do: 'producer', client: 'shop', topic: 'orders', partitioner: 'roundRobin' },
-    { at: 100, do: 'consumer', client: 'ann', topic: 'orders', group: 'baristas', workMs: 300 },
-    { at: 100, do: 'consumer', client: 'bob', topic: 'orders', group: 'baristas', workMs: 300 },
-  ],
-})
+/** True if all views show the session. Then shell/lab-source.js keeps the address. */
+const isSource = option('source') === 'lab'
 
 class Lab extends Part {
   static properties = { param: {}, query: { attribute: false } }
-  session = new Session()
+  session = session
 
   constructor() {
     super()
     this.query = new URLSearchParams()
+    if (isSource) return
     this.session.remember = (isJump) => {
       const { run, now } = this.session
       if (run && route().name === 'lab') writeAddress(labAddress(run.sight.script, now), isJump)
@@ -42,12 +36,13 @@ class Lab extends Part {
   connectedCallback() {
     super.connectedCallback()
     this.own(addKey({ key: 'f', label: () => t('lab.fork'), run: () => this.session.fork() }))
-    this.own(() => this.session.pause())
+    if (!isSource) this.own(() => this.session.pause())
   }
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    if (changed.has('query')) this.#follow(this.query).catch((error) => this.session.fail(error))
+    if (changed.has('query') && !isSource)
+      follow(this.query, () => this.isConnected).catch((error) => this.session.fail(error))
   }
 
   render() {
@@ -102,6 +97,7 @@ class Lab extends Part {
       >
         ${t('lab.fork')}
       </button>
+      <button type="button" data-do="all-views" @click=${() => this.#showInAllViews()}>${t('lab.source.show')}</button>
       ${
         session.other
           ? html`<div class="bench-tabs">${runs}</div>
@@ -138,22 +134,6 @@ class Lab extends Part {
     </div>`
   }
 
-  /** Shows what the address says. @param {URLSearchParams} query */
-  async #follow(query) {
-    const { session } = this
-    const [time, link] = [numberIn(query, 't'), query.get('script')]
-    const script = link === null ? null : unpacked(link)
-    const known = [session.run, ...session.runs].find(
-      (run) => run && (!script || JSON.stringify(run.sight.script) === script),
-    )
-    if (known && !session.engine.failure) {
-      session.isPlaying = false
-      await session.choose(known)
-      await session.scrub(time ?? session.now)
-      session.remember(false)
-    } else if ((await session.open(script ?? FIRST_RUN, time)) && time === undefined && this.isConnected) session.play()
-  }
-
   /** @param {string} script */
   async #open(script) {
     await this.session.pause()
@@ -166,6 +146,12 @@ class Lab extends Part {
     const submit = async (/** @type {import('../../lab/types.js').Command} */ command) =>
       (await this.session.command(command)) ? null : this.session.error
     askCommand({ command: { do: 'producer', topic: scene.partitions[0]?.topic }, others: script.commands, submit })
+  }
+
+  async #showInAllViews() {
+    await this.session.pause()
+    this.session.remember(false)
+    location.assign(sourceAddress('lab', `#/cluster?${route().query}`))
   }
 
   #until() {

@@ -2,11 +2,12 @@
 // full.
 import { html, nothing } from 'lit'
 import { useStyles } from '../../kit/styles.js'
+import { replaceQuery } from '../../kit/router.js'
 import { View } from '../../kit/view.js'
 import { Form, field } from '../../kit/field.js'
 import { Job } from '../../kit/job.js'
 import { copyAs, emptyState } from '../../kit/parts.js'
-import { app } from '../../app.js'
+import { app, clusterTime } from '../../app.js'
 import { readTime } from '../../formats/time.js'
 import { dateTime, explain, number, t, time } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
@@ -67,7 +68,7 @@ class Records extends View {
       { offset: '', time: '' },
       {
         offset: (text) => this.#judgeOffset(text),
-        time: (text) => (text.trim() === '' || readTime(text, Date.now()) !== null ? '' : t('records.timeWrong')),
+        time: (text) => (text.trim() === '' || readTime(text, clusterTime()) !== null ? '' : t('records.timeWrong')),
       },
     )
     this.filter = new Form(
@@ -442,7 +443,7 @@ class Records extends View {
       query.set('q', this.filter.values.text)
       if (this.filter.values.kind === 'filter') query.set('kind', 'filter')
     }
-    history.replaceState(null, '', `#/records?${query}`)
+    replaceQuery(query)
   }
 
   /** @param {{ partition: number, offset: number }} place */
@@ -497,7 +498,7 @@ class Records extends View {
   async #jump({ offset, time: when }) {
     const partition = Number(this.partition)
     if (when.trim() !== '') {
-      const at = readTime(when, Date.now())
+      const at = readTime(when, clusterTime())
       if (at === null) throw Object.assign(new Error(t('records.timeWrong')), { field: 'time' })
       const found = await app.admin.fetchTopicOffsetsByTimestamp(this.topic, at)
       const place = Number(found.find((one) => one.partition === partition)?.offset)

@@ -1,7 +1,7 @@
 // The progress of compaction on each broker, with Cancel. Kafka has no call that stops a compaction. Cancel changes the
 // topic's configs so that none would start, which also stops the current one.
 import { html } from 'lit'
-import { app } from '../../app.js'
+import { app, atRewind } from '../../app.js'
 import { number, t } from '../../i18n/index.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { TOPIC, configsOf, isOwn } from './configs.js'
@@ -12,6 +12,7 @@ const NEVER = '1'
 
 /** The ratios before Cancel, by topic; null: the default. @type {Map<string, string | null>} */
 const before = new Map()
+atRewind.add(() => before.clear())
 
 /** @param {string} topic @param {import('../../../sdk/model.js').Partition[]} partitions */
 export function compaction(topic, partitions) {

@@ -5,7 +5,7 @@ import { View } from '../../kit/view.js'
 import { Form, field } from '../../kit/field.js'
 import { openDialog } from '../../kit/dialog.js'
 import { copyAs } from '../../kit/parts.js'
-import { app } from '../../app.js'
+import { app, atRewind } from '../../app.js'
 import { bytes, duration, explain, t } from '../../i18n/index.js'
 import { toast } from '../../kit/toasts.js'
 import { commandsOf } from '../../commands/index.js'
@@ -65,6 +65,11 @@ const asked = new Set()
 let listening = false
 /** @type {Entry[] | null} What a topic gets from the brokers. */
 let brokerEntries = null
+
+atRewind.add(() => {
+  for (const facts of [known, changes, asked]) facts.clear()
+  brokerEntries = null
+})
 
 const HEARD = ['configChanged', 'topicCreated', 'topicDeleted', 'ownerChanged']
 
@@ -130,11 +135,14 @@ async function ask(topic) {
   if (asked.has(topic)) return
   asked.add(topic)
   askBroker()
+  const { admin } = app
   try {
-    const { resources } = await app.admin.describeConfigs({ resources: [{ type: TOPIC, name: topic }] })
+    const { resources } = await admin.describeConfigs({ resources: [{ type: TOPIC, name: topic }] })
     // The answer may be older than the latest change, which an event has reported.
     known.set(topic, { entries: asTold(topic, resources[0].configEntries), failure: '' })
   } catch (error) {
+    // The Lab's clock has gone back, which closes all clients.
+    if (admin !== app.admin) return
     known.set(topic, { entries: known.get(topic)?.entries ?? [], failure: explain(error) })
   }
   asked.delete(topic)

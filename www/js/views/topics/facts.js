@@ -1,5 +1,5 @@
 // Summaries of a topic's state in the store, for the table and the topic's page.
-import { app } from '../../app.js'
+import { app, clusterTime } from '../../app.js'
 import { lagOf } from '../../state/lag.js'
 import { configOf } from './configs.js'
 
@@ -84,7 +84,7 @@ export function readersOf(topic, index, { readers }) {
       found.push({ name, group: true, shares: kind === 'share', committed: offset ?? null, position, lag })
   }
   for (const [name, { offset, at }] of readers) {
-    if (grouped.has(name) || OWN_CLIENTS.has(name) || Date.now() - at > READER_GONE_MS) continue
+    if (grouped.has(name) || OWN_CLIENTS.has(name) || clusterTime() - at > READER_GONE_MS) continue
     found.push({ name, group: false, shares: false, committed: null, position: offset, lag: null })
   }
   return found

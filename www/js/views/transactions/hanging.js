@@ -4,7 +4,7 @@ import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { copyAs } from '../../kit/parts.js'
 import { attempt, toast } from '../../kit/toasts.js'
-import { app } from '../../app.js'
+import { app, clusterTime } from '../../app.js'
 import { dateTime, t } from '../../i18n/index.js'
 import { hiddenIn, openIn } from '../../state/transactions.js'
 import { commandsOf } from '../../commands/index.js'
@@ -44,7 +44,7 @@ class HangingView extends View {
   /** Asks the leaders of suspect partitions for their producers, once for each last stable offset. */
   #look() {
     if (app.store.paused) return
-    const now = Date.now()
+    const now = clusterTime()
     const suspects = suspectsNow()
     for (const key of this.#suspects.keys()) if (!suspects.has(key)) this.#suspects.delete(key)
     if ([...this.found.keys()].some((key) => !suspects.has(key)))

@@ -24,6 +24,8 @@ const WINDOWS = [60, 300, SECONDS]
 /** The maximum number of groups in a chart: there are no more colours. */
 const GROUPS_SHOWN = 8
 const MARKS_LISTED = 6
+/** These charts measure the browser's time, which is not the Lab's. */
+const BY_WALL_CLOCK = ['latency', 'frames']
 const rate = (/** @type {number} */ value) => t('watch.aSecond', { value: number(value, value < 10 ? 1 : 0) })
 
 class Watch extends View {
@@ -73,15 +75,17 @@ class Watch extends View {
       /** @type {unknown} */ data,
       /** @type {import('../../kit/chart.js').Series[]} */ series,
     ) =>
-      html`<section class="panel" data-chart=${name}>
-        <tabmq-chart
-          .title=${t(`watch.${name}`)}
-          .data=${data}
-          .series=${series}
-          .marks=${drawn}
-          .listed=${false}
-        ></tabmq-chart>
-      </section>`
+      app.source.isLab && BY_WALL_CLOCK.includes(name)
+        ? ''
+        : html`<section class="panel" data-chart=${name}>
+            <tabmq-chart
+              .title=${t(`watch.${name}`)}
+              .data=${data}
+              .series=${series}
+              .marks=${drawn}
+              .listed=${false}
+            ></tabmq-chart>
+          </section>`
     return html`<div class="head">
         <h1>${t('watch.title')}</h1>
         <p class="lead">${t('watch.lead')}</p>
@@ -108,7 +112,7 @@ class Watch extends View {
           ${chart('bytes', moved, [
             { label: t('watch.bytes.in'), show: byteRate },
             { label: t('watch.bytes.replicated'), show: byteRate },
-            ...(app.source.isKafka ? [] : [{ label: t('watch.bytes.out'), show: byteRate }]),
+            ...(app.source.metrics ? [{ label: t('watch.bytes.out'), show: byteRate }] : []),
           ])}
           ${chart(
             'latency',
@@ -234,7 +238,7 @@ function figuresOf(seconds, counted) {
   return {
     groups: groups.map(({ group }) => group),
     flow: read('records'),
-    bytes: app.source.isKafka ? read('bytesIn', 'replicated') : read('bytesIn', 'replicated', 'bytesOut'),
+    bytes: app.source.metrics ? read('bytesIn', 'replicated', 'bytesOut') : read('bytesIn', 'replicated'),
     latency: read('p50', 'p95', 'p99'),
     lag: [lags.at, ...groups.map(({ total }) => total)],
     isr: read('underReplicated', 'isrChanges', 'elections'),

@@ -1,0 +1,31 @@
+// The session of `#/lab`. With `?source=lab` all views show it.
+import { numberIn, unpacked } from './address.js'
+import { Session } from './session.js'
+
+export const FIRST_RUN = JSON.stringify({
+  version: 1,
+  seed: 1,
+  commands: [
+    { do: 'topic', topic: 'orders', partitions: 2, config: { 'min.insync.replicas': 2 } },
+    { at: 100, do: 'producer', client: 'shop', topic: 'orders', partitioner: 'roundRobin' },
+    { at: 100, do: 'consumer', client: 'ann', topic: 'orders', group: 'baristas', workMs: 300 },
+    { at: 100, do: 'consumer', client: 'bob', topic: 'orders', group: 'baristas', workMs: 300 },
+  ],
+})
+
+export const session = new Session()
+
+/** Shows what the address says. @param {URLSearchParams} query @param {() => boolean} isShown */
+export async function follow(query, isShown) {
+  const [time, link] = [numberIn(query, 't'), query.get('script')]
+  const script = link === null ? null : unpacked(link)
+  const known = [session.run, ...session.runs].find(
+    (run) => run && (!script || JSON.stringify(run.sight.script) === script),
+  )
+  if (known && !session.engine.failure) {
+    session.isPlaying = false
+    await session.choose(known)
+    await session.scrub(time ?? session.now)
+    session.remember(false)
+  } else if ((await session.open(script ?? FIRST_RUN, time)) && time === undefined && isShown()) session.play()
+}

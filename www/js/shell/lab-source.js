@@ -1,0 +1,77 @@
+// The page with `?source=lab`: the clock above each view, and the run and its time in each view's address.
+import { html } from 'lit'
+import { t } from '../i18n/index.js'
+import { navigate, route } from '../kit/router.js'
+import { useStyles } from '../kit/styles.js'
+import { packed, sourceAddress, writeAddress } from '../lab/address.js'
+import { follow, session } from '../lab/free-play.js'
+import { LabSource } from '../source/lab/source.js'
+import '../views/lab/clock.js'
+import { Part } from '../views/lab/part.js'
+
+useStyles('./lab-source.css', import.meta.url)
+
+/** Shared by the entries of the history between two jumps. Among them, Back changes the view and leaves the clock. */
+let leg = Math.random()
+/** A lesson has a clock of its own. */
+const isLesson = () => route().name === 'lessons'
+
+export async function openLab() {
+  leg = history.state?.leg ?? leg
+  await follow(isLesson() ? new URLSearchParams('t=0') : route().query, () => true).catch(() => {})
+  if (!session.run) {
+    // The Lab says what is wrong with the link, and offers a new run.
+    location.replace(sourceAddress(null, `#/lab?${route().query}`))
+    await new Promise(() => {})
+  }
+  session.remember = remember
+  remember(false)
+  addEventListener('hashchange', moved)
+  return new LabSource(session)
+}
+
+/** @param {boolean} isJump */
+function remember(isJump) {
+  if (!session.run || isLesson()) return
+  const { name, query } = route()
+  query.set('t', String(session.now))
+  query.set('script', packed(session.run.sight.script))
+  const hash = `${name ? location.hash.split('?')[0] : '#/cluster'}?${query}`
+  const isNew = isJump && hash !== location.hash
+  if (isNew) leg = Math.random()
+  writeAddress(hash, isNew, { leg })
+}
+
+function moved() {
+  if (isLesson()) return session.pause()
+  const { query } = route()
+  if (history.state?.leg === leg || !(query.has('t') || query.has('script'))) return remember(false)
+  leg = history.state?.leg ?? Math.random()
+  return follow(query, () => true).catch((error) => session.fail(error))
+}
+
+class LabBar extends Part {
+  session = session
+
+  connectedCallback() {
+    super.connectedCallback()
+    // Only the Lab shows the answer to "Why?".
+    let known = session.focus.selection
+    this.own(
+      session.watch(() => {
+        if (session.focus.selection && session.focus.selection !== known) navigate('#/lab')
+        known = session.focus.selection
+      }),
+    )
+  }
+
+  render() {
+    this.classList.toggle('stands', !session.isPlaying)
+    return html`<p data-note="lab">
+        <span>${t('lab.source.note')}</span> <a href="#/lab">${t('lab.source.back')}</a>
+        <a href=${sourceAddress(null, '#/cluster')} data-do="leave-lab">${t('lab.source.leave')}</a>
+      </p>
+      <tabmq-clock .session=${session}></tabmq-clock>`
+  }
+}
+customElements.define('tabmq-lab-bar', LabBar)

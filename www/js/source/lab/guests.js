@@ -1,0 +1,152 @@
+// The connections of the page's clients to the Lab's brokers (lab/src/guests.rs). A request that only reads is answered
+// by a copy of the world. Any other request becomes a command of the script.
+import { t } from '../../i18n/index.js'
+import { Mistake } from '../../lab/engine.js'
+import { Request } from './requests.js'
+import { pushClock, waitFor } from './waits.js'
+
+/** The copy answers a Fetch at once. A response with nothing new is held back for this long, in ms. */
+const FETCH_PAUSE_MS = 150
+/** After a response a paused clock runs on for this long, so that all brokers know of the change, in ms. */
+const SPREAD_MS = 60
+/** The most bytes of all requests in a script. It must fit into the address. */
+const REQUEST_BYTES_MAX = 1 << 20
+/** The hex digits of a response's length and correlation id. */
+const HEADER_DIGITS = 16
+
+const toHex = (/** @type {Uint8Array} */ bytes) =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+const fromHex = (/** @type {string} */ hex) => Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16))
+
+/**
+ * @typedef {object} Connection
+ * @property {number} broker
+ * @property {MessagePort} port
+ * @property {boolean} mayPush true if its requests move a paused clock; otherwise they wait for Play
+ * @property {number} [conn] its number in the script, from its first command on
+ * @property {string} [response] to its last command
+ * @property {string} [fetched] the last response to a Fetch
+ */
+
+/** Lasts until the clock goes back. */
+export class Guests {
+  #session
+  #replay
+  /** @type {Set<Connection>} */ #open = new Set()
+  /** Closed connections. The script gets them with the next request, so that an idle page adds nothing. @type {number[]} */
+  #closed = []
+  #lastConn = 0
+  #bytes = 0
+
+  /** @param {import('../../lab/session.js').Session} session @param {import('./replay.js').Replay} replay */
+  constructor(session, replay) {
+    this.#session = session
+    this.#replay = replay
+    for (const { conn = 0, frame = '' } of session.run?.sight.script.commands ?? []) {
+      this.#lastConn = Math.max(this.#lastConn, conn)
+      this.#bytes += frame.length / 2
+    }
+  }
+
+  /** A way to the brokers, for `connectKafka`. @param {boolean} mayPush */
+  route(mayPush) {
+    return {
+      connect: (/** @type {string} */ host) => this.#connect(Number(host.replace('broker-', '')), mayPush),
+      close: () => this.#open.forEach((connection) => this.#close(connection)),
+    }
+  }
+
+  /** @param {{ conn: number, frame: string | null }[]} responses the answer of the call `responses` */
+  take(responses) {
+    for (const { conn, frame } of responses) {
+      const connection = [...this.#open].find((one) => one.conn === conn)
+      if (connection && frame) connection.response = frame
+      else if (connection) this.#close(connection)
+    }
+  }
+
+  /** @param {number} broker @param {boolean} mayPush */
+  #connect(broker, mayPush) {
+    const { port1, port2: port } = new MessageChannel()
+    const connection = { broker, port, mayPush }
+    this.#open.add(connection)
+    let [unread, served] = [new Uint8Array(), Promise.resolve()]
+    /** As in Kafka, a connection's requests are served one after the other. @param {() => void | Promise<void>} work */
+    const inTurn = (work) => (served = served.then(work).catch(() => this.#close(connection)))
+    port.onmessage = ({ data }) => {
+      // Records with acks=0 may still be on their way. But what waits for Play was given up.
+      if (data === null)
+        return mayPush || this.#session.isPlaying ? inTurn(() => this.#close(connection)) : this.#close(connection)
+      // The client tells how much it has read.
+      if (typeof data === 'number') return
+      const before = unread
+      unread = new Uint8Array(before.length + data.byteLength)
+      unread.set(before)
+      unread.set(new Uint8Array(data), before.length)
+      while (unread.length >= 4) {
+        const size = 4 + new DataView(unread.buffer, unread.byteOffset).getUint32(0)
+        if (unread.length < size) return
+        const frame = unread.subarray(0, size)
+        unread = unread.subarray(size)
+        inTurn(() => this.#serve(connection, new Request(frame)))
+      }
+    }
+    return port1
+  }
+
+  /** @param {Connection} connection */
+  #close(connection) {
+    if (!this.#open.delete(connection)) return
+    if (connection.conn) this.#closed.push(connection.conn)
+    connection.port.postMessage(null)
+    connection.port.close()
+  }
+
+  /** @param {Connection} connection @param {Request} request */
+  async #serve(connection, request) {
+    if (!this.#open.has(connection)) return
+    const reads = request.onlyReads((topic) => this.#replay.model.topics.has(topic))
+    const response = await (reads ? this.#peek(connection, request) : this.#command(connection, request))
+    if (response) connection.port.postMessage(fromHex(response).buffer)
+    else if (request.hasResponse) this.#close(connection)
+  }
+
+  /** @param {Connection} connection @param {Request} request @returns {Promise<string | null>} */
+  async #peek(connection, request) {
+    const { broker, fetched } = connection
+    if (!this.#replay.listens(broker)) return null
+    const response = await this.#session.ask({ peek: { broker, frame: toHex(request.bytes) } })
+    if (!response || !request.isFetch) return response
+    connection.fetched = response.slice(HEADER_DIGITS)
+    if (connection.fetched === fetched) await new Promise((resolve) => setTimeout(resolve, FETCH_PAUSE_MS))
+    return response
+  }
+
+  /** @param {Connection} connection @param {Request} request */
+  async #command(connection, request) {
+    const session = this.#session
+    const isClosed = () => !this.#open.has(connection) || session.engine.failure !== null
+    const isDone = () => isClosed() || !request.hasResponse || connection.response !== undefined
+    const mayPush = () => connection.mayPush && !session.isPlaying
+    delete connection.response
+    await waitFor(session, () => connection.mayPush || session.isPlaying || isClosed())
+    if (!(await session.quietly(async () => isClosed() || this.#add(connection, request)))) return null
+    if (connection.mayPush) await pushClock(session, isDone)
+    if (mayPush() && isDone()) await pushClock(session, isClosed, SPREAD_MS)
+    if (mayPush() && !isClosed()) session.remember(false)
+    await waitFor(session, isDone)
+    return connection.response
+  }
+
+  /** @param {Connection} connection @param {Request} request */
+  async #add(connection, request) {
+    if (this.#bytes + request.bytes.length > REQUEST_BYTES_MAX)
+      throw new Mistake({ place: '', what: t('lab.source.full', { size: { bytes: REQUEST_BYTES_MAX } }) })
+    const add = (/** @type {object} */ command) => this.#session.ask({ add: { command } })
+    for (const conn of this.#closed.splice(0)) await add({ do: 'hangUp', conn })
+    connection.conn ??= ++this.#lastConn
+    request.restamp(this.#replay.now)
+    await add({ do: 'request', conn: connection.conn, broker: connection.broker, frame: toHex(request.bytes) })
+    this.#bytes += request.bytes.length
+  }
+}

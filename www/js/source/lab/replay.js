@@ -1,0 +1,112 @@
+// Makes the events of a live cluster from the facts of a run. While an event is told, `now` is that event's time. So
+// rates and charts come out the same, whether the clock has played or jumped.
+import { ClusterModel } from '../../../sdk/model.js'
+
+/**
+ * @typedef {import('../../lab/types.js').Fact} Fact
+ * @typedef {import('../../lab/types.js').Sight} Sight
+ */
+
+/** What brokers' clocks show at the start of a run (lab/src/fact.rs). */
+const ORIGIN = Date.UTC(2027, 0, 1)
+/** As `state_key` in src/event.rs. */
+const FREQUENT = new Set([
+  'partitionProgress',
+  'logSegments',
+  'logCompacting',
+  'consumerFetched',
+  'offsetsCommitted',
+  'sharedRecords',
+  'transactionState',
+])
+const NO_FAULTS = { cut: false, delayMs: 0, lossRatio: 0 }
+
+/** Only goes forward. */
+export class Replay {
+  model = new ClusterModel()
+  /** The brokers' time, in ms since the epoch. */ now = ORIGIN
+  /** The run's time up to which everything is told, in ms. */ told = -1
+  #listener
+  #nextSecond = 0
+  /** What frozen brokers were before. @type {Map<number, { facts: object, wasController: boolean }>} */
+  #frozen = new Map()
+
+  /** @param {(event: import('../cluster-source.js').ClusterEvent) => void} listener */
+  constructor(listener) {
+    this.#listener = listener
+  }
+
+  /** @param {number} broker */
+  listens(broker) {
+    return ['starting', 'running', 'stopping'].includes(this.model.brokers.get(broker)?.state ?? '')
+  }
+
+  /** Tells what has happened since the last call. @param {Fact[]} facts @param {Sight} sight @param {boolean} isPlaying */
+  advance(facts, { clock, script, scene }, isPlaying) {
+    const commands = script.commands.filter(({ at = 0 }) => this.told < at && at <= clock.now)
+    const steps = [
+      ...facts.map((fact) => ({ at: fact.at, tell: () => this.#fact(fact, scene) })),
+      ...commands.map((command) => ({ at: command.at ?? 0, tell: () => this.#links(command) })),
+    ]
+    for (; this.#nextSecond <= clock.now; this.#nextSecond += 1000)
+      steps.push({ at: this.#nextSecond, tell: () => this.#tell('secondPassed', null, { frequent: true }) })
+    for (const { at, tell } of steps.sort((a, b) => a.at - b.at)) {
+      this.now = ORIGIN + at
+      tell()
+    }
+    this.told = clock.now
+    this.now = ORIGIN + clock.now
+    if (!isPlaying) this.#tell('clockStopped', null, { frequent: true })
+  }
+
+  /** @param {string} type @param {number | null} broker */
+  #tell(type, broker, fields = {}) {
+    const event = { frequent: FREQUENT.has(type), ...fields, type, broker, at: this.now }
+    this.model.apply(event)
+    this.#listener(event)
+  }
+
+  /** @param {Fact} fact @param {Sight['scene']} scene */
+  #fact({ node: id, event, state }, scene) {
+    if (typeof id !== 'number') return
+    if (event) return this.#tell(event.type, id, event)
+    const [known, frozen] = [this.model.brokers.get(id), this.#frozen.get(id)]
+    const worker = (/** @type {object} */ facts) => this.#tell('workerState', id, { facts: { reason: '', ...facts } })
+    this.#frozen.delete(id)
+    switch (state) {
+      case 'running': {
+        const isVoter = scene.brokers.some((one) => one.id === id && one.isVoter)
+        const roles = known?.roles ?? (isVoter ? ['broker', 'controller'] : ['broker'])
+        worker({ id, roles, state: 'starting', ...frozen?.facts })
+        if (frozen?.wasController && this.model.controller === null) this.#tell('controllerActive', id)
+        return
+      }
+      case 'frozen': {
+        const facts = { state: known?.state, quorumRole: known?.quorumRole }
+        this.#frozen.set(id, { facts, wasController: this.model.controller === id })
+        return worker({ state: 'crashed', quorumRole: '', reason: 'frozen' })
+      }
+      case 'crashed':
+        return worker({ state, quorumRole: '', reason: 'killed' })
+      case 'stopped':
+        return worker({ state, quorumRole: '' })
+      case 'removed':
+        return this.#tell('brokerRemoved', id)
+      default:
+        return worker({ state })
+    }
+  }
+
+  /** The scene has the faults of links, but only the script says since when. @param {Sight['script']['commands'][0]} command */
+  #links({ do: name, from, to, brokers, cut = false, delayMs = 0, lossPercent = 0 }) {
+    if (!['link', 'isolate', 'heal'].includes(name)) return
+    const ids = [...this.model.brokers.keys()]
+    for (const [a, b] of ids.flatMap((a) => ids.map((b) => [a, b]))) {
+      const faults = this.model.links.get(`${a}>${b}`) ?? NO_FAULTS
+      const change = (/** @type {object} */ changes) => this.#tell('linkChanged', a, { to: b, ...faults, ...changes })
+      if (name === 'link' && a === from && b === to) change({ cut, delayMs, lossRatio: lossPercent / 100 })
+      if (name === 'isolate' && brokers.includes(a) !== brokers.includes(b)) change({ cut: true })
+      if (name === 'heal' && Object.values(faults).some(Boolean)) change(NO_FAULTS)
+    }
+  }
+}
