@@ -43,7 +43,7 @@ try {
   if (isLab) {
     atRewind.add(makeClients).add(() => app.actions.clear())
     app.source.subscribe(({ type }) => type === 'rewound' && atRewind.forEach((forget) => forget()))
-    await /** @type {import('./source/lab/source.js').LabSource} */ (app.source).begin()
+    await app.source.begin?.()
   } else makeClients()
   await shell.opened(performance.now() - started)
   document.body.dataset.ready = 'true'

@@ -7,6 +7,7 @@
 // Cancel ends the wait. Requests that were sent may still take effect. Work that can undo more does so when `signal` is
 // aborted.
 import { html } from 'lit'
+import { app } from '../app.js'
 import { duration, t } from '../i18n/index.js'
 
 /** Work that takes no longer than this, in ms, shows nothing. */
@@ -64,7 +65,7 @@ export class Waiting {
     if (ms < PATIENCE_MS * 0.9) return ''
     return html`<div class="waiting" data-waiting>
       <span class="waited">${t('waiting.for', { took: duration(Math.round(ms / 1000) * 1000) })}</span>
-      <span role="status">${why()}</span>
+      <span role="status">${why()}${app.source?.isPaused ? ` ${t('lab.source.paused')}` : ''}</span>
       <button type="button" class="small" data-do="give-up" @click=${() => this.cancel()}>${t('dialog.cancel')}</button>
     </div>`
   }

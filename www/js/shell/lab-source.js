@@ -6,7 +6,7 @@ import { useStyles } from '../kit/styles.js'
 import { packed, sourceAddress, writeAddress } from '../lab/address.js'
 import { follow, session } from '../lab/free-play.js'
 import { LabSource } from '../source/lab/source.js'
-import '../views/lab/clock.js'
+import '../views/lab/bench.js'
 import { Part } from '../views/lab/part.js'
 
 useStyles('./lab-source.css', import.meta.url)
@@ -24,6 +24,7 @@ export async function openLab() {
     location.replace(sourceAddress(null, `#/lab?${route().query}`))
     await new Promise(() => {})
   }
+  session.focus.panel = 'ledger'
   session.remember = remember
   remember(false)
   addEventListener('hashchange', moved)
@@ -55,12 +56,13 @@ class LabBar extends Part {
 
   connectedCallback() {
     super.connectedCallback()
-    // Only the Lab shows the answer to "Why?".
+    // Only the Lab and the view Cluster show the answer to "Why?".
     let known = session.focus.selection
     this.own(
       session.watch(() => {
-        if (session.focus.selection && session.focus.selection !== known) navigate('#/lab')
-        known = session.focus.selection
+        const { selection } = session.focus
+        if (selection && selection !== known && route().name !== 'cluster') navigate('#/lab')
+        known = selection
       }),
     )
   }
@@ -75,3 +77,13 @@ class LabBar extends Part {
   }
 }
 customElements.define('tabmq-lab-bar', LabBar)
+
+/** The Lab's picture and panels, for the view Cluster. */
+class LabClients extends Part {
+  session = session
+
+  render() {
+    return html`<tabmq-bench .session=${session} .isFree=${true} .hasClock=${false}></tabmq-bench>`
+  }
+}
+customElements.define('tabmq-lab-clients', LabClients)

@@ -31,6 +31,8 @@
  *   not tell its clients
  * @property {boolean} [isLab] true for a run of the Lab
  * @property {() => number} [now] the brokers' time in ms since the epoch, if it is not the browser's
+ * @property {() => Promise<void>} [begin] the Lab tells its run from the start, once the store listens
+ * @property {boolean} [isPaused] true while the brokers' clock stands still
  * @property {() => void} [play] starts a clock that is paused, for work that needs time to pass
  * @property {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} role whether the brokers run in this tab, in
  *   another, or nowhere

@@ -230,6 +230,7 @@ export default {
   'lab.do.configureGroup': 'Configure group {group}: {config}',
   'lab.source.show': 'Show this run in all views',
   'lab.source.note': 'All views show a run of the Lab, at the time on this clock.',
+  'lab.source.paused': 'The clock is paused: press Play to let time pass.',
   'lab.source.back': 'Back to the Lab',
   'lab.source.leave': 'Show the live cluster',
   'lab.source.storage':

@@ -227,6 +227,7 @@ export default {
   'lab.do.configureGroup': '그룹 {group} 설정: {config}',
   'lab.source.show': '이 실행을 모든 화면에서 보기',
   'lab.source.note': '모든 화면이 이 시계가 가리키는 시점의 실험실 실행을 보여 줍니다.',
+  'lab.source.paused': '시계가 멈춰 있습니다. 재생을 눌러 시간이 흐르게 하세요.',
   'lab.source.back': '실험실로 돌아가기',
   'lab.source.leave': '실시간 클러스터 보기',
   'lab.source.storage':

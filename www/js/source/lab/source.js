@@ -98,6 +98,10 @@ export class LabSource {
     return this.#replay.now
   }
 
+  get isPaused() {
+    return !this.#session.isPlaying
+  }
+
   play() {
     this.#session.play()
   }

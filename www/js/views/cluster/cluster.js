@@ -57,7 +57,8 @@ class Cluster extends View {
             <tabmq-storage></tabmq-storage>
           </section>
         </div>
-      </div>`
+      </div>
+      ${app.source.isLab ? html`<tabmq-lab-clients></tabmq-lab-clients>` : ''}`
   }
 
   async #add() {

@@ -41,6 +41,12 @@ export class Runner {
     return this.state !== 'idle'
   }
 
+  /** Ends the program at once, and removes its output. */
+  forget() {
+    if (this.#worker) this.#over()
+    this.clear()
+  }
+
   clear() {
     this.lines = []
     this.dropped = 0
@@ -176,4 +182,4 @@ export class Runner {
 
 /** The runner of this page. */
 export const runner = new Runner()
-atRewind.add(() => runner.stop())
+atRewind.add(() => runner.forget())

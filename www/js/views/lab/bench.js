@@ -16,6 +16,7 @@ import { scriptView } from './script.js'
 
 class Bench extends Part {
   /** True if the reader may give commands. */ isFree = false
+  /** False if the page shows the clock elsewhere. */ hasClock = true
   /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
   /** @type {unknown} */ #selection = null
   /** What had the focus before the reader chose something. @type {Element | null} */ #opener = null
@@ -35,7 +36,7 @@ class Bench extends Part {
       >
         ${t(`lab.panel.${name}`)}
       </button>`
-    return html`<tabmq-clock class="panel" .session=${this.session}></tabmq-clock>
+    return html`${this.hasClock ? html`<tabmq-clock class="panel" .session=${this.session}></tabmq-clock>` : ''}
       <div class="bench-body ${shown.length > 1 ? 'paired' : ''}">
         ${shown.map((one) => this.#picture(one))}
         <section class="panel bench-panel" aria-label=${t('lab.panels')}>

@@ -1,4 +1,5 @@
 // The Lab's clock: play, speed, steps, and the scrubber with a mark for each command, loss and broken invariant.
+// The requests of other views get no marks: there may be thousands.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { t } from '../../i18n/index.js'
@@ -86,7 +87,7 @@ class Clock extends Part {
           />
           <div aria-hidden="true">
             ${marks
-              .filter(({ at }) => at <= span)
+              .filter(({ at, command }) => at <= span && command?.conn === undefined)
               .map(
                 (mark) =>
                   html`<i
