@@ -28,6 +28,9 @@ const THEME_ICONS = {
   dark: 'M20 14.5A8 8 0 0 1 9.5 4 8 8 0 1 0 20 14.5z',
 }
 
+/** These views keep no facts of their own. */
+const KEPT_AT_REWIND = ['cluster', 'watch', 'code']
+
 class Shell extends View {
   static properties = { failure: { attribute: false }, readyMs: { attribute: false } }
   /** @type {HTMLElement | null} */ #view = null
@@ -292,10 +295,18 @@ class Shell extends View {
     if (focus) this.#focusView()
   }
 
-  /** Drops the views with all that they have fetched, because the Lab's clock has gone back. The editor keeps its text. */
+  /** Drops the views with all that they have fetched, because the Lab's clock has gone back. */
   async #renewViews() {
-    for (const { name, isSimulated } of ROUTES) if (!isSimulated && name !== 'code') this.#views.delete(name)
-    if (!this.#views.has(this.#shown)) await this.#show(false)
+    for (const { name, isSimulated } of ROUTES)
+      if (!isSimulated && !KEPT_AT_REWIND.includes(name)) this.#views.delete(name)
+    if (this.#views.has(this.#shown)) return
+    const [shown, top, height] = [this.#shown, scrollY, this.#view?.offsetHeight]
+    await this.#show(false)
+    if (shown !== this.#shown || top === 0) return
+    // The new view is short until its answers arrive.
+    this.#view?.style.setProperty('min-height', `${height}px`)
+    this.#view?.style.setProperty('align-content', 'start')
+    scrollTo({ top })
   }
 
   #focusView() {
