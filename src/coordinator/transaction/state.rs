@@ -251,9 +251,9 @@ impl Transaction {
                 Ok(End::Write(begun.prepared(prepare, version, now, new_id)))
             }
             status if status == complete && (repeats || !epoch_per_transaction) => Ok(End::Done),
-            // With an epoch per transaction, the current epoch means the next transaction.
+            // With an epoch per transaction, the current epoch means the next transaction. It can end after the markers.
             Status::PrepareCommit | Status::PrepareAbort if epoch_per_transaction && !repeats => {
-                Err(ErrorCode::ProducerFenced)
+                Err(ErrorCode::ConcurrentTransactions)
             }
             status if status == prepare => Err(ErrorCode::ConcurrentTransactions),
             Status::Empty if repeats => Err(ErrorCode::ProducerFenced),

@@ -49,8 +49,8 @@ fn end_txn_has_the_outcomes_of_kafkas_table() {
         (Status::Empty, ["fenced", "bumped", "fenced", "invalid"]),
         (Status::CompleteAbort, ["done", "bumped", "invalid", "invalid"]),
         (Status::CompleteCommit, ["invalid", "bumped", "done", "invalid"]),
-        (Status::PrepareAbort, ["busy", "fenced", "invalid", "fenced"]),
-        (Status::PrepareCommit, ["invalid", "fenced", "busy", "fenced"]),
+        (Status::PrepareAbort, ["busy", "busy", "invalid", "busy"]),
+        (Status::PrepareCommit, ["invalid", "busy", "busy", "busy"]),
     ];
     let old = [
         (Status::Ongoing, ["fenced", "written", "fenced", "written"]),
