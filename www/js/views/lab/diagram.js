@@ -6,7 +6,7 @@ import { t } from '../../i18n/index.js'
 import { css } from '../../kit/css.js'
 import { rove } from '../../kit/roving.js'
 import { sentence } from './facts.js'
-import { factWords, frameLabel, laneClass, nodeName, recordNames, seconds } from './words.js'
+import { frameLabel, laneClass, nodeName, recordNames, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/types.js').Fact} Fact
@@ -27,10 +27,10 @@ export function diagram(session, { traffic = [], scene }) {
         type="button"
         data-fact=${fact.id}
         tabindex=${index === traffic.length - 1 ? 0 : -1}
-        aria-label="${seconds(fact.at)} ${nodeName(fact.node)} ${factWords(fact).text}"
         @click=${() => session.select({ kind: 'fact', id: fact.id })}
       >
-        <time>${seconds(fact.at)}</time><span class="diagram-lanes">${drawn(fact, lanes)}</span>
+        <time>${seconds(fact.at)}</time><span class="hidden">${sentence(fact)}</span
+        ><span class="diagram-lanes" aria-hidden="true">${drawn(fact, lanes)}</span>
       </button>
     </li>`
   return html`<div class="row diagram-filter">
