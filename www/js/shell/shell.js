@@ -2,7 +2,7 @@
 import { html, nothing } from 'lit'
 import { View } from '../kit/view.js'
 import { openDialog } from '../kit/dialog.js'
-import { app, option } from '../app.js'
+import { app, atRewind, option } from '../app.js'
 import { LANGUAGES, explain, lang, t } from '../i18n/index.js'
 import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { navigate, route } from '../kit/router.js'
@@ -27,6 +27,9 @@ const THEME_ICONS = {
     'M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM12 2v2M12 20v2M2 12h2M20 12h2M5 5l1.4 1.4M17.6 17.6 19 19M5 19l1.4-1.4M17.6 6.4 19 5',
   dark: 'M20 14.5A8 8 0 0 1 9.5 4 8 8 0 1 0 20 14.5z',
 }
+
+/** These views keep no facts of their own. */
+const KEPT_AT_REWIND = ['cluster', 'watch', 'code']
 
 class Shell extends View {
   static properties = { failure: { attribute: false }, readyMs: { attribute: false } }
@@ -80,6 +83,7 @@ class Shell extends View {
   opened(ms) {
     this.readyMs = ms
     this.own(app.store.watch(['page', 'held', 'brokers'], () => this.requestUpdate()))
+    atRewind.add(() => this.#renewViews())
     if (route().name === '') history.replaceState(null, '', '#/cluster')
     return this.#isSimulated ? undefined : this.#show(false)
   }
@@ -131,6 +135,7 @@ class Shell extends View {
             class="pause ${app.store?.paused ? 'on' : ''}"
             aria-pressed=${app.store?.paused ? 'true' : 'false'}
             ?disabled=${!app.store}
+            ?hidden=${app.source?.isLab}
             title=${t('shell.pauseTitle')}
             @click=${() => this.#pause()}
           >
@@ -212,6 +217,7 @@ class Shell extends View {
    */
   #elsewhere() {
     const role = app.source?.role
+    if (app.source?.isLab) return html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>`
     if (app.source?.isKafka) return kafkaNote()
     if (app.source?.isFar)
       return role === 'closed'
@@ -289,6 +295,20 @@ class Shell extends View {
     if (focus) this.#focusView()
   }
 
+  /** Drops the views with all that they have fetched, because the Lab's clock has gone back. */
+  async #renewViews() {
+    for (const { name, isSimulated } of ROUTES)
+      if (!isSimulated && !KEPT_AT_REWIND.includes(name)) this.#views.delete(name)
+    if (this.#views.has(this.#shown)) return
+    const [shown, top, height] = [this.#shown, scrollY, this.#view?.offsetHeight]
+    await this.#show(false)
+    if (shown !== this.#shown || top === 0) return
+    // The new view is short until its answers arrive.
+    this.#view?.style.setProperty('min-height', `${height}px`)
+    this.#view?.style.setProperty('align-content', 'start')
+    scrollTo({ top })
+  }
+
   #focusView() {
     const main = /** @type {HTMLElement} */ (this.querySelector('main'))
     main.focus({ preventScroll: true })
@@ -296,7 +316,7 @@ class Shell extends View {
   }
 
   #pause() {
-    if (!this.#isSimulated) app.store?.pause(!app.store.paused)
+    if (!this.#isSimulated && !app.source?.isLab) app.store?.pause(!app.store.paused)
   }
 
   #nextTheme() {

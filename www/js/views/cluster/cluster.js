@@ -41,7 +41,7 @@ class Cluster extends View {
       </div>
       ${voters.length % 2 === 0 ? html`<p class="hint-box" data-even-voters>${evenVoters(voters.length)}</p>` : ''}
       <div class="cluster-layout">
-        <tabmq-story></tabmq-story>
+        ${app.source.isLab ? '' : html`<tabmq-story></tabmq-story>`}
         <tabmq-ring
           .pointed=${kind === 'broker' ? Number(ids[0]) : null}
           .link=${kind === 'link' ? ids.map(Number) : null}
@@ -57,7 +57,8 @@ class Cluster extends View {
             <tabmq-storage></tabmq-storage>
           </section>
         </div>
-      </div>`
+      </div>
+      ${app.source.isLab ? html`<tabmq-lab-clients></tabmq-lab-clients>` : ''}`
   }
 
   async #add() {

@@ -1,6 +1,6 @@
 // Runs the user's code as a module in its own worker, made from a blob (no `eval`). So the code can't block the page,
 // and can always be stopped. One program runs at a time, and continues while another view is shown.
-import { app } from '../../app.js'
+import { app, atRewind } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 
 const LINES_MAX = 500
@@ -39,6 +39,12 @@ export class Runner {
 
   get busy() {
     return this.state !== 'idle'
+  }
+
+  /** Ends the program at once, and removes its output. */
+  forget() {
+    if (this.#worker) this.#over()
+    this.clear()
   }
 
   clear() {
@@ -176,3 +182,4 @@ export class Runner {
 
 /** The runner of this page. */
 export const runner = new Runner()
+atRewind.add(() => runner.forget())

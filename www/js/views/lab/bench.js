@@ -16,6 +16,7 @@ import { scriptView } from './script.js'
 
 class Bench extends Part {
   /** True if the reader may give commands. */ isFree = false
+  /** False if the page shows the clock elsewhere. */ hasClock = true
   /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
   /** @type {unknown} */ #selection = null
   /** What had the focus before the reader chose something. @type {Element | null} */ #opener = null
@@ -35,7 +36,7 @@ class Bench extends Part {
       >
         ${t(`lab.panel.${name}`)}
       </button>`
-    return html`<tabmq-clock class="panel" .session=${this.session}></tabmq-clock>
+    return html`${this.hasClock ? html`<tabmq-clock class="panel" .session=${this.session}></tabmq-clock>` : ''}
       <div class="bench-body ${shown.length > 1 ? 'paired' : ''}">
         ${shown.map((one) => this.#picture(one))}
         <section class="panel bench-panel" aria-label=${t('lab.panels')}>
@@ -76,7 +77,27 @@ class Bench extends Part {
         @pick=${pick}
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
       ></tabmq-picture>
+      ${this.#paging(run)}
     </section>`
+  }
+
+  /** Buttons for the records that do not fit into the lanes. @param {Run} run */
+  #paging({ sight }) {
+    const { cells, back } = this.session.focus
+    const hasEarlier = sight.scene.partitions.some(({ first }) => first > 0)
+    const button = (/** @type {string} */ name, /** @type {boolean} */ can, /** @type {number} */ by) =>
+      html`<button
+        type="button"
+        class="small quiet"
+        data-do=${name}
+        ?disabled=${!can}
+        @click=${() => this.session.lookAt({ back: Math.max(0, back + by * Math.ceil(cells / 2)) })}
+      >
+        ${t(`lab.page.${name}`)}
+      </button>`
+    return hasEarlier || back
+      ? html`<p class="bench-paging">${button('earlier', hasEarlier, 1)}${button('later', back > 0, -1)}</p>`
+      : ''
   }
 
   /** @param {Run} run @param {string} panel @param {Run[]} shown */
