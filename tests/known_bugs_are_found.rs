@@ -13,8 +13,8 @@ use tabmq::sim::{Plan, run};
 
 /// Bugs that only a late seed finds. That seed is tried first, to save time.
 const LATE: [(Mutation, u64); 3] = [
-    (Mutation::SureByNewLeader, 157),
-    (Mutation::CommitsOutliveGeneration, 171),
+    (Mutation::SureByNewLeader, 268),
+    (Mutation::CommitsOutliveGeneration, 215),
     (Mutation::FollowerCommitsUnflushedTail, 642),
 ];
 
