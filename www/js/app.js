@@ -8,6 +8,7 @@
  * @property {import('../sdk/index.js').Kafka} kafka the page's own kafkajs-shaped client (clientId `page`)
  * @property {import('../sdk/index.js').Admin} admin the shared admin of `kafka`
  * @property {import('./state/actions.js').Actions} actions the user's actions, which can be copied as commands
+ * @property {import('./state/ledger/ledger.js').LiveLedger} [ledger] only for a live cluster of tabmq
  * @property {import('./demo.js').Demo} demo the demo for a first visit
  */
 

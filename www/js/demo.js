@@ -3,6 +3,8 @@
 import { app } from './app.js'
 import { explain } from './i18n/index.js'
 import { endOf } from './state/lag.js'
+import * as members from './work/members.js'
+import { SLOWER, Sender, senders } from './work/sender.js'
 
 const TOPIC = 'coffee-orders'
 const GROUP = 'baristas'
@@ -22,10 +24,10 @@ const pick = (list) => list[Math.floor(Math.random() * list.length)]
 
 export class Demo {
   /** @type {Set<() => void>} */ #listeners = new Set()
-  /** @type {import('../sdk/index.js').Producer | null} */ #producer = null
-  /** @type {import('../sdk/index.js').Consumer[]} */ #consumers = []
+  #sender = new Sender(TOPIC)
+  /** @type {string[]} */ #members = []
   #timer = 0
-  #sending = false
+  #orders = 0
   /** @type {{ id: number, at: number, epoch: number } | null} */ #kill = null
   /** @type {{ leader: number, epoch: number, afterMs: number } | null} */ #election = null
   /** `none`: this cluster has other topics and no demo. @type {'none'|'starting'|'running'|'stopped'} */
@@ -33,7 +35,11 @@ export class Demo {
   failure = ''
   topic = TOPIC
   group = GROUP
-  perSecond = (BATCH_RECORDS * 1000) / BATCH_EVERY_MS
+
+  get perSecond() {
+    const { state, isSlow } = this.#sender
+    return state === 'running' ? (BATCH_RECORDS * 1000) / BATCH_EVERY_MS / (isSlow ? SLOWER : 1) : 0
+  }
 
   /** @param {() => void} listener */
   onChange(listener) {
@@ -61,21 +67,13 @@ export class Demo {
           topics: [{ topic: TOPIC, numPartitions: PARTITIONS, replicationFactor: replicas, configEntries }],
         })
       }
-      const kafka = app.source.kafka({ clientId: 'demo' })
-      this.#producer = kafka.producer()
-      await this.#producer.connect()
+      this.#sender.start()
       this.#timer = window.setInterval(() => this.#send(), BATCH_EVERY_MS)
       this.#is('running')
-      for (let number = 1; number <= MEMBERS && this.state === 'running'; number++) {
-        const consumer = app.source
-          .kafka({ clientId: `barista-${number}` })
-          .consumer({ groupId: GROUP, sessionTimeout: 6000 })
-        this.#consumers.push(consumer)
-        await consumer.connect()
-        await consumer.subscribe({ topics: [TOPIC], fromBeginning: true })
-        // The page shows how many orders the group has committed.
-        await consumer.run({ eachBatch: async () => {} })
-      }
+      for (let number = 1; number <= MEMBERS; number++)
+        this.#members.push(
+          members.start({ group: GROUP, topics: [TOPIC], clientId: `barista-${number}`, sessionTimeout: 6000 }),
+        )
     } catch (error) {
       this.failure = explain(error)
       await this.stop()
@@ -84,13 +82,12 @@ export class Demo {
 
   async stop() {
     clearInterval(this.#timer)
-    const clients = [...(this.#producer ? [this.#producer] : []), ...this.#consumers]
-    this.#producer = null
-    this.#consumers = []
+    senders.delete(this.#sender)
     this.#kill = null
     this.#election = null
     this.#is('stopped')
-    await Promise.allSettled(clients.map((client) => client.disconnect()))
+    const leaving = this.#members.splice(0).map((id) => members.stop(id).then(() => members.remove(id)))
+    await Promise.allSettled([this.#sender.end('stopped'), ...leaving])
   }
 
   /** Kills the leader of the first partition. */
@@ -164,27 +161,22 @@ export class Demo {
 
   /** The result of `producer.waiting()` if an order has waited too long for its acknowledgement, else null. */
   delay() {
-    const delay = this.#producer?.waiting() ?? null
+    const delay = this.#sender.waiting()
     return delay && delay.ms >= PATIENCE_MS ? delay : null
   }
 
-  /** Sends one batch at a time, so that records do not pile up while there is no leader. */
   async #send() {
-    if (this.#sending && this.delay()) this.#changed()
-    if (this.#sending || !this.#producer) return
-    this.#sending = true
-    const messages = Array.from({ length: BATCH_RECORDS }, () => {
+    const order = () => {
       const guest = pick(GUESTS)
-      return { key: guest, value: JSON.stringify({ guest, drink: pick(DRINKS), size: pick(['S', 'M', 'L']) }) }
-    })
-    try {
-      await this.#producer.send({ topic: TOPIC, messages })
-      this.failure = ''
-    } catch (error) {
-      if (this.#producer) this.failure = explain(error)
-      this.#changed()
+      return {
+        key: guest,
+        value: JSON.stringify({ order: ++this.#orders, guest, drink: pick(DRINKS), size: pick(['S', 'M', 'L']) }),
+      }
     }
-    this.#sending = false
+    await this.#sender.turn(() => Array.from({ length: BATCH_RECORDS }, order))
+    if (this.state !== 'running') return
+    this.failure = this.#sender.failure
+    if (!app.store.paused) this.#changed()
   }
 
   /** @param {() => Promise<unknown>} work */

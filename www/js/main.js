@@ -8,6 +8,7 @@ import { Actions } from './state/actions.js'
 import { FIRST, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
 import { hindranceOfChanges } from './state/hindrances.js'
+import { LiveLedger } from './state/ledger/ledger.js'
 import { Store } from './state/store.js'
 import { isEmbedded } from './shell/embedded.js'
 import './shell/shell.js'
@@ -39,6 +40,7 @@ try {
   app.store = new Store(app.source)
   measureLags()
   explainWaits(hindranceOfChanges)
+  if (app.source.onReceipt) app.ledger = new LiveLedger(app.source)
   app.demo = new Demo()
   if (isLab) {
     atRewind.add(makeClients).add(() => app.actions.clear())

@@ -5,6 +5,7 @@ import { explain } from './i18n/index.js'
 import { endOf } from './state/lag.js'
 import { inFlight } from './state/shared.js'
 import { crash, list, onMembers, remove, start, stop } from './work/members.js'
+import { Sender, senders } from './work/sender.js'
 
 const TOPIC = 'photos'
 const GROUP = 'resizers'
@@ -26,9 +27,8 @@ const CONFIG = { 'retention.ms': '3600000', 'segment.bytes': '100000' }
 
 class TasksDemo {
   /** @type {Set<() => void>} */ #listeners = new Set()
-  /** @type {import('../sdk/index.js').Producer | null} */ #producer = null
+  #sender = new Sender(TOPIC)
   /** @type {(() => void)[]} */ #ends = []
-  #sending = false
   #busyTurns = 0
   /** @type {'stopped' | 'starting' | 'running' | 'stopping'} */
   state = 'stopped'
@@ -57,7 +57,7 @@ class TasksDemo {
         // One partition is enough for any number of workers.
         await app.admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, replicationFactor, configEntries }] })
       }
-      this.#producer = app.source.kafka({ clientId: 'demo' }).producer()
+      this.#sender.start()
       const timer = setInterval(() => this.#tick(), EVERY_MS)
       this.#ends = [
         () => clearInterval(timer),
@@ -77,11 +77,10 @@ class TasksDemo {
   async stop() {
     for (const end of this.#ends) end()
     this.#ends = []
-    const producer = this.#producer
-    this.#producer = null
+    senders.delete(this.#sender)
     this.#is('stopping')
     await Promise.allSettled([
-      producer?.disconnect({ force: true }),
+      this.#sender.end('crashed'),
       ...members().map(async ({ id }) => {
         await stop(id)
         remove(id)
@@ -125,16 +124,11 @@ class TasksDemo {
     if (!this.loss && this.#busyTurns >= BUSY_TURNS) this.kill(workers[0].id)
     const [partition] = app.store.sources.partitions(TOPIC)
     const taken = app.store.model.groups.get(GROUP)?.shared[`${TOPIC}-0`]?.end ?? 0
-    if (this.#sending || !this.#producer || (partition && endOf(partition) - taken >= TASKS_AHEAD)) return
-    this.#sending = true
-    try {
-      const messages = Array.from({ length: TASKS_AHEAD }, () => ({ value: JSON.stringify({ width: 640 }) }))
-      await this.#producer.send({ topic: TOPIC, messages })
-      this.failure = ''
-    } catch (error) {
-      if (this.#producer) this.failure = explain(error)
-    }
-    this.#sending = false
+    if (partition && endOf(partition) - taken >= TASKS_AHEAD) return
+    await this.#sender.turn(() =>
+      Array.from({ length: TASKS_AHEAD }, () => ({ value: JSON.stringify({ width: 640 }) })),
+    )
+    this.failure = this.#sender.failure
   }
 
   /** Notes who gets the task of a crashed worker. @param {any} event */

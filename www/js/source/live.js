@@ -1,6 +1,7 @@
 // The live cluster, through the package.
 import { createCluster, joinCluster } from '../../sdk/index.js'
 import { Latency, timed } from './latency.js'
+import { withReceipts } from './receipts.js'
 
 /**
  * @typedef {import('./cluster-source.js').ClusterSource} ClusterSource
@@ -26,8 +27,12 @@ export async function joinLive(url) {
  * @typedef {import('../../sdk/index.js').Cluster & { model: import('../../sdk/model.js').ClusterModel }} OpenCluster
  */
 
+/** @typedef {(client: string, receipt: import('./receipts.js').Receipt) => void} ReceiptListener */
+
 /** @implements {ClusterSource} */
 class LiveSource {
+  /** @type {ReceiptListener} */ #note = () => {}
+
   /** @param {OpenCluster} cluster */
   constructor(cluster) {
     this.cluster = cluster
@@ -113,8 +118,18 @@ class LiveSource {
   kafka(options) {
     const kafka = this.cluster.kafka(options)
     const producer = kafka.producer.bind(kafka)
-    kafka.producer = (given) => timed(producer(given), this.latency)
+    kafka.producer = (given) =>
+      withReceipts(
+        timed(producer(given), this.latency),
+        (receipt) => this.#note(options?.clientId ?? 'tabmq', receipt),
+        (topic) => (given?.createPartitioner ? [] : [this.cluster.model.topics.get(topic)?.length ?? 0]),
+      )
     return kafka
+  }
+
+  /** @param {ReceiptListener} listener */
+  onReceipt(listener) {
+    this.#note = listener
   }
 
   lend() {

@@ -141,6 +141,11 @@ export class Crew {
           this.changed()
         }, FIGURES_EVERY_MS)
         return
+      case 'receipts':
+        // Generators share one client id.
+        for (const receipt of message.receipts)
+          app.ledger?.note(this.#role === 'generator' ? entry.id : entry.spec.clientId, receipt)
+        return
       case 'failed':
         Object.assign(entry, { state: 'failed', error: message.error })
         return this.#end(entry, 'failed')

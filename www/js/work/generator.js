@@ -1,6 +1,8 @@
 // A generator in its worker: producers that send records at a given rate.
 import { Latencies, plain } from './figures.js'
 import { Keys } from './keys.js'
+import { note } from './outgoing.js'
+import { withReceipts } from '../source/receipts.js'
 import { Meter } from '../state/meter.js'
 
 const TICK_MS = 20
@@ -35,6 +37,8 @@ export class Generator {
   #started = performance.now()
   /** @type {any} */ #timer = 0
   /** @type {any} */ #figuresTimer = 0
+  /** When the rate was set, in ms since the start, and the records that were due until then. */
+  #paced = { at: 0, due: 0 }
   #made = 0
   #skipped = 0
   #inFlight = 0
@@ -49,9 +53,9 @@ export class Generator {
 
   /**
    * @param {{ kafka: (options: any) => any }} client @param {import('./generators.js').GeneratorSpec} spec
-   * @param {(message: any) => void} tell
+   * @param {(message: any) => void} tell @param {number[]} sizes the numbers of partitions that the topic has had
    */
-  constructor(client, spec, tell) {
+  constructor(client, spec, tell, sizes) {
     this.#spec = spec
     this.#tell = tell
     this.#keys = new Keys(spec.distribution, spec.keys)
@@ -59,7 +63,7 @@ export class Generator {
     const { idempotent, linger, batchSize } = spec
     this.#producers = Array.from({ length: spec.producers }, (_, index) =>
       client.kafka({ clientId: `${spec.clientId}-${index + 1}` }).producer({ idempotent, linger, batchSize }),
-    )
+    ).map((producer) => withReceipts(producer, note, () => sizes))
   }
 
   start() {
@@ -80,10 +84,16 @@ export class Generator {
     this.#tell({ type: 'ended' })
   }
 
+  /** @param {number} rate records a second */
+  pace(rate) {
+    this.#spec = { ...this.#spec, rate }
+    this.#paced = { at: performance.now() - this.#started, due: this.#made + this.#skipped }
+  }
+
   #tick() {
     const { rate, count, size } = this.#spec
     const elapsed = performance.now() - this.#started
-    let due = Math.floor((rate * elapsed) / 1000) - this.#made - this.#skipped
+    let due = this.#paced.due + Math.floor((rate * (elapsed - this.#paced.at)) / 1000) - this.#made - this.#skipped
     const late = due - Math.ceil((rate * BACKLOG_MS) / 1000)
     if (late > 0) {
       this.#skipped += late

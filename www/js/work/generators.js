@@ -43,7 +43,8 @@ export const DEFAULTS = Object.freeze({
 
 const PARTITIONS = 6
 /** @type {Crew<GeneratorSpec>} */
-const crew = new Crew('generator', (_, { took = [] }) => {
+const crew = new Crew('generator', (entry, { took = [] }) => {
+  tellPartitions(entry)
   for (const ms of took) app.source.latency?.record(ms)
 })
 
@@ -64,7 +65,27 @@ export async function start(given, again = undefined) {
   const spec = { ...DEFAULTS, ...given }
   await ensureTopic(spec.topic)
   app.actions.add('generate', [spec])
-  return crew.launch(spec, {}, again)
+  const id = crew.launch(spec, {}, again)
+  tellPartitions(crew.get(id))
+  return id
+}
+
+/** Ends a generator at once, without waiting for its acks. @param {string} id */
+export const crash = (id) => crew.crash(id)
+
+/** @param {string} id @param {number} rate records a second */
+export function pace(id, rate) {
+  const entry = crew.get(id)
+  entry.spec = { ...entry.spec, rate }
+  entry.post({ type: 'pace', perSecond: rate })
+  crew.changed()
+}
+
+/** A generator needs the number of partitions for its receipts. @param {any} entry */
+function tellPartitions(entry) {
+  const count = app.store.model.topics.get(entry.spec.topic)?.length ?? PARTITIONS
+  if (count !== entry.partitions) entry.post({ type: 'partitions', count })
+  entry.partitions = count
 }
 
 /** @param {string} topic */

@@ -1,5 +1,7 @@
 // A member of a consumer group, in its worker.
 import { plain } from './figures.js'
+import { note } from './outgoing.js'
+import { deliveries } from '../source/receipts.js'
 import { Reading } from './reading.js'
 
 /** The same as in Java's client. */
@@ -99,13 +101,14 @@ export class Member {
     const taken = perSecond
       ? Math.max(1, Math.min(batch.messages.length, Math.ceil((perSecond * SLICE_MS) / 1000)))
       : batch.messages.length
+    const messages = taken === batch.messages.length ? batch.messages : batch.messages.slice(0, taken)
+    deliveries(this.#spec.group, batch.topic, batch.partition, messages).forEach(note)
     if (this.#stuck) {
       this.#tell({ type: 'stuck' })
       await this.#stuck.promise
     }
     if (perSecond) await new Promise((resolve) => setTimeout(resolve, (taken * 1000) / perSecond))
     if (!isRunning()) return
-    const messages = taken === batch.messages.length ? batch.messages : batch.messages.slice(0, taken)
     const last = messages[messages.length - 1]
     this.#reading.add(batch.topic, batch.partition, messages)
     resolveOffset(last.offset)

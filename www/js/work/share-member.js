@@ -1,5 +1,7 @@
 // A member of a share group, in its worker. It handles one record after the other, like a task.
 import { plain } from './figures.js'
+import { note } from './outgoing.js'
+import { deliveries } from '../source/receipts.js'
 import { Reading } from './reading.js'
 
 /** The resource type of a group's configs. */
@@ -48,6 +50,7 @@ export class ShareMember {
     await this.#consumer.subscribe({ topics })
     await this.#consumer.run({
       eachMessage: async ({ topic, partition, message, reject }) => {
+        deliveries(group, topic, partition, [message]).forEach(note)
         const { perSecond } = this.#spec
         if (perSecond) await new Promise((resolve) => setTimeout(resolve, 1000 / perSecond))
         if (this.#rejects) {

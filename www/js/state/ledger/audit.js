@@ -1,0 +1,100 @@
+// After an election: reads the new leader's log, to see whether the acknowledged records are in it.
+import { decodeBatches } from '../../../sdk/index.js'
+import { fingerprint } from '../../source/receipts.js'
+
+/**
+ * @typedef {import('./book.js').Book} Book
+ * @typedef {(offset: number) => Promise<ReturnType<typeof decodeBatches>[0] | undefined>} Read the batch with an offset,
+ *   or the next one
+ */
+
+const READ_BYTES = 64 << 10
+const READ_TIMEOUT_MS = 2000
+/** After this time the next partition has its turn. */
+const TURN_MS = 200
+/** An ack may reach the page before the leader's report of the append, but not by this much. */
+const REPORT_MS = 2000
+
+/**
+ * Decides what can be decided now. Rejects if the leader changes or does not answer.
+ * @param {Book} book @param {import('../../source/cluster-source.js').ClusterSource} source
+ */
+export async function audit(book, source) {
+  const { log } = book
+  if (!log) return
+  const read = reader(book, source)
+  const began = Date.now()
+  if (book.unproven !== null) await prove(book, book.unproven, log, read)
+  if (book.unproven !== null) return
+  const deadline = Date.now() + TURN_MS
+  for (const run of [...book.open].filter((one) => book.doubts(one))) {
+    if (Date.now() > deadline) return
+    if (run.from < log.logStart) book.close(run, 'unchecked')
+    else if (run.to <= log.highWatermark) book.close(run, await fateOf(run, Infinity, read))
+    else if (run.to > log.logEnd && began - run.at > REPORT_MS) {
+      if (run.from >= log.highWatermark && run.from < log.logEnd) continue
+      // The report may be old. If the leader answers, its newer reports have come, too.
+      await read(log.highWatermark)
+      const fate = await fateOf(run, log.logEnd, read)
+      if (run.to > (book.log?.logEnd ?? Infinity)) book.close(run, fate)
+    }
+  }
+}
+
+/** @param {import('./book.js').Open} run @param {number} end of the log @param {Read} read */
+async function fateOf({ from, to, prints }, end, read) {
+  let found = 0
+  for (const [index, offset] of [from, to - 1].entries()) {
+    if (offset >= end) continue
+    const record = (await read(offset))?.messages.find((one) => Number(one.offset) === offset)
+    // Compaction has removed it.
+    if (!record) return 'unchecked'
+    if (fingerprint(record) === prints[index]) found++
+  }
+  return /** @type {const} */ (['lost', 'unchecked', 'kept'])[found]
+}
+
+/**
+ * Kept records were written before `epoch`. If the log has a later epoch at their offsets, or ends before them, they are lost.
+ * @param {Book} book @param {number} epoch @param {import('./book.js').Offsets} log @param {Read} read
+ */
+async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
+  if (logEnd < book.keptEnd) book.cut(logEnd)
+  if (highWatermark < book.keptEnd) return
+  const isNew = async (/** @type {number} */ offset) => {
+    const batch = await read(offset)
+    return batch && batch.baseOffset <= offset && batch.leaderEpoch >= epoch
+  }
+  let [low, high] = [logStart, book.keptEnd - 1]
+  if (low <= high && (await isNew(high))) {
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2)
+      if (await isNew(middle)) high = middle
+      else low = middle + 1
+    }
+    book.cut(low)
+  }
+  book.unproven = null
+}
+
+/** @param {Book} book @param {Parameters<typeof audit>[1]} source @returns {Read} */
+function reader(book, source) {
+  const { topic, partition, epoch } = book
+  /** @type {ReturnType<typeof decodeBatches>} */ let batches = []
+  return async (offset) => {
+    if (!batches.some(({ baseOffset, lastOffset }) => baseOffset <= offset && offset <= lastOffset)) {
+      const answer = await source.fetchBatches({
+        topic,
+        partition,
+        offset,
+        maxBytes: READ_BYTES,
+        timeout: READ_TIMEOUT_MS,
+      })
+      batches = decodeBatches(answer.bytes)
+      // A former leader that is cut off still answers, with its old high watermark.
+      const isFormer = !batches.length && offset < (book.log?.highWatermark ?? 0)
+      if (book.epoch !== epoch || isFormer) throw new Error('the leader has changed')
+    }
+    return batches.find(({ lastOffset }) => offset <= lastOffset)
+  }
+}

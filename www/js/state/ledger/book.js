@@ -1,0 +1,168 @@
+// The ledger of one partition. Acknowledged records are *open* at first. Under one leader they are *kept* when its high
+// watermark passes them. An ack does not say which leader gave it, so records that were open around an election are *in
+// doubt*: audit.js looks for them in the new leader's log, and they become kept, *lost* or *unchecked*.
+import { Spans, entry } from './spans.js'
+
+/**
+ * @typedef {import('../../source/receipts.js').Run & { producer: string, acks: number, sentAt: number, at: number }} Open
+ * @typedef {{ logStart: number, highWatermark: number, logEnd: number }} Offsets
+ */
+
+export class Book {
+  /** @type {Set<Open>} */ open = new Set()
+  /** @type {Map<string, { acked: Spans, kept: Spans, lost: Spans, unchecked: number }>} */ producers = new Map()
+  /** @type {Map<string, { delivered: number, seen: Spans, again: Spans }>} */ groups = new Map()
+  /** The last report of each broker that runs. @type {Map<number, Offsets>} */ reports = new Map()
+  /** By group. @type {Map<string, number>} */ commits = new Map()
+  /** The brokers that run and act as leader. A leader that is cut off does not know of its successor. @type {Set<number>} */
+  claimants = new Set()
+  /** The newest leader and its epoch. */ leader = -1
+  epoch = -1
+  /** The first epoch whose log was not yet checked for the kept records. @type {number | null} */ unproven = null
+  #electedAt = 0
+  #resignedAt = 0
+
+  /** @param {string} topic @param {number} partition @param {import('./journal.js').Journal} journal */
+  constructor(topic, partition, journal) {
+    this.topic = topic
+    this.partition = partition
+    this.journal = journal
+  }
+
+  /** The leader's offsets. Undefined without a leader. */
+  get log() {
+    return this.claimants.has(this.leader) ? this.reports.get(this.leader) : undefined
+  }
+
+  get keptEnd() {
+    return Math.max(0, ...[...this.producers.values()].map(({ kept }) => kept.end))
+  }
+
+  /** True while the ledger can't say whether the acknowledged records are in the log. */
+  get isInDoubt() {
+    if (!this.producers.size) return false
+    return !this.log || this.unproven !== null || [...this.open].some((run) => this.doubts(run))
+  }
+
+  /** @param {Open} run */
+  doubts({ acks, sentAt }) {
+    return sentAt <= this.#electedAt || (acks === 1 && (this.claimants.size > 1 || sentAt <= this.#resignedAt))
+  }
+
+  /** The number of a producer's open records that the present leader has acknowledged. @param {string} producer */
+  appended(producer) {
+    let count = 0
+    if (this.log)
+      for (const run of this.open) if (run.producer === producer && !this.doubts(run)) count += run.to - run.from
+    return count
+  }
+
+  /** @param {string} producer */
+  of(producer) {
+    return entry(this.producers, producer, () => ({
+      acked: new Spans(),
+      kept: new Spans(),
+      lost: new Spans(),
+      unchecked: 0,
+    }))
+  }
+
+  /** @param {number} broker @param {string} role @param {number} epoch */
+  role(broker, role, epoch) {
+    if (role === 'leader') this.claimants.add(broker)
+    else if (this.claimants.delete(broker)) this.#resignedAt = Date.now()
+    if (role !== 'leader' || epoch <= this.epoch) return
+    if (this.epoch >= 0) this.#electedAt = Date.now()
+    if (this.keptEnd) this.unproven ??= epoch
+    this.leader = broker
+    this.epoch = epoch
+  }
+
+  /** @param {number} broker */
+  ended(broker) {
+    this.role(broker, 'offline', -1)
+    this.reports.delete(broker)
+  }
+
+  /** @param {number} who @param {Offsets} now @param {number} at */
+  progressed(who, now, at) {
+    const before = this.reports.get(who) ?? now
+    const leads = this.claimants.has(who)
+    this.reports.set(who, now)
+    this.step({
+      kind: leads ? 'appended' : 'copied',
+      who,
+      from: Math.max(before.logEnd, now.logStart),
+      to: now.logEnd,
+      at,
+    })
+    if (leads) this.step({ kind: 'watermark', who, from: before.highWatermark, to: now.highWatermark, at })
+  }
+
+  /** @param {number} who @param {number} to the new log end offset @param {number} end the former one @param {number} at */
+  truncated(who, to, end, at) {
+    const before = this.reports.get(who)
+    if (before) this.reports.set(who, { ...before, logEnd: to })
+    this.step({ kind: 'truncated', who, from: to, to: end, at })
+  }
+
+  /** @param {Open} run */
+  acked(run) {
+    const { producer: who, from, to, sentAt, at } = run
+    this.open.add(run)
+    this.of(who).acked.add(from, to)
+    this.step({ kind: 'sent', who, from, to, at: sentAt })
+    this.step({ kind: 'acked', who, from, to, at })
+  }
+
+  /** @param {string} who @param {{ group: string, from: number, to: number, at: number }} receipt */
+  delivered(who, { group, from, to, at }) {
+    const own = entry(this.groups, group, () => ({ delivered: 0, seen: new Spans(), again: new Spans() }))
+    own.delivered += to - from
+    for (const known of own.seen.unite(from, to)) own.again.add(known.from, known.to)
+    this.step({ kind: 'delivered', who, group, from, to, at })
+  }
+
+  /** @param {string} who a group @param {number} to @param {number} at */
+  committed(who, to, at) {
+    // A coordinator that starts reports old commits, too.
+    const from = this.commits.get(who) ?? this.groups.get(who)?.seen.list[0]?.from ?? to
+    this.commits.set(who, to)
+    this.step({ kind: 'committed', who, from, to, at })
+  }
+
+  /** Keeps the records that are committed and not in doubt. */
+  settle() {
+    const { log } = this
+    if (!log || this.unproven !== null) return
+    for (const run of this.open) if (run.to <= log.highWatermark && !this.doubts(run)) this.close(run, 'kept')
+  }
+
+  /** @param {Open} run @param {'kept' | 'lost' | 'unchecked'} fate */
+  close(run, fate) {
+    const { producer: who, from, to } = run
+    if (!this.open.delete(run)) return
+    if (fate === 'unchecked') this.of(who).unchecked += to - from
+    else this.of(who)[fate].add(from, to)
+    if (fate === 'lost') this.step({ kind: 'lost', who, from, to, at: Date.now() })
+  }
+
+  /** The leader lacks the committed records from this offset on, as after an unclean election. @param {number} offset */
+  cut(offset) {
+    for (const [who, own] of this.producers) {
+      const { removed, unsure } = own.kept.cut(offset)
+      own.unchecked += unsure
+      for (const { from, to, count } of removed) {
+        own.lost.add(from, to, count)
+        if (count === to - from) this.step({ kind: 'lost', who, from, to, at: Date.now() })
+      }
+    }
+    // Other records get these offsets.
+    for (const { seen } of this.groups.values()) seen.cut(offset)
+  }
+
+  /** @param {Omit<import('./journal.js').Step, 'book'>} step */
+  step(step) {
+    this.journal.add({ book: this, ...step })
+  }
+}

@@ -1,0 +1,147 @@
+// The ledger of the live cluster: the receipts of this page's clients beside the brokers' reports. It goes on during a
+// pause, begins anew with each load of the page, and forgets a topic that is deleted.
+import { audit } from './audit.js'
+import { Book } from './book.js'
+import { Journal } from './journal.js'
+import { entry } from './spans.js'
+
+/**
+ * What a producer has sent to a topic. `acks`: of its last send; `unplaced`: acknowledged, at offsets that are unknown.
+ * @typedef {{ sent: number, acked: number, failed: number, unplaced: number, acks: number }} Account
+ */
+
+const SETTLE_EVERY_MS = 250
+/** The most open runs in all partitions. Further ones are counted as unchecked. */
+const OPEN_MAX = 50_000
+
+export class LiveLedger {
+  /** @type {Map<string, { books: Map<number, Book>, accounts: Map<string, Account> }>} */ topics = new Map()
+  journal = new Journal()
+  since = Date.now()
+  #source
+  #open = 0
+  #isAuditing = false
+
+  /** @param {import('../../source/cluster-source.js').ClusterSource} source */
+  constructor(source) {
+    this.#source = source
+    this.#take()
+    source.subscribe((event) => this.#heard(event))
+    source.onReceipt?.((client, receipt) => this.note(client, receipt))
+    setInterval(() => this.#settle(), SETTLE_EVERY_MS)
+  }
+
+  /** @param {string} [topic] all topics without it */
+  books(topic) {
+    return [...this.topics].flatMap(([name, { books }]) => (name === (topic ?? name) ? [...books.values()] : []))
+  }
+
+  /** By producer. @param {string} topic @returns {Map<string, Account>} */
+  accounts(topic) {
+    return this.topics.get(topic)?.accounts ?? new Map()
+  }
+
+  /** What can be said of the acknowledged records of a topic. @param {string} topic */
+  verdict(topic) {
+    const books = this.books(topic)
+    const sums = { acked: 0, lost: 0, unchecked: 0, inDoubt: books.filter((book) => book.isInDoubt).length }
+    for (const { acked, unplaced } of this.accounts(topic).values()) {
+      sums.acked += acked
+      sums.unchecked += unplaced
+    }
+    for (const { lost, unchecked } of books.flatMap(({ producers }) => [...producers.values()])) {
+      sums.lost += lost.count
+      sums.unchecked += unchecked
+    }
+    return { ...sums, isAllKept: sums.acked > 0 && !sums.lost && !sums.unchecked && !sums.inDoubt }
+  }
+
+  /** @param {string} client @param {import('../../source/receipts.js').Receipt} receipt */
+  note(client, receipt) {
+    const { topic, at } = receipt
+    if (receipt.kind === 'delivered') return this.#book(topic, receipt.partition).delivered(client, receipt)
+    const { kind, count, acks } = receipt
+    const account = entry(this.#topic(topic).accounts, client, () => ({
+      sent: 0,
+      acked: 0,
+      failed: 0,
+      unplaced: 0,
+      acks,
+    }))
+    account[kind] += count
+    account.acks = acks
+    if (receipt.kind !== 'acked') return
+    account.unplaced += count
+    for (const run of receipt.runs) {
+      if (this.#open++ >= OPEN_MAX) break
+      account.unplaced -= run.to - run.from
+      this.#book(topic, run.partition).acked({ ...run, producer: client, acks, sentAt: receipt.sentAt, at })
+    }
+  }
+
+  /** @param {string} topic */
+  #topic(topic) {
+    return entry(this.topics, topic, () => ({ books: new Map(), accounts: new Map() }))
+  }
+
+  /** @param {string} topic @param {number} partition @returns {Book} */
+  #book(topic, partition) {
+    return entry(this.#topic(topic).books, partition, () => new Book(topic, partition, this.journal))
+  }
+
+  #take() {
+    const { topics, brokers } = this.#source.snapshot()
+    for (const [topic, partitions] of topics) {
+      if (topic.startsWith('__')) continue
+      partitions.forEach(({ progress }, partition) => {
+        for (const [id, { state }] of brokers) {
+          if (!progress[id] || hasEnded(state)) continue
+          this.#book(topic, partition).role(id, progress[id].role, progress[id].leaderEpoch)
+          this.#book(topic, partition).reports.set(id, progress[id])
+        }
+      })
+    }
+  }
+
+  /** @param {any} event */
+  #heard(event) {
+    const { type, broker, topic, partition, at } = event
+    if (topic?.startsWith('__')) return
+    const book = () => this.#book(topic, partition)
+    switch (type) {
+      case 'partitionProgress':
+        return book().progressed(broker, event, at)
+      case 'partitionRole':
+        return book().role(broker, event.role, event.leaderEpoch)
+      case 'truncated':
+        return book().truncated(broker, event.to, event.from, at)
+      case 'offsetsCommitted':
+        return book().committed(event.group, event.offset, at)
+      case 'sharedRecords':
+        return book().committed(event.group, event.start, at)
+      case 'topicDeleted':
+        return void this.topics.delete(topic)
+      case 'workerState':
+        if (hasEnded(event.facts.state)) for (const one of this.books()) one.ended(broker)
+        return
+      case 'ownerGone':
+        for (const one of this.books()) for (const id of one.reports.keys()) one.ended(id)
+        return
+      case 'ownerChanged':
+        return this.#take()
+    }
+  }
+
+  async #settle() {
+    const books = this.books()
+    for (const book of books) book.settle()
+    this.#open = books.reduce((sum, { open }) => sum + open.size, 0)
+    if (this.#isAuditing) return
+    this.#isAuditing = true
+    // After a failure the partition stays in doubt, which the page says, and is read again.
+    for (const book of books) if (book.isInDoubt) await audit(book, this.#source).catch(() => {})
+    this.#isAuditing = false
+  }
+}
+
+const hasEnded = (/** @type {string} */ state) => state === 'crashed' || state === 'stopped'

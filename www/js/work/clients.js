@@ -1,0 +1,82 @@
+// The clients that this page runs on a topic, all in one shape, with what a person can do to them.
+import * as generators from './generators.js'
+import * as members from './members.js'
+import { SLOWER, senders } from './sender.js'
+
+/**
+ * @typedef {object} Own
+ * @property {string} name as in the ledger
+ * @property {string | null} group null for a producer
+ * @property {string} state
+ * @property {boolean} isSlow
+ * @property {Record<'start' | 'stop' | 'crash' | 'slow' | 'fast', () => unknown>} actions
+ * @property {string | null} [hindrance] the error because of which a producer tries again
+ * @property {number} [acks]
+ * @property {number} [read]
+ * @property {number[]} [partitions]
+ */
+
+/** The pace of a slowed member that had no limit, in records per second. */
+const SLOW_PER_SECOND = 2
+/** The pace of a worker before it was slowed. @type {WeakMap<object, number>} */
+const paces = new WeakMap()
+
+/** @param {string} topic @returns {Own[]} */
+export function clientsOf(topic) {
+  return [
+    ...[...senders].filter((sender) => sender.topic === topic).map(ofSender),
+    ...generators
+      .list()
+      .filter(({ spec }) => spec.topic === topic)
+      .map((entry) => ({
+        ...ofWorker(entry, generators, 'rate', Math.ceil(entry.spec.rate / SLOWER)),
+        name: entry.id,
+        group: null,
+        acks: entry.spec.acks,
+        hindrance: entry.state === 'running' ? entry.figures?.waiting?.error : null,
+      })),
+    ...members
+      .list()
+      .filter(({ spec }) => spec.topics.includes(topic))
+      .map((entry) => ({
+        ...ofWorker(entry, members, 'perSecond', entry.spec.perSecond / SLOWER || SLOW_PER_SECOND),
+        name: entry.spec.clientId,
+        group: entry.spec.group,
+        read: entry.figures?.read ?? 0,
+        partitions: (entry.state === 'running' && entry.assignment[topic]) || [],
+      })),
+  ]
+}
+
+/** @param {import('./sender.js').Sender} sender @returns {Own} */
+function ofSender(sender) {
+  const { name, state, isSlow } = sender
+  const actions = {
+    start: () => sender.start(),
+    stop: () => sender.end('stopped'),
+    crash: () => sender.end('crashed'),
+    slow: () => (sender.isSlow = true),
+    fast: () => (sender.isSlow = false),
+  }
+  return { name, group: null, state, isSlow, actions, hindrance: sender.waiting()?.error }
+}
+
+/** @param {any} entry @param {typeof generators | typeof members} crew @param {string} field its pace in the spec @param {number} slow */
+function ofWorker(entry, crew, field, slow) {
+  const { id, spec, state } = entry
+  const usual = paces.get(entry) ?? spec[field]
+  const actions = {
+    start: () => crew.start({ ...spec, [field]: usual }, id),
+    stop: () => crew.stop(id),
+    crash: () => crew.crash(id),
+    slow() {
+      paces.set(entry, usual)
+      crew.pace(id, slow)
+    },
+    fast() {
+      paces.delete(entry)
+      crew.pace(id, usual)
+    },
+  }
+  return { state, isSlow: usual !== spec[field], actions }
+}
