@@ -41,7 +41,7 @@ test('the first visit can be gone as it is written', { timeout: 360_000 }, async
   await says(
     page,
     '[data-election]',
-    /the controller elected broker \d as leader of coffee-orders-0, in epoch \d+.*new ones keep coming/,
+    /the controller elected broker \d as leader of coffee-orders-0, in epoch \d+.*No acknowledged order is lost/,
   )
   await page.getByRole('button', { name: /^Start broker \d again$/ }).click()
   await until(

@@ -1,9 +1,11 @@
 // English. ko.js has the same keys with the same parameters; tests/browser/i18n.test.mjs checks it. A language is one
 // file, so that a translator has all of it and nothing else.
 import lab from './lab/en.js'
+import live from './live/en.js'
 
 export default {
   ...lab,
+  ...live,
   'shell.title': 'tabmq: a Kafka-compatible cluster in this tab',
   'shell.skip': 'Skip to the content',
   'shell.cluster': 'Cluster',
@@ -272,7 +274,7 @@ export default {
   'demo.waiting': 'Broker {killed}, the leader of {place}, is down. The controller notices when its heartbeats stop.',
   'demo.delay': 'No order has been acked for {took}.',
   'demo.election':
-    'Broker {killed} crashed. After {after} the controller elected broker {leader} as leader of {place}, in epoch {epoch}. No acknowledged order is lost, and new ones keep coming.',
+    'Broker {killed} crashed. After {after} the controller elected broker {leader} as leader of {place}, in epoch {epoch}.',
   'demo.restart': 'Start broker {id} again',
   'demo.stop': 'Stop the demo',
   'demo.start': 'Start the demo',

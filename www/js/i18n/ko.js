@@ -1,9 +1,11 @@
 // 한국어. 카프카의 용어는 그대로 두고, 처음 나오는 곳에 우리말 표기를 함께 적는다. 키는 en.js와 같다.
 // 한 언어는 한 파일이다. 옮기는 사람이 전체를 한 곳에서 본다.
 import lab from './lab/ko.js'
+import live from './live/ko.js'
 
 export default {
   ...lab,
+  ...live,
   'shell.title': 'tabmq: 이 탭 안에서 돌아가는 카프카 호환 클러스터',
   'shell.skip': '본문으로 건너뛰기',
   'shell.cluster': '클러스터',
@@ -261,7 +263,7 @@ export default {
   'demo.waiting': '{place} 파티션의 리더(브로커 {killed})가 중단되었습니다. 컨트롤러는 하트비트가 끊겨야 알아챕니다.',
   'demo.delay': '{took} 동안 응답(ack)을 받은 주문이 없습니다.',
   'demo.election':
-    '브로커 {killed} 중단. {after} 뒤에 컨트롤러가 {place} 파티션의 새 리더를 선출했습니다: 브로커 {leader}(에포크 {epoch}). 응답(ack)을 받은 주문은 하나도 사라지지 않았고, 새 주문도 계속 들어옵니다.',
+    '브로커 {killed} 중단. {after} 뒤에 컨트롤러가 {place} 파티션의 새 리더를 선출했습니다: 브로커 {leader}(에포크 {epoch}).',
   'demo.restart': '브로커 {id} 다시 시작',
   'demo.stop': '데모 중지',
   'demo.start': '데모 시작',

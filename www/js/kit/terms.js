@@ -24,6 +24,10 @@ export const lessonOf = (id) => `#/lessons/${/** @type {Record<string, string>} 
 export const term = (id, words) =>
   Object.hasOwn(en, id) ? html`<tabmq-term .term=${id} .words=${words}></tabmq-term>` : words
 
+/** A line with the terms of a form or a table, whose labels and sorting buttons can't hold a button. @param {string[]} ids */
+export const termLine = (...ids) =>
+  html`<p class="hint term-line">${t('terms.here')} ${ids.map((id) => term(id, glossary()[id].name))}</p>`
+
 /** @param {string} text */
 export function withTerms(text) {
   const parts = text.split(/\[\[(.+?)\]\]/)

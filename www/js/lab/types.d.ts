@@ -13,7 +13,7 @@ export type Script = {
 
 /** A broker's id, or a client's name. */
 export type Node = number | string
-export type Process = 'running' | 'frozen' | 'stopping' | 'stopped' | 'crashed' | 'removed'
+export type Process = 'starting' | 'failed' | 'running' | 'frozen' | 'stopping' | 'stopped' | 'crashed' | 'removed'
 export type Fate = 'waiting' | 'acked' | 'unconfirmed' | 'failed' | 'lost' | 'missing'
 export type Place = { topic: string; partition: number; offset: number }
 
@@ -42,6 +42,8 @@ export interface Clock {
 }
 
 export interface Scene {
+  /** Of the live cluster, whose records have offsets but no numbers. */
+  isLive?: boolean
   brokers: Broker[]
   /** Only directions with a fault. */
   links: { from: number; to: number; cut: boolean; held: boolean; delayMs: number; lossPercent: number }[]
@@ -79,6 +81,11 @@ export interface Cell {
 }
 
 export interface Client {
+  /** Stands for the name in selections and flights, where names are not unique. */
+  id?: string
+  remark?: string
+  /** Only its name and group are known. */
+  isForeign?: boolean
   name: string
   topic: string
   /** Null for a producer. */

@@ -1,6 +1,7 @@
 // The cluster: brokers on a ring, the links between them, and what just happened.
 import { html } from 'lit'
 import { useStyles } from '../../kit/styles.js'
+import { withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { app } from '../../app.js'
 import { toast } from '../../kit/toasts.js'
@@ -10,6 +11,7 @@ import { explain, t } from '../../i18n/index.js'
 import './ring.js'
 import './link-panel.js'
 import './story.js'
+import '../live/live.js'
 import '../storage.js'
 import '../timeline.js'
 
@@ -42,10 +44,13 @@ class Cluster extends View {
       ${voters.length % 2 === 0 ? html`<p class="hint-box" data-even-voters>${evenVoters(voters.length)}</p>` : ''}
       <div class="cluster-layout">
         ${app.source.isLab ? '' : html`<tabmq-story></tabmq-story>`}
-        <tabmq-ring
-          .pointed=${kind === 'broker' ? Number(ids[0]) : null}
-          .link=${kind === 'link' ? ids.map(Number) : null}
-        ></tabmq-ring>
+        <div class="cluster-main">
+          <tabmq-ring
+            .pointed=${kind === 'broker' ? Number(ids[0]) : null}
+            .link=${kind === 'link' ? ids.map(Number) : null}
+          ></tabmq-ring>
+          ${app.ledger ? html`<tabmq-live></tabmq-live>` : ''}
+        </div>
         <div class="side">
           ${kind === 'link' && ids.length === 2 ? html`<tabmq-link-panel .ends=${ids.map(Number)}></tabmq-link-panel>` : ''}
           <section class="panel">
@@ -86,13 +91,15 @@ function quorumInWords() {
   // The notice above every view reports it in that case.
   if (spare < 0) return ''
   if (voters.length === 1) return t('cluster.quorum.alone')
-  return spare === 0 ? html`<b class="warn">${t('cluster.quorum.last', facts)}</b>` : t('cluster.quorum', facts)
+  return spare === 0
+    ? html`<b class="warn">${withTerms(t('cluster.quorum.last', facts))}</b>`
+    : withTerms(t('cluster.quorum', facts))
 }
 
 function controllerInWords() {
   const { sources } = app.store
   const { controller, epoch, spare } = sources.quorum()
-  if (controller !== null) return t('cluster.controller', { id: controller, epoch })
+  if (controller !== null) return withTerms(t('cluster.controller', { id: controller, epoch }))
   return html`<b class="bad">${t(spare < 0 ? 'cluster.noMajority' : 'cluster.noController')}</b>`
 }
 

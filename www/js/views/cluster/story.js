@@ -20,6 +20,7 @@ class Story extends View {
     return html`<section class="panel story" aria-label=${t('demo.title')} data-demo=${demo.state}>
       ${demo.state === 'running' ? this.#running() : this.#idle()}
       ${demo.failure ? html`<p class="note bad" role="alert">${demo.failure}</p>` : ''}
+      <p><a href="#/lessons">${t('demo.lessons')}</a></p>
     </section>`
   }
 
@@ -67,6 +68,7 @@ class Story extends View {
                       })
                     : t('demo.waiting', { killed, place: `${demo.topic}-0` })
                 }
+                ${election ? verdict() : ''}
               </p>`
       }
       <div class="row">
@@ -92,3 +94,10 @@ class Story extends View {
   }
 }
 customElements.define('tabmq-story', Story)
+
+/** What the ledger says of the orders. Nothing while it does not know. */
+function verdict() {
+  const { lost, isAllKept } = app.ledger?.verdict(app.demo.topic) ?? {}
+  if (lost) return html`<b class="bad">${t('demo.lost', { count: lost })}</b>`
+  return isAllKept ? t('demo.kept') : ''
+}

@@ -2,6 +2,7 @@
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { useStyles } from '../../kit/styles.js'
+import { termLine } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { confirm } from '../../kit/dialog.js'
 import { copyAs, emptyState } from '../../kit/parts.js'
@@ -112,6 +113,7 @@ class Group extends View {
       </div>
       <section class="panel">
         <h2>${t('groups.members')}</h2>
+        ${shares ? termLine('shareGroup', 'deadLetter') : termLine('assignment', 'rebalance', 'generation', 'coordinator')}
         <div class="workers">
           ${repeat(
             this.#cards(here, members),
@@ -137,6 +139,7 @@ class Group extends View {
       <div class="group-layout">
         <section class="panel">
           <h2>${t('groups.lag')}</h2>
+          ${termLine('lag', 'commit', 'highWatermark')}
           <tabmq-lag .group=${group} .owners=${this.described.of === group ? this.described.owners : null}></tabmq-lag>
         </section>
         <div class="side">

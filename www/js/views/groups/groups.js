@@ -2,6 +2,7 @@
 // (`#/groups/readers`).
 import { html } from 'lit'
 import { useStyles } from '../../kit/styles.js'
+import { withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
@@ -51,7 +52,7 @@ class Groups extends View {
     const rows = groupsNow(here)
     return html`<div class="head">
         <h1>${t('groups.title')}</h1>
-        <p class="lead">${t('groups.lead')}</p>
+        <p class="lead">${withTerms(t('groups.lead'))}</p>
       </div>
       <div class="kinds">
         ${KINDS.map(

@@ -9,16 +9,14 @@ import { figureName, laneClass } from './words.js'
  */
 
 /** Figures that are shown although they are 0. */
-const ALWAYS = ['sent', 'acked', 'inLog', 'lost', 'delivered', 'deliveredAgain', 'lag']
+const ALWAYS = ['sent', 'acked', 'inLog', 'reachedLog', 'offsetsInLog', 'lost', 'delivered', 'deliveredAgain', 'lag']
 const HARMS = ['lost', 'missing', 'failed', 'duplicates', 'processedAgain', 'skipped']
 
-/** @param {Ledger} ledger */
-export function ledgerView(ledger) {
+/** @param {Ledger} ledger @param {unknown} [verdict] of a ledger that does not know enough for the usual one */
+export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
   const rows = (/** @type {keyof Ledger} */ part) =>
     ledger[part].map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
-  return html`<div class="ledger">
-    ${ledgerVerdict(ledger)} ${rows('producers')} ${rows('topics')} ${rows('groups')}
-  </div>`
+  return html`<div class="ledger">${verdict} ${rows('producers')} ${rows('topics')} ${rows('groups')}</div>`
 }
 
 /** The one place that may say that nothing acknowledged is lost. @param {Ledger} ledger */

@@ -22,6 +22,8 @@ useStyles('./picture.css', import.meta.url)
 
 /** The width of a record in a lane, with the gap, in px. */
 const CELL_PX = 38
+/** The most partitions that are named on a member. */
+const CHIPS_MAX = 6
 /** @type {Record<string, string>} */
 const SIGNS = { commit: '✓', abort: '✕', poison: '!', tombstone: '∅' }
 /** @type {Record<string, string>} */
@@ -81,19 +83,36 @@ class Picture extends View {
   }
 
   /** @param {Client} client */
-  #client({ name, state, group, done, acks, fates = {}, hindrance, partitions, working }) {
+  #client({
+    name,
+    id = name,
+    remark,
+    isForeign,
+    state,
+    group,
+    done,
+    acks,
+    fates = {},
+    hindrance,
+    partitions,
+    working,
+  }) {
     const counts = Object.entries(fates).filter(([fate]) => fate !== 'acked' && TONES[fate])
     if (acks !== 0) counts.unshift(['acked', (fates.acked ?? 0) + (fates.lost ?? 0)])
-    const own = partitions.map((index) => html`<i class="pic-chip ${laneClass(index)}">P${index}</i>`)
+    const own = partitions
+      .slice(0, CHIPS_MAX)
+      .map((index) => html`<i class="pic-chip ${laneClass(index)}">P${index}</i>`)
+    if (partitions.length > CHIPS_MAX) own.push(html`<small>+${partitions.length - CHIPS_MAX}</small>`)
     return html`<button
       type="button"
       class="pic-client ${state}"
-      data-node=${name}
-      @click=${this.#picks({ kind: 'client', name })}
+      data-node=${id}
+      @click=${this.#picks({ kind: 'client', name: id })}
     >
       <span
         ><b>${name}</b> ${group === null ? html`<small>acks=${acks === -1 ? 'all' : acks}</small>` : own}
-        ${state === 'running' ? (group === null || own.length ? '' : html`<small>${t('lab.idle')}</small>`) : html`<em>${t(`lab.state.${state}`)}</em>`}</span
+        ${remark ? html`<small class="warn">${remark}</small>` : ''}
+        ${state === 'running' ? (group === null || own.length || isForeign ? '' : html`<small>${t('lab.idle')}</small>`) : html`<em>${t(`lab.state.${state}`)}</em>`}</span
       >
       ${
         group === null
@@ -103,7 +122,7 @@ class Picture extends View {
               ${hindrance ? html`<small class="bad">${hindrance}</small>` : ''}</span
             >`
           : html`<span
-              ><small>${t('lab.count.processed', { count: done })}</small>
+              ><small>${isForeign ? '' : t('lab.count.processed', { count: done })}</small>
               <small class="pic-working">${working === null ? '' : `▸ #${working}`}</small></span
             >`
       }
@@ -152,12 +171,13 @@ class Picture extends View {
         tabindex="-1"
         @click=${this.#picks({ kind: 'partition', topic, partition })}
       >
-        <b>${partitionName(known)}</b> <small>${t(`lab.role.${role}`)}</small>
+        <b>${this.scene.isLive ? `P${partition}` : partitionName(known)}</b> <small>${t(`lab.role.${role}`)}</small>
       </button>
       <div class="pic-cells">
         ${repeat(
           replica.cells,
-          ({ offset }) => offset,
+          // Live lanes may have all new records at each drawing, so their elements are used again.
+          ({ offset }, index) => (this.scene.isLive ? index : offset),
           (cell) => this.#cell(known, cell),
         )}
         ${replica.segments.filter((base) => base > first).map((base) => html`<i class="pic-segment" ${at(known, base)}></i>`)}
@@ -184,7 +204,7 @@ class Picture extends View {
       ${at(known, offset)}
       @click=${this.#picks({ kind: 'record', id: record })}
     >
-      <small>${offset} ${key}</small>${SIGNS[content] ?? '#'}${number}
+      ${this.scene.isLive ? String(offset).slice(-4) : html`<small>${offset} ${key}</small>${SIGNS[content] ?? '#'}${number}`}
     </button>`
   }
 
@@ -199,7 +219,9 @@ class Picture extends View {
     return html`<ul class="pic-legend lane-0">
       <li>
         <i class="pic-cell committed"></i
-        ><span>${t('lab.legend.record')} ${term('offset', t('lab.legend.offset'))}</span>
+        ><span
+          >${t(this.scene.isLive ? 'live.legend' : 'lab.legend.record')} ${term('offset', t('lab.legend.offset'))}</span
+        >
       </li>
       ${sample('pending')} ${rare.filter((state) => seen.has(state)).map(sample)}
       <li><i class="pic-watermark"></i>${term('highWatermark', t('lab.figure.highWatermark'))}</li>

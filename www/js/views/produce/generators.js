@@ -2,6 +2,7 @@
 import { html, nothing } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { useStyles } from '../../kit/styles.js'
+import { termLine } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
 import { copyAs } from '../../kit/parts.js'
@@ -113,6 +114,7 @@ class Generators extends View {
     return html`<section class="panel">
       <h2>${t('produce.generators')}</h2>
       <p class="hint">${t('produce.generatorsHint')}</p>
+      ${termLine('acks', 'key', 'batch', 'linger', 'idempotence')}
       <div class="row presets" role="group" aria-label=${t('produce.presets')}>
         ${Object.keys(PRESETS).map((name) => html`<button type="button" data-preset=${name} @click=${() => this.#preset(name)}>${t(`produce.preset.${name}`)}</button>`)}
       </div>

@@ -1,6 +1,7 @@
 // Produce: single records, generators, and files.
 import { html } from 'lit'
 import { useStyles } from '../../kit/styles.js'
+import { withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { t } from '../../i18n/index.js'
 import './by-hand.js'
@@ -25,7 +26,7 @@ class Produce extends View {
   render() {
     return html`<div class="head">
         <h1>${t('produce.title')}</h1>
-        <p class="lead">${t('produce.lead')}</p>
+        <p class="lead">${withTerms(t('produce.lead'))}</p>
       </div>
       <div class="produce-layout">
         <tabmq-by-hand .chosen=${this.query.get('topic') ?? ''}></tabmq-by-hand>

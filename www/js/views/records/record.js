@@ -6,10 +6,12 @@ import { bytes, dateTime, explain, number, t } from '../../i18n/index.js'
 import { inspectBatch } from '../../../sdk/index.js'
 import { SHOWN_BYTES, forms, shown } from './bytes.js'
 import { coordinatorEpochOf, markerOf } from './control.js'
+import { app } from '../../app.js'
+import '../live/trace.js'
 import './hex.js'
 
 class RecordView extends View {
-  static properties = { row: { attribute: false }, chosen: { state: true }, bytesOpen: { state: true } }
+  static properties = { topic: {}, row: { attribute: false }, chosen: { state: true }, bytesOpen: { state: true } }
   /**
    * The last batch that was shown, decoded.
    * @type {{ raw: Uint8Array, inspected: import('../../../sdk/index.js').InspectedBatch | null, failure: string } |
@@ -21,6 +23,7 @@ class RecordView extends View {
     super()
     /** @type {import('./cache.js').Row | null} */ this.row = null
     /** The user's choice of how to show the key and the value. @type {Record<string, string>} */ this.chosen = {}
+    this.topic = ''
     this.bytesOpen = false
   }
 
@@ -75,7 +78,15 @@ class RecordView extends View {
       >
         <summary>${t('records.bytes', { size: { bytes: raw.length } })}</summary>
         ${this.bytesOpen ? this.#bytes(batch, raw, offset) : ''}
-      </details>`
+      </details>
+      ${
+        app.ledger && !this.topic.startsWith('__')
+          ? html`<section class="record-part">
+              <h3>${t('live.trace')}</h3>
+              <tabmq-live-trace .topic=${this.topic} .partition=${partition} .offset=${offset}></tabmq-live-trace>
+            </section>`
+          : ''
+      }`
   }
 
   /** @param {string} name @param {string} label @param {Uint8Array | null} data */

@@ -272,7 +272,7 @@ class Records extends View {
                   ${unreadable(this.topic, (index) => this.partition === ALL || String(index) === this.partition)}
                   ${this.#list()}
                 </section>
-                ${this.picked ? html`<section class="panel record-panel" aria-label=${t('records.oneRecord')}><tabmq-record .row=${this.picked} @close=${() => this.#close()}></tabmq-record></section>` : ''}
+                ${this.picked ? html`<section class="panel record-panel" aria-label=${t('records.oneRecord')}><tabmq-record .topic=${this.topic} .row=${this.picked} @close=${() => this.#close()}></tabmq-record></section>` : ''}
               </div>`
       }`
   }

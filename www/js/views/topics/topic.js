@@ -1,5 +1,6 @@
 // One topic: each partition drawn to scale with its readers, its replicas and its configs, and actions on the topic.
 import { html, nothing } from 'lit'
+import { term, termLine } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
 import { Job } from '../../kit/job.js'
@@ -150,6 +151,7 @@ class Topic extends View {
           <h2>${t('topics.partitions')}</h2>
           ${legend()}
         </div>
+        ${termLine('partition', 'leader', 'leaderEpoch', 'replica', 'isr')}
         <div class="partitions">
           ${partitions.map((partition, index) => this.#partition(topic, partition, index, colours, partitions.length))}
         </div>
@@ -166,6 +168,8 @@ class Topic extends View {
     const replica = leading(partition)
     const { logStart, lastStable, highWatermark, logEnd } = replica
     const readers = readersOf(topic, index, partition)
+    // Only the first partition explains its terms, so that they are few stops for the Tab key.
+    const explained = (/** @type {string} */ id, /** @type {string} */ words) => (index ? words : term(id, words))
     const wanted = this.query.get('partition')
     const open = this.opened.get(index) ?? (count <= OPEN_MAX || wanted === String(index))
     return html`<article
@@ -195,11 +199,11 @@ class Topic extends View {
           <dd data-log-start>${number(logStart)}</dd>
         </div>
         <div>
-          <dt>${t('topics.lastStable')}</dt>
+          <dt>${explained('lastStableOffset', t('topics.lastStable'))}</dt>
           <dd data-last-stable>${number(lastStable)}</dd>
         </div>
         <div>
-          <dt>${t('topics.highWatermark')}</dt>
+          <dt>${explained('highWatermark', t('topics.highWatermark'))}</dt>
           <dd data-high-watermark>${number(highWatermark)}</dd>
         </div>
         ${unlessKafka(
@@ -208,7 +212,7 @@ class Topic extends View {
               <dd data-log-end>${number(logEnd)}</dd>
             </div>
             <div>
-              <dt>${t('topics.segments')}</dt>
+              <dt>${explained('segment', t('topics.segments'))}</dt>
               <dd data-segments>${number(replica.segments.length)}</dd>
             </div>`,
         )}

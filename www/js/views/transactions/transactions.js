@@ -1,6 +1,7 @@
 // Transactions: the state of each transactional id, those that hang in a partition, and a form that begins one.
 import { html } from 'lit'
 import { useStyles } from '../../kit/styles.js'
+import { termLine, withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { confirm } from '../../kit/dialog.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
@@ -46,7 +47,7 @@ class Transactions extends View {
   render() {
     return html`<div class="head">
         <h1>${t('transactions.title')}</h1>
-        <p class="lead">${t('transactions.lead')}</p>
+        <p class="lead">${withTerms(t('transactions.lead'))}</p>
       </div>
       <section class="panel">
         <div class="row spread">
@@ -65,7 +66,7 @@ class Transactions extends View {
       <section class="panel">
         <h2>${t('transactions.try')}</h2>
         <p class="hint">${t('transactions.tryHint')}</p>
-        ${this.#try()}
+        ${termLine('transaction', 'coordinator', 'lastStableOffset', 'exactlyOnce')} ${this.#try()}
       </section>`
   }
 
