@@ -8,10 +8,10 @@ import { fingerprint } from '../../source/receipts.js'
  *   or the next one
  */
 
-const READ_BYTES = 64 << 10
-const READ_TIMEOUT_MS = 2000
+const READ_BYTES = 256 << 10
+const READ_TIMEOUT_MS = 4000
 /** After this time the next partition has its turn. */
-const TURN_MS = 200
+const TURN_MS = 500
 /** An ack may reach the page before the leader's report of the append, but not by this much. */
 const REPORT_MS = 2000
 

@@ -3,7 +3,7 @@ import { html } from 'lit'
 import { app } from '../../app.js'
 import { t, time } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
-import { endOf, lagOf } from '../../state/lag.js'
+import { lagOf } from '../../state/lag.js'
 import { ledgerView } from '../lab/ledger.js'
 import { partitionName } from '../lab/words.js'
 import { lastKnown } from '../last-known.js'
@@ -32,8 +32,9 @@ export function liveLedger(ledger, topic) {
   const inLog = placed(books, ({ partition }) => {
     const known = partitions[partition]
     if (!known) return undefined
-    const from = (known.progress[known.ledBy ?? -1] ?? Object.values(known.progress)[0])?.logStart ?? 0
-    return { count: Math.max(0, endOf(known) - from), toString: () => `${from}–${endOf(known) - 1}` }
+    const furthest = () => Object.values(known.progress).sort((a, b) => b.logEnd - a.logEnd)[0]
+    const { logStart = 0, logEnd = 0 } = known.progress[known.ledBy ?? -1] ?? furthest() ?? {}
+    return { count: logEnd - logStart, toString: () => `${logStart}–${logEnd - 1}` }
   })
   const topics = [row(topic, { offsetsInLog: inLog, lost: plain(verdict.lost) })]
   const names = [...new Set(books.flatMap((book) => [...book.groups.keys()]))]
