@@ -10,8 +10,8 @@ import { fingerprint } from '../../source/receipts.js'
 
 const READ_BYTES = 256 << 10
 const READ_TIMEOUT_MS = 4000
-/** After this time the next partition has its turn. */
-const TURN_MS = 500
+/** After this many runs the next partition has its turn. */
+const TURN_RUNS = 2000
 /** An ack may reach the page before the leader's report of the append, but not by this much. */
 const REPORT_MS = 2000
 
@@ -26,15 +26,16 @@ export async function audit(book, source) {
   const began = Date.now()
   if (book.unproven !== null) await prove(book, book.unproven, log, read)
   if (book.unproven !== null) return
-  const deadline = Date.now() + TURN_MS
-  for (const run of [...book.open].filter((one) => book.doubts(one))) {
-    if (Date.now() > deadline) return
+  // In the order of offsets, one read serves many runs.
+  const runs = [...book.open].filter((run) => book.doubts(run)).sort((a, b) => a.from - b.from)
+  /** @type {Promise<unknown> | undefined} */ let answer
+  for (const run of runs.slice(0, TURN_RUNS)) {
     if (run.from < log.logStart) book.close(run, 'unchecked')
     else if (run.to <= log.highWatermark) book.close(run, await fateOf(run, Infinity, read))
     else if (run.to > log.logEnd && began - run.at > REPORT_MS) {
       if (run.from >= log.highWatermark && run.from < log.logEnd) continue
       // The report may be old. If the leader answers, its newer reports have come, too.
-      await read(log.highWatermark)
+      await (answer ??= read(log.highWatermark))
       const fate = await fateOf(run, log.logEnd, read)
       if (run.to > (book.log?.logEnd ?? Infinity)) book.close(run, fate)
     }
