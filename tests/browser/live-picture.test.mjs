@@ -101,6 +101,7 @@ test('acknowledged records that a new leader lacks are counted as lost, by offse
   await says(page, '.ledger-verdict', /^Nothing acknowledged is lost/)
   await source('setLink', first, second, { cut: true })
   await send(5, 1)
+  await says(page, figure('risky', 'offsetsInLog'), /^8$/)
   await source('kill', first)
   // Other records take the offsets of the lost ones.
   await send(7, -1)

@@ -31,8 +31,10 @@ export async function audit(book, source) {
   /** @type {Promise<unknown> | undefined} */ let answer
   for (const run of runs.slice(0, TURN_RUNS)) {
     if (run.from < log.logStart) book.close(run, 'unchecked')
-    else if (run.to <= log.highWatermark) book.close(run, await fateOf(run, Infinity, read))
-    else if (run.to > log.logEnd && began - run.at > REPORT_MS) {
+    else if (run.to <= log.highWatermark) {
+      const first = await read(run.from)
+      book.close(run, await fateOf(run, Infinity, read), first?.leaderEpoch)
+    } else if (run.to > log.logEnd && began - run.at > REPORT_MS) {
       if (run.from >= log.highWatermark && run.from < log.logEnd) continue
       // The report may be old. If the leader answers, its newer reports have come, too.
       await (answer ??= read(log.highWatermark))
@@ -56,21 +58,23 @@ async function fateOf({ from, to, prints }, end, read) {
 }
 
 /**
- * Kept records were written before `epoch`. If the log has a later epoch at their offsets, or ends before them, they are lost.
+ * Kept records were written before `epoch`. If the log has another epoch at their offsets, or ends before them, they are lost.
  * @param {Book} book @param {number} epoch @param {import('./book.js').Offsets} log @param {Read} read
  */
 async function prove(book, epoch, { logStart, highWatermark, logEnd }, read) {
   if (logEnd < book.keptEnd) book.cut(logEnd)
   if (highWatermark < book.keptEnd) return
-  const isNew = async (/** @type {number} */ offset) => {
+  const isOther = async (/** @type {number} */ offset) => {
     const batch = await read(offset)
-    return batch && batch.baseOffset <= offset && batch.leaderEpoch >= epoch
+    return (
+      batch && batch.baseOffset <= offset && (batch.leaderEpoch >= epoch || batch.leaderEpoch < book.epochAt(offset))
+    )
   }
   let [low, high] = [logStart, book.keptEnd - 1]
-  if (low <= high && (await isNew(high))) {
+  if (low <= high && (await isOther(high))) {
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
-      if (await isNew(middle)) high = middle
+      if (await isOther(middle)) high = middle
       else low = middle + 1
     }
     book.cut(low)

@@ -8,6 +8,8 @@ import { Spans, entry } from './spans.js'
  * @typedef {{ logStart: number, highWatermark: number, logEnd: number }} Offsets
  */
 
+const EPOCHS_MAX = 32
+
 export class Book {
   /** @type {Set<Open>} */ open = new Set()
   /** @type {Map<string, { acked: Spans, kept: Spans, lost: Spans, unchecked: number }>} */ producers = new Map()
@@ -19,6 +21,8 @@ export class Book {
   /** The newest leader and its epoch. */ leader = -1
   epoch = -1
   /** The first epoch whose log was not yet checked for the kept records. @type {number | null} */ unproven = null
+  /** The lowest kept offset of each of the latest leader epochs. @type {Map<number, number>} */
+  #starts = new Map()
   #electedAt = 0
   #resignedAt = 0
 
@@ -138,13 +142,20 @@ export class Book {
     for (const run of this.open) if (run.to <= log.highWatermark && !this.doubts(run)) this.close(run, 'kept')
   }
 
-  /** @param {Open} run @param {'kept' | 'lost' | 'unchecked'} fate */
-  close(run, fate) {
+  /** @param {Open} run @param {'kept' | 'lost' | 'unchecked'} fate @param {number} epoch in which a kept run was written */
+  close(run, fate, epoch = this.epoch) {
     const { producer: who, from, to } = run
     if (!this.open.delete(run)) return
+    if (fate === 'kept') this.#starts.set(epoch, Math.min(from, this.#starts.get(epoch) ?? from))
+    if (this.#starts.size > EPOCHS_MAX) this.#starts.delete(Math.min(...this.#starts.keys()))
     if (fate === 'unchecked') this.of(who).unchecked += to - from
     else this.of(who)[fate].add(from, to)
     if (fate === 'lost') this.step({ kind: 'lost', who, from, to, at: Date.now() })
+  }
+
+  /** The earliest epoch in which a kept record at an offset can have been written. @param {number} offset */
+  epochAt(offset) {
+    return Math.max(-1, ...[...this.#starts].filter(([, start]) => start <= offset).map(([epoch]) => epoch))
   }
 
   /** The leader lacks the committed records from this offset on, as after an unclean election. @param {number} offset */
@@ -158,6 +169,7 @@ export class Book {
       }
     }
     // Other records get these offsets.
+    for (const [epoch, start] of this.#starts) if (start >= offset) this.#starts.delete(epoch)
     for (const { seen } of this.groups.values()) seen.cut(offset)
   }
 
