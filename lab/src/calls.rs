@@ -85,7 +85,6 @@ enum Call {
     Events {
         from: FactId,
     },
-    Metrics {},
     Peek {
         broker: Broker,
         #[serde(with = "hex")]
@@ -142,11 +141,6 @@ impl Run {
                         .filter(|fact| matches!(fact.what, What::Event { .. } | What::Process { .. }))
                         .collect::<Vec<_>>()
                 )
-            }
-            Call::Metrics {} => {
-                let report =
-                    |id| Some(json!({ "broker": id, "report": self.stage.lab.world.broker(id)?.metrics() }));
-                self.stage.hosts.ids().filter_map(report).collect()
             }
             Call::Peek { broker, frame } => {
                 guests::peek(&self.stage.lab.world, BrokerId(broker.0), frame.into()).map(hex::encode).into()
@@ -302,5 +296,5 @@ fn is_commit(fact: &Fact) -> bool {
 }
 
 fn is_mark(fact: &Fact) -> bool {
-    matches!(fact.what, What::Command { .. } | What::Violation { .. } | What::Lost { acked: 1.., .. })
+    fact.is_order() || matches!(fact.what, What::Violation { .. } | What::Lost { acked: 1.., .. })
 }

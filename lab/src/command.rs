@@ -126,6 +126,9 @@ pub enum Command {
         client: Name,
         ms: Pace,
     },
+    KeepSending {
+        client: Name,
+    },
     LoseAck {
         client: Name,
     },

@@ -9,7 +9,7 @@ use tabmq::protocol::ApiKey;
 use tabmq::time::{Duration, Instant};
 use tabmq::types::{BrokerId, Offset, TopicPartition};
 
-use crate::command::{Name, Timed};
+use crate::command::{Command, Name, Timed};
 
 /// What brokers' clocks show at the start of a run: 2027-01-01, 00:00 UTC.
 const ORIGIN: u64 = 1_798_761_600_000;
@@ -210,11 +210,18 @@ impl Fact {
         }
     }
 
+    /// True for a command that a person gave. The page's other views may send thousands of requests.
+    pub fn is_order(&self) -> bool {
+        let What::Command { command } = &self.what else { return false };
+        !matches!(command.command, Command::Request { .. } | Command::HangUp { .. })
+    }
+
     /// True for what belongs into the story of a run: commands, decisions, and what went wrong.
     pub fn is_notable(&self) -> bool {
         use What::*;
         self.is_decision()
-            || matches!(self.what, Command { .. } | Refused { .. } | Violation { .. } | Lost { .. } | Failed { .. } | Assigned { .. })
+            || self.is_order()
+            || matches!(self.what, Refused { .. } | Violation { .. } | Lost { .. } | Failed { .. } | Assigned { .. })
             // A program that ends by itself has no command that tells of it.
             || (matches!(self.what, Process { .. }) && self.cause.is_none() && self.at >= 0)
     }

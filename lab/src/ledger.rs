@@ -31,7 +31,7 @@ pub struct Ledger {
 pub struct Entry {
     /// `None` for a record that no producer of the Lab sent, such as a dead letter.
     pub producer: Option<Name>,
-    /// Among the records of its producer, from 1. A copy has the number of its original.
+    /// Among the records that were sent to its topic, from 1. A copy has the number of its original.
     pub number: i32,
     pub topic: TopicName,
     pub key: Option<Name>,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::command::{TIME_MAX, Timed};
+use crate::fact::About;
 use crate::figures::{Check, Count, Figure};
 use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require};
 use crate::run::Run;
@@ -60,6 +61,8 @@ struct Step {
     _action: Option<Text>,
     #[serde(rename = "show")]
     _show: Option<Panel>,
+    #[serde(rename = "about")]
+    _about: Option<Vec<About>>,
     ms: Whole<1, 60_000>,
     #[serde(default)]
     commands: Vec<Value>,

@@ -10,6 +10,7 @@ use tabmq::protocol::records::decode_records;
 use tabmq::types::{BrokerId, Offset, TopicPartition};
 
 use crate::actors::{Actor, Spec};
+use crate::command::Name;
 use crate::fact::RecordId;
 use crate::figures::{Figure, Measure};
 use crate::hosts::CUT_PERMILLE;
@@ -38,7 +39,11 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     });
     let partitions =
         stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells, back));
+    let lag =
+        |group: &Name| Figure { measure: Measure::Lag, subject: Some(group.to_string()) }.of(stage).value;
+    let lags: BTreeMap<_, _> = stage.lab.ledger.groups.keys().map(|group| (group, lag(group))).collect();
     json!({
+        "lags": lags,
         "brokers": Value::from_iter(brokers),
         "links": Value::from_iter(links),
         "partitions": Value::from_iter(partitions),
@@ -173,9 +178,8 @@ fn stored(
                 None if matches!(entry.fate(stage.now()), Fate::Lost | Fate::Missing) => "lost",
                 None => "stale",
                 Some(slot) if slot.is_aborted => "aborted",
-                Some(slot) if slot.open.is_some() || record.offset >= known.offsets.high_watermark => {
-                    "pending"
-                }
+                Some(slot) if slot.open.is_some() => "open",
+                Some(_) if record.offset >= known.offsets.high_watermark => "pending",
                 Some(_) => "committed",
             };
             cells.push(json!({

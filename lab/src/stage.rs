@@ -229,6 +229,7 @@ impl Stage {
                 }
             }
             Command::Pace { client, ms } => named(actors, client)?.status.pace_ms = ms.0,
+            Command::KeepSending { client } => named(actors, client)?.status.count = None,
             Command::LoseAck { client } => named(actors, client)?.loses_ack = true,
             Command::CrashClient { client } => named(actors, client)?.change(lab, Process::Crashed)?,
             Command::StopClient { client } => named(actors, client)?.change(lab, Process::Stopping)?,

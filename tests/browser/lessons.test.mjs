@@ -136,11 +136,11 @@ for (const lang of ['en', 'ko']) {
         `#/lessons/unclean-election?step=${steps.length}&run=${runs.findIndex(({ verdict }) => verdict.en.includes('{@lost'))}`,
       )
       await page.locator('.clock-scrubber .violation').last().click()
-      await says(page, '.bench-details', words('lab.fact.violation', 'lab.invariant.history'))
+      await says(page, '.bench-details', words('lab.invariant.history', 'lab.fact.violation'))
     })
 
     await t.test('the editor says where the cluster disagrees, and makes a link and a file', async () => {
-      await visit(page, '#/lessons/edit')
+      await visit(page, '#/lessons/edit?from=acks-1')
       await page.fill('[name=title]', 'Mine <b>')
       await page.click('[data-place="steps[1]"] [data-do=command]')
       await page.selectOption('dialog [name=do]', 'send')

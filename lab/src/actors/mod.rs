@@ -54,14 +54,15 @@ enum Program {
 impl Actor {
     /// An actor that has not started yet.
     pub fn new(spec: Spec) -> Self {
-        let (name, topic, pace) = match &spec {
-            Spec::Producer(spec) => (spec.client.clone(), spec.topic.clone(), spec.every_ms),
-            Spec::Consumer(spec) => (spec.client.clone(), spec.topic.clone(), spec.work_ms),
+        let (name, topic, pace, count) = match &spec {
+            Spec::Producer(spec) => (spec.client.clone(), spec.topic.clone(), spec.every_ms, spec.count),
+            Spec::Consumer(spec) => (spec.client.clone(), spec.topic.clone(), spec.work_ms, None),
         };
         let status = Status {
             state: Process::Stopped,
             pace_ms: pace.0,
             done: 0,
+            count: count.map(|count| count.0),
             partitions: Vec::new(),
             working: None,
         };
@@ -75,7 +76,7 @@ impl Actor {
     /// True while it has records to send, results to wait for, or a record to process.
     pub fn is_busy(&self) -> bool {
         match &self.program {
-            Some(Program::Sender(sender)) => sender.has_more(&self.status) || !sender.outlet.is_idle(),
+            Some(Program::Sender(sender)) => self.status.has_more() || !sender.outlet.is_idle(),
             _ => self.status.working.is_some(),
         }
     }

@@ -35,12 +35,8 @@ impl Sender {
         Self { outlet: Outlet::new(lab, &spec.topic, spec.acks, options), spec, last_at: None }
     }
 
-    pub fn has_more(&self, status: &Status) -> bool {
-        status.state == Process::Running && self.spec.count.is_none_or(|count| status.done < count.0)
-    }
-
     pub fn act(&mut self, lab: &mut Observed, status: &mut Status) {
-        if self.has_more(status) && self.last_at.is_none_or(|at| at + status.pace_ms <= lab.now()) {
+        if status.has_more() && self.last_at.is_none_or(|at| at + status.pace_ms <= lab.now()) {
             self.last_at = Some(lab.now());
             let key = self.spec.keys.iter().cycle().nth(status.done as usize).cloned();
             self.send(lab, status, key, Content::Plain);
@@ -56,6 +52,8 @@ impl Sender {
         let partition = (self.spec.partitioner == Placement::Random && key.is_none())
             .then(|| lab.rng.below(lab.ledger.partitions_of(&self.spec.topic).count().max(1) as u64) as i32);
         status.done += 1;
-        self.outlet.send(lab, Draft { number: status.done, key, content, partition, original: None });
+        let earlier = lab.ledger.records.iter().filter(|entry| entry.topic.as_str() == &*self.spec.topic);
+        let number = earlier.count() as i32 + 1;
+        self.outlet.send(lab, Draft { number, key, content, partition, original: None });
     }
 }

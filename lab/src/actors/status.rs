@@ -12,8 +12,17 @@ pub struct Status {
     pub pace_ms: i32,
     /// The number of records sent or processed.
     pub done: i32,
+    /// How many records a producer sends; `None` for no end.
+    pub count: Option<i32>,
     /// A consumer's partitions.
     pub partitions: Vec<i32>,
     /// The record on which a consumer works.
     pub working: Option<RecordId>,
+}
+
+impl Status {
+    /// True while a producer has records to send.
+    pub fn has_more(&self) -> bool {
+        self.state == Process::Running && self.count.is_none_or(|count| self.done < count)
+    }
 }

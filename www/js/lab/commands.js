@@ -68,6 +68,7 @@ export const COMMANDS = {
   send: 'client key= kind=plain',
   seek: 'client offset= time=',
   pace: 'client ms',
+  keepSending: 'client',
   loseAck: 'client',
   crashClient: 'client',
   stopClient: 'client',

@@ -26,7 +26,7 @@ export class Session {
   /** Where Replay begins. */ begin = 0
   /** The clock stops here: a lesson shows no more than its step. */ end = Infinity
   /** Why the last action failed. @type {Error | null} */ error = null
-  /** The last search that found nothing: `step`, `until` or `settle`. */ missed = ''
+  /** Why nothing moves: a `step`, `until` or `settle` found nothing, or a `command` waits for the clock. */ notice = ''
   /** The fact at which a step has stopped. @type {import('./types.js').Fact | null} */ found = null
   /** What the reader looks at. `cells`: how many records fit into a lane; `back`: how many newer ones it hides. */
   focus = { panel: 'story', about: ['records'], cells: 16, back: 0, selection: /** @type {Selection | null} */ (null) }
@@ -83,7 +83,7 @@ export class Session {
 
   async play() {
     if (this.isPlaying || !this.run) return
-    Object.assign(this, { isPlaying: true, error: null, missed: '', found: null })
+    Object.assign(this, { isPlaying: true, error: null, notice: '', found: null })
     this.focus.back = 0
     const play = ++this.#plays
     const goesOn = () => this.isPlaying && play === this.#plays
@@ -131,7 +131,7 @@ export class Session {
     await this.pause()
     return this.#change(async () => {
       const found = await this.ask({ [name]: what })
-      if (found === null || found === false) this.missed = name
+      if (found === null || found === false) this.notice = name
       if (typeof found !== 'number') return
       const { fact } = await this.ask({ explain: { fact: found } })
       if (fact.at <= this.end) this.found = fact
@@ -140,7 +140,10 @@ export class Session {
 
   /** Gives a command now. @param {import('./types.js').Command} command */
   command(command) {
-    return this.#change(() => this.ask({ add: { command } }))
+    return this.#change(async () => {
+      await this.ask({ add: { command } })
+      if (!this.isPlaying) this.notice = 'command'
+    })
   }
 
   /** Takes a command out of the run that is shown. @param {number} index */
@@ -215,7 +218,7 @@ export class Session {
   /** @param {() => Promise<unknown>} action */
   #act(action) {
     return this.#inTurn(async () => {
-      Object.assign(this, { error: null, missed: '', found: null })
+      Object.assign(this, { error: null, notice: '', found: null })
       await action()
       await this.#look()
       if (this.now > this.end) await this.#look(this.end)

@@ -49,6 +49,8 @@ export interface Scene {
   links: { from: number; to: number; cut: boolean; held: boolean; delayMs: number; lossPercent: number }[]
   partitions: Partition[]
   clients: Client[]
+  /** By group. */
+  lags?: Record<string, number>
 }
 
 export type Broker = { id: number; state: Process; isVoter: boolean; isController: boolean }
@@ -73,7 +75,7 @@ export type Replica = { broker: number; start: number; end: number; segments: nu
 /** A record in a replica, or the marker of a transaction. */
 export interface Cell {
   offset: number
-  state: 'committed' | 'pending' | 'aborted' | 'stale' | 'lost' | 'commit' | 'abort'
+  state: 'committed' | 'pending' | 'open' | 'aborted' | 'stale' | 'lost' | 'commit' | 'abort'
   record?: number
   number?: number
   key?: string | null
@@ -94,6 +96,8 @@ export interface Client {
   paceMs: number
   /** Records sent or processed. */
   done: number
+  /** How many records a producer sends; null for no end. */
+  count?: number | null
   partitions: number[]
   /** The number of the record that a consumer processes. */
   working: number | null
@@ -175,7 +179,7 @@ export interface Lesson {
   reason: Text
   seed?: number
   cluster?: any
-  steps: { text: Text; action?: Text; show?: string; ms: number; commands?: Command[] }[]
+  steps: { text: Text; action?: Text; show?: string; about?: string[]; ms: number; commands?: Command[] }[]
   answers: { text: Text; check: string }[]
   runs: { label: Text; answer: number; verdict: Text }[]
   goals: { text: Text; run?: number; step: number; check: string }[]

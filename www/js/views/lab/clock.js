@@ -1,5 +1,4 @@
 // The Lab's clock: play, speed, steps, and the scrubber with a mark for each command, loss and broken invariant.
-// The requests of other views get no marks: there may be thousands.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { t } from '../../i18n/index.js'
@@ -87,7 +86,7 @@ class Clock extends Part {
           />
           <div aria-hidden="true">
             ${marks
-              .filter(({ at, command }) => at <= span && command?.conn === undefined)
+              .filter(({ at }) => at <= span)
               .map(
                 (mark) =>
                   html`<i
@@ -114,7 +113,7 @@ class Clock extends Part {
         </span>
       </div>
       <p class="note warn" role="status">
-        ${clock.limit ? t(`lab.limit.${clock.limit}`) : session.missed && t(`lab.missed.${session.missed}`)}
+        ${clock.limit ? t(`lab.limit.${clock.limit}`) : session.notice && t(`lab.notice.${session.notice}`)}
       </p>
       ${session.found ? factList(session, [session.found]) : ''} ${errorNote(session.error)}`
   }

@@ -38,8 +38,13 @@ export function brokerControls(session, { id, state }, { links }) {
 }
 
 /** @param {Session} session @param {import('../../lab/types.js').Client} client */
-export function clientControls(session, { name: client, state, group, paceMs }) {
-  const running = ['crashClient', 'stopClient', ...(group ? [] : ['send', 'loseAck'])]
+export function clientControls(session, { name: client, state, group, paceMs, count = null }) {
+  const running = [
+    ...(count === null ? [] : ['keepSending']),
+    'crashClient',
+    'stopClient',
+    ...(group ? [] : ['send', 'loseAck']),
+  ]
   const names = state === 'running' ? running : state === 'stopping' ? ['crashClient'] : ['startClient']
   return html`<div class="row">
     ${names.map((name) => button(session, { do: name, client }))}

@@ -4,7 +4,7 @@ import { t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
 import { brokerControls, clientControls } from './controls.js'
 import { factList, sentence } from './facts.js'
-import { nodeName, partitionName, seconds } from './words.js'
+import { nodeName, partitionName, ruleOf, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/session.js').Session} Session
@@ -13,14 +13,6 @@ import { nodeName, partitionName, seconds } from './words.js'
  * @typedef {{ title: unknown, body: unknown }} Details
  */
 
-/** The invariants that a reader can break on purpose. @type {Record<string, string>} */
-const EXPLAINED = {
-  leader_completeness: 'history',
-  replicas_agree: 'history',
-  high_watermark_monotonic: 'history',
-  isr_members: 'history',
-  group_offsets_monotonic: 'rewind',
-}
 const BYTES_MAX = 2048
 
 /**
@@ -75,7 +67,12 @@ function ofFact(session, { fact, causes, effects, frame }) {
         ${t('lab.goTo', { time: seconds(fact.at) })}</button
       >${traces}
     </div>
-    ${fact.kind === 'violation' ? html`<p>${withTerms(t(`lab.invariant.${EXPLAINED[fact.invariant] ?? 'other'}`))}</p>` : ''}
+    ${
+      fact.kind === 'violation'
+        ? html`<p>${withTerms(t(`lab.invariant.${ruleOf(fact)}`))}</p>
+            <p class="note">${t('lab.fact.violation', fact)}</p>`
+        : ''
+    }
     ${fact.kind === 'stored' && fact.records.length > 1 ? html`<p>${t('lab.groupCommit', { count: fact.records.length })}</p>` : ''}
     ${frame ? ofFrame(session, frame) : ''}
     <h3>${t('lab.why')}</h3>

@@ -16,7 +16,7 @@ const HARMS = ['lost', 'missing', 'failed', 'duplicates', 'processedAgain', 'ski
 export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
   const rows = (/** @type {keyof Ledger} */ part) =>
     ledger[part].map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
-  return html`<div class="ledger">${verdict} ${rows('producers')} ${rows('topics')} ${rows('groups')}</div>`
+  return html`<div class="ledger">${verdict} ${rows('groups')} ${rows('producers')} ${rows('topics')}</div>`
 }
 
 /** The one place that may say that nothing acknowledged is lost. @param {Ledger} ledger */

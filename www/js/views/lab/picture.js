@@ -47,7 +47,9 @@ class Picture extends View {
   }
 
   render() {
-    const { brokers, clients } = this.scene
+    const { brokers, clients, lags } = this.scene
+    const lag = (/** @type {string} */ group) =>
+      lags && html`<small>${term('lag', t('lab.figure.lag'))} ${lags[group]}</small>`
     const row = (/** @type {unknown} */ name, /** @type {string | null} */ group) => {
       const members = clients.filter((client) => client.group === group)
       if (!members.length) return ''
@@ -59,7 +61,8 @@ class Picture extends View {
     const groups = [...new Set(clients.flatMap(({ group }) => group ?? []))]
     return html`${row(term('producer', t('lab.producers')), null)}
       <div class="pic-brokers" @keydown=${rove}>${brokers.map((broker) => this.#broker(broker))}</div>
-      ${groups.map((group) => row(html`${term('group', t('lab.group'))} <b>${group}</b>`, group))} ${this.#legend()}
+      ${groups.map((group) => row(html`${term('group', t('lab.group'))} <b>${group}</b> ${lag(group)}`, group))}
+      ${this.#legend()}
       <svg class="pic-flights" aria-hidden="true"></svg>`
   }
 
@@ -155,6 +158,7 @@ class Picture extends View {
     if (!replica) return ''
     const role =
       leader === broker ? 'leader' : leader === null ? 'leaderless' : isr.includes(broker) ? 'follower' : 'behind'
+    const earlier = this.scene.isLive ? 0 : Math.min(first, replica.end) - replica.start
     const marks = () =>
       html`<i class="pic-watermark" ${at(known, highWatermark)}></i>${Object.entries(committed).map(
           ([group, offset]) =>
@@ -171,7 +175,10 @@ class Picture extends View {
         tabindex="-1"
         @click=${this.#picks({ kind: 'partition', topic, partition })}
       >
-        <b>${this.scene.isLive ? `P${partition}` : partitionName(known)}</b> <small>${t(`lab.role.${role}`)}</small>
+        <b>${this.scene.isLive ? `P${partition}` : partitionName(known)}</b>
+        <small
+          >${t(`lab.role.${role}`)}${earlier > 0 ? html`<span title=${t('lab.page.earlier')}> ◂${earlier}</span>` : ''}</small
+        >
       </button>
       <div class="pic-cells">
         ${repeat(
@@ -213,11 +220,11 @@ class Picture extends View {
     const { partitions, clients } = this.scene
     const replicas = partitions.flatMap((partition) => partition.replicas)
     const seen = new Set(replicas.flatMap(({ cells }) => cells.flatMap(({ state, content }) => [state, content])))
-    const rare = /** @type {const} */ (['lost', 'stale', 'aborted', 'commit', 'abort', 'poison', 'tombstone'])
+    const rare = /** @type {const} */ (['open', 'lost', 'stale', 'aborted', 'commit', 'abort', 'poison', 'tombstone'])
     const sample = (/** @type {string} */ state) =>
       html`<li><i class="pic-cell ${SIGNS[state] ? 'marker' : state}">${SIGNS[state]}</i>${t(`lab.cell.${state}`)}</li>`
     return html`<ul class="pic-legend lane-0">
-      <li>
+      <li class="leader">
         <i class="pic-cell committed"></i
         ><span
           >${t(this.scene.isLive ? 'live.legend' : 'lab.legend.record')} ${term('offset', t('lab.legend.offset'))}</span

@@ -52,7 +52,18 @@ export function commandWords(command) {
 }
 
 /** What is written on a frame's arrow. @param {Fact} frame */
-export const frameLabel = ({ api, numbers, error }) => [api, recordNames(numbers), error].filter(Boolean).join(' ')
+export function frameLabel({ api, answers, numbers, error }) {
+  const isAck = api === 'Produce' && answers !== null && !error
+  return [api, isAck && t('lab.frame.ack'), recordNames(numbers), error].filter(Boolean).join(' ')
+}
+
+/** Which text explains a broken invariant. A reader can break some on purpose. @param {Fact} violation */
+export function ruleOf({ invariant }) {
+  if (invariant === 'group_offsets_monotonic') return 'rewind'
+  return ['leader_completeness', 'replicas_agree', 'high_watermark_monotonic', 'isr_members'].includes(invariant)
+    ? 'history'
+    : 'other'
+}
 
 /** What a fact's node did. @param {Fact} fact @returns {{ text: string, tone?: string }} */
 export function factWords(fact) {
@@ -84,6 +95,8 @@ export function factWords(fact) {
         }),
         tone: 'bad',
       }
+    case 'violation':
+      return { text: t(`lab.broken.${ruleOf(fact)}`), tone: 'bad' }
     case 'lost':
       return { text: t('lab.fact.lost', { ...params, acked: fact.acked }), tone: fact.acked ? 'bad' : '' }
     case 'assigned':
@@ -100,7 +113,7 @@ export function factWords(fact) {
     default:
       return {
         text: t(`lab.fact.${kind}`, { ...fact, ...params }),
-        tone: ['refused', 'violation', 'dropped'].includes(kind) ? 'bad' : '',
+        tone: ['refused', 'dropped'].includes(kind) ? 'bad' : '',
       }
   }
 }

@@ -6,6 +6,7 @@ import { typed, valueOf } from '../../lab/commands.js'
 import { said } from '../../lab/course.js'
 import { askCommand, checkFields } from '../lab/forms.js'
 import { commandWords } from '../lab/words.js'
+import { addTo, removeFrom } from './lists.js'
 
 /**
  * @typedef {import('../../lab/types.js').Lesson} Lesson
@@ -13,13 +14,6 @@ import { commandWords } from '../lab/words.js'
  */
 
 const PANELS = ['story', 'messages', 'ledger']
-/** What "add" appends to each list. */
-const NEW = {
-  steps: { text: {}, ms: 3000 },
-  answers: { text: {}, check: 'lost > 0' },
-  runs: { label: {}, answer: 0, verdict: {} },
-  goals: { text: {}, step: 0, check: 'acked > 0' },
-}
 
 /** @param {Lesson} draft @param {() => void} edited @param {string} wrong the place of the last mistake */
 export const draftFields = (draft, edited, wrong) => new Fields(draft, edited, wrong).all()
@@ -86,14 +80,22 @@ class Fields {
     this.edited()
   }
 
-  /** @param {keyof typeof NEW} name @param {(item: any) => unknown} fields */
+  /** @param {import('./lists.js').List} name @param {(item: any) => unknown} fields */
   #list(name, fields) {
     /** @type {unknown[]} */ const items = this.draft[name]
     const item = (/** @type {unknown} */ one, /** @type {number} */ index) =>
       html`<fieldset class=${this.wrong.startsWith(`${name}[${index}]`) ? 'wrong' : ''} data-place="${name}[${index}]">
         <legend>
           <code>${name}[${index}]</code>
-          <button type="button" class="small" @click=${() => this.#set(this.draft, name, items.toSpliced(index, 1))}>
+          <button
+            type="button"
+            class="small"
+            ?disabled=${name !== 'goals' && items.length === 1}
+            @click=${() => {
+              removeFrom(this.draft, name, index)
+              this.edited()
+            }}
+          >
             ${t('lab.remove')}
           </button>
         </legend>
@@ -107,7 +109,10 @@ class Fields {
         <button
           type="button"
           data-add=${name}
-          @click=${() => this.#set(this.draft, name, [...items, structuredClone(NEW[name])])}
+          @click=${() => {
+            addTo(this.draft, name)
+            this.edited()
+          }}
         >
           ${t('editor.add')}
         </button>

@@ -1,7 +1,7 @@
 // The editor of lessons. The draft is the lesson's file, and is kept in this browser. `?from=<id>` begins with a lesson of
 // the course, `?lesson=<packed>` with one from a link.
 import { html } from 'lit'
-import { t } from '../../i18n/index.js'
+import { lang, t } from '../../i18n/index.js'
 import { confirm } from '../../kit/dialog.js'
 import { dropZone } from '../../kit/drop.js'
 import { copy } from '../../kit/parts.js'
@@ -15,7 +15,7 @@ import { errorNote } from '../lab/words.js'
 import { draftFields } from './draft.js'
 
 /** The lesson with which the first draft begins. */
-const EXAMPLE = 'acks-1'
+const EXAMPLE = 'decoupling'
 
 class Editor extends Part {
   static properties = { query: { attribute: false } }
@@ -69,7 +69,8 @@ class Editor extends Part {
   async #begin(query) {
     const [link, from] = [query.get('lesson'), query.get('from')]
     this.#draft ??= JSON.parse(stored('draft') || 'null')
-    if (link || from || !this.#draft) await this.#take(link ? unpacked(link) : await fetchLesson(from ?? EXAMPLE))
+    if (link || from || !this.#draft)
+      await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)))
     // A reload must not begin again.
     if (this.isConnected) writeAddress('#/lessons/edit', false)
   }
@@ -113,4 +114,9 @@ function copyLink(address) {
   const { href } = new URL(address, location.href)
   if (href.length > LINK_MAX) throw new Mistake({ place: '', what: t('lab.link.long') })
   return copy(href)
+}
+
+/** The course's translations would be wrong after the first edit. @param {string} lesson its JSON */
+function inOneLanguage(lesson) {
+  return JSON.stringify(JSON.parse(lesson), (_, part) => (part?.[lang()] ? { [lang()]: part[lang()] } : part))
 }

@@ -19,6 +19,9 @@ import { verdict } from './verdict.js'
  *   progress: import('../../lab/course.js').Progress, run: number, step: number }} Place where the reader is
  */
 
+/** Below this width the picture is under the text (lessons.css). */
+const NARROW_PX = 900
+
 /** The time at which a step ends, in ms. @param {Lesson} lesson @param {number} step */
 const endOf = ({ steps }, step) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 
@@ -125,7 +128,7 @@ class LessonView extends Part {
     if (step)
       return answer
         ? html`<p class="lesson-prediction">
-            ${said(lesson.question)} <b>${t('lessons.predicted', { answer: said(answer.text) })}</b>
+            <span>${said(lesson.question)}</span> <b>${t('lessons.predicted', { answer: said(answer.text) })}</b>
           </p>`
         : ''
     const choose = (/** @type {number} */ index) => {
@@ -233,7 +236,10 @@ class LessonView extends Part {
     this.#followed = query
     this.requestUpdate()
     await this.updateComplete
-    if (before && before.step !== this.#place?.step) this.querySelector('h2')?.focus()
+    if (!before || before.step === this.#place?.step) return
+    this.querySelector('h2')?.focus()
+    // On a phone the step plays below its text.
+    if (innerWidth < NARROW_PX) this.querySelector('.lesson')?.scrollIntoView()
   }
 
   /** @param {string} id @param {string | null} link */
@@ -255,7 +261,11 @@ class LessonView extends Part {
     const current = lesson.steps[step]
     Object.assign(session, { begin: current ? endOf(lesson, step - 1) : 0, end: endOf(lesson, step) })
     if (step !== this.#place?.step || !isOpen)
-      Object.assign(session.focus, { panel: current ? (current.show ?? 'story') : 'ledger', selection: null })
+      Object.assign(session.focus, {
+        panel: current?.show ?? (current && step ? 'story' : 'ledger'),
+        about: current?.about ?? ['records'],
+        selection: null,
+      })
     await (isOpen
       ? session.scrub(time)
       : session.open(JSON.stringify(outcomes[run].script), Math.min(time, session.end)))

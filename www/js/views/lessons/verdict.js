@@ -14,9 +14,17 @@ export function verdict(place) {
   )
   const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[answers[0]]]
   const words = { answer: predicted && said(predicted.text), found: said(found.text) }
+  const reason = html`<p>${withTerms(said(lesson.reason))}</p>`
   return html`<p class="lesson-verdict">${text}</p>
     ${predicted ? html`<p class="lesson-prediction ${predicted === found ? 'right' : 'wrong'}">${t(predicted === found ? 'lessons.right' : 'lessons.wrong', words)}</p>` : ''}
-    <p>${withTerms(said(lesson.reason))}</p>
+    ${
+      run === outcomes.length - 1
+        ? reason
+        : html`<details>
+            <summary>${t('lessons.reason')}</summary>
+            ${reason}
+          </details>`
+    }
     ${sideBySide(place)}`
 }
 
