@@ -305,7 +305,7 @@ impl Broker {
             Request::DeleteShareGroupOffsets(request) => self.deleted(&request, &found).into(),
             Request::AlterShareGroupOffsets(request) => {
                 let refusal = request.refuse(version, ErrorCode::NotCoordinator, "");
-                let answers = (self.altered(&request).into(), refusal.into());
+                let answers = (self.altered(&request), refusal);
                 let turn = &mut Turn { now, fx: &mut self.fx };
                 return self.coordinators.groups.raise_share_group(turn, token, &request.group_id, answers);
             }
@@ -336,7 +336,7 @@ impl Broker {
                 Some(Found { start, finished, leader_epoch, end: Ok(end) }) => empty
                     .with_start_offset(*start)
                     .with_leader_epoch(*leader_epoch)
-                    .with_lag((end - start - i64::from(*finished)).max(0)),
+                    .with_lag(end.saturating_sub(*start).saturating_sub((*finished).into()).max(0)),
             }
         };
         let topics = match &group.topics {
