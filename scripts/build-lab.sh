@@ -6,5 +6,7 @@ set -euo pipefail
 cd "$ROOT"
 
 cargo build --package tabmq-lab --profile lab --target $WASM --lib
-wasm-bindgen --target web --remove-name-section --remove-producers-section --out-dir "${TRUNK_STAGING_DIR:-dist}/lab" --out-name lab \
+out=${TRUNK_STAGING_DIR:-dist}/lab
+wasm-bindgen --target web --remove-name-section --remove-producers-section --out-dir "$out" --out-name lab \
   "${CARGO_TARGET_DIR:-target}/$WASM/lab/tabmq_lab.wasm"
+node scripts/order-wasm.mjs "$out/lab_bg.wasm"

@@ -103,9 +103,7 @@ impl Run {
                 self.now().into()
             }
             Call::Step { kind, back } => self.step(&kind, back).into(),
-            Call::Until { check } => {
-                self.find(SEARCH_MS, |stage, facts| !facts.is_empty() && check.holds(stage)).into()
-            }
+            Call::Until { check } => self.until(&check).into(),
             Call::Settle {} => self.settle().into(),
             Call::Add { command } => self.add(&command)?.into(),
             Call::Remove { index } => self.remove(index)?.into(),
@@ -170,6 +168,13 @@ impl Run {
             found.is_some()
         });
         found
+    }
+
+    /// A check about something that does not exist never holds.
+    fn until(&mut self, check: &Check) -> bool {
+        self.find(SEARCH_MS, |stage, facts| {
+            !facts.is_empty() && check.holds(stage) && check.figures().all(|figure| figure.has_subject(stage))
+        })
     }
 
     /// Goes to the time after which there are only heartbeats and empty fetches.

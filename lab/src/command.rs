@@ -13,6 +13,8 @@ use crate::input::{InputError, Read, Whole, read, require, whole, yes};
 /// The longest run, in ms.
 pub const TIME_MAX: i32 = 300_000;
 pub const BROKERS_MAX: i32 = 9;
+/// Of one topic.
+pub const PARTITIONS_MAX: i32 = 12;
 
 pub type Broker = Whole<1, BROKERS_MAX>;
 pub type Time = Whole<0, TIME_MAX>;
@@ -89,7 +91,7 @@ pub enum Command {
     Topic(TopicSpec),
     Partitions {
         topic: Name,
-        count: Whole<1, 12>,
+        count: Whole<1, PARTITIONS_MAX>,
     },
     ConfigureTopic {
         topic: Name,
@@ -181,7 +183,7 @@ impl Command {
 pub struct TopicSpec {
     pub topic: Name,
     #[serde(default)]
-    pub partitions: Whole<1, 12>,
+    pub partitions: Whole<1, PARTITIONS_MAX>,
     pub replicas: Option<Broker>,
     pub on: Option<Vec<Broker>>,
     #[serde(default)]

@@ -73,6 +73,16 @@ pub enum Measure {
 pub struct Figure {
     pub measure: Measure,
     pub subject: Option<String>,
+    /// `None` for whatever has the subject's name.
+    kind: Option<Kind>,
+}
+
+/// What a subject is. A client, a topic and a group may have the same name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Client,
+    Topic,
+    Group,
 }
 
 /// The value of a figure.
@@ -84,12 +94,16 @@ pub struct Count {
 }
 
 impl Figure {
+    pub fn new(measure: Measure, kind: Kind, name: &str) -> Self {
+        Self { measure, subject: Some(name.to_owned()), kind: Some(kind) }
+    }
+
     pub fn parse(text: &str) -> Result<Self, String> {
         let (name, subject) =
             text.split_once(':').map_or((text, None), |(name, of)| (name, Some(of.to_owned())));
         let measure =
             serde_json::from_value(name.into()).map_err(|_| format!("there is no figure `{name}`"))?;
-        Ok(Self { measure, subject })
+        Ok(Self { measure, subject, kind: None })
     }
 
     /// False if the stage has nothing by the subject's name. The figure would be 0 whatever happens.
@@ -213,16 +227,21 @@ impl Figure {
         self.subject.as_ref().is_none_or(|subject| subject == name)
     }
 
+    fn is_the(&self, kind: Kind, name: &str) -> bool {
+        self.kind.is_none_or(|own| own == kind) && self.is(name)
+    }
+
     /// True if the subject is this partition or its topic.
     fn covers(&self, tp: &TopicPartition) -> bool {
         let index =
             || self.subject.as_ref()?.strip_prefix(tp.topic.as_str())?.strip_prefix('-')?.parse().ok();
-        self.is(tp.topic.as_str()) || index() == Some(tp.partition.0)
+        self.is_the(Kind::Topic, tp.topic.as_str())
+            || (self.kind.is_none() && index() == Some(tp.partition.0))
     }
 
     fn concerns(&self, entry: &Entry) -> bool {
-        self.is(entry.topic.as_str())
-            || entry.producer.as_ref().is_some_and(|name| self.is(name))
+        self.is_the(Kind::Topic, entry.topic.as_str())
+            || entry.producer.as_ref().is_some_and(|name| self.is_the(Kind::Client, name))
             || entry.place.as_ref().is_some_and(|place| self.covers(&place.tp))
     }
 
@@ -292,6 +311,8 @@ impl Figure {
                     .filter(|(_, slot)| !slot.is_aborted);
                 let slots = slots.filter(|(offset, slot)| match self.measure {
                     Measure::Lag => **offset >= committed && !slot.is_deleted,
+                    // Compaction has left a later record in its place.
+                    _ if slot.is_deleted && **offset >= partition.offsets.start => false,
                     _ => {
                         **offset < committed
                             && group.uses.get(&slot.record).is_none_or(|uses| uses.processed == 0)

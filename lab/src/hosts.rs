@@ -55,6 +55,11 @@ impl Hosts {
             (Running, Frozen) => lab.world.pause(id),
             (Frozen, Running) => lab.world.resume(id),
             (Crashed | Stopped, Running) => lab.world.start(id),
+            (_, Removed)
+                if lab.ledger.partitions.values().any(|partition| partition.replicas.contains(&id)) =>
+            {
+                return Err(format!("broker {id} still has replicas: reassign them first"));
+            }
             // The storage stays, because the invariants may still count on what it has.
             (Crashed | Stopped, Removed) => {}
             (state, _) => return Err(format!("broker {id} is {state:?}").to_lowercase()),

@@ -210,7 +210,10 @@ impl Ledger {
             LogCompacted { topic, partition, .. } => {
                 self.partitions.get_mut(&tp(topic, partition))?.is_compacted = true
             }
-            TopicDeleted { topic } => self.partitions.retain(|tp, _| tp.topic != *topic),
+            TopicDeleted { topic } => {
+                self.partitions.retain(|tp, _| tp.topic != *topic);
+                self.groups.values_mut().for_each(|group| group.committed.retain(|tp, _| tp.topic != *topic));
+            }
             OffsetsCommitted { group, topic, partition, offset }
             | SharedRecords { group, topic, partition, start: offset, .. } => {
                 self.groups.get_mut(&Name::of(group))?.committed.insert(tp(topic, partition), *offset);

@@ -122,7 +122,16 @@ pub struct Outcome {
 impl Lesson {
     /// Reads a lesson's file.
     pub fn read(text: &str) -> Read<Self> {
-        let lesson: Self = read_versioned(&parse(text)?)?;
+        let json = parse(text)?;
+        let lesson: Self = read_versioned(&json)?;
+        // serde would take a list of values for an object, but the page does not.
+        for list in ["steps", "answers", "runs", "goals"] {
+            require(
+                json[list].as_array().into_iter().flatten().all(Value::is_object),
+                list,
+                "must be objects",
+            )?;
+        }
         let (steps, answers, runs) = (lesson.steps.len(), lesson.answers.len(), lesson.runs.len());
         for (place, count, min, max) in [
             ("steps", steps, 2, 12),

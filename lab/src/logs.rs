@@ -127,7 +127,8 @@ impl Leader<'_> {
     fn enter(&mut self, record: &Record) -> RecordId {
         let id = self.records.len();
         let source = source_of_dead_letter(record);
-        let original = self.records.iter().rfind(|entry| source.is_some() && entry.place == source);
+        let original = source
+            .and_then(|source| self.records.iter().rfind(|entry| entry.place.as_ref() == Some(&source)));
         let number = original.map_or(record.offset.0 as i32 + 1, |entry| entry.number);
         self.records.push(Entry {
             producer: None,

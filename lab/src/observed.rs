@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use tabmq::event::ClusterEvent;
 use tabmq::rng::Rng;
 use tabmq::sim::invariants::{Checker, Violation};
 use tabmq::sim::{Tapped, World};
-use tabmq::types::BrokerId;
+use tabmq::types::{BrokerId, LogId};
 
 use crate::fact::{Node, What};
 use crate::ledger::Ledger;
@@ -50,6 +51,12 @@ impl Observed {
             self.check(id);
         }
         for report in reports {
+            if let Tapped::Event(id, ClusterEvent::LogCompacting { topic, partition, .. }) = &report
+                && let Some(topic_id) =
+                    self.world.broker(*id).and_then(|broker| broker.image().topic_id(topic))
+            {
+                self.checker.compacts(LogId { topic_id, partition: *partition });
+            }
             if let Some(fact) = self.recorder.hear(&self.world, report) {
                 self.ledger.hear(&fact);
             }

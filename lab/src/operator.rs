@@ -24,15 +24,15 @@ pub struct Operator {
     pub line: Line<Admin>,
     /// The command of each call that has no result yet. For a seek also the consumer that waits for the offsets.
     calls: BTreeMap<CallId, (FactId, Option<Name>)>,
-    /// The topics that commands have asked for.
-    pub topics: Vec<Name>,
+    /// The topics that commands have asked for, unless the cluster has refused.
+    pub topics: BTreeMap<FactId, Name>,
 }
 
 impl Operator {
     pub fn new(brokers: Vec<BrokerId>) -> Self {
         let name = Name::of(OPERATOR);
         let admin = Admin::new(client_options(&name, brokers), duration(TIMEOUT_MS));
-        Self { line: Line::new(name, admin), calls: BTreeMap::new(), topics: Vec::new() }
+        Self { line: Line::new(name, admin), calls: BTreeMap::new(), topics: BTreeMap::new() }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -44,7 +44,7 @@ impl Operator {
     }
 
     /// Partition 0 begins on the first broker, partition 1 on the second: a lesson can say who leads.
-    pub fn creation(&mut self, hosts: &Hosts, spec: &TopicSpec) -> Done<AdminCall> {
+    pub fn creation(&mut self, command: FactId, hosts: &Hosts, spec: &TopicSpec) -> Done<AdminCall> {
         let brokers = spec.on.as_ref().map_or_else(|| Ok(hosts.ids().collect()), |on| hosts.all_known(on))?;
         let count = spec.replicas.map_or(brokers.len().clamp(1, 3), |replicas| replicas.0 as usize);
         if count > brokers.len() {
@@ -53,7 +53,7 @@ impl Operator {
         if self.topics.len() >= TOPICS_MAX {
             return Err(format!("a run has at most {TOPICS_MAX} topics"));
         }
-        self.topics.push(spec.topic.clone());
+        self.topics.insert(command, spec.topic.clone());
         let from =
             |first: i32| brokers.iter().cycle().skip(first as usize).take(count).map(|id| id.0).collect();
         let topic = NewTopic {
@@ -94,6 +94,7 @@ impl Operator {
                     (Ok(_), _) => continue,
                     (Err(error), _) => error.message,
                 };
+            self.topics.remove(&command);
             refuse(lab, command, reason);
         }
         seeks

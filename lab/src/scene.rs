@@ -12,7 +12,7 @@ use tabmq::types::{BrokerId, Offset, TopicPartition};
 use crate::actors::{Actor, Spec};
 use crate::command::Name;
 use crate::fact::RecordId;
-use crate::figures::{Figure, Measure};
+use crate::figures::{Figure, Kind, Measure};
 use crate::hosts::CUT_PERMILLE;
 use crate::ledger::{Fate, Partition};
 use crate::logs::{each_batch, known_id};
@@ -39,8 +39,7 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
     });
     let partitions =
         stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells, back));
-    let lag =
-        |group: &Name| Figure { measure: Measure::Lag, subject: Some(group.to_string()) }.of(stage).value;
+    let lag = |group: &Name| Figure::new(Measure::Lag, Kind::Group, group).of(stage).value;
     let lags: BTreeMap<_, _> = stage.lab.ledger.groups.keys().map(|group| (group, lag(group))).collect();
     json!({
         "lags": lags,
@@ -54,10 +53,8 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
 /// The ledger's figures for each producer, topic and group.
 pub fn ledger(stage: &Stage) -> Value {
     use Measure::*;
-    let row = |name: &str, measures: &[Measure]| {
-        let of = |measure: &Measure| {
-            json!([measure, Figure { measure: *measure, subject: Some(name.to_owned()) }.of(stage)])
-        };
+    let row = |kind, name: &str, measures: &[Measure]| {
+        let of = |measure: &Measure| json!([measure, Figure::new(*measure, kind, name).of(stage)]);
         json!({ "name": name, "figures": Value::from_iter(measures.iter().map(of)) })
     };
     let written = [Sent, Acked, Waiting, Failed, InLog, Duplicates, Aborted, Deleted, Missing, Lost];
@@ -65,7 +62,7 @@ pub fn ledger(stage: &Stage) -> Value {
     let writes = |actor: &&Actor| !matches!(&actor.spec, Spec::Consumer(spec) if spec.output.is_none());
     let groups = stage.lab.ledger.groups.iter().map(|(name, group)| {
         let last = group.order.iter().rev().take(ORDER_MAX).rev().map(|id| &stage.lab.ledger.records[*id]);
-        let mut row = row(name, &read);
+        let mut row = row(Kind::Group, name, &read);
         row["order"] = last
             .map(|entry| json!({ "number": entry.number, "key": entry.key, "lane": entry.lane() }))
             .collect();
@@ -73,8 +70,8 @@ pub fn ledger(stage: &Stage) -> Value {
     });
     let topics = stage.lab.ledger.partitions.keys().filter(|tp| tp.partition.0 == 0);
     json!({
-        "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(&actor.name, &written))),
-        "topics": Value::from_iter(topics.map(|tp| row(tp.topic.as_str(), &written))),
+        "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(Kind::Client, &actor.name, &written))),
+        "topics": Value::from_iter(topics.map(|tp| row(Kind::Topic, tp.topic.as_str(), &written))),
         "groups": Value::from_iter(groups),
     })
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tabmq::config::{BrokerConfig, Profile};
 use tabmq::types::BrokerId;
 
-use crate::command::{Broker, Configs, Time, Timed};
+use crate::command::{Broker, Configs, PARTITIONS_MAX, Time, Timed};
 use crate::input::{InputError, Read, VERSION, read, read_versioned, require, whole};
 
 pub const COMMANDS_MAX: usize = 5000;
@@ -129,6 +129,9 @@ impl Cluster {
         let defaults = CONFIGS.into_iter().chain(REPLICATION_FACTORS.map(|name| (name, replicas.as_str())));
         let defaults = defaults.map(|(name, value)| (name.to_owned(), value.to_owned()));
         for (name, value) in defaults.chain(self.config.pairs()) {
+            let is_large = name.ends_with("num.partitions")
+                && value.trim().parse().is_ok_and(|count: i32| count > PARTITIONS_MAX);
+            require(!is_large, "config", format!("{name} must be at most {PARTITIONS_MAX}"))?;
             config.set(&name, &value).map_err(|error| InputError::new("config", error))?;
         }
         Ok(config)

@@ -27,6 +27,8 @@ const LATENCY_MS: i32 = 3;
 const CLIENTS_MAX: usize = 24;
 const RECORDS_MAX: usize = 5000;
 const FACTS_MAX: usize = 200_000;
+/// Also ends a run whose configs let a timer be due again and again in one ms.
+const EVENTS_MAX: u64 = 2_000_000;
 const FRAME_BYTES_MAX: usize = 24 << 20;
 
 #[derive(Clone)]
@@ -100,11 +102,16 @@ impl Stage {
 
     /// The limit that the run has reached, if any. It can't go on then.
     pub fn limit(&self) -> Option<&'static str> {
-        let Observed { recorder, ledger, .. } = &self.lab;
+        let Observed { world, recorder, ledger, .. } = &self.lab;
         let limits = [
             (self.now() >= TIME_MAX, "time"),
             (ledger.records.len() >= RECORDS_MAX, "records"),
-            (recorder.count >= FACTS_MAX || recorder.bytes >= FRAME_BYTES_MAX, "facts"),
+            (
+                recorder.count >= FACTS_MAX
+                    || recorder.bytes >= FRAME_BYTES_MAX
+                    || world.steps() >= EVENTS_MAX,
+                "facts",
+            ),
         ];
         limits.into_iter().find_map(|(is_reached, limit)| is_reached.then_some(limit))
     }
@@ -140,7 +147,7 @@ impl Stage {
 
     fn run_world(&mut self) {
         let lab = &mut self.lab;
-        while lab.world.step(instant(lab.now())) {
+        while lab.world.steps() < EVENTS_MAX && lab.world.step(instant(lab.now())) {
             lab.observe();
             while let Some(what) = lab.world.pop_inbox() {
                 if !self.operator.line.take(lab, &what)
@@ -183,7 +190,7 @@ impl Stage {
             Command::Heal {} => hosts.impair(lab, |_, _| true, |link| *link = Impairment::default()),
 
             Command::Topic(spec) => {
-                let call = operator.creation(hosts, spec)?;
+                let call = operator.creation(id, hosts, spec)?;
                 operator.call(lab, id, call);
             }
             Command::Partitions { topic, count } => {
@@ -251,7 +258,8 @@ impl Stage {
             return Err(format!("a run has at most {CLIENTS_MAX} clients"));
         }
         for topic in output.into_iter().chain([&actor.topic]) {
-            if !self.operator.topics.contains(topic) && self.lab.ledger.partitions_of(topic).next().is_none()
+            if !self.operator.topics.values().any(|asked| asked == topic)
+                && self.lab.ledger.partitions_of(topic).next().is_none()
             {
                 return Err(format!("there is no topic {topic}"));
             }

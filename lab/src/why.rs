@@ -12,7 +12,7 @@ use tabmq::event::GroupMember;
 use tabmq::protocol::ApiKey;
 use tabmq::types::{BrokerId, PartitionIndex, TopicName};
 
-use crate::command::{Broker, Command, Name};
+use crate::command::{Command, Name, TopicSpec};
 use crate::fact::{About, Fact, FactId, Frame, Node, Process, What};
 use crate::frames::committing_group;
 
@@ -38,9 +38,9 @@ pub fn why(facts: &[Rc<Fact>], id: FactId) -> Steps<'_> {
     let mut chain: Steps<'_> = Vec::new();
     let mut last = id;
     while chain.len() < STEPS_MAX {
-        let steps = Past { facts: &facts[..last], fact: &facts[last], later: &facts[last..] }
-            .reason()
-            .unwrap_or_default();
+        let until_then = &facts[..facts.partition_point(|fact| fact.at <= facts[last].at)];
+        let steps =
+            Past { facts: &facts[..last], fact: &facts[last], until_then }.reason().unwrap_or_default();
         let Some(&(link, end)) = steps.last() else { break };
         last = end.id;
         chain.extend(steps);
@@ -71,9 +71,23 @@ pub fn last_change<'a>(
     property: &Property,
 ) -> Option<&'a Fact> {
     let is = |topic: &TopicName, partition: &PartitionIndex| (topic, *partition) == (name, index);
+    if let Property::Leader | Property::Isr = property {
+        let epoch = |fact: &Fact| match fact.event()? {
+            PartitionChanged { topic, partition, leader_epoch, partition_epoch, .. }
+            | PartitionRole { topic, partition, leader_epoch, partition_epoch, .. }
+                if is(topic, partition) =>
+            {
+                Some(if let Property::Leader = property { leader_epoch.0 } else { partition_epoch.0 })
+            }
+            _ => None,
+        };
+        let newest = facts.iter().filter_map(|fact| epoch(fact)).max()?;
+        let mut reports = facts.iter().map(Rc::as_ref).filter(|fact| epoch(fact) == Some(newest));
+        // A controller that is replaced before the commit never announces its decision. Then only replicas tell of it.
+        let is_announced = |fact: &&Fact| matches!(fact.event(), Some(PartitionChanged { elected, .. }) if *elected || matches!(property, Property::Isr));
+        return reports.clone().find(is_announced).or_else(|| reports.next());
+    }
     facts.iter().map(Rc::as_ref).rfind(|fact| match (property, fact.event()) {
-        (Property::Leader, Some(PartitionChanged { topic, partition, elected: true, .. }))
-        | (Property::Isr, Some(PartitionChanged { topic, partition, .. })) => is(topic, partition),
         (
             Property::Group(of),
             Some(
@@ -93,8 +107,8 @@ pub fn last_change<'a>(
 struct Past<'a> {
     facts: &'a [Rc<Fact>],
     fact: &'a Fact,
-    /// For the other results of the fact's turn.
-    later: &'a [Rc<Fact>],
+    /// All facts to the end of the fact's ms, with the other results of its turn.
+    until_then: &'a [Rc<Fact>],
 }
 
 fn because(fact: Option<&Fact>) -> Option<Steps<'_>> {
@@ -110,7 +124,7 @@ impl<'a> Past<'a> {
             What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => return None,
             What::Frame(frame) => self.of_frame(frame),
             What::Lost { place, .. } => {
-                because(last_change(self.facts, &place.tp.topic, place.tp.partition, &Property::Leader))
+                because(last_change(self.until_then, &place.tp.topic, place.tp.partition, &Property::Leader))
             }
             What::Violation { .. } => because(self.in_turn(|fact| matches!(fact.what, What::Lost { .. }))),
             What::Delivered { .. } => {
@@ -145,13 +159,11 @@ impl<'a> Past<'a> {
                                 | BrokerUnfenced { .. }
                                 | BrokerRegistered { .. }
                                 | TopicCreated { .. }
+                                | PartitionsCreated { .. }
                         )
                     )
                 };
                 because(self.in_turn(turn)).or_else(|| self.of_change(topic, *partition, isr))
-            }
-            PartitionRole { topic, partition, .. } => {
-                because(last_change(self.facts, topic, *partition, &Property::Isr))
             }
             Truncated { topic, partition, .. } => Some(
                 [
@@ -165,15 +177,25 @@ impl<'a> Past<'a> {
                 let asked = self.heard(&Node::Broker(*id), |frame| {
                     matches!(frame.api, BrokerHeartbeat | BrokerRegistration)
                 });
-                let back = self.last(|fact| {
-                    matches!(command(fact), Some(Command::Heal {} | Command::Link { cut: false, .. }))
-                        || (fact.node == Node::Broker(*id)
-                            && matches!(fact.what, What::Process { state: Process::Running }))
-                });
+                let started = self.process_of(&Node::Broker(*id))?;
+                let is_cut = |fact: &Fact| {
+                    command(fact).is_some_and(|command| separates(command, *id, &self.fact.node))
+                };
+                let cut = self.last(is_cut);
+                let healed = cut.and_then(|cut| self.facts[cut.id..].iter().find(|fact| is_heal(fact)));
+                let back =
+                    Some(healed.map(Rc::as_ref).filter(|healed| healed.id > started.id).unwrap_or(started));
                 Some([because(asked)?, because(back)?].concat())
             }
-            TopicCreated { .. } | PartitionsCreated { .. } | ConfigChanged { .. } | TopicDeleted { .. } => {
-                because(self.admin_request())
+            TopicCreated { topic, .. } | PartitionsCreated { topic, .. } | ConfigChanged { topic, .. } => {
+                because(self.last(|fact| match (event, command(fact)) {
+                    (TopicCreated { .. }, Some(Command::Topic(TopicSpec { topic: named, .. })))
+                    | (PartitionsCreated { .. }, Some(Command::Partitions { topic: named, .. }))
+                    | (ConfigChanged { .. }, Some(Command::ConfigureTopic { topic: named, .. })) => {
+                        **named == *topic.as_str()
+                    }
+                    _ => false,
+                }))
             }
             ControllerActive { .. } => because(self.own_role(|role, _| role == "leader")),
             QuorumRole { role: "leader", .. } => Some(
@@ -227,7 +249,16 @@ impl<'a> Past<'a> {
             _ => None,
         });
         let is_recent = |fact: &&Fact| fact.at + DECISION_MS >= self.fact.at;
-        let ordered = because(self.admin_request().filter(is_recent));
+        let order = self.last(|fact| match command(fact) {
+            Some(Command::Reassign { topic: named, partition: index, .. }) => {
+                **named == *topic.as_str() && index.0 == partition.0
+            }
+            Some(Command::ElectPreferred {}) => {
+                matches!(self.fact.event(), Some(PartitionChanged { elected: true, .. }))
+            }
+            _ => false,
+        });
+        let ordered = because(order.filter(is_recent));
         let Some((was, leader)) = before.filter(|(was, _)| *was != isr) else { return ordered };
         // A leader that is the controller asks without a frame.
         let asked =
@@ -267,20 +298,26 @@ impl<'a> Past<'a> {
 
     /// The last frame that got through from a node, and the fault that may have silenced the node.
     fn silence(self, node: &Node, chosen: impl Fn(&Frame) -> bool) -> Option<Steps<'a>> {
-        let is = |broker: &Broker| [node, &self.fact.node].contains(&&Node::Broker(BrokerId(broker.0)));
-        let fault = self.last(|fact| match (command(fact), node) {
-            (Some(Command::Isolate { brokers }), Node::Broker(_)) => {
-                brokers.iter().any(is) || !self.is_fencing()
-            }
-            (Some(Command::Link { from, to, .. }), Node::Broker(_)) => is(from) || is(to),
-            (Some(Command::HoldReplication { .. }), Node::Broker(_)) => {
-                matches!(self.fact.event(), Some(PartitionChanged { .. }))
-            }
-            _ => fact.node == *node && matches!(fact.what, What::Process { .. }),
+        let heard = self.heard(node, chosen);
+        let listener = heard.and_then(Fact::frame).map_or(&self.fact.node, |frame| &frame.to);
+        let process = self
+            .process_of(node)
+            .filter(|fact| !matches!(fact.what, What::Process { state: Process::Running }));
+        let fault = process.or_else(|| {
+            let Node::Broker(id) = node else { return None };
+            let is_lagging = matches!(self.fact.event(), Some(PartitionChanged { .. }));
+            let found = self.last(|fact| match command(fact) {
+                Some(Command::HoldReplication { broker }) => {
+                    is_lagging && [node, listener].contains(&&Node::Broker(BrokerId(broker.0)))
+                }
+                // What was healed before the last sign of life is no cause.
+                Some(Command::Heal {}) => heard.is_some_and(|heard| fact.at + DECISION_MS < heard.at),
+                Some(command) => separates(command, *id, listener),
+                None => false,
+            });
+            found.filter(|fact| !matches!(command(fact), Some(Command::Heal {})))
         });
-        // A node that has started since has left its faults behind.
-        let fault = fault.filter(|fact| !matches!(fact.what, What::Process { state: Process::Running }));
-        let heard = self.heard(node, chosen).map(|fact| (Link::LastHeard, fact));
+        let heard = heard.map(|fact| (Link::LastHeard, fact));
         Some(heard.into_iter().chain(fault.map(|fact| (Link::Fault, fact))).collect())
     }
 
@@ -290,25 +327,6 @@ impl<'a> Past<'a> {
 
     fn group_state(self, of: &str) -> Option<&'a Fact> {
         self.last(|fact| matches!(fact.event(), Some(GroupState { group, .. }) if group == of))
-    }
-
-    fn is_fencing(self) -> bool {
-        matches!(self.fact.event(), Some(BrokerFenced { .. }))
-    }
-
-    fn admin_request(self) -> Option<&'a Fact> {
-        use ApiKey::*;
-        let changes = [
-            CreateTopics,
-            DeleteTopics,
-            CreatePartitions,
-            IncrementalAlterConfigs,
-            AlterPartitionReassignments,
-            ElectLeaders,
-        ];
-        self.last(|fact| {
-            fact.frame().is_some_and(|frame| frame.answers.is_none() && changes.contains(&frame.api))
-        })
     }
 
     fn own_role(self, chosen: impl Fn(&str, Option<BrokerId>) -> bool) -> Option<&'a Fact> {
@@ -332,7 +350,12 @@ impl<'a> Past<'a> {
 
     fn in_turn(self, chosen: impl Fn(&Fact) -> bool) -> Option<&'a Fact> {
         let same = |fact: &&Rc<Fact>| fact.cause == self.fact.cause;
-        let turn = self.facts.iter().rev().take_while(same).chain(self.later.iter().take_while(same));
+        let turn = self
+            .facts
+            .iter()
+            .rev()
+            .take_while(same)
+            .chain(self.until_then[self.fact.id..].iter().take_while(same));
         turn.map(Rc::as_ref).find(|fact| chosen(fact))
     }
 
@@ -347,6 +370,25 @@ impl<'a> Past<'a> {
 
 fn command(fact: &Fact) -> Option<&Command> {
     if let What::Command { command } = &fact.what { Some(&command.command) } else { None }
+}
+
+/// True if a command harms the messages between two brokers.
+fn separates(command: &Command, one: BrokerId, other: &Node) -> bool {
+    let Node::Broker(other) = other else { return false };
+    match command {
+        Command::Isolate { brokers } => {
+            brokers.iter().any(|id| id.0 == one.0) != brokers.iter().any(|id| id.0 == other.0)
+        }
+        Command::Link { from, to, cut, delay_ms, loss_percent } => {
+            (*cut || delay_ms.0 > 0 || loss_percent.0 > 0)
+                && [(one.0, other.0), (other.0, one.0)].contains(&(from.0, to.0))
+        }
+        _ => false,
+    }
+}
+
+fn is_heal(fact: &Fact) -> bool {
+    matches!(command(fact), Some(Command::Heal {} | Command::Link { cut: false, .. }))
 }
 
 fn is_broker_fault(fact: &Fact) -> bool {

@@ -175,6 +175,42 @@ fn the_only_member_of_a_group_commits_nothing_after_its_eviction() {
     assert_eq!(figure(&mut run, "lag"), figure(&mut run, "inLog"));
 }
 
+/// Runs about which the Lab once said something untrue.
+#[test]
+fn figures_and_causes_are_true_in_the_runs_that_once_showed_otherwise() {
+    for case in serde_json::from_str::<Vec<Value>>(include_str!("found.json")).unwrap() {
+        let mut run = Run::open(&case["script"]).unwrap();
+        assert_eq!(run.now(), case["script"]["until"], "{}", case["name"]);
+        for (name, value) in case["figures"].as_object().into_iter().flatten() {
+            assert_eq!(figure(&mut run, name)["value"], *value, "{}", case["name"]);
+        }
+        if let Some(cause) = case["cause"].as_str() {
+            let fact = ask(&mut run, "step", json!({ "kind": case["last"], "back": true }));
+            let chain = causes(&mut run, &fact);
+            assert!(chain.ends_with(cause), "{}: {chain}", case["name"]);
+        }
+    }
+}
+
+#[test]
+fn a_producer_with_the_name_of_a_topic_has_only_its_own_records() {
+    let mut run = played(&script(), 1000);
+    let command = json!({ "do": "producer", "client": "orders", "topic": "orders", "count": 1 });
+    ask(&mut run, "add", json!({ "command": command }));
+    assert_eq!(ask(&mut run, "ledger", json!({}))["producers"][1]["figures"][0][1]["value"], 1);
+}
+
+#[test]
+fn a_reassignment_that_elects_an_empty_replica_is_called_unclean() {
+    let script = json!({ "version": 1, "commands": [
+        { "do": "topic", "topic": "t", "replicas": 1, "config": { "unclean.leader.election.enable": true } },
+        { "at": 500, "do": "crash", "broker": 1 },
+        { "at": 2000, "do": "reassign", "topic": "t", "partition": 0, "on": [2] },
+    ]});
+    let story = ask(&mut played(&script, 2500), "story", json!({ "last": 9 }));
+    assert!(story.as_array().unwrap().iter().any(|fact| fact["event"]["unclean"] == true));
+}
+
 #[test]
 fn a_wrong_command_says_where_and_changes_nothing() {
     let mut run = played(&script(), 3000);
@@ -228,6 +264,11 @@ fn every_lesson_comes_out_as_written_and_each_of_its_checks_can_fail() {
     for entry in Path::new(env!("CARGO_MANIFEST_DIR")).join("../www/lessons").read_dir().unwrap() {
         let path = entry.unwrap().path();
         let mut json: Value = serde_json::from_str(&std::fs::read_to_string(&path).unwrap()).unwrap();
+        if !["replay", "unclean-election"].iter().any(|id| path.file_stem().unwrap() == *id) {
+            for answer in json["answers"].as_array_mut().unwrap() {
+                answer["check"] = format!("{} and violations == 0", answer["check"].as_str().unwrap()).into();
+            }
+        }
         for seed in 0..seeds {
             json["seed"] = seed.into();
             faults.extend(

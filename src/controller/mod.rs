@@ -183,7 +183,7 @@ impl Controller {
         let has_all = |id, state: &PartitionState| state.isr.contains(&id) || state.elr.contains(&id);
         let elected = change.leader.flatten().zip(state);
         // A replica that the record adds to the ISR is in sync.
-        let completes = change.adding.is_some() || change.removing.is_some();
+        let completes = change.adding.iter().chain(&change.removing).any(Vec::is_empty);
         elected.is_some_and(|(id, state)| !completes && !has_all(id, state))
     }
 

@@ -156,7 +156,7 @@ impl Replicas {
 
     /// Time between two checks for followers that lag.
     pub(super) fn isr_check_interval(&self) -> Duration {
-        self.config.replica_lag_time_max() / 2
+        (self.config.replica_lag_time_max() / 2).max(Duration::from_millis(1))
     }
 
     /// Gives a replica the role and the configs in `spec`. `None` if a later state is known.

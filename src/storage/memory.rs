@@ -106,6 +106,11 @@ impl MemoryStorage {
         self.logs.get(&log)?.chunks.last_key_value().map(to_chunk)
     }
 
+    /// The base offset of a log's active segment.
+    pub fn last_base(&self, log: LogId) -> Option<Offset> {
+        self.logs.get(&log)?.rows.keys().next_back().copied()
+    }
+
     /// The last row of a log.
     pub fn last_row(&self, log: LogId) -> Option<Bytes> {
         self.logs.get(&log)?.rows.last_key_value().map(|(_, bytes)| bytes.clone())

@@ -150,6 +150,9 @@ for (const lang of ['en', 'ko']) {
       await page.click('[data-do=try]')
       await says(page, '.lab-error', /steps\[1\]\.commands\[1\]: there is no client nobody/)
       assert.deepEqual(await violations(page), [])
+      // A lesson with a mistake can be saved, and opened for repair.
+      await page.setInputFiles('[name=lesson]', await saved(page, '[data-do=save]'))
+      await says(page, '.lab-error', /there is no client nobody/)
       await page.locator('.wrong [data-do=edit]').last().click()
       await page.fill('dialog [name=client]', 'shop')
       await page.keyboard.press('Enter')
@@ -160,6 +163,20 @@ for (const lang of ['en', 'ko']) {
       await says(page, '.lesson-verdict', /orders-0: 4–7/)
       await page.setViewportSize({ width: 360, height: 740 })
       await becomes(() => overflows(page), false)
+    })
+
+    await t.test('a lesson that arrives after the reader has left it changes nothing', async () => {
+      const asked = new Promise((resolve) =>
+        page.route('**/lag.json', resolve, { times: 1 }).then(() => visit(page, '#/lessons/lag')),
+      )
+      const late = await asked
+      await visit(page, '#/lessons')
+      await page.waitForSelector('.course')
+      await visit(page, '#/lessons/acks-1?step=2')
+      await shows(page, 2)
+      await late.continue()
+      await page.waitForSelector('[data-now="7000"]')
+      assert.equal(await page.locator('.pic-cells .lost').count(), 3)
     })
 
     await t.test('a wrong link says where and what, and shows no lesson', async () => {

@@ -116,7 +116,9 @@ pub(super) fn stored_end(world: &World, broker: BrokerId, log: LogId) -> Offset 
 fn end_in(storage: &FaultyStorage, log: LogId) -> Offset {
     let snapshot = storage.last_row(LogId::SNAPSHOTS).and_then(|row| snapshot_end(&row));
     let snapshot = snapshot.filter(|_| log == LogId::METADATA).unwrap_or_default();
-    let Some(chunk) = storage.last_chunk(log) else { return snapshot };
+    // Retention may have left nothing but an empty segment.
+    let emptied = || storage.last_base(log).filter(|_| log != LogId::METADATA).unwrap_or(snapshot);
+    let Some(chunk) = storage.last_chunk(log) else { return emptied() };
     let last = stored_batches(&chunk, false).map_while(Result::ok).last();
     last.map_or(chunk.base, |(header, _)| header.next_offset()).max(snapshot)
 }

@@ -171,8 +171,9 @@ pub struct Checker {
     pub losses: Losses,
     watches: BTreeMap<(BrokerId, LogId), Watch>,
     seen: BTreeMap<BrokerId, Seen>,
-    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only repeat it.
-    broken: BTreeSet<LogId>,
+    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only repeat it. Also
+    /// compacted logs.
+    unchecked: BTreeSet<LogId>,
     one_leader: OneLeader,
     log_matching: LogMatching,
     leader_completeness: LeaderCompleteness,
@@ -280,12 +281,12 @@ impl Checker {
             epoch: status.leader_epoch,
             leads: (status.role == "leader").then_some(status.leader_epoch),
         };
-        if self.broken.contains(&look.id) {
+        if self.unchecked.contains(&look.id) {
             return Ok(());
         }
         self.epochs.partition(&look, status.leader_epoch)?;
         self.look(world, storage, &look, Some(&status)).inspect_err(|_| {
-            self.broken.insert(look.id);
+            self.unchecked.insert(look.id);
         })
     }
 
@@ -399,6 +400,10 @@ impl Checker {
     /// Compares the batches below the replica's high watermark with the committed history, and adds the new ones to it.
     fn commit(&mut self, storage: &FaultyStorage, look: &Look<'_>) -> Result<Vec<Record>, Violation> {
         let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else { return Ok(Vec::new()) };
+        if look.tp.is_some() {
+            // Retention may have deleted records before this replica had them.
+            watch.agreed = watch.agreed.max(look.log.log_start_offset());
+        }
         if watch.agreed >= look.high_watermark {
             return Ok(Vec::new());
         }
@@ -431,6 +436,12 @@ impl Checker {
     /// The highest offset up to which any broker has replayed the metadata log.
     pub fn metadata_told(&self) -> Offset {
         self.isr_members.newest()
+    }
+
+    /// Call this before a replica is compacted. The checks of logs compare batches, and compaction changes those on each
+    /// replica at its own time.
+    pub fn compacts(&mut self, log: LogId) {
+        self.unchecked.insert(log);
     }
 
     /// Call this before a broker loses the writes that it has not flushed.

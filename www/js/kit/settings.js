@@ -4,13 +4,16 @@ import { option } from '../app.js'
 
 export const THEMES = ['auto', 'light', 'dark']
 
+/** What localStorage has refused. It is lost on a reload. @type {Map<string, string>} */
+const refused = new Map()
+
 /**
- * A stored setting. Null also if the browser refuses localStorage; settings are then lost on a reload.
+ * A stored setting, or null.
  * @param {string} name
  */
 export function stored(name) {
   try {
-    return localStorage.getItem(`tabmq.${name}`)
+    return refused.get(name) ?? localStorage.getItem(`tabmq.${name}`)
   } catch {
     return null
   }
@@ -20,8 +23,9 @@ export function stored(name) {
 export function store(name, value) {
   try {
     localStorage.setItem(`tabmq.${name}`, value)
+    refused.delete(name)
   } catch {
-    // The browser refuses localStorage.
+    refused.set(name, value)
   }
 }
 

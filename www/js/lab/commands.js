@@ -88,7 +88,7 @@ export const FIGURES =
 
 /** A value as people type it. The values of a lesson's runs are separated by `|`. @param {any} value @returns {string} */
 export function typed(value) {
-  if (value?.byRun) return value.byRun.map(typed).join(' | ')
+  if (Array.isArray(value?.byRun)) return value.byRun.map(typed).join(' | ')
   if (Array.isArray(value)) return value.join(', ')
   if (value && typeof value === 'object')
     return Object.entries(value)

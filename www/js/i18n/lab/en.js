@@ -186,6 +186,7 @@ export default {
   'lab.fact.processed': 'finished {records}',
   'lab.fact.assigned': { one: 'now reads partition {partitions}', other: 'now reads {count} partitions: {partitions}' },
   'lab.fact.unassigned': 'now reads no partition',
+  'lab.fact.learnt': 'learnt from the metadata log that the leader of {place} is {leader}; in sync: {isr}',
   'lab.fact.unclean': '{text} (unclean)',
   'lab.fact.groupCommit': 'noted that {group} goes on at offset {offset} of {place}',
   'lab.groupState.empty': 'has no members left in group {group}',

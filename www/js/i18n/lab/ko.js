@@ -183,6 +183,7 @@ export default {
   'lab.fact.processed': '{records} 처리를 마침',
   'lab.fact.assigned': '이제 파티션 {count}개를 읽음: {partitions}',
   'lab.fact.unassigned': '이제 읽는 파티션이 없음',
+  'lab.fact.learnt': '메타데이터 로그에서 {place}의 리더가 {leader}임을 알게 됨, 동기화: {isr}',
   'lab.fact.unclean': '{text} (언클린)',
   'lab.fact.groupCommit': '{group}이(가) {place}의 오프셋 {offset}부터 읽는다고 기록함',
   'lab.groupState.empty': '그룹 {group}에 남은 멤버가 없음',

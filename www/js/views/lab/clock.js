@@ -24,6 +24,7 @@ const STEPS = [
 ]
 /** Without an end, the scrubber grows by this much at a time, in ms. */
 const SPAN_MS = 10000
+const NUDGE_MS = 100
 
 const icon = (/** @type {string} */ d) => html`<svg viewBox="0 0 24 24" aria-hidden="true"><path d=${d}></path></svg>`
 const speedName = (/** @type {number} */ speed) =>
@@ -82,6 +83,8 @@ class Clock extends Part {
             aria-valuetext=${seconds(clock.now)}
             @input=${(/** @type {Entered} */ { target }) => session.scrub((this.#held = { span, to: Number(target.value) }).to)}
             @change=${() => this.#release()}
+            @keydown=${(/** @type {KeyboardEvent} */ event) => this.#nudge(event)}
+            @keyup=${() => this.#release()}
             @pointerup=${() => this.#release()}
           />
           <div aria-hidden="true">
@@ -123,6 +126,16 @@ class Clock extends Part {
     if (session.isPlaying) return session.pause()
     if (session.now >= session.end) await session.scrub(session.begin)
     return session.play()
+  }
+
+  /** An arrow key on the scrubber. While it is held, the address stays. @param {KeyboardEvent} event */
+  #nudge(event) {
+    const by = { ArrowLeft: -NUDGE_MS, ArrowRight: NUDGE_MS }[event.key]
+    if (!by || event.altKey || event.metaKey) return
+    event.preventDefault()
+    const span = Number(/** @type {HTMLInputElement} */ (event.target).max)
+    this.#held = { span, to: Math.max(0, Math.min((this.#held?.to ?? this.session.now) + by, span)) }
+    this.session.scrub(this.#held.to)
   }
 
   async #release() {

@@ -49,6 +49,9 @@ export function askCommand({ command, others, inLesson = false, submit }) {
       .split(' ')
       .filter(Boolean)
       .map((field) => field.split('='))
+  // Not every value of a file can be typed, so an untouched field keeps its value.
+  const valueIn = (/** @type {string} */ name) =>
+    texts[name] === typed(command[name]) ? command[name] : valueOf(FIELDS[name], texts[name].trim())
   const input = (/** @type {string[]} */ [name, fallback]) => {
     const kind = FIELDS[name]
     const offered = Array.isArray(kind) ? kind : kind === 'name' ? others.flatMap((other) => other[name] ?? []) : []
@@ -89,7 +92,7 @@ export function askCommand({ command, others, inLesson = false, submit }) {
       const given = fields().filter(([name]) => texts[name]?.trim())
       return submit({
         do: texts.do,
-        ...Object.fromEntries(given.map(([name]) => [name, valueOf(FIELDS[name], texts[name].trim())])),
+        ...Object.fromEntries(given.map(([name]) => [name, valueIn(name)])),
       })
     },
   )

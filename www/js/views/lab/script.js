@@ -5,6 +5,12 @@ import { commandWords, seconds } from './words.js'
 
 const ROWS_MAX = 200
 
+/** The second half of a double click would hit the next command. @param {() => unknown} act */
+const once =
+  (act) =>
+  (/** @type {MouseEvent} */ { detail }) =>
+    detail < 2 && act()
+
 /** @param {import('../../lab/session.js').Session} session @param {import('../../lab/types.js').Sight} sight */
 export function scriptView(session, { script, clock }) {
   const row = (/** @type {[number, import('../../lab/types.js').Command]} */ [index, command]) =>
@@ -15,7 +21,7 @@ export function scriptView(session, { script, clock }) {
         class="small"
         data-do="without"
         ?disabled=${!session.canFork}
-        @click=${() => session.fork(index)}
+        @click=${once(() => session.fork(index))}
       >
         ${t('lab.without')}
       </button>
@@ -25,7 +31,7 @@ export function scriptView(session, { script, clock }) {
         data-do="remove"
         aria-label=${t('lab.remove')}
         title=${t('lab.remove')}
-        @click=${() => session.remove(index)}
+        @click=${once(() => session.remove(index))}
       >
         ×
       </button>

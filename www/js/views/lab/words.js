@@ -130,6 +130,14 @@ function frameWords(frame) {
 /** @param {any} event */
 function eventWords(event) {
   if (event.type === 'groupState') return { text: groupWords(event) }
+  if (event.type === 'partitionRole')
+    return {
+      text: t('lab.fact.learnt', {
+        place: partitionName(event),
+        leader: event.leader ?? '–',
+        isr: event.isr.join(', '),
+      }),
+    }
   const words = inWords(event)
   if (event.unclean && words) return { text: t('lab.fact.unclean', { text: t(words.key, words.params) }), tone: 'bad' }
   if (words) return { text: t(words.key, words.params), tone: words.tone }

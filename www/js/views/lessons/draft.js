@@ -122,8 +122,10 @@ class Fields {
 
   /** The text in the reader's language. @param {any} owner @param {string} name */
   #text(owner, name, rows = 1) {
-    const entered = (/** @type {Entered} */ { target: { value } }) =>
-      this.#set(owner, name, name === 'action' && !value ? undefined : { ...owner[name], [lang()]: value })
+    const entered = (/** @type {Entered} */ { target: { value } }) => {
+      const text = { ...owner[name], [lang()]: value }
+      this.#set(owner, name, name === 'action' && !said(text) ? undefined : text)
+    }
     return html`<label
       >${t(`editor.field.${name}`)}<textarea
         name=${name}

@@ -13,6 +13,7 @@ import { Mistake } from '../../lab/engine.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
 import { draftFields } from './draft.js'
+import { isEditable } from './lists.js'
 
 /** The lesson with which the first draft begins. */
 const EXAMPLE = 'decoupling'
@@ -21,6 +22,7 @@ class Editor extends Part {
   static properties = { query: { attribute: false } }
   /** @type {import('../../lab/types.js').Lesson | null} */ #draft = null
   /** @type {Error | null} */ #error = null
+  /** The place of the draft's mistake. */ #wrong = ''
   #isBusy = false
 
   constructor() {
@@ -34,13 +36,13 @@ class Editor extends Part {
   }
 
   render() {
-    const action = (/** @type {string} */ name, /** @type {(address: string) => unknown} */ then) =>
+    const action = (/** @type {string} */ name, /** @type {() => Promise<unknown>} */ work) =>
       html`<button
         type="button"
         class=${name === 'try' ? 'primary' : ''}
         data-do=${name}
         ?disabled=${!this.#draft}
-        @click=${() => this.#attempt(async () => then(await this.#checked()))}
+        @click=${() => this.#attempt(work)}
       >
         ${t(`editor.${name}`)}
       </button>`
@@ -55,29 +57,31 @@ class Editor extends Part {
       </div>
       <div class="editor-actions">
         <div class="row">
-          ${action('try', navigate)} ${action('link', copyLink)}
-          ${action('save', () => save('lesson.json', this.#draft))}
+          ${action('try', () => this.#checked().then((address) => this.isConnected && navigate(address)))}
+          ${action('link', () => this.#checked().then(copyLink))}
+          ${action('save', async () => save('lesson.json', this.#draft))}
           <span class="note" role="status">${this.#isBusy ? t('editor.playing') : ''}</span>
         </div>
         ${errorNote(this.#error)}
       </div>
       ${dropZone({ label: t('editor.open'), name: 'lesson', accept: '.json', disabled: false, take })}
-      ${this.#draft ? draftFields(this.#draft, edited, this.#error instanceof Mistake ? this.#error.place : '') : ''}`
+      ${this.#draft ? draftFields(this.#draft, edited, this.#wrong) : ''}`
   }
 
   /** @param {URLSearchParams} query */
   async #begin(query) {
-    const [link, from] = [query.get('lesson'), query.get('from')]
-    this.#draft ??= JSON.parse(stored('draft') || 'null')
-    if (link || from || !this.#draft)
-      await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)))
+    const [link, from, kept] = [query.get('lesson'), query.get('from'), stored('draft') ?? '']
     // A reload must not begin again.
-    if (this.isConnected) writeAddress('#/lessons/edit', false)
+    writeAddress('#/lessons/edit', false)
+    this.#draft ??= isEditable(kept) ? JSON.parse(kept) : null
+    if (link || from || !this.#draft)
+      await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)), !link && !from)
   }
 
-  /** Makes a lesson the draft, if it is right. @param {string} text */
-  async #take(text) {
-    await this.session.workingEngine().playLesson(text)
+  /** Makes a lesson the draft. One with a mistake can be repaired here, if the fields can show it. @param {string} text */
+  async #take(text, isExample = false) {
+    // For any other text the engine says what is wrong.
+    if (!isEditable(text)) await this.session.workingEngine().playLesson(text)
     const [lesson, own] = [JSON.parse(text), stored('draft')]
     const question = {
       title: t('editor.replace'),
@@ -87,12 +91,19 @@ class Editor extends Part {
     }
     if (own && own !== JSON.stringify(lesson) && !(await confirm(question))) return
     this.#draft = lesson
-    if (own) store('draft', JSON.stringify(lesson))
+    if (own || !isExample) store('draft', JSON.stringify(lesson))
+    await this.#checked()
   }
 
   /** Plays the draft. Returns its address. */
   async #checked() {
-    await this.session.workingEngine().playLesson(JSON.stringify(this.#draft))
+    this.#wrong = ''
+    try {
+      await this.session.workingEngine().playLesson(JSON.stringify(this.#draft))
+    } catch (error) {
+      this.#wrong = error.place ?? ''
+      throw error
+    }
     return `#/lessons/own?lesson=${packed(this.#draft)}`
   }
 

@@ -49,10 +49,9 @@ class LessonView extends Part {
     this.own(addKey({ key: 'ArrowLeft', label: () => t('lessons.back'), run: () => this.#back() }))
     this.own(() => this.session.pause())
     this.session.remember = (isJump) => {
-      const [place, { param, query }] = [this.#place, route()]
-      const isHere =
-        place?.id === param && place.step === Number(query.get('step')) && place.run === Number(query.get('run'))
-      if (place && isHere) writeAddress(addressOf(place, String(this.session.now)), isJump)
+      const [place, shown] = [this.#addressed(), this.#place]
+      if (place && place.step === shown?.step && place.run === shown.run)
+        writeAddress(addressOf(place, String(this.session.now)), isJump)
     }
   }
 
@@ -137,7 +136,10 @@ class LessonView extends Part {
       this.#lacksPrediction = false
       this.requestUpdate()
     }
-    return html`<fieldset>
+    // After a click the arrow keys go on in the lesson, and do not change the answer.
+    const clicked = (/** @type {MouseEvent} */ { detail }) =>
+      detail && setTimeout(() => /** @type {HTMLElement | null} */ (this.querySelector('[data-do=next]'))?.focus())
+    return html`<fieldset @click=${clicked}>
       <legend><b>${t('lessons.predict')}</b> ${said(lesson.question)}</legend>
       ${lesson.answers.map(
         ({ text }, index) =>
@@ -182,8 +184,15 @@ class LessonView extends Part {
       : { to: '#/lessons', label: t('lessons.all') }
   }
 
+  /** Where the address says the reader is. After fast keys it is ahead of what is shown. */
+  #addressed() {
+    const [shown, { param, query }] = [this.#place, route()]
+    const place = shown?.id === param && { ...shown, step: Number(query.get('step')), run: Number(query.get('run')) }
+    return place && place.step <= place.lesson.steps.length ? place : null
+  }
+
   #next() {
-    const place = this.#place
+    const place = this.#addressed()
     if (!place) return
     this.#lacksPrediction = place.step === 0 && place.progress.predictions[place.run] == null
     if (!this.#lacksPrediction) return navigate(this.#onward(place).to)
@@ -192,7 +201,8 @@ class LessonView extends Part {
   }
 
   #back() {
-    if (this.#place?.step) navigate(addressOf({ ...this.#place, step: this.#place.step - 1 }))
+    const place = this.#addressed()
+    if (place?.step) navigate(addressOf({ ...place, step: place.step - 1 }))
   }
 
   /** Opens the Lab with everything that has happened so far. @param {Place} place */
@@ -220,6 +230,8 @@ class LessonView extends Part {
     try {
       const link = id === 'own' ? (query.get('lesson') ?? '') : null
       const known = before?.id === id && before.link === link ? before : await this.#load(id, link)
+      // The session may belong to another lesson by now.
+      if (!this.isConnected || query !== this.query) return
       const { steps, runs } = known.lesson
       const place = {
         ...known,

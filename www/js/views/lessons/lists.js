@@ -1,4 +1,5 @@
 // Adds to and removes from the lists of a draft, and keeps what refers to their items right.
+import { COMMANDS } from '../../lab/commands.js'
 
 /** @typedef {'steps' | 'answers' | 'runs' | 'goals'} List */
 
@@ -11,7 +12,11 @@ const NEW = {
 
 /** Each list with a value for each run. @param {any} part @returns {unknown[][]} */
 const knobs = (part) =>
-  part && typeof part === 'object' ? (part.byRun ? [part.byRun] : Object.values(part).flatMap(knobs)) : []
+  part && typeof part === 'object'
+    ? Array.isArray(part.byRun)
+      ? [part.byRun]
+      : Object.values(part).flatMap(knobs)
+    : []
 
 /** @param {import('../../lab/types.js').Lesson} draft @param {List} list */
 export function addTo(draft, list) {
@@ -30,4 +35,29 @@ export function removeFrom(draft, list, gone) {
   for (const values of knobs(draft)) values.splice(gone, 1)
   for (const command of draft.steps.flatMap((step) => step.commands ?? []))
     if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== gone).map(moved)
+}
+
+/** True if the editor's fields can show a lesson, whether it is right or not. @param {string} text its JSON */
+export function isEditable(text) {
+  const isObject = (/** @type {unknown} */ part) => part?.constructor === Object
+  const isText = (/** @type {any} */ part) =>
+    isObject(part) && Object.values(part).every((words) => typeof words === 'string')
+  try {
+    /** @type {import('../../lab/types.js').Lesson} */
+    const { version, cluster = {}, steps, answers, runs, goals } = JSON.parse(text)
+    return (
+      version === 1 &&
+      isObject(cluster) &&
+      runs.every(({ label }) => isText(label)) &&
+      [answers, goals].every((list) => list.every((item) => isText(item.text) && typeof item.check === 'string')) &&
+      steps.every(
+        (step) =>
+          isText(step.text) &&
+          isText(step.action ?? {}) &&
+          (step.commands ?? []).every((command) => Object.hasOwn(COMMANDS, command.do)),
+      )
+    )
+  } catch {
+    return false
+  }
 }
