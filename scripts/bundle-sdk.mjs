@@ -48,6 +48,7 @@ const forNode = {
     onResolve({ filter: /^\.\/platform\.js$/ }, () => ({ path: join(sources, 'node/platform.js') }))
     onResolve({ filter: /^\.\.\/index\.js$/ }, () => ({ path: './node.js', external: true }))
     onResolve({ filter: /^\.\/ui\.js$/ }, () => ({ path: './ui.js', external: true }))
+    onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/masks.js') }))
     onResolve({ filter: /^ws$/ }, ({ importer }) =>
       importer.endsWith('node/ws.js') ? undefined : { path: './ws.cjs', external: true },
     )

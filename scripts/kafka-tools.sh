@@ -20,4 +20,4 @@ if [ ! -e "$jars/ready" ]; then
   touch "$jars/ready"
 fi
 # Each tool runs only briefly, so optimizing its code would take longer than it saves.
-exec java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$jars/*" "${@:-Tools.java}"
+exec java ${JAVA_FLAGS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC} -cp "$jars/*" "${@:-Tools.java}"

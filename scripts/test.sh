@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs all tests, the fastest first; or only the named steps: scripts/test.sh native wasm
-# The steps: fmt clippy native bugs build js node wasm browser. Two more run only by name: `unit`, the quick part of `native`, and `bundlers`,
-# which installs ten bundlers from npm and takes minutes.
+# The steps: fmt clippy native bugs build js node wasm browser. Others run only by name: `unit`, the quick part of `native`, and `bundlers`,
+# `runtimes`, `owners` and `suites`, which take minutes each.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
@@ -51,6 +51,15 @@ step_browser() {
 }
 # Builds an app with the package with each bundler. The bundlers are installed once, into ~/.cache/tabmq.
 step_bundlers() { node --test --test-reporter=spec tests/bundlers/*.test.mjs; }
+# The package in newer versions of Node, in Bun and in Deno, which npx fetches.
+step_runtimes() {
+  for runtime in node@22 node@24 bun 'deno run --allow-all'; do npx --yes $runtime tests/node/any-runtime.mjs; done
+}
+step_owners() { TEN_OWNERS=1 node --test --test-reporter=spec --test-name-pattern='ten owners' tests/browser/tabs.test.mjs; }
+# Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
+step_suites() {
+  APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/beside-kafka/suites.test.mjs tests/browser/pipe-ui.test.mjs
+}
 
 for step in ${*:-fmt clippy native bugs build js node wasm browser}; do
   echo

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
 import { defer, until } from './harness.mjs'
 
 const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
@@ -46,6 +47,13 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   const samples = [...readme.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
   const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
   assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
+})
+
+test('what a page loads of the package stays within its limits', async () => {
+  for (const [name, kBMax] of Object.entries({ 'index.js': 85, 'tabmq_bg.wasm': 820 })) {
+    const kB = gzipSync(await readFile(fromRoot(`dist/sdk/${name}`)), { level: 9 }).length / 1000
+    assert.ok(kB <= kBMax, `${name} has ${kB} kB gzipped`)
+  }
 })
 
 /** The package has its licence, and each file that its guides link to. @param {string} folder */
