@@ -19,6 +19,8 @@ useStyles('./live.css', import.meta.url)
 /** @typedef {import('../../lab/types.js').Selection} Selection */
 
 const EVERY_MS = 250
+/** A screen reader also reads what is out of sight. */
+const UNSEEN_EVERY_MS = 2000
 /** The most replicas that are drawn at once. */
 const LANES_MAX = 18
 
@@ -56,7 +58,9 @@ class Live extends View {
     })
     sight.observe(this)
     const timer = setInterval(() => this.#tick(), EVERY_MS)
+    const slow = setInterval(() => this.#isSeen || app.store.paused || this.requestUpdate(), UNSEEN_EVERY_MS)
     this.own(() => {
+      clearInterval(slow)
       sight.disconnect()
       clearInterval(timer)
     })
