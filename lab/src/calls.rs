@@ -85,7 +85,6 @@ enum Call {
     Events {
         from: FactId,
     },
-    Metrics {},
     Peek {
         broker: Broker,
         #[serde(with = "hex")]
@@ -104,9 +103,7 @@ impl Run {
                 self.now().into()
             }
             Call::Step { kind, back } => self.step(&kind, back).into(),
-            Call::Until { check } => {
-                self.find(SEARCH_MS, |stage, facts| !facts.is_empty() && check.holds(stage)).into()
-            }
+            Call::Until { check } => self.until(&check).into(),
             Call::Settle {} => self.settle().into(),
             Call::Add { command } => self.add(&command)?.into(),
             Call::Remove { index } => self.remove(index)?.into(),
@@ -143,11 +140,6 @@ impl Run {
                         .collect::<Vec<_>>()
                 )
             }
-            Call::Metrics {} => {
-                let report =
-                    |id| Some(json!({ "broker": id, "report": self.stage.lab.world.broker(id)?.metrics() }));
-                self.stage.hosts.ids().filter_map(report).collect()
-            }
             Call::Peek { broker, frame } => {
                 guests::peek(&self.stage.lab.world, BrokerId(broker.0), frame.into()).map(hex::encode).into()
             }
@@ -176,6 +168,13 @@ impl Run {
             found.is_some()
         });
         found
+    }
+
+    /// A check about something that does not exist never holds.
+    fn until(&mut self, check: &Check) -> bool {
+        self.find(SEARCH_MS, |stage, facts| {
+            !facts.is_empty() && check.holds(stage) && check.figures().all(|figure| figure.has_subject(stage))
+        })
     }
 
     /// Goes to the time after which there are only heartbeats and empty fetches.
@@ -302,5 +301,5 @@ fn is_commit(fact: &Fact) -> bool {
 }
 
 fn is_mark(fact: &Fact) -> bool {
-    matches!(fact.what, What::Command { .. } | What::Violation { .. } | What::Lost { acked: 1.., .. })
+    fact.is_order() || matches!(fact.what, What::Violation { .. } | What::Lost { acked: 1.., .. })
 }

@@ -31,7 +31,7 @@ pub struct Ledger {
 pub struct Entry {
     /// `None` for a record that no producer of the Lab sent, such as a dead letter.
     pub producer: Option<Name>,
-    /// Among the records of its producer, from 1. A copy has the number of its original.
+    /// Among the records that were sent to its topic, from 1. A copy has the number of its original.
     pub number: i32,
     pub topic: TopicName,
     pub key: Option<Name>,
@@ -210,7 +210,10 @@ impl Ledger {
             LogCompacted { topic, partition, .. } => {
                 self.partitions.get_mut(&tp(topic, partition))?.is_compacted = true
             }
-            TopicDeleted { topic } => self.partitions.retain(|tp, _| tp.topic != *topic),
+            TopicDeleted { topic } => {
+                self.partitions.retain(|tp, _| tp.topic != *topic);
+                self.groups.values_mut().for_each(|group| group.committed.retain(|tp, _| tp.topic != *topic));
+            }
             OffsetsCommitted { group, topic, partition, offset }
             | SharedRecords { group, topic, partition, start: offset, .. } => {
                 self.groups.get_mut(&Name::of(group))?.committed.insert(tp(topic, partition), *offset);

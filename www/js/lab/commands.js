@@ -68,6 +68,7 @@ export const COMMANDS = {
   send: 'client key= kind=plain',
   seek: 'client offset= time=',
   pace: 'client ms',
+  keepSending: 'client',
   loseAck: 'client',
   crashClient: 'client',
   stopClient: 'client',
@@ -87,7 +88,7 @@ export const FIGURES =
 
 /** A value as people type it. The values of a lesson's runs are separated by `|`. @param {any} value @returns {string} */
 export function typed(value) {
-  if (value?.byRun) return value.byRun.map(typed).join(' | ')
+  if (Array.isArray(value?.byRun)) return value.byRun.map(typed).join(' | ')
   if (Array.isArray(value)) return value.join(', ')
   if (value && typeof value === 'object')
     return Object.entries(value)

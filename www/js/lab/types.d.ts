@@ -13,7 +13,7 @@ export type Script = {
 
 /** A broker's id, or a client's name. */
 export type Node = number | string
-export type Process = 'running' | 'frozen' | 'stopping' | 'stopped' | 'crashed' | 'removed'
+export type Process = 'starting' | 'failed' | 'running' | 'frozen' | 'stopping' | 'stopped' | 'crashed' | 'removed'
 export type Fate = 'waiting' | 'acked' | 'unconfirmed' | 'failed' | 'lost' | 'missing'
 export type Place = { topic: string; partition: number; offset: number }
 
@@ -42,11 +42,15 @@ export interface Clock {
 }
 
 export interface Scene {
+  /** Of the live cluster, whose records have offsets but no numbers. */
+  isLive?: boolean
   brokers: Broker[]
   /** Only directions with a fault. */
   links: { from: number; to: number; cut: boolean; held: boolean; delayMs: number; lossPercent: number }[]
   partitions: Partition[]
   clients: Client[]
+  /** By group. */
+  lags?: Record<string, number>
 }
 
 export type Broker = { id: number; state: Process; isVoter: boolean; isController: boolean }
@@ -71,7 +75,7 @@ export type Replica = { broker: number; start: number; end: number; segments: nu
 /** A record in a replica, or the marker of a transaction. */
 export interface Cell {
   offset: number
-  state: 'committed' | 'pending' | 'aborted' | 'stale' | 'lost' | 'commit' | 'abort'
+  state: 'committed' | 'pending' | 'open' | 'aborted' | 'stale' | 'lost' | 'commit' | 'abort'
   record?: number
   number?: number
   key?: string | null
@@ -79,6 +83,11 @@ export interface Cell {
 }
 
 export interface Client {
+  /** Stands for the name in selections and flights, where names are not unique. */
+  id?: string
+  remark?: string
+  /** Only its name and group are known. */
+  isForeign?: boolean
   name: string
   topic: string
   /** Null for a producer. */
@@ -87,6 +96,8 @@ export interface Client {
   paceMs: number
   /** Records sent or processed. */
   done: number
+  /** How many records a producer sends; null for no end. */
+  count?: number | null
   partitions: number[]
   /** The number of the record that a consumer processes. */
   working: number | null
@@ -168,7 +179,7 @@ export interface Lesson {
   reason: Text
   seed?: number
   cluster?: any
-  steps: { text: Text; action?: Text; show?: string; ms: number; commands?: Command[] }[]
+  steps: { text: Text; action?: Text; show?: string; about?: string[]; ms: number; commands?: Command[] }[]
   answers: { text: Text; check: string }[]
   runs: { label: Text; answer: number; verdict: Text }[]
   goals: { text: Text; run?: number; step: number; check: string }[]

@@ -1,0 +1,63 @@
+// Adds to and removes from the lists of a draft, and keeps what refers to their items right.
+import { COMMANDS } from '../../lab/commands.js'
+
+/** @typedef {'steps' | 'answers' | 'runs' | 'goals'} List */
+
+const NEW = {
+  steps: { text: {}, ms: 3000 },
+  answers: { text: {}, check: 'lost > 0' },
+  runs: { label: {}, answer: 0, verdict: {} },
+  goals: { text: {}, step: 0, check: 'acked > 0' },
+}
+
+/** Each list with a value for each run. @param {any} part @returns {unknown[][]} */
+const knobs = (part) =>
+  part && typeof part === 'object'
+    ? Array.isArray(part.byRun)
+      ? [part.byRun]
+      : Object.values(part).flatMap(knobs)
+    : []
+
+/** @param {import('../../lab/types.js').Lesson} draft @param {List} list */
+export function addTo(draft, list) {
+  draft[list].push(/** @type {any} */ (structuredClone(NEW[list])))
+  if (list === 'runs') for (const values of knobs(draft)) values.push(values.at(-1))
+}
+
+/** @param {import('../../lab/types.js').Lesson} draft @param {List} list @param {number} gone */
+export function removeFrom(draft, list, gone) {
+  draft[list].splice(gone, 1)
+  const moved = (index = 0) => Math.max(0, index < gone ? index : index - 1)
+  if (list === 'steps') for (const goal of draft.goals) goal.step = moved(goal.step)
+  if (list === 'answers') for (const run of draft.runs) run.answer = moved(run.answer)
+  if (list !== 'runs') return
+  for (const goal of draft.goals) goal.run = moved(goal.run)
+  for (const values of knobs(draft)) values.splice(gone, 1)
+  for (const command of draft.steps.flatMap((step) => step.commands ?? []))
+    if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== gone).map(moved)
+}
+
+/** True if the editor's fields can show a lesson, whether it is right or not. @param {string} text its JSON */
+export function isEditable(text) {
+  const isObject = (/** @type {unknown} */ part) => part?.constructor === Object
+  const isText = (/** @type {any} */ part) =>
+    isObject(part) && Object.values(part).every((words) => typeof words === 'string')
+  try {
+    /** @type {import('../../lab/types.js').Lesson} */
+    const { version, cluster = {}, steps, answers, runs, goals } = JSON.parse(text)
+    return (
+      version === 1 &&
+      isObject(cluster) &&
+      runs.every(({ label }) => isText(label)) &&
+      [answers, goals].every((list) => list.every((item) => isText(item.text) && typeof item.check === 'string')) &&
+      steps.every(
+        (step) =>
+          isText(step.text) &&
+          isText(step.action ?? {}) &&
+          (step.commands ?? []).every((command) => Object.hasOwn(COMMANDS, command.do)),
+      )
+    )
+  } catch {
+    return false
+  }
+}
