@@ -103,7 +103,7 @@ impl Sessions {
             let is_locked = |at: usize| self.lock(next.first_delivery + at as u64).is_some();
             let count = next.batch.records.len();
             let lost = (0..count).take_while(|at| !is_locked(*at)).count();
-            let locked = (lost..count).take_while(|at| is_locked(*at)).count().min(records_max);
+            let locked = (lost..count).take(records_max).take_while(|at| is_locked(*at)).count();
             if lost > 0 {
                 let Some(rest) = next.split_off(lost) else { continue };
                 next = rest;
