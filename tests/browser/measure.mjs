@@ -5,8 +5,6 @@ import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
-import { readFileSync, readdirSync } from 'node:fs'
 import { chromium } from 'playwright-core'
 import { serve } from '../../scripts/serve.mjs'
 import { fromRoot } from './harness.mjs'
@@ -56,8 +54,9 @@ for (let round = 0; round < ROUNDS; round++) {
 await site.close()
 
 const sdk = fromRoot('dist/sdk')
-const shipped = readdirSync(sdk).filter((name) => /\.(js|wasm)$/.test(name))
-const size = shipped.reduce((sum, name) => sum + gzipSync(readFileSync(join(sdk, name)), { level: 9 }).length, 0)
+// What a page loads. The other files are for Node, or have the same code in another form.
+const shipped = ['index.js', 'model.js', 'archive.js', 'tabmq_bg.wasm']
+const size = shipped.reduce((sum, name) => sum + execFileSync('gzip', ['-9c', join(sdk, name)]).length, 0)
 const line = (name, numbers) =>
   console.log(`${name}: median ${Math.round(median(numbers))} ms (${numbers.map(Math.round).join(', ')})`)
 console.log(

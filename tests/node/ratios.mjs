@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import * as built from '../../dist/sdk/node.js'
 
-const [ROUNDS, BATCHES, BATCH] = [15, 50, 1000]
+const [ROUNDS, BATCHES, BATCH] = [15, 20, 1000]
 const messages = Array.from({ length: BATCH }, () => ({ value: new Uint8Array(100) }))
 
 /** Records per second. @param {() => Promise<unknown>} sendBatch */
