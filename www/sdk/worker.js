@@ -2,9 +2,15 @@
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
 import init, { BrokerHost } from './tabmq.js'
 import { standStill } from './freezing.js'
+import { headroom } from './headroom.js'
 import { Reserve } from './reserve.js'
 
-const post = (/** @type {import('./messages.js').FromBroker} */ message) => self.postMessage(message)
+const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
+  self.postMessage(message)
+  // Afterwards, because the broker is in the middle of a turn.
+  if (grow && message.type === 'events') queueMicrotask(grow)
+}
+/** @type {(() => void) | undefined} */ let grow
 let host
 
 self.onmessage = async ({ data: message, ports }) => {
@@ -12,8 +18,9 @@ self.onmessage = async ({ data: message, ports }) => {
   switch (data.type) {
     case 'open':
       try {
-        await init({ module_or_path: data.module })
+        const wasm = await init({ module_or_path: data.module })
         const { database } = data.config
+        if (!database) grow = headroom(wasm)
         host = await BrokerHost.open(data.config, post, database ? new Reserve(database) : undefined)
         post({ type: 'ready' })
       } catch (error) {
