@@ -15,13 +15,16 @@ const WINDOW_BYTES = 20_000
 /** Loads and stores promise an alignment of at most 2^2 bytes. It is only a hint, and so more of them are equal. */
 const ALIGNMENT_MAX = 2
 
+/** @param {number} code */
 const accessesMemory = (code) => code >= 0x28 && code <= 0x3e
 
 /** Reads bytes, and notes the places of function numbers in them. */
 class Reader {
   at = 0
+  /** @type {{ from: number, target: number, to: number }[]} */
   references = []
 
+  /** @param {Buffer} bytes */
   constructor(bytes) {
     this.bytes = bytes
   }
@@ -43,6 +46,7 @@ class Reader {
     }
   }
 
+  /** @template T @param {() => T} read */
   list(read) {
     return Array.from({ length: this.number() }, read)
   }
@@ -69,7 +73,7 @@ class Reader {
     return code
   }
 
-  /** How many numbers follow an instruction's code. */
+  /** How many numbers follow an instruction's code. @param {number} code */
   operands(code) {
     if ([0x00, 0x01, 0x05, 0x0b, 0x0f, 0x1a, 0x1b, 0xd1].includes(code) || (code >= 0x45 && code <= 0xc4)) return 0
     if ([0x02, 0x03, 0x04, 0x0c, 0x0d, 0x3f, 0x40, 0x41, 0x42, 0xd0].includes(code) || (code >= 0x20 && code <= 0x26))
@@ -86,7 +90,7 @@ class Reader {
     while (this.instruction() !== 0x0b);
   }
 
-  /** The bytes with new function numbers. */
+  /** The bytes with new function numbers. @param {(old: number) => number} numberOf */
   renumbered(numberOf) {
     let at = 0
     const parts = []
@@ -98,20 +102,24 @@ class Reader {
   }
 }
 
+/** @param {string} what @returns {never} */
 function unknown(what) {
   throw new Error(`scripts/order-wasm.mjs does not know ${what}`)
 }
 
+/** @param {number} value */
 function number(value) {
   const bytes = []
   for (; value >= 128; value >>>= 7) bytes.push((value & 127) | 128)
   return Buffer.from([...bytes, value])
 }
 
+/** @param {Buffer} bytes */
 const block = (bytes) => Buffer.concat([number(bytes.length), bytes])
+/** @param {Buffer[]} items */
 const list = (items) => Buffer.concat([number(items.length), ...items])
 
-/** Notes the function numbers in a section other than the code. */
+/** Notes the function numbers in a section other than the code. @param {number} id @param {Reader} section */
 function findReferences(id, section) {
   if (id === SECTION.start) section.reference()
   if (id === SECTION.custom && section.block().bytes.toString() === 'name') unknown('the names of functions')
@@ -134,6 +142,7 @@ function findReferences(id, section) {
     })
 }
 
+/** @param {Reader} body */
 function readFunction(body) {
   // The local variables: how many of which type.
   body.list(() => [body.number(), body.byte()])
@@ -141,7 +150,7 @@ function readFunction(body) {
   return body
 }
 
-/** For each function its pieces, each with all functions that have it. */
+/** For each function its pieces, each with all functions that have it. @param {Reader[]} bodies */
 function sharedPieces(bodies) {
   const known = new Map()
   const all = bodies.map(({ bytes }, index) => {
@@ -160,10 +169,14 @@ function sharedPieces(bodies) {
   return all.map((pieces) => pieces.filter(({ sharers }) => sharers.length > 1 && sharers.length <= SHARERS_MAX))
 }
 
-/** The indexes of the functions in their new order: next is always the one that repeats most of those just before it. */
+/**
+ * The indexes of the functions in their new order: next is always the one that repeats most of those just before it.
+ * @param {Reader[]} bodies
+ */
 function similarOrder(bodies) {
   const pieces = sharedPieces(bodies)
   const scores = new Float64Array(bodies.length)
+  /** @param {number} index @param {number} step */
   const move = (index, step) => {
     for (const piece of pieces[index]) {
       piece.inWindow += step
@@ -186,11 +199,14 @@ function similarOrder(bodies) {
   return order
 }
 
-/** For each function, the index of the first one that is equal to it. Callers of equal functions may be equal, too. */
+/**
+ * For each function, the index of the first one that is equal to it. Callers of equal functions may be equal, too.
+ * @param {Reader[]} bodies @param {number[]} types @param {number} imported
+ */
 function originals(bodies, types, imported) {
   for (let found = bodies.map((_, index) => index); ;) {
     const firsts = new Map()
-    const numberOf = (old) => (old < imported ? old : imported + found[old - imported])
+    const numberOf = (/** @type {number} */ old) => (old < imported ? old : imported + found[old - imported])
     const next = bodies.map((body, index) => {
       const text = `${types[index]} ${body.renumbered(numberOf).toString('latin1')}`
       if (!firsts.has(text)) firsts.set(text, index)
@@ -201,10 +217,15 @@ function originals(bodies, types, imported) {
   }
 }
 
+/** @param {Buffer<ArrayBuffer>} wasm */
 function ordered(wasm) {
-  const [header, file, sections] = [wasm.subarray(0, 8), new Reader(wasm.subarray(8)), []]
+  const [header, file] = [wasm.subarray(0, 8), new Reader(wasm.subarray(8))]
+  /** @type {[number, Reader][]} */
+  const sections = []
   while (!file.isOver) sections.push([file.byte(), file.block()])
-  const [typeSection, code] = [SECTION.types, SECTION.code].map((id) => new Map(sections).get(id))
+  const [typeSection, code] = [SECTION.types, SECTION.code].map(
+    (id) => new Map(sections).get(id) ?? unknown('a file without functions'),
+  )
   const types = typeSection.list(() => typeSection.number())
   const bodies = code.list(() => readFunction(code.block()))
   // Imported functions have the first numbers.
@@ -215,7 +236,9 @@ function ordered(wasm) {
   const kept = [...new Set(firsts)]
   const order = similarOrder(kept.map((index) => bodies[index])).map((at) => kept[at])
   const numbers = new Map(order.map((index, place) => [index, imported + place]))
-  const numberOf = (old) => (old < imported ? old : numbers.get(firsts[old - imported]))
+  const numberOf = (/** @type {number} */ old) =>
+    old < imported ? old : (numbers.get(firsts[old - imported]) ?? unknown(`the function ${old}`))
+  /** @param {number} id @param {Reader} section */
   const content = (id, section) => {
     if (id === SECTION.types) return list(order.map((index) => number(types[index])))
     if (id === SECTION.code) return list(order.map((index) => block(bodies[index].renumbered(numberOf))))

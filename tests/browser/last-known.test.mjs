@@ -187,6 +187,9 @@ test(
     await kill(page, [3])
     await says(page, '.head .lead', sentence('en', 'cluster.quorum.last', { up: 2, count: 3 }))
     await show(page, '#/topics/orders')
+    await until('each partition has a leader again', async () =>
+      (await truth(page, 'orders')).partitions.every(({ leader }) => leader),
+    )
     await becomes(() => saidOfPartitions(page), (await truth(page, 'orders')).partitions)
     await until('there is a controller', () =>
       page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.sources.controller() === null),

@@ -5,8 +5,6 @@ import { Spans } from '../../www/js/state/ledger/spans.js'
 import { openChromium, startSite } from './harness.mjs'
 import { becomes, openPage, says, violations } from './playground.mjs'
 
-/* global tabmq */
-
 const figure = (row, name) => `.ledger [data-row="${row}"] [data-figure=${name}]`
 
 async function open(t, query) {
@@ -59,7 +57,9 @@ test("the demo's records can be traced, and its clients slowed, crashed and stop
   await act('baristas/barista-1', 'slow', /slowed/)
   await act('baristas/barista-1', 'stop', /stopped/)
   await act('baristas/barista-2', 'stop', /stopped/)
-  await page.evaluate(() => tabmq.admin.resetOffsets({ groupId: 'baristas', topic: 'coffee-orders', earliest: true }))
+  await page.evaluate(() =>
+    globalThis.tabmq.admin.resetOffsets({ groupId: 'baristas', topic: 'coffee-orders', earliest: true }),
+  )
   await act('baristas/barista-2', 'start', /P0/)
   await says(page, figure('baristas', 'deliveredAgain'), /^[1-9]/)
   await act('baristas/barista-2', 'crash', /crashed/)
@@ -72,12 +72,12 @@ test("the demo's records can be traced, and its clients slowed, crashed and stop
 test('acknowledged records that a new leader lacks are counted as lost, by offset', async (t) => {
   const page = await open(t, 'demo=off&lang=en')
   const [first, second] = await page.evaluate(async () => {
-    const replicas = [1, 2, 3].filter((id) => id !== tabmq.cluster.model.controller)
+    const replicas = [1, 2, 3].filter((id) => id !== globalThis.tabmq.cluster.model.controller)
     const configEntries = [
       { name: 'unclean.leader.election.enable', value: 'true' },
       { name: 'min.insync.replicas', value: '1' },
     ]
-    await tabmq.admin.createTopics({
+    await globalThis.tabmq.admin.createTopics({
       topics: [{ topic: 'risky', replicaAssignment: [{ partition: 0, replicas }], configEntries }],
     })
     return replicas
@@ -85,7 +85,7 @@ test('acknowledged records that a new leader lacks are counted as lost, by offse
   const send = (count, acks) =>
     page.evaluate(
       async ([length, acks]) => {
-        const producer = tabmq.kafka.producer({ idempotent: false })
+        const producer = globalThis.tabmq.kafka.producer({ idempotent: false })
         await producer.send({
           topic: 'risky',
           acks,
@@ -95,7 +95,8 @@ test('acknowledged records that a new leader lacks are counted as lost, by offse
       },
       [count, acks],
     )
-  const source = (name, ...given) => page.evaluate(([name, given]) => tabmq.source[name](...given), [name, given])
+  const source = (name, ...given) =>
+    page.evaluate(([name, given]) => globalThis.tabmq.source[name](...given), [name, given])
 
   await send(3, -1)
   await says(page, '.ledger-verdict', /^Nothing acknowledged is lost/)
