@@ -13,6 +13,9 @@ export const FIRST_RUN = JSON.stringify({
   ],
 })
 
+/** For a reader who wants less motion, a run does not play by itself, but stands at this time, in ms. */
+const STILL_MS = 4000
+
 export const session = new Session()
 
 /** Shows what the address says. @param {URLSearchParams} query @param {() => boolean} isShown */
@@ -27,5 +30,8 @@ export async function follow(query, isShown) {
     await session.choose(known)
     await session.scrub(time ?? session.now)
     session.remember(false)
-  } else if ((await session.open(script ?? FIRST_RUN, time)) && time === undefined && isShown()) session.play()
+    return
+  }
+  const stop = time ?? (matchMedia('(prefers-reduced-motion: reduce)').matches ? STILL_MS : undefined)
+  if ((await session.open(script ?? FIRST_RUN, stop)) && stop === undefined && isShown()) session.play()
 }
