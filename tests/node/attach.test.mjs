@@ -6,7 +6,7 @@ import { connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import WebSocket from 'ws'
 import { createCluster } from '../../dist/sdk/node.js'
-import { defer, fetchRequest, gateway, kafkajs, open, socketTo, tabmq, until } from './harness.mjs'
+import { defer, fetchRequest, freePorts, gateway, kafkajs, open, socketTo, tabmq, until } from './harness.mjs'
 
 /** The code and the reason with which the command closes a page's WebSocket. @param {string} url @param {string} [origin] */
 async function refusal(url, origin) {
@@ -16,7 +16,7 @@ async function refusal(url, origin) {
 
 /** Listens on a free port, with another free port before it. @param {import('node:test').TestContext} t */
 async function takenPort(t) {
-  const taken = createServer().listen(0, '127.0.0.1')
+  const taken = createServer().listen((await freePorts(2)) + 1, '127.0.0.1')
   defer(t, () => taken.close())
   await once(taken, 'listening')
   return /** @type {import('node:net').AddressInfo} */ (taken.address()).port
