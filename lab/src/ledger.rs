@@ -1,4 +1,4 @@
-//! The ledger: what producers were told of each record, where the record is, and what groups did with it. Every figure
+//! The ledger: for each record the producer's result, the offset in the log, and each group's deliveries. Every figure
 //! and verdict comes from here.
 
 use std::collections::BTreeMap;

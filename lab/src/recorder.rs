@@ -48,7 +48,7 @@ pub enum Cause {
     Timer(Node),
 }
 
-/// What was said on a connection.
+/// A connection's unanswered requests and its last response.
 #[derive(Clone, Default)]
 struct Exchange {
     /// With their correlation ids.

@@ -59,7 +59,7 @@ pub(super) struct Relay {
     processes: Vec<Process>,
     started: u64,
     running: bool,
-    /// True once a process has been told to abandon its transaction.
+    /// True once the workload has chosen a process to abandon its transaction.
     abandons: bool,
 }
 

@@ -4,7 +4,7 @@
 //!
 //! | phase | the program |
 //! |---|---|
-//! | poll | asks for a batch; or closes its consumer, if it was told to stop |
+//! | poll | asks for a batch; or closes its consumer, after the command `stopClient` |
 //! | prepare | commits the batch, with `commit: before`; or begins a transaction |
 //! | work | processes the records. At a poison record it gives up the rest of the batch, and gets it again |
 //! | commit | commits what it has processed, with `commit: after`; or ends the transaction |

@@ -152,7 +152,7 @@ export type Selection =
   | { kind: 'client'; name: string }
   | { kind: 'partition'; topic: string; partition: number }
 
-/** What the page knows of a run. Only the parts that are shown are asked for. */
+/** A run's state at the clock's time. The session fetches an optional part only while the page shows it. */
 export interface Sight {
   clock: Clock
   scene: Scene

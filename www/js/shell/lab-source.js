@@ -13,7 +13,7 @@ useStyles('./lab-source.css', import.meta.url)
 
 /** Shared by the entries of the history between two jumps. Among them, Back changes the view and leaves the clock. */
 let leg = Math.random()
-/** A lesson has a clock of its own. */
+/** True in the view Lessons, which has its own session and writes its own address. */
 const isLesson = () => route().name === 'lessons'
 
 export async function openLab() {

@@ -1,5 +1,5 @@
-// Makes the events of a live cluster from the facts of a run. While an event is told, `now` is that event's time. So
-// rates and charts come out the same, whether the clock has played or jumped.
+// Makes the events of a live cluster from the facts of a run. While listeners handle an event, `now` is that event's
+// time. So rates and charts come out the same, whether the clock has played or jumped.
 import { ClusterModel } from '../../../sdk/model.js'
 
 /**
