@@ -169,3 +169,30 @@ test('the picture has room for nine brokers and twenty clients, each of which ca
     await becomes(() => overflows(page), false)
   }
 })
+
+test('the clock steps to a frame and to a storage completion, forks, and plays at its slowest and fastest', async (t) => {
+  const page = await openLab(t, 'en', 1690, { commands: COMMANDS.slice(0, 3) })
+  for (const [kind, said] of Object.entries({ frame: / sent | answered /, storage: / stored / })) {
+    await page.selectOption('[name=step]', kind)
+    await page.click('[data-do=step]')
+    await says(page, 'tabmq-clock .fact-list', said)
+  }
+  await page.click('[data-do=fork]')
+  await page.waitForSelector('[data-run=B][aria-pressed=true]')
+  await page.click('[data-node=shop]')
+  await page.click('[data-do=keepSending]')
+  await says(page, 'tabmq-clock', wording('en', 'lab.notice.command'))
+
+  const before = await now(page)
+  await page.selectOption('[name=speed]', '0.001')
+  await page.click('[data-do=play]')
+  await reaches(page, before + 2)
+  await page.selectOption('[name=speed]', 'Infinity')
+  await until('a minute of the run has passed', async () => (await now(page)) > 60000)
+  await scrub(page, 9000)
+  await says(page, '[data-node=shop]', /23 sent/)
+  await page.click('[data-do=earlier]')
+  await page.waitForSelector('[data-record="22"]', { state: 'detached' })
+  await page.click('[data-run=A]')
+  await says(page, '[data-node=shop]', /12 sent/)
+})
