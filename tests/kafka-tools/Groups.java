@@ -14,18 +14,23 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Uses consumer groups of the new protocol (KIP-848) with Kafka's own client, and prints a line for each step. */
 public class Groups {
+    /** compare.mjs has only one broker. */
+    private static final short REPLICAS = Short.parseShort(System.getProperty("replicas", "3"));
+
     private static String bootstrap;
     private static Admin admin;
 
@@ -68,7 +73,7 @@ public class Groups {
         bootstrap = arguments[0];
         try (Admin made = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
             admin = made;
-            admin.createTopics(List.of(new NewTopic("t", 6, (short) 3), new NewTopic("u-1", 2, (short) 3))).all().get();
+            admin.createTopics(List.of(new NewTopic("t", 6, REPLICAS), new NewTopic("u-1", 2, REPLICAS))).all().get();
             try (var producer = new KafkaProducer<>(Map.of("bootstrap.servers", bootstrap), new StringSerializer(), new StringSerializer())) {
                 for (int at = 0; at < 60; at++) {
                     producer.send(new ProducerRecord<>("t", at % 6, null, "" + at)).get();
@@ -80,6 +85,7 @@ public class Groups {
             patterns();
             migration();
             administration();
+            transactions();
         }
         System.out.println("done");
     }
@@ -208,6 +214,39 @@ public class Groups {
                     member.poll();
                 }
             }));
+        }
+    }
+
+    /** Offsets in a transaction, with the id and the epoch of a member (KIP-447). */
+    @SuppressWarnings("removal")
+    private static void transactions() throws Exception {
+        TopicPartition tp = new TopicPartition("t", 0);
+        Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "transactional.id", "copy");
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+             var member = new Member("copy", "consumer").subscribe("t")) {
+            producer.initTransactions();
+            until(() -> member.size() == 7, member);
+            var first = member.consumer.groupMetadata();
+            member.subscribe("t", "u-1");
+            until(() -> member.size() == 9, member);
+            var now = member.consumer.groupMetadata();
+            int epoch = now.generationId();
+            var senders = new TreeMap<>(Map.of("the member", now, "an earlier epoch", first,
+                "a later epoch", new ConsumerGroupMetadata("copy", epoch + 9, now.memberId(), now.groupInstanceId()),
+                "an unknown member", new ConsumerGroupMetadata("copy", epoch, "nobody", now.groupInstanceId())));
+            int offset = 0;
+            for (var sender : senders.entrySet()) {
+                String step = "offsets in a transaction, from " + sender.getKey();
+                producer.beginTransaction();
+                try {
+                    producer.sendOffsetsToTransaction(Map.of(tp, new OffsetAndMetadata(++offset)), sender.getValue());
+                    producer.commitTransaction();
+                    say(step, () -> member.consumer.committed(Set.of(tp)).get(tp).offset());
+                } catch (KafkaException refused) {
+                    say(step, () -> refused.getClass().getSimpleName() + ": " + refused.getMessage());
+                    producer.abortTransaction();
+                }
+            }
         }
     }
 

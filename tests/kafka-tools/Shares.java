@@ -29,6 +29,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Uses share groups (KIP-932) with Kafka's own client, and prints a line for each step. */
 public class Shares {
+    /** compare.mjs has only one broker. */
+    private static final short REPLICAS = Short.parseShort(System.getProperty("replicas", "3"));
+
     private static String bootstrap;
     private static Admin admin;
     private static KafkaProducer<String, String> producer;
@@ -89,6 +92,7 @@ public class Shares {
             limit();
             together();
             expiry();
+            renewal();
             starts();
             groups();
             deadLetters();
@@ -97,7 +101,7 @@ public class Shares {
     }
 
     private static void topic(String name, int partitions, int records) throws Exception {
-        admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3))).all().get();
+        admin.createTopics(List.of(new NewTopic(name, partitions, REPLICAS))).all().get();
         produce(name, partitions, 0, records);
     }
 
@@ -213,6 +217,38 @@ public class Shares {
         }
     }
 
+    /** A member keeps a record for longer than one lock lasts (KIP-1222), and then stops renewing. */
+    private static void renewal() throws Exception {
+        int lockMs = 4000;
+        topic("r", 1, 1);
+        configure("renewal", "share.auto.offset.reset", "earliest");
+        configure("renewal", "share.record.lock.duration.ms", "" + lockMs);
+        configure("no-renewal", "share.auto.offset.reset", "earliest");
+        configure("no-renewal", "share.renew.acknowledge.enable", "false");
+        try (Member slow = new Member("renewal", "r", true, 10); Member other = new Member("renewal", "r", true, 10)) {
+            var results = new TreeSet<>(Set.of(acknowledgeOne(slow, AcknowledgeType.RENEW)));
+            int taken = 0;
+            for (long until = System.currentTimeMillis() + lockMs * 3 / 2; System.currentTimeMillis() < until;) {
+                taken += other.poll().size();
+                results.add(acknowledgeOne(slow, AcknowledgeType.RENEW));
+            }
+            System.out.println("renewal: " + results + ", the other got " + taken);
+            print("renewal: the lock's duration", slow.consumer::acquisitionLockTimeoutMs);
+            print("renewal: after the last one, the other", () -> acknowledgeOne(other, AcknowledgeType.RENEW));
+            print("renewal: too late", () -> acknowledgeOne(slow, AcknowledgeType.RENEW));
+            print("renewal: the other accepts", () -> acknowledgeOne(other, AcknowledgeType.ACCEPT));
+        }
+        try (Member member = new Member("no-renewal", "r", true, 10)) {
+            print("renewal: turned off", () -> acknowledgeOne(member, AcknowledgeType.RENEW));
+        }
+    }
+
+    private static String acknowledgeOne(Member member, AcknowledgeType type) {
+        var got = values(member.take(1, record -> type));
+        var errors = member.consumer.commitSync().values().stream();
+        return "got " + got + " " + errors.map(one -> one.map(e -> e.getClass().getSimpleName()).orElse("ok")).toList();
+    }
+
     private static void starts() throws Exception {
         topic("f", 1, 3);
         try (Member member = new Member("latest", "f", false, 10)) {
@@ -247,7 +283,7 @@ public class Shares {
     }
 
     private static void topic(String name, int partitions, Map<String, String> configs) throws Exception {
-        admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3).configs(configs))).all().get();
+        admin.createTopics(List.of(new NewTopic(name, partitions, REPLICAS).configs(configs))).all().get();
     }
 
     /** Waits until a topic has `count` records. Returns one line for each, with its headers. */

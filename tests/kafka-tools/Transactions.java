@@ -37,6 +37,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * levels of transaction.version that it goes through. Clients use the older protocol below level 2.
  */
 public class Transactions {
+    /** compare.mjs has only one broker. */
+    private static final short REPLICAS = Short.parseShort(System.getProperty("replicas", "3"));
+
     private interface Step {
         Object run() throws Exception;
     }
@@ -399,7 +402,7 @@ public class Transactions {
     }
 
     private void createTopic(String topic, int partitions) throws Exception {
-        admin.createTopics(List.of(new NewTopic(name(topic), partitions, (short) 3))).all().get();
+        admin.createTopics(List.of(new NewTopic(name(topic), partitions, REPLICAS))).all().get();
     }
 
     private KafkaProducer<String, String> producer(String id, Object... configs) {
