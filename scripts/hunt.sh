@@ -2,8 +2,8 @@
 # Runs the fastest build of the simulator, for the longest runs: scripts/hunt.sh --first 1 --seeds 100000
 #
 # It uses the profile `hunt`, a faster allocator and this machine's instruction set. If there is an llvm-profdata that matches the
-# compiler (rustup component llvm-tools, or Debian's llvm-NN), it also uses profile-guided optimization. Together this is 1.7 times as
-# fast as the profile alone. Every build prints the same digest for the same seeds.
+# compiler (rustup component llvm-tools, Debian's llvm-NN, or conda-forge's llvm-tools), it also uses profile-guided optimization. Together
+# this is 1.7 times as fast as the profile alone. Every build prints the same digest for the same seeds.
 . "$(dirname "$0")/env.sh"
 set -euo pipefail
 cd "$ROOT"
@@ -38,4 +38,6 @@ if [ -n "$profdata" ]; then
   if [ -f "$seen/merged.profdata" ]; then flags="-Cprofile-use=$seen/merged.profdata"; fi
 fi
 build hunt "$flags"
+# Each seed needs the memory that the last one has freed.
+export MIMALLOC_PURGE_DELAY=-1
 exec target/hunt/hunt/sim "$@"

@@ -181,7 +181,9 @@ function similarOrder(bodies) {
     for (const piece of pieces[index]) {
       piece.inWindow += step
       if (piece.inWindow !== Math.max(step, 0)) continue
-      for (const other of piece.sharers) scores[other] += step / pieces[other].length
+      // A rare piece counts more: a common one will be in the window again later.
+      const weight = step / Math.log2(1 + piece.sharers.length)
+      for (const other of piece.sharers) scores[other] += weight / pieces[other].length
     }
   }
   const order = []
