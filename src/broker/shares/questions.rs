@@ -175,6 +175,11 @@ impl Broker {
         let (mut positions, mut seen_in) = (Vec::new(), Vec::new());
         let mut read_committed = false;
         for log in fetch.partitions.clone() {
+            // The member may have changed its session through another connection. `tend` drops a partition that no session
+            // has, and this would load it again without end.
+            if !self.shares.sessions.has(&group, log) {
+                continue;
+            }
             let Some((_, _, high_watermark)) = self.replicas.led(log) else { continue };
             let Some(shared) = self.shared(&group, log) else { continue };
             read_committed = shared.config.read_committed;

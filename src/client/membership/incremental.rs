@@ -72,6 +72,8 @@ enum Phase {
     Joining,
     Stable,
     Revoking {
+        /// The partitions that the host still reads.
+        kept: Assignment,
         /// The assignment afterwards.
         next: Assignment,
         /// When to give the partitions up even if the host has not finished.
@@ -100,7 +102,7 @@ impl Membership for Incremental {
             self.lost(turn.now, ErrorCode::UnknownMemberId);
         }
         self.name_assignment(turn);
-        if let Phase::Revoking { next, force_at } = &mut self.phase
+        if let Phase::Revoking { next, force_at, .. } = &mut self.phase
             && (!host.unfinished || *force_at <= turn.now)
         {
             let next = std::mem::take(next);
@@ -300,29 +302,27 @@ impl Incremental {
             return turn.net.refresh_soon(turn.now);
         };
         self.unnamed = None;
-        let revoked = without(&self.assigned, &next);
-        let pending = match &self.phase {
-            // The host knows of these already.
-            Phase::Revoking { next, .. } => without(&self.assigned, next),
-            _ => Assignment::new(),
-        };
-        let newly = without(&revoked, &pending);
-        if revoked.is_empty() {
-            return self.take_over(next);
-        }
-        if !newly.is_empty() {
-            self.events.push_back(Event::Revoked(newly));
-        }
+        let revoked = without(self.read(), &next);
         let force_at = match &self.phase {
             Phase::Revoking { force_at, .. } => *force_at,
+            _ if revoked.is_empty() => return self.take_over(next),
             _ => turn.now + self.options.rebalance_timeout,
         };
-        self.phase = Phase::Revoking { next, force_at };
+        self.phase = Phase::Revoking { kept: without(self.read(), &revoked), next, force_at };
+        if !revoked.is_empty() {
+            self.events.push_back(Event::Revoked(revoked));
+        }
+    }
+
+    /// The partitions that are assigned and not revoked. If the coordinator takes a revocation back, the host has stopped
+    /// reading the partition all the same, and must get it anew.
+    fn read(&self) -> &Assignment {
+        if let Phase::Revoking { kept, .. } = &self.phase { kept } else { &self.assigned }
     }
 
     /// From now on the host reads these partitions.
     fn take_over(&mut self, next: Assignment) {
-        let added = without(&next, &self.assigned);
+        let added = without(&next, self.read());
         self.assigned = next;
         self.phase = Phase::Stable;
         self.events.push_back(Event::Assigned {

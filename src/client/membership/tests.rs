@@ -1,4 +1,4 @@
-//! A member by the classic protocol, alone: there is no consumer and no broker, and each test answers its requests.
+//! A member of a group, alone: there is no consumer and no broker, and each test answers its requests.
 
 use crate::protocol::consumer_protocol::{
     decode_assignment, decode_owned, encode_assignment, encode_subscription,
@@ -21,6 +21,16 @@ const SESSION: Duration = Duration::from_secs(10);
 const HEARTBEAT: Duration = Duration::from_secs(3);
 const REBALANCE: Duration = Duration::from_secs(60);
 
+fn options(assignor: Assignor) -> MemberOptions {
+    MemberOptions {
+        assignors: vec![assignor.into()],
+        session_timeout: SESSION,
+        heartbeat_interval: HEARTBEAT,
+        rebalance_timeout: REBALANCE,
+        request_timeout: Duration::from_secs(30),
+    }
+}
+
 struct Alone {
     now: Instant,
     net: Net,
@@ -36,14 +46,8 @@ impl Alone {
     }
 
     fn with(assignor: Assignor) -> Self {
-        let request_timeout = Duration::from_secs(30);
-        let options = MemberOptions {
-            assignors: vec![assignor.into()],
-            session_timeout: SESSION,
-            heartbeat_interval: HEARTBEAT,
-            rebalance_timeout: REBALANCE,
-            request_timeout,
-        };
+        let options = options(assignor);
+        let request_timeout = options.request_timeout;
         let bootstrap = vec![("broker".to_owned(), 9092)];
         let mut alone = Self {
             now: Instant(1_000_000),
@@ -315,4 +319,30 @@ fn a_cooperative_member_that_was_removed_while_it_joined_loses_its_partitions() 
     let joins = alone.answer(joins, JoinGroupResponse::default().with_error_code(error.code()));
     assert_eq!(alone.events(), [Event::Lost { partitions: partitions(&[0, 1]), error }]);
     assert!(claims(&joins).is_empty());
+}
+
+#[test]
+fn a_partition_whose_revocation_is_taken_back_is_assigned_anew() {
+    use crate::protocol::messages::{
+        ConsumerGroupHeartbeatResponse, consumer_group_heartbeat_response as wire,
+    };
+    let mut alone = Alone::subscribed();
+    let mut member = Incremental::new(options(Assignor::Range), "me".to_owned(), None);
+    member.subscribe(alone.now, vec![TopicName::from("orders")]);
+    for assigned in [vec![0, 1], vec![1], vec![0, 1]] {
+        member.heartbeat_now(alone.now);
+        member.act(&mut alone.turn().1, HostState { unfinished: true, ..HostState::default() });
+        let (tag, _) = alone.asked().expect("a heartbeat");
+        let topics = vec![wire::TopicPartitions::default().with_partitions(assigned)];
+        let assignment = wire::Assignment::default().with_topic_partitions(topics);
+        let response =
+            ConsumerGroupHeartbeatResponse::default().with_member_epoch(1).with_assignment(Some(assignment));
+        member.on_response(&mut alone.turn().1, tag, Ok(response.into()));
+    }
+    member.act(&mut alone.turn().1, HostState::default());
+    let last = std::iter::from_fn(|| member.next_event()).last();
+    assert!(
+        matches!(&last, Some(Event::Assigned { partitions: new, .. }) if *new == partitions(&[0])),
+        "{last:?}"
+    );
 }

@@ -44,7 +44,7 @@ pub fn partition_for(key: &str, partitions: usize) -> PartitionIndex {
 }
 
 /// The state of one partition of a coordinator's topic.
-pub trait Shard: Default {
+pub trait Shard: Default + 'static {
     /// State that all shards of the coordinator share: settings, random numbers, the cluster's topics.
     type Shared: Clone;
     /// A record of the topic.
@@ -186,8 +186,8 @@ impl<'a, S: Shard> ShardTurn<'a, S> {
         self.writes.is_empty()
     }
 
-    /// Runs `then` when the writes of this turn are committed or have failed. If there are none, runs it at the end of
-    /// the turn.
+    /// Runs `then` when the writes of this turn are committed or have failed. A turn without writes has seen those of
+    /// earlier turns, which may still be lost. So it waits for these, as in Kafka.
     pub fn then(
         &mut self,
         then: impl FnOnce(&mut S, &mut ShardTurn<'_, S>, Result<(), ErrorCode>) + Clone + 'static,

@@ -87,6 +87,14 @@ impl<S: Shard> Write<S> {
         Self { number, end, content, undo: Vec::new(), then: Vec::new(), reads: Vec::new() }
     }
 
+    /// Sets the write's timer again, if it had timed out before somebody began to wait for it.
+    fn limit_wait(&self, turn: &mut ShardTurn<'_, S>) {
+        let timer = (Due::Write(self.number), turn.partition);
+        if turn.timers.deadline(&timer).is_none() {
+            turn.timers.set(timer, turn.now + S::write_timeout(turn.shared));
+        }
+    }
+
     fn replay(&mut self, shard: &mut S) {
         self.undo = match &self.content {
             Content::Records(None, records) => records.iter().map(|record| shard.replay(record)).collect(),
@@ -197,7 +205,7 @@ impl<S: Shard> Partition<S> {
         while !turn.writes.is_empty() || !turn.then.is_empty() {
             let writes = std::mem::take(&mut turn.writes);
             let then = std::mem::take(&mut turn.then);
-            let waits = !writes.is_empty();
+            let has_written = !writes.is_empty();
             for (txn, records) in writes {
                 *last_write += 1;
                 let number = *last_write;
@@ -216,8 +224,12 @@ impl<S: Shard> Partition<S> {
                 write.replay(&mut self.shard);
                 self.in_flight.push_back(write);
             }
-            match self.in_flight.back_mut().filter(|_| waits) {
-                Some(last) => last.then = then,
+            match self.in_flight.back_mut() {
+                Some(last) if has_written => last.then = then,
+                Some(last) => {
+                    last.then.extend(then.into_iter().map(after_anothers_write));
+                    last.limit_wait(turn);
+                }
                 None => then.into_iter().for_each(|then| then(&mut self.shard, turn, Ok(()))),
             }
         }
@@ -308,11 +320,7 @@ impl<S: Shard> Partition<S> {
     pub(super) fn read_stable(&mut self, turn: &mut ShardTurn<'_, S>, read: StableRead<S>) {
         let Some(last) = self.in_flight.back_mut() else { return read(&self.shard, turn, Ok(())) };
         last.reads.push(read);
-        let timer = (Due::Write(last.number), turn.partition);
-        if turn.timers.deadline(&timer).is_none() {
-            // The write had timed out before this read.
-            turn.timers.set(timer, turn.now + S::write_timeout(turn.shared));
-        }
+        last.limit_wait(turn);
     }
 
     fn end(
@@ -327,4 +335,11 @@ impl<S: Shard> Partition<S> {
             self.read(|shard| reads.into_iter().for_each(|read| read(shard, turn, result)));
         }
     }
+}
+
+/// The error of another request's write, such as INVALID_PRODUCER_EPOCH, says nothing about this request: it may try again.
+fn after_anothers_write<S: Shard>(then: Then<S>) -> Then<S> {
+    Box::new(move |shard: &mut S, turn: &mut ShardTurn<'_, S>, written: Result<(), ErrorCode>| {
+        then(shard, turn, written.map_err(|_| ErrorCode::RequestTimedOut));
+    })
 }

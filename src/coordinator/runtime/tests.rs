@@ -4,7 +4,6 @@ use bytes::{Bytes, BytesMut};
 
 use super::*;
 use crate::protocol::batch::set_base_offset;
-use crate::protocol::messages::HeartbeatResponse;
 
 const PARTITION: PartitionIndex = PartitionIndex(3);
 
@@ -417,14 +416,34 @@ fn timers_can_be_restarted_cancelled_and_postponed() {
 }
 
 #[test]
-fn a_turn_without_writes_is_answered_at_its_end() {
+fn a_turn_without_writes_waits_for_the_writes_that_it_has_seen() {
     let mut bench = Bench::new();
-    bench.add("a", 1, "in flight");
-    bench.runtime.on_shard(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, |_, turn| {
-        turn.then(|_, turn, written| {
-            assert_eq!(written, Ok(()));
-            turn.reply(ReplyToken(7), HeartbeatResponse::default());
+    let look = |bench: &mut Bench| {
+        bench.runtime.on_shard(&mut Turn { now: bench.now, fx: &mut bench.fx }, PARTITION, |_, turn| {
+            turn.then(|_, turn, written| turn.shared.push(("look", written)));
         });
-    });
-    assert_eq!(bench.fx.replies.iter().map(|(token, _)| *token).collect::<Vec<_>>(), [ReplyToken(7)]);
+        bench.ended()
+    };
+    assert_eq!(look(&mut bench), [("look", Ok(()))]);
+    bench.add("a", 1, "in flight");
+    bench.append();
+    // Also after the write has timed out.
+    for _ in 0..2 {
+        assert_eq!(look(&mut bench), []);
+        bench.advance(WRITE_TIMEOUT.as_millis() as u64);
+        assert_eq!(bench.ended().last(), Some(&("look", Err(ErrorCode::RequestTimedOut))));
+    }
+    look(&mut bench);
+    bench.commit(1);
+    assert_eq!(bench.ended(), [("look", Ok(()))]);
+
+    bench.log.refuse.push_back(Some(ErrorCode::InvalidProducerEpoch));
+    bench.add("a", 1, "refused");
+    look(&mut bench);
+    bench.append();
+    assert_eq!(
+        bench.ended().last(),
+        Some(&("look", Err(ErrorCode::RequestTimedOut))),
+        "not the other's error"
+    );
 }
