@@ -6,19 +6,10 @@ use crate::log::{CompactionRules, LogConfig};
 use super::directory::is_internal;
 use super::spec::PartitionSpec;
 
-/// Memory for the ends of all logs together, in bytes. Most reads are served from there.
-const TAIL_BYTES: usize = 24 * 1024 * 1024;
-/// Maximum memory for the end of one log, in bytes.
-const TAIL_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Memory for the end of one log even if there are many logs, in bytes.
-const TAIL_BYTES_MIN: usize = 64 * 1024;
+/// The least memory for the end of a log, in bytes. `tails` gives large logs more.
+pub(super) const TAIL_BYTES_MIN: usize = 64 * 1024;
 
-/// Memory for the end of each log if there are `logs` logs, in bytes.
-pub(super) fn tail_bytes(logs: usize) -> usize {
-    (TAIL_BYTES / logs.max(1)).clamp(TAIL_BYTES_MIN, TAIL_BYTES_MAX)
-}
-
-/// The configuration of a log that is being opened. `tail_bytes` is set later, when the number of logs is known.
+/// The configuration of a log that is being opened.
 pub(super) fn new_log_config(spec: &PartitionSpec) -> LogConfig {
     log_config(spec, TAIL_BYTES_MIN)
 }

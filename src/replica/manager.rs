@@ -29,7 +29,6 @@ use super::fetch::Fetches;
 use super::follow::Followers;
 use super::list_offsets::{self, Lookups};
 use super::local::LocalReads;
-use super::log_config::tail_bytes;
 use super::markers::Markers;
 use super::produce::{self, Produces};
 use super::replicas::{Chore, IoFor, Replicas};
@@ -37,6 +36,7 @@ use super::retention::{self, Deletions};
 use super::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 use super::status::{Glance, ReplicaStatus};
 use super::storage::{self, StoredLogs};
+use super::tails::Tails;
 use super::transactions::{self, Unverified, Verified};
 use super::{compaction, isr_checks};
 
@@ -45,6 +45,7 @@ use super::{compaction, isr_checks};
 pub struct ReplicaManager {
     pub(super) replicas: Replicas,
     stored: StoredLogs,
+    tails: Tails,
     checkpoint: Checkpoint,
     followers: Followers,
     produces: Produces,
@@ -67,6 +68,7 @@ impl ReplicaManager {
         let mut manager = Self {
             replicas: Replicas::new(config),
             stored: StoredLogs::default(),
+            tails: Tails::default(),
             checkpoint: Checkpoint::new(recovered.meta.get(HIGH_WATERMARK_CHECKPOINT_KEY)),
             followers: Followers::default(),
             produces: Produces::default(),
@@ -118,7 +120,6 @@ impl ReplicaManager {
         if broker_epoch.is_some() {
             self.replicas.broker_epoch = broker_epoch;
         }
-        let hosted = self.replicas.partitions.len();
         for log in removed {
             self.replicas.directory.forget(log);
             self.remove(turn, log);
@@ -130,11 +131,6 @@ impl ReplicaManager {
             } else {
                 self.remove(turn, spec.log_id());
             }
-        }
-        let partitions = &mut self.replicas.partitions;
-        if partitions.len() != hosted {
-            let tail_bytes = tail_bytes(partitions.len());
-            partitions.values_mut().for_each(|partition| partition.log.set_tail_bytes(tail_bytes));
         }
         self.finish(turn);
     }
@@ -163,6 +159,7 @@ impl ReplicaManager {
         if let Some(partition) = partition {
             self.followers.follow(id, None);
             self.progress.remove(&id);
+            self.tails.forget(&mut self.replicas, id);
             storage::delete(&mut self.replicas, turn, partition.log);
         }
     }
@@ -244,6 +241,7 @@ impl ReplicaManager {
         match replicas.ios.ended(io) {
             None => {}
             Some(IoFor::Log { log, incarnation }) => {
+                self.tails.written(replicas, log);
                 let hosted = self.stored.log_io_ended(replicas, turn, (log, incarnation), &result);
                 if hosted {
                     compaction::progressed(replicas, turn, log);

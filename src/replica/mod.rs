@@ -10,6 +10,7 @@
 //! - `transactions`, `markers`: which transactional batches may be appended; the ends of transactions.
 //! - `record_errors`: checks produced records against their topic's configs.
 //! - `fetch_entry`, `session`, `read_ahead`: one partition of a fetch, fetch sessions, reading ahead.
+//! - `tails`: how much of each log's end stays in memory.
 //! - `follow`, `fetcher`: the follower's side.
 //! - `isr`, `isr_checks`: ISR changes through the controller.
 //! - `storage`, `checkpoint`, `retention`, `compaction`, `damage`: storage operations and periodic work.
@@ -47,6 +48,7 @@ mod session;
 mod spec;
 mod status;
 mod storage;
+mod tails;
 #[cfg(test)]
 mod tests;
 mod transactions;

@@ -182,6 +182,23 @@ fn records_that_are_not_in_memory_are_read_from_storage() {
 }
 
 #[test]
+fn only_large_logs_share_the_memory() {
+    let mut cluster = Cluster::new(1);
+    let tp = cluster.create("t", &[1], 1);
+    let others: Vec<_> = (0..25).map(|n| cluster.create(&format!("other-{n}"), &[1], 1)).collect();
+    for _ in 0..6 {
+        cluster.produce_and_wait(1, &tp, 1, &[&"x".repeat(500_000)]);
+    }
+    for (bytes, is_in_memory) in [(10, true), (100_000, false)] {
+        for other in &others {
+            cluster.produce_and_wait(1, other, 1, &[&"x".repeat(bytes)]);
+        }
+        let fetch = cluster.consume(1, &tp, 0, 0);
+        assert_eq!(cluster.fetched(fetch).is_some(), is_in_memory, "the others have {bytes} bytes");
+    }
+}
+
+#[test]
 fn a_sequential_reader_waits_for_storage_once_and_gets_every_record_once() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("t", &[1], 1);
