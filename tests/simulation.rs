@@ -13,7 +13,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 37] = [
+const FOUND: [(u64, &str); 40] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -35,8 +35,13 @@ const FOUND: [(u64, &str); 37] = [
     ),
     (4363, "a commit and a change of voters in one turn were judged by the voters after it"),
     (5447, "! a vote that could not be stored was given when it was asked for again"),
+    (
+        5644,
+        "! a heartbeat got an assignment that was not committed; its consumer never read the revoked partition again",
+    ),
     (6273, "! an offset that the coordinator refused, not having heard of the topic, was taken as committed"),
     (8547, "! the same"),
+    (11872, "! a share consumer that had got a record twice sent a renewal instead of its acceptance"),
     (11874, "as 4363"),
     (12193, "as 4363"),
     (12686, "a leader counted, and heard in the same turn that fewer are in sync"),
@@ -53,6 +58,7 @@ const FOUND: [(u64, &str); 37] = [
     ),
     (22035, "as 16762"),
     (23844, "a broker that was to leave and was started again, after a crash of all, was waited for to end"),
+    (24454, "! a heartbeat that waited for the write of a fenced producer got the error of that write"),
     (26089, "as 12686"),
     (
         35248,

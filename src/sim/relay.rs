@@ -200,7 +200,8 @@ impl Process {
         self.next = next;
         self.send(world, new);
         let offsets = vec![(batch.topic.clone(), 0, next)];
-        self.producer.call(world, ProducerCall::SendOffsets { group: RELAY.to_owned(), offsets });
+        self.producer
+            .call(world, ProducerCall::SendOffsets { group: RELAY.to_owned(), member: None, offsets });
         Step::Sending(2)
     }
 

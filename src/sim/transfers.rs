@@ -255,7 +255,7 @@ impl Process {
             timeout: None,
         };
         let offsets = vec![(TopicName::from(PAIRS), 0, *sent as i64)];
-        let offsets = ProducerCall::SendOffsets { group: GROUP.to_owned(), offsets };
+        let offsets = ProducerCall::SendOffsets { group: GROUP.to_owned(), member: None, offsets };
         let open = vec![self.handle.call(world, send), self.handle.call(world, offsets)];
         Step::Sending { open, whole: true, record }
     }

@@ -106,6 +106,7 @@ impl FromJs for AdminCall {
                 partitions: field(args, "partitions")?,
             },
             "unregisterBroker" => AdminCall::UnregisterBroker(field(args, "id")?),
+            "listConfigResources" => AdminCall::ListConfigResources(field(args, "type")?),
             "listGroups" => AdminCall::ListGroups,
             "describeGroup" => AdminCall::DescribeGroups(vec![field(args, "group")?]),
             "deleteGroup" => AdminCall::DeleteGroups(vec![field(args, "group")?]),

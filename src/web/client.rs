@@ -47,7 +47,7 @@ pub(super) enum Told<C: Client> {
 
 /// A client, its connections, and the callers that wait for results.
 pub(super) struct Engine<C: Client> {
-    machine: RefCell<C>,
+    pub(super) machine: RefCell<C>,
     /// `connect(host, port)` returns a MessagePort that carries Kafka's protocol.
     connect: Function,
     tell: Box<dyn Fn(Told<C>)>,
@@ -365,10 +365,17 @@ impl ProducerHost {
         Rc::clone(&self.engine).call(ProducerCall::Begin).await.map(drop)
     }
 
-    /// Commits a group's offsets with the open transaction. `offsets`: a list of `[topic, partition, offset]`.
+    /// Commits a group's offsets with the open transaction. `member`: `[id, generation]`, or null. `offsets`: a list
+    /// of `[topic, partition, offset]`.
     #[wasm_bindgen(js_name = sendOffsets)]
-    pub async fn send_offsets(&self, group: String, offsets: JsValue) -> Result<(), JsValue> {
-        let call = ProducerCall::SendOffsets { group, offsets: FromJs::from_js(&offsets)? };
+    pub async fn send_offsets(
+        &self,
+        group: String,
+        member: JsValue,
+        offsets: JsValue,
+    ) -> Result<(), JsValue> {
+        let (member, offsets) = (FromJs::from_js(&member)?, FromJs::from_js(&offsets)?);
+        let call = ProducerCall::SendOffsets { group, member, offsets };
         Rc::clone(&self.engine).call(call).await.map(drop)
     }
 

@@ -34,8 +34,8 @@ impl ShareConsumerHost {
             client: FromJs::from_js(client)?,
             group_id: field(config, "groupId")?,
             member_id: Rng::new(clock::seed()).uuid().to_string(),
-            records_max: field(config, "recordsMax")?,
-            strict_limit: field(config, "strictLimit")?,
+            records_max: 1,
+            strict_limit: true,
             fetch_wait: field(config, "maxWaitMs")?,
             create_topics: field(config, "createTopics")?,
             extends_locks: field(config, "extendsLocks")?,
@@ -62,8 +62,9 @@ impl ShareConsumerHost {
     }
 
     /// The next records, in batches with the fields `firstDelivery` and `deliveryCount` besides a consumer's. Empty if none
-    /// has come within `wait_ms`.
-    pub async fn poll(&self, records_max: usize, wait_ms: u32) -> Result<Array, JsValue> {
+    /// has come within `wait_ms`. `reserve`: the most records that a fetch acquires for this poll and later ones.
+    pub async fn poll(&self, records_max: usize, reserve: i32, wait_ms: u32) -> Result<Array, JsValue> {
+        self.engine.machine.borrow_mut().reserve(reserve);
         let call = ShareCall::Poll { records_max, wait: ms(wait_ms) };
         match Rc::clone(&self.engine).call(call).await? {
             ShareReply::Batches(batches) => Ok(batches.iter().map(share_batch_object).collect()),

@@ -38,16 +38,20 @@ test(
     const page = await openPage(browser, site, { view: 'groups' })
     await fill(page, 60)
     await startMembers(page, 'classic', 2)
-    await says(page, '[data-group]', /^classic Stable generation \d+, 2 members · range/)
+    await says(page, '[data-group]', /^classic Stable generation \d+, 2 members · assignor: range/)
 
     await startMembers(page, 'consumer', 2)
-    await says(page, '[data-group]', /^consumer Stable epoch \d+, 2 members · assigned in epoch \d+ · uniform/)
-    await says(page, '[data-consumer=consumers-1]', /Has partitions orders: \d.*Target: orders: \d\. .*epoch \d+/)
+    await says(
+      page,
+      '[data-group]',
+      /^consumer Stable epoch \d+, 2 members · assigned in epoch \d+ · assignor: uniform/,
+    )
+    await says(page, '[data-consumer=consumers-1]', /Has partitions orders #\d.*Target: orders #\d\. .*epoch \d+/)
 
     // More members than partitions, all with records.
     await startMembers(page, 'share', 3, '1')
-    await says(page, '[data-group]', /^share Stable epoch \d+, 3 members · simple/)
-    await says(page, '[data-consumer=shares-3]', /Shares partitions orders: \d/)
+    await says(page, '[data-group]', /^share Stable epoch \d+, 3 members · assignor: simple/)
+    await says(page, '[data-consumer=shares-3]', /Shares partitions orders #\d/)
     assert.equal(await page.locator('tabmq-reset').count(), 0, 'a share group has no offsets to reset')
     await until('each member has a record', async () => {
       const holders = await page.locator('[data-holder]').allTextContents()
@@ -106,6 +110,15 @@ test(
     await says(page, '[data-dead-letters]', /1 dead letter in dlq\.shares/)
     await page.click('[data-dead-letters] a')
     await says(page, '.record-list', /order \d+/)
+
+    await page.goBack()
+    await page.evaluate(async () => {
+      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+      await admin.deleteTopics({ topics: ['dlq.shares'] })
+      await kafka.producer().send({ topic: 'orders', messages: Array(100).fill({ value: 'more' }) })
+    })
+    await page.click('[data-consumer=shares-1] [data-do=reject]')
+    await says(page, '[data-dead-letters]', /Dead letters were lost, .*the topic dlq\.shares does not exist/)
   },
 )
 

@@ -68,19 +68,19 @@ test(
     await until(
       'both have two partitions',
       async () =>
-        /^orders: \d \d$/.test(await share(page, 'shop-1')) && /^orders: \d \d$/.test(await share(page, 'shop-2')),
+        /^orders #\d #\d$/.test(await share(page, 'shop-1')) && /^orders #\d #\d$/.test(await share(page, 'shop-2')),
     )
     // The assignment of four partitions by round robin.
     await becomes(
       async () => [await share(page, 'shop-1'), await share(page, 'shop-2')].sort(),
-      ['orders: 0 2', 'orders: 1 3'],
+      ['orders #0 #2', 'orders #1 #3'],
     )
     await until('all is read', async () => (await read(page)) >= 200)
     await until(
       'all is committed',
       async () => (await page.locator('[data-lag]').allTextContents()).join(' ') === '0 0 0 0',
     )
-    await says(page, '[data-group]', /Stable generation \d+, 2 members · roundrobin/)
+    await says(page, '[data-group]', /Stable generation \d+, 2 members · assignor: roundrobin/)
     await says(page, 'tabmq-lag table', /shop-[12]/)
     await page.waitForSelector('tabmq-lag .uplot')
     await says(page, '.marks', /shop-1 starts/)
@@ -92,7 +92,7 @@ test(
     await page.click('[data-form=members] button.primary')
     await until(
       'three share',
-      async () => /orders: \d/.test(await share(page, 'shop-3')) && /3 members/.test(await group(page)),
+      async () => /orders #\d/.test(await share(page, 'shop-3')) && /3 members/.test(await group(page)),
     )
     await page.click('[data-consumer=shop-2] [data-do=stop]')
     await page.waitForSelector('[data-consumer=shop-2].stopped')
@@ -101,7 +101,7 @@ test(
     await becomes(() => page.locator('[data-consumer=shop-2]').count(), 0)
     await goTo(page, 'groups')
     // The rebalance is over.
-    await says(page, 'tabmq-table tbody', /shop.*Stable\s*2, 2 here\s*0\s*orders/)
+    await says(page, 'tabmq-table tbody', /shop.*Stable\s*2 \(2 on this page\)\s*0\s*orders/)
     assert.deepEqual(await violations(page), [])
   },
 )
@@ -124,7 +124,7 @@ test(
     await until(
       'both have partitions',
       async () =>
-        /orders: \d \d/.test(await share(page, 'shop-1')) && /orders: \d \d/.test(await share(page, 'shop-2')),
+        /orders #\d #\d/.test(await share(page, 'shop-1')) && /orders #\d #\d/.test(await share(page, 'shop-2')),
       { timeoutMs: 60_000 },
     )
     const began = Date.now()
@@ -132,22 +132,23 @@ test(
     await page.waitForSelector('[data-consumer=shop-1].crashed')
     await says(page, '[data-consumer=shop-1]', /session\.timeout\.ms \(6,000\)/)
     assert.match(await group(page), /2 members/, 'nobody has noticed')
-    await page.waitForSelector('.worker.other.crashed')
-    await until('the other one has all', async () => (await share(page, 'shop-2')) === 'orders: 0 1 2 3', {
+    await says(page, '[data-consumer=shop-1]', /crashed, still a member/)
+    assert.equal(await page.locator('.worker').count(), 2, 'each member has one card')
+    await until('the other one has all', async () => (await share(page, 'shop-2')) === 'orders #0 #1 #2 #3', {
       timeoutMs: 60_000,
     })
     // The session began with the last heartbeat, at most about three seconds ago.
     assert.ok(Date.now() - began > 2000, 'not before its session was over')
     await says(page, '.marks', /shop-1 crashes/)
     await page.click('[data-consumer=shop-1] [data-do=again]')
-    await until('it is back', async () => /orders: \d \d$/.test(await share(page, 'shop-1')), { timeoutMs: 60_000 })
+    await until('it is back', async () => /orders #\d #\d$/.test(await share(page, 'shop-1')), { timeoutMs: 60_000 })
 
     await page.click('[data-consumer=shop-1] [data-do=stick]')
     await fill(page, 'orders', 40)
     await page.waitForSelector('[data-consumer=shop-1].stuck')
     await says(page, '[data-consumer=shop-1]', /Its heartbeats continue/)
     await page.waitForSelector('[data-consumer=shop-1].out', { timeout: 60_000 })
-    await until('the other one reads what it had', async () => (await share(page, 'shop-2')) === 'orders: 0 1 2 3', {
+    await until('the other one reads what it had', async () => (await share(page, 'shop-2')) === 'orders #0 #1 #2 #3', {
       timeoutMs: 60_000,
     })
     await until(
@@ -159,7 +160,9 @@ test(
     await says(page, '.marks', /shop-1 exceeded max\.poll\.interval\.ms/)
     await picture(page, 'group-out.png')
     await page.click('[data-consumer=shop-1] [data-do=resume]')
-    await until('it joins again', async () => /orders: \d \d$/.test(await share(page, 'shop-1')), { timeoutMs: 60_000 })
+    await until('it joins again', async () => /orders #\d #\d$/.test(await share(page, 'shop-1')), {
+      timeoutMs: 60_000,
+    })
   },
 )
 
@@ -281,11 +284,12 @@ test('a group of another client is shown with its members and what they have', {
       .kafka({ clientId: 'elsewhere' })
       .consumer({ groupId: 'theirs' })
     await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
-    await consumer.run({ eachMessage: async () => {} })
+    await consumer.run({ autoCommit: false, eachMessage: async () => {} })
   })
+  await says(page, 'tr[data-key=theirs]', /orders/)
   await page.click('tr[data-key=theirs] a')
   await page.waitForSelector('.worker.other')
-  await says(page, '.worker.other', /elsewhere 다른 클라이언트[^]*orders: 0 1 2 3/)
+  await says(page, '.worker.other', /elsewhere 다른 클라이언트[^]*orders #0 #1 #2 #3/)
   await page.evaluate(() => {
     location.hash = '#/groups/nowhere'
   })

@@ -24,7 +24,7 @@ test('all views show a run of the Lab', { timeout: 180_000 }, async (t) => {
     const before = await script()
     await says(page, 'tabmq-cluster .lead', /Broker 3 is the active controller/)
     await open('groups/baristas')
-    await says(page, '.view', /ann.*Has partitions orders: \d/)
+    await says(page, '.view', /ann.*Has partitions orders #\d/)
     await goTo(page, 'watch')
     await says(page, '[data-chart]', /committed ?2\/s/)
     await goTo(page, 'records')

@@ -117,14 +117,14 @@ test(
     await call(page, 'open', 'a', options)
     await call(page, 'put', [['ann', 'bad'], ...orders(30, (n) => (n === 7 ? 'ann' : 'ben'))])
     await until('the other key is through', () => shop.of('ben').length === 29)
-    await until('two tries', () => tries().length >= 2)
+    const saved = await until('a try is committed', () => call(page, 'savedTries'))
     assert.deepEqual(shop.of('ann'), [])
     await page.reload()
     const before = tries().length
     await call(page, 'open', 'a', options)
     await until('the next record of the key is through', () => shop.of('ann').length === 1)
     // The reload may have interrupted a try before it was counted.
-    assert.ok(tries()[before] >= before - 1, `the tries went on: ${tries()}`)
+    assert.ok(tries()[before] >= saved, `the tries went on: ${tries()}`)
     assert.equal(tries().at(-1), 5)
     // Those that were delivered just before the reload may come twice, but with the same id.
     const ids = shop.posts.flatMap(({ orders }) => orders.flatMap(({ key, id }) => (key === 'ben' ? [id] : [])))

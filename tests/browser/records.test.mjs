@@ -330,7 +330,8 @@ test(
     assert.equal(await isOpen(), false, 'offset 42 is not among the newest')
     // All records are in the first list: the one that is open stays, and is in sight.
     await shows(page, 'guest-199')
-    await page.click('.virtual-row')
+    // While the list moves to its end, a row may go away under the click.
+    await until('a record is open', async () => (await isOpen()) || void (await page.click('.virtual-row')))
     await says(page, 'tabmq-record h2', /offset 1\d\d/)
     // Which row is the first in sight depends on how far the list has followed the end.
     const [, offset] = (await page.textContent('tabmq-record h2')).match(/offset (\d+)/)
@@ -347,7 +348,7 @@ test(
     const { page } = await open(t)
     await page.evaluate(async () => {
       const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
-      await admin.createTopics({ topics: [{ topic: 'three', numPartitions: 3 }] })
+      await admin.createTopics({ topics: [{ topic: 'three', numPartitions: 4 }] })
       const times = [2000, 9000, 1000]
       const messages = times.flatMap((time, partition) =>
         Array.from({ length: 100 }, (_, n) => ({
@@ -359,11 +360,16 @@ test(
       await kafka.producer().send({ topic: 'three', messages })
     })
     await page.selectOption('[name=topic]', 'three')
-    await page.selectOption('[name=partition]', 'all')
+    await page.selectOption('[name=partition]', '3')
+    await says(page, '.records-list', /other partitions have some/)
+    await page.click('[data-do=all]')
     await page.click('[data-do=last]')
     await shows(page, '1-99')
     await page.click('[data-do=first]')
     await shows(page, '2-0')
+    await page.selectOption('[name=partition]', '3')
+    await page.evaluate(() => (location.hash = '#/records?topic=three'))
+    await says(page, '.records-list h2', /^300 records/)
   },
 )
 

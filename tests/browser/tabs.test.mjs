@@ -350,6 +350,16 @@ test(
   },
 )
 
+test('an owner whose page is busy keeps the cluster, because its brokers still answer', async (t) => {
+  const { tabs } = await openTabs(t, 2)
+  await tabs[0].evaluate(() => {
+    const end = performance.now() + 3500
+    while (performance.now() < end);
+  })
+  await createOrders(tabs[1])
+  assert.deepEqual(await ownersSeen(tabs[1]), [])
+})
+
 test(
   'a broker whose storage is blocked does not keep the others from starting at a new owner, and starts once it can',
   { timeout: 180_000 },

@@ -63,7 +63,7 @@ test(
     await page.fill('[name=records]', '3')
     await page.click('[data-form=begin] button.primary')
     await says(page, '[data-note=begin]', /Transaction page-1 is open, with 3 records in orders/)
-    await says(page, 'tabmq-table tbody', /page-1\s*Ongoing\s*for \d+ sec.*orders: 0.*Broker \d/)
+    await says(page, 'tabmq-table tbody', /page-1\s*Ongoing\s*for \d+ sec.*orders #0.*Broker \d/)
     assert.deepEqual(await violations(page), [])
     await picture(page, 'transactions.png')
 
@@ -73,6 +73,14 @@ test(
     await says(page, '[data-hidden]', /do not see offsets 4 to 6 yet.* page-1 \(for \d+ sec\)/)
     // So a consumer waits as the page says.
     await becomes(() => read(page), [4, 7])
+    await page.evaluate(() => {
+      const partitions = [{ partition: 0, offset: '4' }]
+      return /** @type {any} */ (globalThis).tabmq.admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions })
+    })
+    await go(page, '#/groups/billing')
+    await says(page, 'tabmq-lag [data-hidden]', /do not see offsets 4 to 6 yet.* page-1/)
+    await go(page, '#/records?topic=orders')
+    await says(page, '.record-list', /tx open page-1, record 3/)
 
     await goTo(page, 'transactions')
     await page.click('[data-do=commit]')
@@ -85,11 +93,25 @@ test(
 
     await go(page, '#/records?topic=orders&partition=0&offset=7')
     await says(page, '.record-list', /control commit marker/i)
+    await says(page, '.record-list', /tx committed page-1, record 3/)
+    await page.setViewportSize({ width: 1366, height: 800 })
     await says(page, '[data-control]', /^Commit marker: .* producer \d+ \(epoch \d+\)/)
     await page.click('summary:has-text("The batch\'s bytes")')
     await says(page, '[data-hex-field]', /version 0, type 1 \(COMMIT\)/)
+    await until('the bytes are in sight', async () => {
+      const { y, height } = await page.locator('.hex').boundingBox()
+      return y + height <= 800
+    })
     await page.click('.hex-outline summary')
     await says(page, '.hex-outline', /version 0, coordinator epoch \d+/)
+
+    await goTo(page, 'transactions')
+    await page.click('[data-form=begin] button.primary')
+    await says(page, '[data-note=begin]', /Transaction page-2 is open/)
+    await page.click('[data-do=abort]')
+    await says(page, '[data-note=begin]', /^$/)
+    await go(page, '#/records?topic=orders')
+    await says(page, '.record-list', /tx aborted page-2, record 1/)
   },
 )
 

@@ -148,6 +148,7 @@ fn offsets_are_committed_with_the_records_and_only_then() {
     let producer = rig.producer(options("shop"));
     let offsets = |next| ProducerCall::SendOffsets {
         group: "readers".to_owned(),
+        member: None,
         offsets: vec![(TopicName::from(TOPIC), 0, next)],
     };
     let admin = rig.admin();

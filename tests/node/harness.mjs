@@ -131,3 +131,7 @@ export async function until(what, look) {
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
   }
 }
+
+/** Sends one batch. @param {Pick<import('../../dist/sdk/node.js').Producer, 'send'>} sender @param {string} topic */
+export const sendTo = (sender, topic, /** @type {string[]} */ ...values) =>
+  sender.send({ topic, messages: values.map((value) => ({ value })) })

@@ -1,8 +1,8 @@
 // `mirror` copies topics to another cluster, each record once.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { connectKafka, createCluster, logLevel, mirror } from '../../dist/sdk/node.js'
-import { defer, open, until } from './harness.mjs'
+import { CompressionTypes, connectKafka, createCluster, logLevel, mirror } from '../../dist/sdk/node.js'
+import { defer, open, sendTo, until } from './harness.mjs'
 
 /** @typedef {{ kafka(): import('../../dist/sdk/node.js').Kafka }} Cluster */
 
@@ -95,10 +95,13 @@ test('what no consumer reads is left out, and a copy ends although nothing comes
   const options = { from, to, topics: ['orders', 'orders'] }
   assert.deepEqual(await mirror(options), { records: 1 })
   assert.deepEqual(await mirror(options), { records: 0 })
-  // A transaction that is open keeps the copy waiting.
+  // A transaction that is open keeps the copy waiting, and the log says so.
   const transaction = await producer.transaction()
   await transaction.send({ topic: 'orders', messages: [{ value: 'open' }] })
-  await assert.rejects(mirror({ ...options, signal: AbortSignal.timeout(1200) }), { name: 'TimeoutError' })
+  const ending = new AbortController()
+  const logging = from.kafka({ logCreator: () => (entry) => ending.abort(new Error(entry.log.message)) })
+  const waiting = mirror({ ...options, from: logging, signal: ending.signal })
+  await assert.rejects(waiting, /The copy waits until an open transaction in orders-0 has ended/)
   const copies = []
   for (let n = 0; n < 2; n++)
     await new Promise((begun) => copies.push(mirror({ ...options, onProgress: begun }).catch((error) => error.message)))
@@ -142,6 +145,9 @@ test('topics that would get records twice, or none, are refused', async (t) => {
   const options = { from, to, topics: ['orders'] }
   await assert.rejects(mirror(options), /The target has records in partition 0 of topic 'orders'/)
   const admin = to.kafka().admin()
+  // One broker hears late of each deletion.
+  const { leaderId } = await admin.describeQuorum()
+  await to.setLink(leaderId, (leaderId % 3) + 1, { delayMs: 60 })
   // The second time, its records have been copied before.
   for (let n = 0; n < 2; n++) {
     await admin.deleteTopics({ topics: ['orders'] })
@@ -155,11 +161,9 @@ test('topics that would get records twice, or none, are refused', async (t) => {
     .kafka()
     .admin()
     .deleteTopics({ topics: ['orders'] })
-  await from.kafka().producer().send(orders)
-  await assert.rejects(
-    mirror(options),
-    /The source has fewer records in partition 0 of topic 'orders' than were copied/,
-  )
+  // More records than were copied, so the offsets do not show that this is another topic.
+  await sendTo(from.kafka().producer(), 'orders', ...'abcde')
+  await assert.rejects(mirror(options), /may be from an earlier topic of this name/)
   await assert.rejects(mirror({ ...options, topics: ['missing'] }), { type: 'UNKNOWN_TOPIC_OR_PARTITION' })
   for (const [wrong, option] of /** @type {const} */ ([
     [{ to: from }, 'to'],
@@ -169,4 +173,39 @@ test('topics that would get records twice, or none, are refused', async (t) => {
     [{ topics: ['a b'] }, 'topics'],
   ]))
     await assert.rejects(mirror(/** @type {any} */ ({ ...options, ...wrong })), { name: 'TabmqOptionError', option })
+})
+
+for (const end of ['source', 'target'])
+  test(
+    `a copy rejects when the ${end} loses its topic, and a new copy has all records`,
+    { timeout: 30_000 },
+    async (t) => {
+      const { from, to } = await both(t)
+      await sendTo(from.kafka().producer(), 'orders', ...'123')
+      const options = { from, to, topics: ['orders'] }
+      let copied = 0
+      const copy = mirror({ ...options, follow: true, onProgress: ({ records }) => (copied = records) })
+      const ended = assert.rejects(copy, { message: `Topic 'orders' was deleted on the ${end} during the copy` })
+      await until('all is copied', () => copied === 3)
+      await (end === 'source' ? from : to).reset()
+      await sendTo(from.kafka().producer(), 'orders', ...'abcde')
+      await ended
+      if (end === 'source') await to.reset()
+      await mirror(options)
+      assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'))
+    },
+  )
+
+test('a topic with a small limit is copied, also its records that fit only when compressed', async (t) => {
+  const { from, to } = await both(t)
+  const [admin, producer] = [from.kafka().admin(), from.kafka().producer()]
+  const configEntries = [{ name: 'max.message.bytes', value: '2000' }]
+  await admin.createTopics({ topics: [{ topic: 'orders', configEntries }] })
+  for (const compression of Object.values(CompressionTypes)) {
+    for (let n = 0; n < 4; n++) await sendTo(producer, 'orders', ...'x'.repeat(100))
+    const value = 'x'.repeat(compression ? 9000 : 1920)
+    await producer.send({ topic: 'orders', messages: [{ value }], compression })
+  }
+  await mirror({ from, to, topics: ['orders'] })
+  assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'))
 })

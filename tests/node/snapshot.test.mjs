@@ -127,3 +127,49 @@ test('a file that is wrong is refused whole, and says where', async (t) => {
     assert.deepEqual(await kafka.admin().listTopics(), [], what)
   }
 })
+
+test('deleted records stay deleted, also in the middle of a batch of a compacted topic', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  for (const [topic, offset] of Object.entries({ first: '1', second: '4', all: '6' })) {
+    for (const batch of ['012', '345'])
+      await producer.send({ topic, messages: [...batch].map((key) => ({ key, value: key })) })
+    await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset }] })
+  }
+  const [second, name] = [{ type: 2, name: 'second' }, 'cleanup.policy']
+  await admin.alterConfigs({ resources: [{ ...second, configEntries: [{ name, value: 'compact' }] }] })
+  const file = await cluster.snapshot()
+  await cluster.reset()
+  assert.equal((await cluster.restore(file)).records, 7)
+  assert.deepEqual(await read(cluster, 'first', 5), [...'12345'])
+  assert.deepEqual(await read(cluster, 'second', 2), [...'45'])
+  const { resources } = await admin.describeConfigs({ resources: [{ ...second, configNames: [name] }] })
+  assert.equal(resources[0].configEntries[0].configValue, 'compact')
+})
+
+test('a snapshot under traffic has the output for all that a group has read', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const admin = cluster.kafka().admin()
+  await admin.createTopics({ topics: ['bills', 'c', 'd', 'e', 'orders'].map((topic) => ({ topic })) })
+  const producer = cluster.kafka().producer({ transactionalId: 'till' })
+  let [done, isOver] = [0, false]
+  const traffic = (async () => {
+    for (; !isOver; done++) {
+      await producer.send({ topic: 'orders', messages: messages('order') })
+      const transaction = await producer.transaction()
+      await transaction.send({ topic: 'bills', messages: messages('bill') })
+      const topics = [{ topic: 'orders', partitions: [{ partition: 0, offset: String(done + 1) }] }]
+      await transaction.sendOffsets({ consumerGroupId: 'billing', topics })
+      await transaction.commit()
+    }
+  })()
+  await until('there is traffic', () => done >= 3)
+  const file = await cluster.snapshot().finally(() => (isOver = true))
+  await traffic
+  await cluster.reset()
+  await cluster.restore(file)
+  const [{ high }] = await admin.fetchTopicOffsets('bills')
+  const [{ partitions }] = await admin.fetchOffsets({ groupId: 'billing' })
+  const offset = Number(partitions[0].offset)
+  assert.ok(offset >= 3 && offset <= Number(high), `${offset} orders are read, and there are ${high} bills`)
+})

@@ -51,6 +51,7 @@ const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT
  * @property {{ resourceType: number, resourceName: string, configEntries: import('./index.js').ConfigEntry[] }[]}
  *   describeConfigs
  * @property {{ topic: string, partitions: Omit<OngoingReassignment, 'partition'>[] }[]} listPartitionReassignments
+ * @property {string[]} listConfigResources
  * @property {{ groupId: string, protocolType: string }[]} listGroups
  * @property {import('./index.js').TransactionListing[]} listTransactions
  * @property {Omit<import('./index.js').TransactionDescription, 'topics'> & { topics: [string, number[]][] }}
@@ -526,6 +527,20 @@ export class Admin {
   /** Unregisters a broker that has left permanently. @type {Api['unregisterBroker']} */
   async unregisterBroker(id) {
     await this.#call('unregisterBroker', { id })
+  }
+
+  /**
+   * An admin whose requests all go to one broker.
+   * @param {Admin} admin @param {{ host: string, port: number }} broker @param {AbortSignal} signal
+   */
+  static ofBroker(admin, { host, port }, signal) {
+    return new Admin({ ...admin.#shared, connect: () => admin.#shared.connect(host, port) }, { signal })
+  }
+
+  /** @type {Api['listConfigResources']} */
+  async listConfigResources(given) {
+    const { type } = check(given, { type: anything })
+    return this.#call('listConfigResources', { type: wholeOf(type, 'type', 0, 127) })
   }
 
   /** @type {Api['listGroups']} */

@@ -11,6 +11,7 @@ import { freeze, thaw } from './freezing.js'
 import { Kafka } from './kafka.js'
 import { wholeOf } from './options.js'
 import { listen, startWorker } from './platform.js'
+import { pulseOf } from './pulse.js'
 import { checkQuorumWithout, leaveQuorum } from './voters.js'
 
 export const READY_WAIT_MS = 30000
@@ -99,6 +100,7 @@ export class Cluster {
     this.#memory = feed.memory
     this.name = options.name
     this.model = feed.model
+    this.pulse = pulseOf(options.name, epoch)
   }
 
   /**
@@ -264,7 +266,7 @@ export class Cluster {
             break
         }
       }
-      worker.postMessage({ type: 'open', module: this.#module, config: this.#brokerConfig(id) })
+      worker.postMessage({ type: 'open', module: this.#module, config: this.#brokerConfig(id), pulse: this.pulse })
     })
     if (this.#ports.length > 0) worker.postMessage({ type: 'advertise', ports: this.#ports })
     for (const [other, peer] of this.#workers) {

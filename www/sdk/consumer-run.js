@@ -14,6 +14,8 @@ import {
   KafkaJSProtocolError,
   KafkaJSTimeout,
   RejectError,
+  TabmqOptionError,
+  groupError,
   typed,
 } from './errors.js'
 import { InHand } from './in-hand.js'
@@ -26,6 +28,8 @@ import { Backoff, isRecoverable } from './retry.js'
 const AUTO_COMMIT_MS = 100
 /** How long one poll waits for records, in ms. */
 const POLL_MS = 1000
+/** The errors with which a group refuses the offsets of a member that has lost its partitions. */
+const FENCED = ['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']
 
 /**
  * @typedef {Object} RunParts
@@ -57,6 +61,11 @@ export class ConsumerRun {
   /** @type {Set<InHand>} */ #inHand = new Set()
   /** @type {Record<string, number[]>} */ #assignment = {}
   #membership = { memberId: '', groupGenerationId: -1 }
+  /**
+   * The membership in which the program got the last batch of each partition.
+   * @type {Map<string, { memberId: string, groupGenerationId: number }>}
+   */
+  #readAs = new Map()
   /**
    * Partitions whose handler fails, with the offset of the failed record and the pauses between retries.
    * @type {Map<string, { next: number, backoff: Backoff }>}
@@ -108,7 +117,9 @@ export class ConsumerRun {
         maxBytesPerPartition: consumer.maxBytesPerPartition,
         maxWaitMs: consumer.maxWaitTimeInMs,
         createTopics: consumer.allowAutoTopicCreation,
-        readCommitted: !consumer.readUncommitted,
+        readCommitted: consumer.isolationLevel
+          ? consumer.isolationLevel === 'read_committed'
+          : !consumer.readUncommitted,
       },
       connect,
       (/** @type {string} */ type, /** @type {any} */ payload) => this.#heard(type, payload),
@@ -193,6 +204,7 @@ export class ConsumerRun {
       return found.map(({ topic, partition, highWatermark, bytes, numbers }) => {
         const batch = new InHand({ topic, partition, highWatermark, messages: unpack(bytes, numbers) }, this.#host)
         this.#inHand.add(batch)
+        this.#readAs.set(placeOf(batch), this.#membership)
         return batch
       })
     } catch (error) {
@@ -329,6 +341,13 @@ export class ConsumerRun {
     if (batch.isRevoked && error?.type === 'REBALANCE_IN_PROGRESS') return false
     const { log, consumer, options, failures } = this.#parts
     const { topic, partition, next } = batch
+    if (FENCED.includes(error?.type)) {
+      // The record is not at fault. After a heartbeat the consumer joins again.
+      log.warn('The group has refused offsets, because this consumer has lost their partition', { topic, partition })
+      this.#host.heartbeat()
+      await sleep(consumer.retry.initialRetryTime, this.#stop.signal)
+      return false
+    }
     if (!(error instanceof KafkaJSError)) {
       const name = options.eachMessage ? 'eachMessage' : 'eachBatch'
       log.error(`${name} failed: ${error?.message ?? error}`, {
@@ -425,7 +444,7 @@ export class ConsumerRun {
         break
       }
       case 'crashed':
-        this.#fail(typed(payload))
+        this.#fail(groupError(payload, this.#groupId))
         break
     }
   }
@@ -554,6 +573,20 @@ export class ConsumerRun {
     return this.#host.position(topic, partition)
   }
 
+  /**
+   * The member that has read these partitions (KIP-447). That may not be the current one: the consumer joins again
+   * while a handler still works on a record that another member has got since.
+   * @param {any[][]} places each begins with a topic and a partition
+   * @returns {{ groupId: string, member: [id: string, generation: number] }}
+   */
+  readerOf(places) {
+    if (!this.#groupId) throw new TabmqOptionError('consumer', 'must have a groupId')
+    const [oldest = this.#membership] = places
+      .flatMap(([topic, partition]) => this.#readAs.get(placeOf({ topic, partition })) ?? [])
+      .sort((a, b) => a.groupGenerationId - b.groupGenerationId)
+    return { groupId: this.#groupId, member: [oldest.memberId, oldest.groupGenerationId] }
+  }
+
   /** The assigned partitions that are paused. */
   paused() {
     return Object.entries(this.#assignment)
@@ -602,7 +635,7 @@ function without(all, gone) {
   return Object.fromEntries(rest)
 }
 
-/** @param {InHand} batch */
+/** @param {{ topic: string, partition: number }} place */
 function placeOf({ topic, partition }) {
   return `${topic}-${partition}`
 }

@@ -28,6 +28,7 @@ import {
 } from './options.js'
 import { retryOptions } from './retry.js'
 import { Runs } from './runs.js'
+import { READER_OF } from './transaction.js'
 
 /** @template T @typedef {import('./options.js').Rule<T>} Rule */
 
@@ -58,6 +59,7 @@ const OPTIONS = {
   metadataMaxAge: anything,
   maxInFlightRequests: anything,
   readUncommitted: by(flag, false),
+  isolationLevel: by(oneOf('read_committed', 'read_uncommitted'), undefined),
   rackId: anything,
   decode: decoder,
   onFailure: by(oneOf('retry', 'skip', 'deadLetter'), 'retry'),
@@ -289,6 +291,11 @@ export class Consumer {
    */
   static position(consumer, topic, partition) {
     return consumer.#runs.current?.position(topic, partition) ?? -1
+  }
+
+  /** See `ConsumerRun.readerOf`. @param {any[][]} places */
+  [READER_OF](places) {
+    return this.#running().readerOf(places)
   }
 
   #running() {

@@ -173,6 +173,13 @@ function wordsOf({ message, type, topic, partition }) {
   return `${message} (${topic}${partition === undefined ? '' : `-${partition}`})`
 }
 
+/** Converts the failure with which a group refuses a member. @param {any} failure @param {string} [groupId] */
+export function groupError(failure, groupId) {
+  if (failure.type !== 'GROUP_ID_NOT_FOUND') return typed(failure)
+  const message = `Group '${groupId}' is of another kind: a share group and a consumer group can't have the same name`
+  return typed({ ...failure, message })
+}
+
 /**
  * Converts the failure of createTopics.
  * @param {any} failure of the Rust client; `others` has further topics @returns {Error}
@@ -188,6 +195,8 @@ export function creationError(failure) {
 /** A failure of the Rust client as kafkajs's class. @param {any} failure @returns {Error} */
 export function typed(failure) {
   if (failure instanceof Error) return failure
+  // A function of the program may reject with anything.
+  if (failure === undefined || failure === null) return new KafkaJSError('A promise was rejected without a reason')
   const { kind, message, retriable } = failure
   const words = wordsOf(failure)
   switch (kind) {

@@ -25,7 +25,7 @@ export class Guests {
   #meetings = new Set()
   /** Events that are sent to the joined tabs after this turn. @type {any[]} */
   #events = []
-  #ready = false
+  /** The message for joined tabs, once all brokers run. @type {FromOwner | null} */ #ready = null
   #unwatch
   #ended = false
 
@@ -83,7 +83,7 @@ export class Guests {
       known: this.#feed.snapshot(),
       reach: this.#cluster.reach(),
     })
-    if (this.#ready) link.tab.postMessage({ type: 'ready', created: this.#cluster.created })
+    if (this.#ready) link.tab.postMessage(this.#ready)
   }
 
   /**
@@ -156,8 +156,8 @@ export class Guests {
 
   /** Tells the joined tabs that all brokers are running. */
   ready() {
-    this.#ready = true
-    for (const { tab } of this.#links.values()) tab.postMessage({ type: 'ready', created: this.#cluster.created })
+    this.#ready = { type: 'ready', created: this.#cluster.created, pulse: this.#cluster.pulse }
+    for (const { tab } of this.#links.values()) tab.postMessage(this.#ready)
   }
 
   /** Tells the joined tabs that this tab no longer runs the brokers. @param {string} reason */

@@ -1,8 +1,5 @@
 // Detects that another tab no longer responds. If this tab itself was frozen, asleep or busy, it starts to count again.
 
-const BEAT_MS = 1000
-/** The other tab counts as silent after this many beats without an answer. */
-const SILENT_BEATS = 8
 /** If a beat is this late, this tab itself was paused. */
 const LATE_MS = 3000
 
@@ -12,20 +9,20 @@ export class Heartbeat {
   #timer
 
   /**
-   * @param {() => void} ask called at once, and then every second
+   * @param {(unanswered: number) => void} ask called at once, and then at each beat
    * @param {() => void} silent called once, which ends the heartbeat
+   * @param {{ beatMs?: number, beats?: number }} [patience] the other tab is silent after so many unanswered beats
    */
-  constructor(ask, silent) {
-    ask()
+  constructor(ask, silent, { beatMs = 1000, beats = 8 } = {}) {
+    ask(0)
     this.#timer = setInterval(() => {
       const now = performance.now()
       if (now - this.#last > LATE_MS) this.#unanswered = 0
       this.#last = now
-      this.#unanswered++
-      if (this.#unanswered <= SILENT_BEATS) return ask()
+      if (this.#unanswered < beats) return ask(this.#unanswered++)
       this.stop()
       silent()
-    }, BEAT_MS)
+    }, beatMs)
   }
 
   answered() {

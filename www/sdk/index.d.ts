@@ -256,7 +256,10 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Deletes all topics and groups within milliseconds, so that tests can share a cluster. Members of groups are
    * removed, and may join again: disconnect your consumers first. Rejects with KafkaJSDeleteGroupsError if a share
-   * group still has members.
+   * group still has members; no topic is deleted then.
+   *
+   * Also deletes the configs of groups, resumes paused brokers, and aborts open transactions, which fences their
+   * producers. Stopped brokers and faults of links stay: mend cut links first, or the call times out.
    */
   reset(options?: WaitOptions): Promise<void>
   /** Installs globalThis.__kafkaConnect(host, port). */
@@ -313,7 +316,11 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Saves the cluster in one .zip file, the same that the page exports: all topics with their configs and committed
    * records, and all groups with their configs and how far they have read. Not in it: open transactions, and which
-   * records of a share group are in flight; the group gets them again. Rejects with the errors of exportTopic.
+   * records a share group has finished after its first unfinished one; the group gets them again.
+   *
+   * While clients write, the file is not of one moment, and may have only a part of a transaction. Offsets are saved
+   * before records, so a restored group may repeat records, but skips none. Rejects with the errors of exportTopic, and
+   * with KafkaJSError if a topic is deleted meanwhile.
    */
   snapshot(options?: SnapshotOptions): Promise<Uint8Array<ArrayBuffer>>
   /**
@@ -492,8 +499,8 @@ export interface MirrorOptions {
 }
 /**
  * Copies topics from one cluster to another: keys, values, headers, timestamps and partitions stay the same, offsets
- * may change. Records of open and aborted transactions are left out. Topics that are missing are created with the
- * configs of the source.
+ * may change. Records of aborted transactions are left out; the copy waits for the end of open ones. Topics that are
+ * missing are created with the configs of the source. Rejects if a topic is deleted during the copy, on either side.
  *
  * Each record is copied once. If the copy was interrupted, call `mirror` again: it goes on after the last committed
  * record. Of two copies of the same topic the newer one goes on, and the older one rejects. CONNECT.md has the details.
@@ -721,10 +728,10 @@ export interface ProducerOptions {
   allowAutoTopicCreation?: boolean
   /**
    * For `transaction()`. One producer has it at a time: a newer one with the same id ends the transaction of the older
-   * one, whose calls then fail with PRODUCER_FENCED.
+   * one, whose calls then fail with PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.
    */
   transactionalId?: string
-  /** The brokers abort a transaction that is open for longer, in ms. Default 60 s. */
+  /** The brokers abort a transaction that is open for longer, and fence its producer. In ms; default 60 s. */
   transactionTimeout?: number
 }
 /**
@@ -734,12 +741,23 @@ export interface ProducerOptions {
 export interface Transaction {
   send(record: ProducerRecord): Promise<RecordMetadata[]>
   sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]>
-  /** `offset`: the next one to read, as in `commitOffsets`. */
-  sendOffsets(offsets: {
-    consumerGroupId: string
-    topics: { topic: string; partitions: { partition: number; offset: string | number | bigint }[] }[]
-  }): Promise<void>
-  /** Waits for the acks of all sends. If it fails, the transaction is still open: call `abort`. */
+  /**
+   * `offset`: the next one to read, as in `commitOffsets`. Pass the `consumer` that has read the records: if it has
+   * lost their partition since, the call fails with ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID, and the transaction can
+   * only be aborted (KIP-447). With kafkajs's `consumerGroupId` nobody checks that, and two members with different
+   * transactional ids may both commit a result for one record.
+   */
+  sendOffsets(
+    offsets: (
+      { consumer: Consumer<unknown>; consumerGroupId?: never } | { consumer?: never; consumerGroupId: string }
+    ) & {
+      topics: { topic: string; partitions: { partition: number; offset: string | number | bigint }[] }[]
+    },
+  ): Promise<void>
+  /**
+   * Waits for all earlier calls, and fails if one of them has failed. After a failure, call `abort`. If the producer is
+   * fenced, that fails too: the brokers have aborted the transaction already, and you need a new producer.
+   */
   commit(): Promise<void>
   abort(): Promise<void>
   /** False after `commit` or `abort`. */
@@ -854,6 +872,8 @@ export interface ConsumerOptions<T = Value> {
   maxWaitTimeInMs?: number
   /** False (default): leaves out the records of transactions that are open or aborted. */
   readUncommitted?: boolean
+  /** Kafka's name for the same choice. It overrides kafkajs's `readUncommitted`. */
+  isolationLevel?: 'read_committed' | 'read_uncommitted'
   /** True (default): subscribing to a topic that does not exist creates it. */
   allowAutoTopicCreation?: boolean
   /**
@@ -1047,8 +1067,9 @@ export interface ShareConsumerOptions<T = Value> {
   /** The share group. A group of ordinary consumers can't have the same name. */
   groupId: string
   /**
-   * How many records this consumer reserves at once; default: about 500, in whole batches. Reserved records wait for
-   * this consumer, so use a small number if a record takes long.
+   * How many records this consumer reserves at once, of each broker. Default: as many as the program works on, and up
+   * to 500 while it is fast. As in Kafka, a reserved record counts as delivered even if the consumer stops before the
+   * program has seen it; after five deliveries it is given up.
    */
   maxRecords?: number
   maxWaitTimeInMs?: number
@@ -1092,8 +1113,8 @@ export interface ShareRunOptions<T = Value> {
  * A member of a share group (KIP-932), whose members get the records of a topic as from a queue: each record goes to
  * one of them, until one accepts it. There may be more members than partitions. Records are not always in order.
  *
- * A new group begins at the end of its topics, unless its config `share.auto.offset.reset` is `earliest`. To set that,
- * call `admin.alterConfigs` with resource type 32.
+ * A new group begins at the end of its topics, unless a member subscribes with `fromBeginning`. As in Kafka, it also
+ * gets the records of open and aborted transactions, unless its config `share.isolation.level` is `read_committed`.
  *
  * `run` acknowledges each record when its handler has ended. In a `for await` loop you do it yourself, in any order and
  * at any time, with `acknowledge`. After the loop the consumer releases the other records and leaves the group.
@@ -1104,9 +1125,15 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
   logger(): Logger
   /** Only emits CONNECT. Connections are opened when they are needed. */
   connect(): Promise<void>
-  /** Adds topics, by name. Not allowed while the consumer runs. */
-  subscribe(subscription: { topics?: string[]; topic?: string }): Promise<void>
-  /** Resolves with the first assignment. Rejects if the group refuses this consumer, or has no place for it in time. */
+  /**
+   * Adds topics, by name. Not allowed while the consumer runs. `fromBeginning` sets the group's config
+   * `share.auto.offset.reset` to `earliest`: for all members, and all partitions that the group has not read yet.
+   */
+  subscribe(subscription: { topics?: string[]; topic?: string; fromBeginning?: boolean }): Promise<void>
+  /**
+   * Resolves when the group reads the topics, so that it gets all records that are sent from then on; for a partition
+   * without a leader it waits at most 10 s. Rejects if the group refuses this consumer, or has no place for it in time.
+   */
   run(options: ShareRunOptions<T>): Promise<void>
   /**
    * Acknowledges a message of the running `for await` loop:
@@ -1121,7 +1148,8 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
   acknowledge(message: KafkaMessage<T>, type: 'accept' | 'release' | 'reject' | 'renew'): Promise<void>
   /**
    * Waits up to requestTimeout for the running handlers, acknowledges their records, releases all others, and leaves
-   * the group. You can call `run` again. Don't await it in a handler, because it waits for the handler.
+   * the group. You can call `run` again. Don't await it in a handler, because it waits for the handler. It also waits
+   * until a loop has acknowledged its messages: in a loop, use `break`.
    */
   stop(): Promise<void>
   /** Like `stop`. */
@@ -1418,6 +1446,11 @@ export interface Admin extends AsyncDisposable {
    * move them first.
    */
   unregisterBroker(id: number): Promise<void>
+  /**
+   * The names of the resources of one of `ConfigResourceTypes` (KIP-1142). For groups, these are the ones that have
+   * configs, even if nobody has joined them. Not in kafkajs.
+   */
+  listConfigResources(options: { type: number }): Promise<string[]>
   listGroups(): Promise<{ groups: { groupId: string; protocolType: string }[] }>
   describeGroups(groupIds: string[]): Promise<{ groups: GroupDescription[] }>
   /** Rejects with KafkaJSDeleteGroupsError if some of the groups were not deleted. */

@@ -5,6 +5,7 @@
 import { Connections } from './connections.js'
 import { KafkaJSConnectionError, KafkaJSTimeout, restored } from './errors.js'
 import { Heartbeat } from './heartbeat.js'
+import { Pulse } from './pulse.js'
 
 /** The calls that a joined tab can make, with their timeouts in ms. Each is a little longer than the owner's own.
  *  @type {Readonly<Record<string, number>>} */
@@ -36,6 +37,8 @@ export class Joined {
   #calls = new Map()
   #nextCall = 0
   #beats
+  /** @type {Pulse | undefined} */ #pulse
+  #ping = () => this.#owner.postMessage({ type: 'ping' })
   #left = new AbortController()
   /** The owner's tab; null before its first message. @type {string | null} */
   owner = null
@@ -53,17 +56,13 @@ export class Joined {
     this.#presence = presence
     this.#on = on
     port.onmessage = ({ data }) => this.#heard(data)
-    this.#beats = mayPause
-      ? null
-      : new Heartbeat(
-          () => this.#owner.postMessage({ type: 'ping' }),
-          () => this.end('silent'),
-        )
+    this.#beats = mayPause ? null : new Heartbeat(this.#ping, () => this.end('silent'))
   }
 
   /** @param {import('./messages.js').FromOwner} message */
   #heard(message) {
     this.#beats?.answered()
+    this.#pulse?.answered()
     switch (message.type) {
       case 'welcome':
         this.owner = message.tab
@@ -80,6 +79,7 @@ export class Joined {
         for (const event of message.events) this.#feed.emit(event)
         break
       case 'ready':
+        if (message.pulse) this.#pulse = new Pulse(message.pulse, this.#ping, () => this.#noPulse())
         this.#on.ready(message.created)
         break
       case 'result':
@@ -89,6 +89,11 @@ export class Joined {
         this.end(message.reason)
         break
     }
+  }
+
+  /** If no broker runs, the owner may only be busy. */
+  #noPulse() {
+    if (this.#reach.up.length > 0) this.end('silent')
   }
 
   /**
@@ -168,8 +173,11 @@ export class Joined {
   #close(reason) {
     this.#left.abort()
     this.#beats?.stop()
+    this.#pulse?.stop()
     this.#port.onmessage = null
     this.#port.close()
+    // Clients connect again while they are hung up on. Nobody would ever answer on these connections.
+    this.#reach = { up: [], silent: [] }
     this.#connections.hangUpAll()
     const error = new KafkaJSConnectionError(
       `The tab that ran the cluster is gone (${reason}): the call may or may not have taken effect`,

@@ -22,6 +22,7 @@ import { Table } from './table.js'
  *   rebalance
  * @property {() => boolean} brokersStay true while the brokers run in another tab, and therefore keep running when this
  *   page ends
+ * @property {(listener: (event: any) => void) => () => void} [watch] for the brokers' events, where there are any
  * @property {import('./logger.js').Logger} log
  * @property {any} retry kafkajs's options
  */
@@ -42,8 +43,8 @@ const OPTIONS = {
 /**
  * The part of a cluster that a Kafka object needs.
  * @typedef {{ connect: (host: string, port: number) => MessagePort, bootstrapServers: () => string[],
- *   closed: AbortSignal, onRebalance: (listener: (group: string) => void) => () => void, brokersStay: () => boolean }}
- *   ClusterEnd
+ *   closed: AbortSignal, onRebalance: (listener: (group: string) => void) => () => void, brokersStay: () => boolean,
+ *   watch?: Shared['watch'] }} ClusterEnd
  */
 
 export class Kafka {
@@ -65,6 +66,7 @@ export class Kafka {
       closed: cluster.closed,
       onRebalance: (listener) => cluster.onRebalance(listener),
       brokersStay: () => cluster.brokersStay(),
+      watch: cluster.watch,
       log,
       retry: options.retry,
     }

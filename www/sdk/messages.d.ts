@@ -8,7 +8,7 @@ export interface To<Message> {
 
 /** From the owner's page to a broker's worker. Before the worker's `ready`, only `open` is sent. */
 export type ToBroker =
-  | { type: 'open'; module: WebAssembly.Module; config: object }
+  | { type: 'open'; module: WebAssembly.Module; config: object; pulse: string | null }
   /** With a port. The peer has the other end. */
   | { type: 'connectPeer'; broker: number }
   | { type: 'disconnectPeer'; broker: number }
@@ -68,7 +68,7 @@ export type ToOwner =
 export type FromOwner =
   | { type: 'welcome'; tab: string; epoch: number; settings: any; known: any; reach: Reach }
   /** All brokers are running. `created`: the number of brokers when the cluster was created. */
-  | { type: 'ready'; created: number }
+  | { type: 'ready'; created: number; pulse: string | null }
   | { type: 'events'; events: any[]; memory: Map<number, number>; reach: Reach }
   | { type: 'result'; id: number; value?: any; error?: any }
   | { type: 'pong' }

@@ -3,7 +3,7 @@ import { asking } from './asking.js'
 import { TabmqOptionError } from './errors.js'
 import { Kafka } from './kafka.js'
 import { MirroredTopic } from './mirrored-topic.js'
-import { anything, by, check, flag, func, topicOf } from './options.js'
+import { abortSignal, anything, by, check, flag, func, topicOf } from './options.js'
 import { closingForMany } from './platform.js'
 
 const OPTIONS = {
@@ -12,7 +12,7 @@ const OPTIONS = {
   topics: anything,
   follow: by(flag, false),
   onProgress: func,
-  signal: anything,
+  signal: abortSignal,
 }
 
 /** @type {typeof import('./index.js').mirror} */

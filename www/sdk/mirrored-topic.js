@@ -4,15 +4,23 @@
 // group on the target. So the target has a record and the offset after it, or neither. Only the newest copy of a topic
 // can write, because all have the same transactional id: a new one waits until the last transaction of the one before
 // has ended, and looks up the offsets after that.
+//
+// The group's name ends with the id of the source's topic, so a new topic of the same name does not get the offsets.
+import { askAllUntil } from './all-brokers.js'
 import { sleep, within } from './asking.js'
-import { BatchReader } from './batches.js'
-import { ConfigResourceTypes } from './constants.js'
+import { BatchReader, decodeBatches } from './batches.js'
+import { CompressionTypes, ConfigResourceTypes } from './constants.js'
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSTimeout } from './errors.js'
 import { ownConfigs } from './snapshot.js'
+import { topicIdOf } from './topic-id.js'
 import { hasRecords } from './unread.js'
 
 /** The most batches, each of another partition, in one transaction. */
 const BATCHES_MAX = 16
+/** The size of the batches that are written, unless the target takes only smaller ones. */
+const BATCH_BYTES = 1 << 20
+/** The most bytes that the record format adds to a batch of one record, and to each header. */
+const [FRAME_BYTES, HEADER_BYTES] = [100, 10]
 /** After this time without records of a partition, it is checked whether any are left, in ms. */
 const QUIET_MS = 500
 /** The target forgets offsets that are not committed again within `offsets.retention.minutes`: 7 days by default. */
@@ -35,7 +43,7 @@ const NOT_COPIED = [
  * @property {import('./kafka.js').Kafka} source
  * @property {import('./kafka.js').Kafka} target
  * @property {string} topic
- * @property {string} id of the group, and the transactional id
+ * @property {string} id the transactional id
  * @property {boolean} follow
  * @property {((progress: { topic: string, records: number, left: number }) => void) | undefined} onProgress
  * @property {AbortSignal} signal
@@ -45,7 +53,11 @@ export class MirroredTopic {
   #parts
   #source
   #target
-  #producer
+  #reader
+  /** Made when the target's limit is known. @type {import('./producer.js').Producer} */ #producer
+  /** The target's `max.message.bytes`. */ #bytesMax = 0
+  #topicIds = { source: '', target: '' }
+  #hasWarned = false
   /** The next offset to copy, by partition. @type {Map<number, number>} */ #next = new Map()
   /** The offset to reach, by partition. @type {Map<number, number>} */ #ends = new Map()
   #records = 0
@@ -59,11 +71,15 @@ export class MirroredTopic {
 
   /** @param {Parts} parts */
   constructor(parts) {
-    const { source, target, id, signal } = parts
+    const { source, target, signal } = parts
     this.#parts = parts
     this.#source = source.admin({ signal })
     this.#target = target.admin({ signal })
-    this.#producer = target.producer({ transactionalId: id })
+    this.#reader = new BatchReader(source)
+  }
+
+  get #group() {
+    return `${this.#parts.id}.${this.#topicIds.source}`
   }
 
   /** Resolves with the number of copied records. */
@@ -80,6 +96,7 @@ export class MirroredTopic {
         consumer = source.consumer({
           topic,
           from: [...this.#next].map(([partition, offset]) => ({ partition, offset })),
+          allowAutoTopicCreation: false,
           // It would begin at the same offsets again.
           retry: { restartOnFailure: async () => false },
         })
@@ -91,23 +108,25 @@ export class MirroredTopic {
       })
       return this.#records
     } catch (error) {
-      if (!FENCED.includes(error.type)) throw error
+      if (!FENCED.includes(error?.type)) throw error
       throw new KafkaJSNonRetriableError(`A newer copy of topic '${topic}' has taken over`, { cause: error })
     } finally {
       this.#over.abort()
       await inTime(this.#writing)
       for (const { done } of this.#waiting) done()
+      this.#reader.close()
       const clients = [consumer, this.#source, this.#target]
       await Promise.allSettled([
         ...clients.map((client) => client?.disconnect()),
-        this.#producer.disconnect({ force: true }),
+        this.#producer?.disconnect({ force: true }),
       ])
     }
   }
 
   /** Creates the topic if it is missing, and finds out where to go on. */
   async #begin() {
-    const { topic, id } = this.#parts
+    const { target, topic, id } = this.#parts
+    this.#topicIds.source = await topicIdOf(this.#source, topic)
     const partitions = await partitionsOf(this.#source, topic)
     const configs = Object.entries(await ownConfigs(this.#source, ConfigResourceTypes.TOPIC, topic))
     const isNew = await this.#target.createTopics({
@@ -121,23 +140,36 @@ export class MirroredTopic {
         },
       ],
     })
+    // A broker may still have a deleted topic of this name, with its records and the group's offsets.
+    if (isNew)
+      await askAllUntil(
+        this.#target,
+        (broker) => topicIdOf(broker, topic),
+        (ids) => ids.every((one) => one && one === ids[0]),
+      )
     if (!isNew && (await partitionsOf(this.#target, topic)) < partitions)
       await this.#target.createPartitions({ topicPartitions: [{ topic, count: partitions }] })
 
+    this.#bytesMax = await bytesMaxOf(this.#target, topic)
+    const batchSize = Math.max(1, Math.min(BATCH_BYTES, this.#bytesMax))
+    this.#producer = target.producer({ transactionalId: id, batchSize, allowAutoTopicCreation: false })
     // From here on, an older copy can't write.
     await (await this.#producer.transaction()).abort()
-    const [committed] = await this.#target.fetchOffsets({ groupId: id, topics: [topic] })
-    const copies = await this.#target.fetchTopicOffsets(topic)
+    this.#topicIds.target = await topicIdOf(this.#target, topic)
+    const [committed] = await this.#target.fetchOffsets({ groupId: this.#group, topics: [topic] })
+    const filled = await this.#filledPartitions()
     for (const { partition, low, high } of await this.#source.fetchTopicOffsets(topic)) {
       const known = Number(committed?.partitions.find((one) => one.partition === partition)?.offset ?? -1)
       const place = `partition ${partition} of topic '${topic}'`
       if (known > Number(high))
         throw new KafkaJSNonRetriableError(
-          `The source has fewer records in ${place} than were copied: the topic is another one now. Delete it on the target to copy it anew.`,
+          `The source has fewer records in ${place} than were copied. Delete the topic on the target to copy it anew.`,
         )
-      if (known < 0 && copies.some((one) => one.partition === partition && one.high !== '0'))
+      if (known < 0 && filled.includes(partition))
         throw new KafkaJSNonRetriableError(
-          `The target has records in ${place}, but no offset of group '${id}' says how many were copied. Delete the topic there to copy all, or set the group's offsets to where the copy begins.`,
+          `The target has records in ${place}, but no offset of group '${this.#group}' says how many were copied. ` +
+            'They may be from an earlier topic of this name. ' +
+            "Delete the topic there to copy all, or set the group's offsets to where the copy begins.",
         )
       this.#next.set(partition, known < 0 ? Number(low) : known)
       this.#ends.set(partition, Number(high))
@@ -145,6 +177,20 @@ export class MirroredTopic {
     // From now on the target may also get records of others.
     this.#mustRenew = true
     await this.#commit([])
+  }
+
+  /** The target's partitions with records. Even a new one may have a marker, of a transaction in a deleted topic. */
+  async #filledPartitions() {
+    const { target, topic } = this.#parts
+    const reader = new BatchReader(target)
+    try {
+      const filled = []
+      for (const { partition, low, high } of await this.#target.fetchTopicOffsets(topic))
+        if (low !== '0' || (await hasRecords(reader, topic, partition, 0, Number(high)))) filled.push(partition)
+      return filled
+    } finally {
+      reader.close()
+    }
   }
 
   /** Resolves when the records of a partition are committed, or the copy has ended. @param {Batch} batch */
@@ -178,7 +224,7 @@ export class MirroredTopic {
 
   /** Writes batches and the offsets after them. @param {Batch[]} batches */
   async #commit(batches) {
-    const { topic, id, follow } = this.#parts
+    const { topic, follow } = this.#parts
     const next = new Map(this.#mustRenew ? this.#next : [])
     for (const { partition, messages, highWatermark } of batches) {
       if (!this.#next.has(partition))
@@ -187,30 +233,60 @@ export class MirroredTopic {
       if (follow) this.#ends.set(partition, Number(highWatermark))
     }
     this.#mustRenew = false
-    const messages = batches.flatMap(({ partition, messages }) =>
-      messages.map(({ key, value, headers, timestamp }) => ({
-        partition,
-        key,
-        value,
-        headers,
-        // Very old programs write records without one.
-        timestamp: timestamp === '-1' ? null : timestamp,
-      })),
-    )
+    await Promise.all([this.#checkTopic('source'), this.#checkTopic('target')])
     const offsets = [...next].map(([partition, offset]) => ({ partition, offset }))
     const transaction = await this.#producer.transaction()
     try {
       await Promise.all([
-        messages.length > 0 && transaction.send({ topic, messages }),
-        transaction.sendOffsets({ consumerGroupId: id, topics: [{ topic, partitions: offsets }] }),
+        ...batches.map((batch) => this.#send(transaction, batch)),
+        transaction.sendOffsets({ consumerGroupId: this.#group, topics: [{ topic, partitions: offsets }] }),
       ])
+      // In a new topic, the offsets would say that it has the earlier records, too.
+      await this.#checkTopic('target')
       await transaction.commit()
     } catch (error) {
       await inTime(transaction.abort())
       throw error
     }
     for (const [partition, offset] of next) this.#next.set(partition, offset)
-    this.#records += messages.length
+    for (const { messages } of batches) this.#records += messages.length
+  }
+
+  /** Rejects if the topic is not the one with which the copy began. @param {'source' | 'target'} end */
+  async #checkTopic(end) {
+    const { topic } = this.#parts
+    const id = await topicIdOf(end === 'source' ? this.#source : this.#target, topic).catch((error) => {
+      if (error?.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+    })
+    if (id !== this.#topicIds[end])
+      throw new KafkaJSNonRetriableError(`Topic '${topic}' was deleted on the ${end} during the copy`)
+  }
+
+  /**
+   * A record that may be too large for the target is sent alone, compressed as in the source.
+   * @param {import('./index.js').Transaction} transaction @param {Batch} batch
+   */
+  async #send(transaction, { partition, messages }) {
+    const { topic } = this.#parts
+    const copies = messages.map(({ key, value, headers, timestamp }) => ({
+      partition,
+      key,
+      value,
+      headers,
+      // Very old programs write records without one.
+      timestamp: timestamp === '-1' ? null : timestamp,
+    }))
+    let sent = 0
+    for (const [at, message] of messages.entries()) {
+      if (bytesAtMost(message) <= this.#bytesMax) continue
+      if (sent < at) await transaction.send({ topic, messages: copies.slice(sent, at) })
+      const { bytes } = await this.#reader.fetch({ topic, partition, offset: message.offset, maxBytes: 1 })
+      const codec = decodeBatches(bytes)[0]?.compression
+      const compression = Object.entries(CompressionTypes).find(([name]) => name.toLowerCase() === codec)?.[1]
+      await transaction.send({ topic, messages: [copies[at]], compression })
+      sent = at + 1
+    }
+    if (sent < copies.length) await transaction.send({ topic, messages: copies.slice(sent) })
   }
 
   /** Reports the progress, and ends the copy if nothing is left. */
@@ -228,10 +304,8 @@ export class MirroredTopic {
 
   /** Commits the offsets again from time to time, or finds out that quiet partitions have no more records. */
   async #watch() {
-    const { source, topic, follow } = this.#parts
+    const { topic, follow } = this.#parts
     const { signal } = this.#over
-    const reader = new BatchReader(source)
-    signal.addEventListener('abort', () => reader.close())
     for (;;) {
       const before = new Map(this.#next)
       await sleep(follow ? RENEW_MS : QUIET_MS, signal)
@@ -241,15 +315,46 @@ export class MirroredTopic {
         this.#write()
         continue
       }
+      await this.#checkTopic('source')
+      await this.#warnOfTransaction()
       for (const [partition, next] of before) {
         const end = this.#ends.get(partition) ?? 0
         const isQuiet = () => this.#offset(partition) === next && next < end
-        if (isQuiet() && !(await hasRecords(reader, topic, partition, next, end)) && isQuiet())
+        if (isQuiet() && !(await hasRecords(this.#reader, topic, partition, next, end)) && isQuiet())
           this.#next.set(partition, end)
       }
       this.#tell()
     }
   }
+
+  /** The copy can't end before an open transaction: committed records may come after its first record. */
+  async #warnOfTransaction() {
+    if (this.#hasWarned) return
+    const { source, topic } = this.#parts
+    const stable = await this.#source.listOffsets({ topic, at: 'lastStable' })
+    const open = stable.find(({ partition, offset }) => Number(offset) < (this.#ends.get(partition) ?? 0))
+    if (!open) return
+    this.#hasWarned = true
+    const log = source.logger().namespace('Mirror')
+    log.warn(`The copy waits until an open transaction in ${topic}-${open.partition} has ended`, { topic, ...open })
+  }
+}
+
+/** The size of a batch with only this record, not compressed. @param {import('./index.js').KafkaMessage} message */
+function bytesAtMost({ key, value, headers }) {
+  let bytes = FRAME_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  // In UTF-8, a name has up to three times its length.
+  for (const [name, values] of Object.entries(headers))
+    for (const one of [values].flat()) bytes += HEADER_BYTES + 3 * name.length + (one?.length ?? 0)
+  return bytes
+}
+
+/** @param {import('./admin.js').Admin} admin @param {string} name of a topic */
+async function bytesMaxOf(admin, name) {
+  const { resources } = await admin.describeConfigs({
+    resources: [{ type: ConfigResourceTypes.TOPIC, name, configNames: ['max.message.bytes'] }],
+  })
+  return Number(resources[0].configEntries[0]?.configValue ?? BATCH_BYTES)
 }
 
 /** Resolves when the work has ended or failed, or takes too long. @param {Promise<void>} work */

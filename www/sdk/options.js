@@ -22,7 +22,11 @@ export const oneOf = (...words) => ({
   check: (v) => v === undefined || words.includes(v),
   want: words.map((word) => `'${word}'`).join(' or '),
 })
-/** @type {Rule<any[]>} */ export const list = { check: (v) => Array.isArray(v), want: 'a list' }
+/** @type {Rule<any[]>} */
+export const list = {
+  check: (v) => Array.isArray(v) && !v.includes(null) && !v.includes(undefined),
+  want: 'a list, without null in it',
+}
 /** @type {Rule<AbortSignal | undefined>} */
 export const abortSignal = {
   check: (v) => v === undefined || typeof v?.throwIfAborted === 'function',

@@ -417,9 +417,9 @@ export class Ownership {
   }
 
   /**
-   * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that. Returns null
-   * if `from` is no longer the owner.
-   * @param {string} [from]
+   * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that.
+   * @param {string} [from] an owner that does not respond, and is not asked. The result is null if it is no longer
+   *   the owner
    */
   async #take(from) {
     const signal = AbortSignal.timeout(TURN_WAIT_MS)
@@ -431,7 +431,7 @@ export class Ownership {
       const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
       if (from && !owners.includes(from)) return null
       this.#search?.stop()
-      if (owners.length > 0) await this.#askForIt(owners)
+      if (!from && owners.length > 0) await this.#askForIt(owners)
       this.#leaveQueue()
       // The owner has not responded.
       this.#joined?.end('silent')

@@ -7,11 +7,14 @@ import { KafkaJSError, KafkaJSNonRetriableError, TabmqOptionError } from './erro
 import { DAY_MS, abortSignal, anything, by, check, flag, func, list, whole } from './options.js'
 import { Partitioners, isMarker } from './partitioners.js'
 import { Sends } from './sends.js'
-import { Transaction } from './transaction.js'
+import { Transaction, explain } from './transaction.js'
 
 const EVENTS = eventNames('producer', /** @type {const} */ (['CONNECT', 'DISCONNECT']))
 
 /** @template T @typedef {import('./options.js').Rule<T>} Rule */
+
+/** The longest string in Kafka's protocol. */
+const ID_BYTES_MAX = 32767
 
 const OPTIONS = {
   idempotent: by(flag, true),
@@ -22,8 +25,8 @@ const OPTIONS = {
   deliveryTimeout: by(whole(100, DAY_MS), 120000),
   allowAutoTopicCreation: by(flag, true),
   transactionalId: /** @type {Rule<string | undefined>} */ ({
-    check: (v) => v === undefined || (typeof v === 'string' && v.length > 0),
-    want: 'a text',
+    check: (v) => v === undefined || (typeof v === 'string' && v.length > 0 && new Blob([v]).size <= ID_BYTES_MAX),
+    want: `a text of at most ${ID_BYTES_MAX} bytes`,
   }),
   transactionTimeout: by(whole(1, DAY_MS), 60000),
   maxInFlightRequests: anything,
@@ -119,6 +122,10 @@ export class Producer {
     )
   }
 
+  #all() {
+    return [this.#sends, this.#transactional, this.#closing].filter((sends) => sends !== null)
+  }
+
   /** @type {Api['send']} */
   async send(given) {
     return this.#sendOne(() => (this.#sends ??= this.#opened()), given)
@@ -160,7 +167,8 @@ export class Producer {
       const topics = this.#choose
         ? await Promise.all(topicMessages.map((one) => this.#chosen(sends, one)))
         : topicMessages
-      const sent = await sends.send({ topics, acks, timeout, compression })
+      // The transaction may have been aborted while the partitioner waited for metadata.
+      const sent = await open().send({ topics, acks, timeout, compression })
       return acks === 0 ? [] : sent
     }, signal)
   }
@@ -204,8 +212,8 @@ export class Producer {
     } catch ({ type, code, message }) {
       // Brokers that are fenced may be back in a moment.
       if (!REFUSALS.includes(type) || /fenced/.test(message)) return
-      const sends = this.#sends ?? this.#closing
-      sends?.refuseTopic(topic, code, `The topic '${topic}' can't be created: ${message}`)
+      for (const sends of this.#all())
+        sends.refuseTopic(topic, code, `The topic '${topic}' can't be created: ${message}`)
     } finally {
       admin.disconnect().catch(() => {})
     }
@@ -243,10 +251,10 @@ export class Producer {
     if (transactionalId === undefined)
       throw new KafkaJSNonRetriableError('Set the producer option transactionalId to use transactions')
     const sends = (this.#transactional ??= this.#opened(transactionalId))
-    await asking(() => sends.beginTransaction())
+    await asking(() => sends.beginTransaction()).catch(explain)
     this.#transaction = new Transaction(sends, {
-      send: (given) => this.#sendOne(() => sends, given),
-      sendBatch: (given) => this.#sendMany(() => sends, given),
+      send: (open, given) => this.#sendOne(open, given),
+      sendBatch: (open, given) => this.#sendMany(open, given),
     })
     return this.#transaction
   }
@@ -257,7 +265,9 @@ export class Producer {
    * @returns {{ topic: string, partition: number | null, ms: number, error: string | null } | null}
    */
   waiting() {
-    const delay = (this.#sends ?? this.#closing)?.delay()
+    const [delay] = this.#all()
+      .flatMap((sends) => sends.delay() ?? [])
+      .sort((a, b) => b.ms - a.ms)
     return delay ? { ...delay, partition: delay.partition ?? null, error: delay.error ?? null } : null
   }
 
@@ -274,7 +284,7 @@ export class Producer {
       for (const sends of open)
         sends?.abandon('The producer was disconnected: brokers may or may not have these records')
     } else {
-      // After this, nothing could commit the transaction.
+      // After this, nothing could commit the transaction. A commit that has begun ends first.
       if (transaction?.isActive()) await transaction.abort().catch(() => {})
       await Promise.all(open.map((sends) => sends?.close()))
     }

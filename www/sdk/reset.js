@@ -1,8 +1,10 @@
 // Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
 import { sleep } from './asking.js'
 import { HOST_PREFIX, PORT } from './connections.js'
+import { ConfigResourceTypes } from './constants.js'
 import { KafkaJSTimeout } from './errors.js'
 import { Kafka } from './kafka.js'
+import { ownConfigs } from './snapshot.js'
 
 /** @typedef {import('./admin.js').Admin} Admin */
 
@@ -13,11 +15,16 @@ const PAUSE_MS = 1
 export class Reset {
   #end
   #model
+  #resume
   #admin
   /** A client for each broker, which asks only this broker. @type {Map<number, Admin>} */ #each = new Map()
 
-  /** @param {import('./kafka.js').ClusterEnd} end @param {import('./model.js').ClusterModel} model */
-  constructor(end, model) {
+  /**
+   * @param {import('./kafka.js').ClusterEnd} end @param {import('./model.js').ClusterModel} model
+   * @param {(broker: number) => Promise<void>} resume
+   */
+  constructor(end, model, resume) {
+    this.#resume = resume
     this.#end = end
     this.#model = model
     this.#admin = this.#open(end)
@@ -28,14 +35,40 @@ export class Reset {
     return new Kafka(end, { clientId: 'tabmq-reset' }).admin()
   }
 
-  /** Deletes all groups, and all topics but the internal ones. Resolves when no running broker has such a topic. */
-  async run() {
-    await Promise.all([this.#deleteGroups(), this.#deleteTopics()])
+  get #running() {
+    return [...this.#model.brokers.values()].filter(({ state }) => state === 'running').map(({ id }) => id)
   }
 
-  async #deleteGroups() {
+  /** @param {number} id */
+  #adminOf(id) {
+    const connect = () => this.#end.connect(HOST_PREFIX + id, PORT)
+    const admin = this.#each.get(id) ?? this.#open({ ...this.#end, connect })
+    this.#each.set(id, admin)
+    return admin
+  }
+
+  /** Deletes all groups, and all topics but the internal ones. Resolves when no running broker has such a topic. */
+  async run() {
+    // A test that fails may leave a broker paused, and each request to that broker would wait.
+    await Promise.allSettled(this.#running.map(this.#resume))
     const { groups } = await this.#admin.listGroups()
-    await Promise.all(groups.map(({ groupId }) => this.#deleteGroup(groupId)))
+    const idsOf = (/** @type {boolean} */ isShare) =>
+      groups.filter(({ protocolType }) => (protocolType === 'share') === isShare).map(({ groupId }) => groupId)
+    // First, because this may fail: Kafka has no request that removes the members of a share group.
+    await Promise.all(idsOf(true).map((id) => this.#admin.deleteGroups([id]).catch(unless('GROUP_ID_NOT_FOUND'))))
+    await this.#abortTransactions()
+    await Promise.all([...idsOf(false).map((id) => this.#deleteGroup(id)), this.#deleteTopics(), this.#deleteConfigs()])
+    // A broker that was paused is fenced until its next heartbeat.
+    await this.#untilEach('seen all running brokers', async (id) => {
+      const { brokers } = await this.#adminOf(id).describeCluster()
+      return this.#running.every((running) => brokers.some(({ nodeId }) => nodeId === running))
+    })
+  }
+
+  /** A later commit would write its offsets for the topics of the next test. */
+  async #abortTransactions() {
+    const { transactions } = await this.#admin.listTransactions({ states: ['Ongoing'] })
+    await Promise.all(transactions.map(({ transactionalId }) => this.#admin.forceTerminateTransaction(transactionalId)))
   }
 
   /** Removes the members of a group, and deletes it. @param {string} group */
@@ -43,11 +76,13 @@ export class Reset {
     const until = performance.now() + WAIT_MS
     for (;;) {
       const members = (this.#model.groups.get(group)?.members ?? []).map(({ id }) => id)
-      if (members.length > 0) await this.#admin.removeMembers(group, members, 'the cluster is reset')
+      // The model may still have a member that has left.
+      if (members.length > 0)
+        await this.#admin.removeMembers(group, members, 'the cluster is reset').catch(unless('UNKNOWN_MEMBER_ID'))
       try {
         await this.#admin.deleteGroups([group])
         return
-      } catch ({ groups: [{ error }] }) {
+      } catch (error) {
         if (error.type === 'GROUP_ID_NOT_FOUND') return
         // A member has joined meanwhile, or the model does not have it yet.
         if (error.type !== 'NON_EMPTY_GROUP' || performance.now() > until) throw error
@@ -57,23 +92,54 @@ export class Reset {
   }
 
   async #deleteTopics() {
-    const topics = await this.#admin.listTopics()
-    if (topics.length === 0) return
-    await this.#admin.deleteTopics({ topics })
+    // A broker that was paused does not know which topics were created or deleted since.
+    const lists = await Promise.all(this.#running.map((id) => this.#topicsOf(id)))
+    // By id, because a client that still runs may create a topic again at once.
+    const names = new Map(lists.flat().map(({ topicId, name }) => [topicId, name]))
+    if (names.size === 0) return
+    const topics = [...new Set(names.values())]
+    await this.#admin.deleteTopics({ topics }).catch(unless('UNKNOWN_TOPIC_OR_PARTITION'))
     // A broker that still has a topic would accept records for it, and lose them.
-    const running = [...this.#model.brokers.values()].filter(({ state }) => state === 'running')
-    await Promise.all(running.map(({ id }) => this.#deleted(id, topics)))
+    await this.#untilEach('deleted the topics', async (id) =>
+      (await this.#topicsOf(id)).every(({ topicId }) => !names.has(topicId)),
+    )
   }
 
-  /** Resolves when a broker has none of these topics. @param {number} id @param {string[]} topics */
-  async #deleted(id, topics) {
-    const connect = () => this.#end.connect(HOST_PREFIX + id, PORT)
-    const admin = this.#each.get(id) ?? this.#open({ ...this.#end, connect })
-    this.#each.set(id, admin)
-    const until = performance.now() + WAIT_MS
-    while ((await admin.listTopics()).some((topic) => topics.includes(topic))) {
-      if (performance.now() > until) throw new KafkaJSTimeout(`Broker ${id} has not deleted the topics in time`)
-      await sleep(PAUSE_MS, this.#end.closed)
-    }
+  /** @param {number} id */
+  async #topicsOf(id) {
+    return (await this.#adminOf(id).describeTopics()).topics.filter(({ internal }) => !internal)
   }
+
+  /** As in Kafka, the configs of a group stay when the group is deleted. */
+  async #deleteConfigs() {
+    const type = ConfigResourceTypes.GROUP
+    await this.#untilEach('deleted the configs of groups', async (id) => {
+      let isClean = true
+      for (const name of await this.#adminOf(id).listConfigResources({ type })) {
+        const own = Object.keys(await ownConfigs(this.#adminOf(id), type, name))
+        if (own.length === 0) continue
+        isClean = false
+        const configEntries = own.map((config) => ({ name: config, value: null }))
+        await this.#admin.alterConfigs({ resources: [{ type, name, configEntries }] })
+      }
+      return isClean
+    })
+  }
+
+  /** Waits for each running broker. @param {string} what @param {(id: number) => Promise<boolean>} has */
+  async #untilEach(what, has) {
+    const until = performance.now() + WAIT_MS
+    const waits = this.#running.map(async (id) => {
+      while (!(await has(id))) {
+        if (performance.now() > until) throw new KafkaJSTimeout(`Broker ${id} has not ${what} in time`)
+        await sleep(PAUSE_MS, this.#end.closed)
+      }
+    })
+    await Promise.all(waits)
+  }
+}
+
+/** Throws an error again, unless it is of this type. @param {string} type */
+const unless = (type) => (/** @type {any} */ error) => {
+  if (error.type !== type) throw error
 }

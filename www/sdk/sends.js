@@ -76,9 +76,12 @@ export class Sends {
     return this.#host.beginTransaction()
   }
 
-  /** @param {string} group @param {any[][]} offsets each is a topic, a partition and the next offset to read */
-  sendOffsets(group, offsets) {
-    return this.#host.sendOffsets(group, offsets)
+  /**
+   * @param {string} group @param {[id: string, generation: number] | null} member
+   * @param {any[][]} offsets each is a topic, a partition and the next offset to read
+   */
+  sendOffsets(group, member, offsets) {
+    return this.#host.sendOffsets(group, member, offsets)
   }
 
   /** Ends the transaction, which includes the records of all earlier sends. @param {boolean} isCommit */

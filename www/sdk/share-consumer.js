@@ -19,6 +19,8 @@ const OPTIONS = {
   signal: abortSignal,
 }
 
+const SUBSCRIPTION = { topic: anything, topics: anything, fromBeginning: by(flag, false) }
+
 const RUN = {
   eachMessage: func,
   concurrency: by(whole(1, 1000), 1),
@@ -34,6 +36,7 @@ export class ShareConsumer {
   /** @type {Set<string>} */ #topics = new Set()
   /** @type {AbortSignal | undefined} */ #signal
   /** @type {Runs<ShareRun, ShareRunOptions>} */ #runs
+  #fromBeginning = false
   #events
   #log
   events = EVENTS
@@ -49,7 +52,8 @@ export class ShareConsumer {
       ...common,
       make: (run, crashed) => {
         checkGroupId(options.groupId)
-        return new ShareRun({ ...common, shared, consumer: options, topics: [...this.#topics], options: run, crashed })
+        const subscription = { topics: [...this.#topics], fromBeginning: this.#fromBeginning }
+        return new ShareRun({ ...common, ...subscription, shared, consumer: options, options: run, crashed })
       },
       groupId: options.groupId,
       retry: retryOptions({ ...shared.retry, ...options.retry }),
@@ -66,12 +70,13 @@ export class ShareConsumer {
 
   /** @type {Api['subscribe']} */
   async subscribe(given) {
-    const { topic, topics } = check(given, { topic: anything, topics: anything })
+    const { topic, topics, fromBeginning } = check(given, SUBSCRIPTION)
     if (this.#runs.current) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names')
     for (const name of asked.map((one) => topicOf(one))) this.#topics.add(name)
+    this.#fromBeginning ||= fromBeginning
   }
 
   /** @type {Api['run']} */

@@ -5,14 +5,14 @@ import { ShareConsumerHost } from './tabmq.js'
 import { asking, endWith, within } from './asking.js'
 import { SHARE_EVENTS as EVENTS } from './consumer-events.js'
 import { decoded } from './decoding.js'
-import { KafkaJSNonRetriableError, KafkaJSTimeout, RejectError, TabmqOptionError, typed } from './errors.js'
+import { KafkaJSNonRetriableError, KafkaJSTimeout, RejectError, TabmqOptionError, groupError, typed } from './errors.js'
+import { Pace } from './pace.js'
 import { unpack } from './packed.js'
 import { whileOpen } from './platform.js'
+import { beginAtEarliest, startOffsetsKnown } from './share-start.js'
 
 /** How long one poll waits for records, in ms. */
 const POLL_MS = 1000
-/** How many records one fetch acquires if `maxRecords` is left out: Java's default. */
-const RECORDS_MAX = 500
 /** What becomes of a record, with the numbers of the protocol. */
 const ACCEPT = 1
 const RELEASE = 2
@@ -26,6 +26,7 @@ const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
  * @property {import('./share-consumer.js').ShareOptions} consumer
  * @property {import('./share-consumer.js').ShareRunOptions} options
  * @property {string[]} topics
+ * @property {boolean} fromBeginning
  * @property {import('./logger.js').Logger} log
  * @property {import('./client-events.js').ClientEvents} events
  * @property {(error: Error) => void} crashed called when the consumer can't continue
@@ -38,12 +39,14 @@ export class ShareRun {
   #host
   #isStopping = false
   #memberId = ''
+  #pace = new Pace()
   /** @type {any} Why the run has ended by itself. */ #failure
   /** @type {Map<any, number>} Messages that a loop has got and not acknowledged, with their deliveries. */ #held =
     new Map()
   /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */ #joining = null
   #unlisten
   #unhide
+  #unwatch
   /** As for a consumer: see consumer-run.js. */
   #onPageHide = (/** @type {any} */ { persisted }) => {
     if (!persisted && this.#parts.shared.brokersStay()) this.#host.depart()
@@ -57,9 +60,6 @@ export class ShareRun {
       shared.client,
       {
         groupId: consumer.groupId,
-        recordsMax: consumer.maxRecords ?? RECORDS_MAX,
-        // By default the broker gives whole batches, which costs it less.
-        strictLimit: consumer.maxRecords !== undefined,
         maxWaitMs: consumer.maxWaitTimeInMs,
         createTopics: consumer.allowAutoTopicCreation,
         extendsLocks: Boolean(parts.options.eachMessage),
@@ -74,11 +74,16 @@ export class ShareRun {
       },
     })
     this.#unhide = whileOpen(this.#onPageHide)
+    this.#unwatch = shared.watch?.(({ type, group, topic, partition, count, reason }) => {
+      if (type === 'deadLettersLost' && group === consumer.groupId)
+        parts.log.error(`Dead letters are lost: ${reason}`, { topic, partition, count })
+    })
   }
 
   /** Joins the group. Resolves with the first assignment. @param {number} patience the time for that, in ms */
   async start(patience) {
     const { groupId } = this.#parts.consumer
+    if (this.#parts.fromBeginning) await beginAtEarliest(this.#parts.shared, groupId)
     await asking(() => this.#host.subscribe(this.#parts.topics))
     await asking(() => this.#host.start())
     if (this.#isStopping) throw stoppedEarly()
@@ -94,6 +99,9 @@ export class ShareRun {
       this.#fail(error)
       throw error
     }
+    // A loop has not fetched anything yet.
+    if (this.#parts.options.eachMessage)
+      await startOffsetsKnown(this.#parts.shared, groupId, this.#parts.topics, () => this.#isStopping)
   }
 
   /** Gives each record to the handler, at most `concurrency` at a time. */
@@ -148,13 +156,14 @@ export class ShareRun {
 
   /** @param {number} records the most records to return @returns {Promise<Delivery[]>} */
   async #poll(records) {
-    const { events } = this.#parts
+    const { events, consumer } = this.#parts
     const begun = Date.now()
+    const reserve = consumer.maxRecords ?? Math.max(records, this.#pace.records(performance.now()))
     events.emit(EVENTS.FETCH_START, { nodeId: -1 })
     try {
-      const found = await asking(() => this.#host.poll(records, POLL_MS))
+      const found = await asking(() => this.#host.poll(records, reserve, POLL_MS))
       events.emit(EVENTS.FETCH, { numberOfBatches: found.length, duration: Date.now() - begun, nodeId: -1 })
-      return found.flatMap(({ topic, partition, deliveryCount, firstDelivery, bytes, numbers }) =>
+      const deliveries = found.flatMap(({ topic, partition, deliveryCount, firstDelivery, bytes, numbers }) =>
         unpack(bytes, numbers).map((message, at) => ({
           topic,
           partition,
@@ -163,6 +172,8 @@ export class ShareRun {
           delivery: firstDelivery + at,
         })),
       )
+      this.#pace.took(deliveries.length, performance.now())
+      return deliveries
     } catch (error) {
       this.#fail(error)
       return []
@@ -239,7 +250,7 @@ export class ShareRun {
         break
       }
       case 'crashed':
-        this.#fail(typed(payload))
+        this.#fail(groupError(payload, consumer.groupId))
         break
     }
   }
@@ -262,6 +273,7 @@ export class ShareRun {
       this.#parts.log.debug(`Closing: ${error.message}`, { error }),
     )
     this.#unlisten()
+    this.#unwatch?.()
   }
 }
 

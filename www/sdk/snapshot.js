@@ -1,13 +1,18 @@
 // Saves a cluster in one file, and restores it: topics with their configs and records, and how far groups have read.
 import { pack, unpack } from './archive.js'
+import { sleep } from './asking.js'
 import { decodeBatches } from './batches.js'
 import { ConfigResourceTypes, ConfigSource } from './constants.js'
-import { TabmqFileError, TabmqOptionError, TabmqSnapshotError } from './errors.js'
+import { KEEP } from './dead-letters.js'
+import { KafkaJSError, KafkaJSTimeout, TabmqFileError, TabmqOptionError, TabmqSnapshotError } from './errors.js'
 import { checkFiles, exportTopic, importTopic } from './files.js'
 import { folderOf, read, written } from './manifest.js'
 import { abortSignal, check, func } from './options.js'
+import { topicIdOf } from './topic-id.js'
 
 const OPTIONS = { signal: abortSignal, onProgress: func }
+/** The time in which a committed transaction must have its markers, and the pause between two looks, in ms. */
+const [MARKERS_MS, LOOK_MS] = [30000, 2]
 
 /** @typedef {import('./admin.js').Admin} Admin */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
@@ -52,14 +57,20 @@ export async function ownConfigs(admin, type, name) {
 /** @param {import('./tab.js').ClusterTab} cluster @param {any} given */
 export function takeSnapshot(cluster, given) {
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
+    const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
+    // Offsets come before records. Then the file has all that a group has read, and all that it has made of that.
+    await markersWritten(admin, signal ?? cluster.closed)
+    const groups = await groupsOf(admin)
+    await markersWritten(admin, signal ?? cluster.closed)
     const names = (await admin.listTopics()).sort()
+    for (const { offsets } of groups)
+      for (const topic of Object.keys(offsets)) if (!names.includes(topic)) delete offsets[topic]
     /** @type {Record<string, Uint8Array>} */
     const files = {}
     /** @type {import('./manifest.js').TopicEntry[]} */
     const topics = []
     for (const [index, topic] of names.entries()) {
       tell('exporting', topic, index, names.length)
-      // Committed offsets are fetched after the records, so the records below them are in the file.
       const {
         topics: [{ partitions }],
       } = await admin.fetchTopicMetadata({ topics: [topic] })
@@ -74,28 +85,55 @@ export function takeSnapshot(cluster, given) {
       })
       for (const [path, bytes] of Object.entries(await exportTopic(cluster, topic, { signal })))
         files[folderOf(topic) + path] = bytes
-    }
-    /** @type {GroupEntry[]} */
-    const groups = []
-    for (const { groupId, protocolType } of (await admin.listGroups()).groups) {
-      const type = protocolType === 'share' ? 'share' : 'consumer'
-      const found = await (type === 'share' ? admin.fetchShareOffsets({ groupId }) : admin.fetchOffsets({ groupId }))
-      const offsets = found
-        .filter(({ topic }) => names.includes(topic))
-        .map(({ topic, partitions }) => [
-          topic,
-          Object.fromEntries(
-            partitions
-              .filter(({ offset }) => Number(offset) >= 0)
-              .map(({ partition, offset }) => [partition, Number(offset)]),
-          ),
-        ])
-      const configs = await ownConfigs(admin, ConfigResourceTypes.GROUP, groupId)
-      groups.push({ group: groupId, type, configs, offsets: Object.fromEntries(offsets) })
+      if (ids.has(topic) && ids.get(topic) !== (await topicIdOf(admin, topic)))
+        throw new KafkaJSError(`Topic '${topic}' was deleted during the snapshot: take another one`)
     }
     const manifest = { name: cluster.name, brokers: cluster.model.brokers.size, topics, groups }
     return pack({ ...written(manifest), ...files })
   })
+}
+
+/**
+ * Waits for the markers of the transactions that are committed by now. Without a marker, records count as open.
+ * @param {Admin} admin @param {AbortSignal} signal
+ */
+async function markersWritten(admin, signal) {
+  const until = performance.now() + MARKERS_MS
+  const committing = async () =>
+    (await admin.listTransactions({ states: ['PrepareCommit'] })).transactions.map((one) => one.transactionalId)
+  let ids = await committing()
+  while (ids.length > 0) {
+    if (performance.now() > until) throw new KafkaJSTimeout(`The commit of '${ids[0]}' has not ended in time`)
+    await sleep(LOOK_MS, signal)
+    signal.throwIfAborted()
+    ids = (await committing()).filter((id) => ids.includes(id))
+  }
+}
+
+/** Also the groups that have only configs. @param {Admin} admin */
+async function groupsOf(admin) {
+  /** @type {GroupEntry[]} */
+  const groups = []
+  for (const { groupId, protocolType } of (await admin.listGroups()).groups) {
+    const type = protocolType === 'share' ? 'share' : 'consumer'
+    const found = await (type === 'share' ? admin.fetchShareOffsets({ groupId }) : admin.fetchOffsets({ groupId }))
+    const offsets = found.map(({ topic, partitions }) => [
+      topic,
+      Object.fromEntries(
+        partitions
+          .filter(({ offset }) => Number(offset) >= 0)
+          .map(({ partition, offset }) => [partition, Number(offset)]),
+      ),
+    ])
+    const configs = await ownConfigs(admin, ConfigResourceTypes.GROUP, groupId)
+    groups.push({ group: groupId, type, configs, offsets: Object.fromEntries(offsets) })
+  }
+  for (const group of await admin.listConfigResources({ type: ConfigResourceTypes.GROUP })) {
+    if (groups.some((known) => known.group === group)) continue
+    const configs = await ownConfigs(admin, ConfigResourceTypes.GROUP, group)
+    if (Object.keys(configs).length > 0) groups.push({ group, type: 'consumer', configs, offsets: {} })
+  }
+  return groups
 }
 
 /**
@@ -132,16 +170,29 @@ export function restore(cluster, file, given) {
     const created = []
     const alive = [...cluster.model.brokers.values()].filter(({ state }) => state === 'running').length
     try {
-      for (const { topic, replicationFactor, configs } of manifest.topics) {
+      for (const { topic, replicationFactor, configs, partitions } of manifest.topics) {
         tell('writing', topic, done++, of)
+        const deleted = deletedIn(
+          files[topic],
+          /** @type {import('./files.js').Facts} */ (facts.get(topic)),
+          partitions,
+        )
+        /** @type {Record<string, string>} */
+        const wanted = { 'retention.ms': '-1', ...configs }
         const { records, offsetsKept } = await importTopic(cluster, topic, files[topic], {
           signal,
-          configEntries: entriesOf({ ...configs, 'retention.ms': configs['retention.ms'] ?? '-1' }),
+          // A compacted topic would refuse the deletion.
+          configEntries: [...entriesOf(wanted), ...(deleted.length > 0 ? KEEP : [])],
           replicationFactor: Math.min(replicationFactor, alive),
         })
         created.push(topic)
+        if (deleted.length > 0) {
+          await admin.deleteTopicRecords({ topic, partitions: deleted })
+          const configEntries = KEEP.map(({ name }) => ({ name, value: wanted[name] ?? null }))
+          await admin.alterConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic, configEntries }] })
+        }
         restored.topics++
-        restored.records += records
+        restored.records += deleted.reduce((rest, { offset }) => rest - Number(offset), records)
         if (!offsetsKept) restored.renumbered.push(topic)
       }
       for (const { group, type, configs, offsets } of manifest.groups) {
@@ -191,6 +242,19 @@ function inFolder(topic, error) {
 
 const entriesOf = (/** @type {Record<string, string>} */ configs) =>
   Object.entries(configs).map(([name, value]) => ({ name, value }))
+
+/**
+ * Files have whole batches, so they may begin with deleted records. Returns the new offsets at which those end.
+ * @param {Record<string, Uint8Array>} files @param {import('./files.js').Facts} facts
+ * @param {{ start: number }[]} partitions of the manifest
+ */
+function deletedIn(files, facts, partitions) {
+  const newOffset = renumbering(files, facts)
+  return partitions.flatMap(({ start }, partition) => {
+    const offset = start > facts.partitions[partition]?.start ? newOffset(partition, start) : 0
+    return offset > 0 ? [{ partition, offset: String(offset) }] : []
+  })
+}
 
 /**
  * The new offsets of a topic whose old ones had gaps or did not begin at 0: an import numbers the records anew.

@@ -198,12 +198,14 @@ export class ClusterTab {
       bootstrapServers: () => this.bootstrapServers(),
       closed: this.closed,
       brokersStay: () => this.role === 'joined',
+      watch: (listener) => this.#feed.watch(listener),
       onRebalance: (listener) => watchRebalances(this.#feed, listener),
     }
   }
 
   /** Makes a client for another worker: see lent.js. @type {Api['lend']} */
   lend() {
+    this.closed.throwIfAborted()
     const { host, module } = this.#ownership
     const worker = workerOn(host, ++this.#lent)
     return lend({
@@ -320,7 +322,7 @@ export class ClusterTab {
   /** Deletes all topics and groups. @type {Api['reset']} */
   async reset(options = {}) {
     this.closed.throwIfAborted()
-    const reset = (this.#reset ??= new Reset(this.#clientEnd, this.model))
+    const reset = (this.#reset ??= new Reset(this.#clientEnd, this.model, (id) => this.resume(id)))
     return changing(options, () => reset.run())
   }
 

@@ -154,7 +154,7 @@ function numbered(number) {
 }
 
 /** A WebSocket takes reasons of up to 123 bytes. @param {string} reason */
-function shortened(reason) {
+export function shortened(reason) {
   const bytes = new TextEncoder().encode(reason)
   return bytes.length <= 123 ? reason : new TextDecoder().decode(bytes.subarray(0, 117)).replace(/\ufffd$/, '') + '…'
 }
@@ -180,7 +180,7 @@ export async function dial(command, url, heard, gone) {
       if (isOpen) return heard(message)
       clearTimeout(timer)
       isOpen = true
-      resolve({ tunnel, hello: message, hangUp: (reason) => socket.close(1000, reason) })
+      resolve({ tunnel, hello: message, hangUp: (reason) => socket.close(1000, shortened(reason)) })
     })
     socket.onerror = () => {}
     socket.onclose = ({ reason }) => {

@@ -38,8 +38,9 @@ export class Undelivered {
   /** Records below it were deleted. */
   deletedTo = 0
 
-  /** @param {number} partition @param {Committed} committed */
-  constructor(partition, committed) {
+  /** @param {number} partition @param {Committed} committed @param {string} topicId */
+  constructor(partition, committed, topicId) {
+    this.topicId = topicId
     this.partition = partition
     this.#committed = textOf(committed)
     const { offset, metadata } = committed
@@ -51,7 +52,7 @@ export class Undelivered {
     this.#unread = [...this.#tries.keys()]
   }
 
-  /** Aborted when another tab has the partition. */
+  /** Aborted when another tab has the partition, or its topic was deleted. */
   get left() {
     return this.#left.signal
   }

@@ -11,6 +11,7 @@ import { onlyOne } from './only-one.js'
 import { DAY_MS, abortSignal, anything, by, check, func, topicOf, whole } from './options.js'
 import { ratio } from './retry.js'
 import { Store } from './store.js'
+import { topicIdOf } from './topic-id.js'
 import { Undelivered } from './undelivered.js'
 import { isOffline, onWake } from './waking.js'
 
@@ -34,6 +35,9 @@ const RETRY = {
 
 /** The pause after an error of the brokers, in ms. */
 const PAUSE_MS = 1000
+const NOTHING_COMMITTED = { offset: '-1', metadata: null }
+/** Kafka's offset for the first record of a partition. */
+const EARLIEST = '-2'
 /**
  * Answers that may change without a change of the request: Unauthorized, Request Timeout, Too Early, Too Many Requests.
  */
@@ -54,6 +58,7 @@ export class Upstream {
   #consumer
   #group
   #clusterId = ''
+  /** The id of the topic whose retention this tab has set. */ #keptId = ''
   /** The partitions that this tab has; null at the end. @type {Map<number, Promise<Undelivered | null>>} */ #partitions =
     new Map()
   /** Those of them that are ready. Empty while the group rebalances. @type {Set<Undelivered>} */ #ready = new Set()
@@ -104,7 +109,7 @@ export class Upstream {
   async #start() {
     const { topic, deadLetterTopic } = this.#options
     const { events } = this.#consumer
-    await this.#admin.ensureTopics({ topics: [{ topic, configEntries: KEEP }] })
+    await this.#keep()
     // Before the first letter, so that people can watch it.
     await this.#letters.prepare(deadLetterTopic)
     this.#clusterId = (await this.#admin.describeCluster()).clusterId
@@ -116,8 +121,14 @@ export class Upstream {
     this.#unwake = onWake(() => this.#wake())
     await this.#consumer.run({
       autoCommit: false,
-      eachMessage: async ({ partition, message }) => this.#read(partition, message),
+      eachBatchAutoResolve: false,
+      eachBatch: (payload) => this.#read(payload),
     })
+  }
+
+  async #keep() {
+    await this.#admin.ensureTopics({ topics: [{ topic: this.topic, configEntries: KEEP }] })
+    this.#keptId = await topicIdOf(this.#admin, this.topic)
   }
 
   /**
@@ -142,15 +153,42 @@ export class Upstream {
 
   /** @param {number} partition @param {Promise<Undelivered | null>} [earlier] */
   async #open(partition, earlier) {
-    const committed = await this.#committed(partition)
-    if (!committed) return null
+    const found = await this.#committed(partition)
+    if (!found) return null
+    const { committed, topicId } = found
     let undelivered = await earlier
-    if (!undelivered?.isAt(committed) || undelivered.left.aborted) {
+    const isNewTopic = undelivered && undelivered.topicId !== topicId
+    if (isNewTopic || !undelivered?.isAt(committed) || undelivered.left.aborted) {
+      if (undelivered) this.#readAgain(partition)
       this.#leave(undelivered)
-      undelivered = new Undelivered(partition, committed)
+      // A late commit for the old topic may have reached the new one.
+      undelivered = new Undelivered(partition, isNewTopic ? NOTHING_COMMITTED : committed, topicId)
     }
     this.#begin(undelivered)
     return undelivered
+  }
+
+  /** @param {number} partition */
+  #readAgain(partition) {
+    try {
+      this.#consumer.seek({ topic: this.topic, partition, offset: EARLIEST })
+    } catch {
+      // The consumer is not running, so it has no position.
+    }
+  }
+
+  /**
+   * True if the offsets of `undelivered` still count. If the topic was created again, its partition begins anew.
+   * @param {Undelivered} undelivered
+   */
+  async #isCurrent(undelivered) {
+    const { partition, topicId, left } = undelivered
+    if ((await topicIdOf(this.#admin, this.topic)) !== topicId && !left.aborted) {
+      this.#leave(undelivered)
+      const earlier = this.#partitions.get(partition)
+      if (earlier) this.#partitions.set(partition, this.#open(partition, earlier))
+    }
+    return !left.aborted
   }
 
   /** Begins to send, unless another generation has begun meanwhile. @param {Undelivered} undelivered */
@@ -165,8 +203,11 @@ export class Upstream {
   async #committed(partition) {
     while (!this.#stopping.signal.aborted) {
       try {
+        const topicId = await topicIdOf(this.#admin, this.topic)
+        if (topicId !== this.#keptId) await this.#keep()
         const [found] = await this.#admin.fetchOffsets({ groupId: this.#group, topics: [this.topic] })
-        return found?.partitions.find((one) => one.partition === partition) ?? { offset: '-1', metadata: null }
+        const committed = found?.partitions.find((one) => one.partition === partition) ?? NOTHING_COMMITTED
+        return { committed, topicId }
       } catch (error) {
         this.#log.info(`The committed offset is not known yet: ${error.message}`, { partition, error })
         await sleep(PAUSE_MS, this.#stopping.signal)
@@ -175,12 +216,21 @@ export class Upstream {
     return null
   }
 
-  /** @param {number} partition @param {KafkaMessage} message */
-  async #read(partition, message) {
+  /** Records that are not resolved are read again. @param {import('./index.js').EachBatchPayload} payload */
+  async #read({ batch: { partition, messages }, resolveOffset, isStale, pause }) {
     const undelivered = await this.#partitions.get(partition)
-    if (!undelivered) return
-    undelivered.take(message)
-    if (undelivered.isFull) this.#consumer.pause([{ topic: this.topic, partitions: [partition] }])
+    try {
+      if (!undelivered || !(await this.#isCurrent(undelivered)) || isStale()) return
+    } catch (error) {
+      this.#log.info(`The topic is not known yet: ${error.message}`, { partition, error })
+      return sleep(PAUSE_MS, this.#stopping.signal)
+    }
+    for (const message of messages) {
+      undelivered.take(message)
+      resolveOffset(message.offset)
+      if (undelivered.isFull) break
+    }
+    if (undelivered.isFull) pause()
     this.#go()
   }
 
@@ -262,7 +312,7 @@ export class Upstream {
   async #send(undelivered, records) {
     const { send, timeout } = this.#options
     const ending = new AbortController()
-    const end = () => ending.abort(new KafkaJSError('Another tab sends these records now'))
+    const end = () => ending.abort(new KafkaJSError('Another tab sends these records now, or they were deleted'))
     const timer = setTimeout(
       () => ending.abort(new KafkaJSTimeout(`The server did not answer within ${timeout} ms`)),
       timeout,
@@ -324,9 +374,11 @@ export class Upstream {
     for (let state = undelivered.unsaved; state && !undelivered.left.aborted; state = undelivered.unsaved) {
       try {
         const { offset, metadata } = state
+        // Both requests name the topic, and would also hit a new topic of that name.
+        if (!(await this.#isCurrent(undelivered))) break
         await this.#consumer.commitOffsets([{ topic: this.topic, partition, offset, metadata: metadata ?? undefined }])
         undelivered.saved(state)
-        if (Number(offset) > undelivered.deletedTo) {
+        if (Number(offset) > undelivered.deletedTo && (await this.#isCurrent(undelivered))) {
           await this.#admin.deleteTopicRecords({ topic: this.topic, partitions: [{ partition, offset }] })
           undelivered.deletedTo = Number(offset)
         }

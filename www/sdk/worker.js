@@ -3,6 +3,7 @@
 import init, { BrokerHost } from './tabmq.js'
 import { standStill } from './freezing.js'
 import { headroom } from './headroom.js'
+import { answerPulse } from './pulse.js'
 import { Reserve } from './reserve.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
@@ -22,6 +23,7 @@ self.onmessage = async ({ data: message, ports }) => {
         const { database } = data.config
         if (!database) grow = headroom(wasm)
         host = await BrokerHost.open(data.config, post, database ? new Reserve(database) : undefined)
+        if (data.pulse) answerPulse(data.pulse)
         post({ type: 'ready' })
       } catch (error) {
         post({ type: 'failed', reason: String(error?.message ?? error) })

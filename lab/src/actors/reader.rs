@@ -146,7 +146,8 @@ impl Reader {
             }
             (Phase::Commit, Some(transaction)) => {
                 let offsets = vec![(topic, partition, next)];
-                transaction.call(lab, ProducerCall::SendOffsets { group: spec.group.to_string(), offsets });
+                let group = spec.group.to_string();
+                transaction.call(lab, ProducerCall::SendOffsets { group, member: None, offsets });
                 transaction.call(lab, ProducerCall::End { commit: true });
                 (None, Phase::Finish)
             }

@@ -211,6 +211,11 @@ pub(super) fn conclude(
                 }
                 return Ok(AdminReply::Configs(all));
             }
+            Response::ListConfigResources(body) => {
+                check(body.error_code, None, None)?;
+                let names = body.config_resources.iter().map(|resource| resource.resource_name.to_string());
+                return Ok(AdminReply::Names(names.collect()));
+            }
             Response::ListGroups(body) => {
                 check(body.error_code, None, None)?;
                 groups.extend(body.groups.iter().map(|group| GroupDescription {

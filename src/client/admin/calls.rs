@@ -158,6 +158,8 @@ pub enum AdminCall {
     UnregisterBroker(i32),
     /// List all groups.
     ListGroups,
+    /// List the resources of one type that have configs (KIP-1142).
+    ListConfigResources(i8),
     /// Describe groups.
     DescribeGroups(Vec<String>),
     /// Delete groups.
@@ -241,6 +243,8 @@ pub enum AdminReply {
     Quorum(QuorumDescription),
     /// Configs.
     Configs(Vec<ConfigDescription>),
+    /// The names of resources.
+    Names(Vec<String>),
     /// Groups.
     Groups(Vec<GroupDescription>),
     /// Transactional ids.

@@ -36,10 +36,10 @@ use crate::protocol::messages::{
     DescribeConfigsRequest, DescribeGroupsRequest, DescribeLogDirsRequest, DescribeProducersRequest,
     DescribeQuorumRequest, DescribeShareGroupOffsetsRequest, DescribeTransactionsRequest,
     ElectLeadersRequest, IncrementalAlterConfigsRequest, InitProducerIdRequest, LeaveGroupRequest,
-    ListGroupsRequest, ListOffsetsRequest, ListPartitionReassignmentsRequest, ListTransactionsRequest,
-    MetadataRequest, OffsetCommitRequest, OffsetFetchRequest, RemoveRaftVoterRequest,
-    ShareGroupDescribeRequest, UnregisterBrokerRequest, WriteTxnMarkersRequest, add_raft_voter_request,
-    describe_producers_request, describe_quorum_request,
+    ListConfigResourcesRequest, ListGroupsRequest, ListOffsetsRequest, ListPartitionReassignmentsRequest,
+    ListTransactionsRequest, MetadataRequest, OffsetCommitRequest, OffsetFetchRequest,
+    RemoveRaftVoterRequest, ShareGroupDescribeRequest, UnregisterBrokerRequest, WriteTxnMarkersRequest,
+    add_raft_voter_request, describe_producers_request, describe_quorum_request,
 };
 use crate::protocol::{ErrorCode, Request, Response, StrBytes};
 
@@ -299,6 +299,9 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
         }
         AdminCall::UnregisterBroker(id) => {
             UnregisterBrokerRequest::default().with_broker_id(messages::BrokerId(*id)).into()
+        }
+        AdminCall::ListConfigResources(kind) => {
+            ListConfigResourcesRequest::default().with_resource_types(vec![*kind]).into()
         }
         AdminCall::ListGroups => ListGroupsRequest::default().into(),
         AdminCall::DescribeGroups(groups) => {

@@ -96,7 +96,10 @@ pub enum ProducerCall {
     SendOffsets {
         /// The group.
         group: String,
-        /// Its offsets.
+        /// The id and generation of the member that has read the records. The group refuses the offsets if that member
+        /// has lost its partitions since (KIP-447).
+        member: Option<(String, i32)>,
+        /// The group's offsets.
         offsets: GroupOffsets,
     },
     /// End the open transaction, after all earlier calls have their results.
@@ -337,7 +340,9 @@ impl Producer {
                 self.out.replies.extend(refused.map(|error| (id, Err(error))));
             }
             ProducerCall::Begin => self.begin_transaction(now, id),
-            ProducerCall::SendOffsets { group, offsets } => self.send_offsets(now, id, group, offsets),
+            ProducerCall::SendOffsets { group, member, offsets } => {
+                self.send_offsets(now, id, group, member, offsets);
+            }
             ProducerCall::End { commit } => self.end_transaction(now, id, commit),
             ProducerCall::Send { topics, acks, compression, timeout } => {
                 let timeout =

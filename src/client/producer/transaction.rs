@@ -55,6 +55,7 @@ struct SendingOffsets {
     call: CallId,
     deadline: Instant,
     coordinator: Coordinator,
+    member: Option<(String, i32)>,
     offsets: GroupOffsets,
 }
 
@@ -169,7 +170,14 @@ impl Producer {
     }
 
     /// `ProducerCall::SendOffsets`
-    pub(super) fn send_offsets(&mut self, now: Instant, call: CallId, group: String, offsets: GroupOffsets) {
+    pub(super) fn send_offsets(
+        &mut self,
+        now: Instant,
+        call: CallId,
+        group: String,
+        member: Option<(String, i32)>,
+        offsets: GroupOffsets,
+    ) {
         let deadline = now + self.options.delivery_timeout;
         let Some(txns) = &mut self.transactions else {
             return self.out.reply(call, Err(not_transactional()));
@@ -179,7 +187,7 @@ impl Producer {
         }
         txns.has_content = true;
         let coordinator = Coordinator::new(KeyType::Group, group, self.options.client.request_timeout);
-        txns.offsets.push_back(SendingOffsets { call, deadline, coordinator, offsets });
+        txns.offsets.push_back(SendingOffsets { call, deadline, coordinator, member, offsets });
     }
 
     /// `ProducerCall::End`
@@ -267,6 +275,7 @@ impl Producer {
             Phase::Open => {
                 let Some((id, epoch)) = self.identity else { return };
                 if let Some(sending) = txns.offsets.front_mut() {
+                    let (member_id, generation) = sending.member.clone().unwrap_or((String::new(), -1));
                     let body = TxnOffsetCommitRequest::default()
                         .with_transactional_id(TransactionalId(StrBytes::from_string(
                             txns.options.id.clone(),
@@ -274,7 +283,8 @@ impl Producer {
                         .with_group_id(sending.coordinator.group_id())
                         .with_producer_id(messages::ProducerId(id.0))
                         .with_producer_epoch(epoch.0)
-                        .with_generation_id_or_member_epoch(-1)
+                        .with_member_id(StrBytes::from_string(member_id))
+                        .with_generation_id_or_member_epoch(generation)
                         .with_topics(topics_of(&sending.offsets));
                     let (net, coordinator) = (&mut self.net, &mut sending.coordinator);
                     coordinator.find(now, net);
@@ -410,7 +420,9 @@ impl Producer {
         if let Some(coordinator) = coordinator.filter(|_| moved) {
             coordinator.lost(now);
         }
-        if moved || error.is_retriable() || error == ErrorCode::ConcurrentTransactions {
+        // An abort must not wait for offsets that may never be accepted, such as those of an unknown topic.
+        let needless = asked == Asked::Offsets && matches!(txns.ending, Some((_, false, _)));
+        if !needless && (moved || error.is_retriable() || error == ErrorCode::ConcurrentTransactions) {
             txns.retry_at = Some(now + RETRY);
             return;
         }

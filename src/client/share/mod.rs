@@ -140,6 +140,11 @@ impl ShareConsumer {
         }
     }
 
+    /// Sets `ShareOptions::records_max` for the next fetches.
+    pub fn reserve(&mut self, records_max: i32) {
+        self.sessions.reserve(records_max);
+    }
+
     fn call(&mut self, now: Instant, id: CallId, call: ShareCall) {
         // Handlers may finish their records while the consumer closes.
         let finishes = matches!(call, ShareCall::Finish { .. } | ShareCall::Acknowledge { .. });

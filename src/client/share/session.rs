@@ -256,10 +256,24 @@ impl Session {
         self.epoch = OPENS;
         self.partitions.clear();
         self.acks_at = None;
-        let mut lost = std::mem::take(&mut self.acks);
-        for lock in std::mem::take(&mut self.locks).into_values().filter(|lock| lock.with_host) {
-            lost.insert(lock.place, Outcome::Accept as i8);
-        }
+        self.forget(&|_| true)
+    }
+
+    /// Forgets the locks and acknowledgements of some records. Returns those that the host has finished, or still has.
+    pub fn forget(&mut self, is_lost: &dyn Fn(&Place) -> bool) -> Acks {
+        let mut lost = Acks::new();
+        self.acks.retain(|place, ack| {
+            if is_lost(place) {
+                lost.insert(*place, *ack);
+            }
+            !is_lost(place)
+        });
+        self.locks.retain(|_, lock| {
+            if is_lost(&lock.place) && lock.with_host {
+                lost.insert(lock.place, Outcome::Accept as i8);
+            }
+            !is_lost(&lock.place)
+        });
         lost
     }
 

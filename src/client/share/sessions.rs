@@ -18,7 +18,7 @@ use super::super::net::{Net, RETRY, Tag};
 use super::super::{CallId, ClientError, FailureKind, NetError};
 use super::Out;
 use super::api::{Outcome, ShareBatch, ShareOptions, ShareReply};
-use super::session::{Acks, GAP, InFlight, Lock, Partition, RENEW, Session, SessionTurn};
+use super::session::{Acks, GAP, InFlight, Lock, Partition, Place, RENEW, Session, SessionTurn};
 
 /// `group.share.record.lock.duration.ms`, until a broker says how long its locks are.
 const LOCK_TIME: Duration = Duration::from_secs(30);
@@ -66,6 +66,11 @@ impl Sessions {
             lock_time: LOCK_TIME,
             renews: true,
         }
+    }
+
+    /// See `ShareConsumer::reserve`.
+    pub fn reserve(&mut self, records_max: i32) {
+        self.options.records_max = records_max;
     }
 
     /// Sends what is due to each broker. `fetches`: the host needs records.
@@ -302,6 +307,7 @@ impl Sessions {
             });
             self.not_acknowledged(failed, &error, out);
         }
+        self.end_earlier_deliveries(broker, &answer, out);
         let failure = match answer.error {
             None => self.take_in(now, broker, partition, &answer.records, answer.acquired).err(),
             Some(error) if error.is_retriable() && error != ErrorCode::CorruptMessage => {
@@ -315,6 +321,25 @@ impl Sessions {
             self.paused.insert(partition, now + UNREADABLE_PAUSE);
             out.events.push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
         }
+    }
+
+    /// A record that comes again had lost its lock. The broker knows records only by their offsets, and would take an
+    /// acknowledgement of the earlier delivery for one of the new delivery.
+    fn end_earlier_deliveries(&mut self, broker: BrokerId, answer: &Answer, out: &mut Out) {
+        let Some(session) = self.sessions.get_mut(&broker) else { return };
+        let comes_again = |(partition, offset): &Place| {
+            let has = |range: &AcquiredRecords| (range.first_offset..=range.last_offset).contains(offset);
+            *partition == answer.partition && answer.acquired.iter().any(has)
+        };
+        let lost = session.forget(&comes_again);
+        if lost.is_empty() {
+            return;
+        }
+        let error = ClientError::protocol(ErrorCode::InvalidRecordState, None);
+        for (call, _) in session.calls.extract_if(.., |(_, place)| comes_again(place)) {
+            out.reply(call, Err(error.clone()));
+        }
+        self.not_acknowledged(lost, &error, out);
     }
 
     /// Keeps the acquired records for the host. If this client can't read them, it releases them for others.

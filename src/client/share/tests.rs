@@ -484,3 +484,21 @@ fn records_that_this_client_cannot_read_are_released() {
     alone.after(ms(50));
     assert_eq!(acks_in(&alone.acknowledge().1), [(0, 1, vec![2])]);
 }
+
+#[test]
+fn a_record_that_comes_again_gets_no_acknowledgement_of_its_earlier_delivery() {
+    let (mut alone, (tag, _)) = Alone::polling(2);
+    alone.answer(tag, fetched(batch(0, 2), &[(0, 1, 1)]));
+    alone.poll(2);
+    let (tag, _) = alone.fetch();
+    let call = alone.call(ShareCall::Acknowledge { delivery: 0, outcome: Outcome::Accept });
+    // In a new leader epoch the broker has forgotten its locks.
+    alone.answer(tag, fetched(batch(0, 2), &[(0, 1, 1)]));
+    assert!(alone.replies.iter().any(|(id, result)| *id == call && result.is_err()));
+    assert!(
+        matches!(&alone.events[..], [ConsumerEvent::NotAcknowledged { offsets, .. }] if *offsets == [0, 1])
+    );
+    alone.finish(1, Outcome::Release);
+    alone.poll(2);
+    assert_eq!(acks_of(&alone.fetch().1), []);
+}

@@ -31,6 +31,12 @@ export async function left() {
   return partitions.reduce((sum, { high, low }) => sum + Number(high) - Number(low), 0)
 }
 
+/** The committed tries of the first record that waits. */
+export async function savedTries() {
+  const [found] = await here.cluster.kafka().admin().fetchOffsets({ groupId: 'upstream.orders' })
+  return JSON.parse(found?.partitions[0].metadata ?? '{}').tries?.[0] ?? 0
+}
+
 export async function retention() {
   const resources = [{ type: 2, name: 'orders', configNames: ['retention.ms', 'retention.bytes', 'cleanup.policy'] }]
   const found = await here.cluster.kafka().admin().describeConfigs({ resources })

@@ -124,10 +124,14 @@ export async function handOver() {
   const { cluster, kafka, produce } = await prepare()
   const [first, second, lost] = [[], [], []]
   /** @type {(value?: any) => void} */ let finish = () => {}
-  const worker = await start(kafka, async ({ message }) => {
-    first.push(message.offset)
-    await new Promise((resolve) => (finish = resolve))
-  })
+  const worker = await start(
+    kafka,
+    async ({ message }) => {
+      first.push(message.offset)
+      await new Promise((resolve) => (finish = resolve))
+    },
+    { maxRecords: 5 },
+  )
   worker.on(worker.events.NOT_ACKNOWLEDGED, ({ payload }) => lost.push(...payload.offsets))
   await produce(['0', '1', '2', '3', '4'])
   await until('the first record', () => first.length === 1)

@@ -91,7 +91,7 @@ class StatementPanel extends View {
             </table>`
           : ''
       }
-      ${topic ? html`<p><a href="#/records/${topic}">${t('note.records', { topic })}</a></p>` : ''}
+      ${topic ? html`<p><a href="#/records?topic=${topic}">${t('note.records', { topic })}</a></p>` : ''}
     </div>`
   }
 

@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import { WebSocketServer } from 'ws'
 import { inUrl } from '../addresses.js'
 import { TabmqListenError } from '../errors.js'
-import { MESSAGE_BYTES_MAX, REFUSED } from '../tunnel.js'
+import { MESSAGE_BYTES_MAX, REFUSED, shortened } from '../tunnel.js'
 
 /** A page that has not answered for this time is gone, in ms. */
 const SILENCE_MS = 20000
@@ -75,7 +75,7 @@ export class Entrance {
       const sentence = this.#objection(request)
       if (sentence === null) return this.#admit(socket)
       this.#onRefused(sentence)
-      socket.close(REFUSED, sentence)
+      socket.close(REFUSED, shortened(sentence))
     })
     server.on('error', () => {})
   }

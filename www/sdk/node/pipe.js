@@ -125,14 +125,16 @@ class Pipes {
     let last = 0
     const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
       const { type, id, host, port } = message
-      const isRight = type === 'connect' && id > last && typeof host === 'string' && port > 0 && port <= PORT_MAX
+      const isPlace = typeof host === 'string' && Number.isInteger(port) && port > 0 && port <= PORT_MAX
+      const isRight = type === 'connect' && Number.isInteger(id) && id > last && isPlace
       if (!isRight) throw new Error(type)
       last = id
       const line = tunnel.line(id)
       this.#connect(line, host, port, (reason) => tunnel.say({ type: 'told', id, reason }))
     })
     socket.on('close', () => tunnel.ended())
-    tunnel.say({ type: 'hello', brokers: this.#cluster.servers })
+    // The brokers of --to may be down by now.
+    tunnel.say({ type: 'hello', brokers: [...new Set([...this.#cluster.servers, ...this.#reach.named])] })
   }
 
   /**

@@ -36,7 +36,9 @@ export async function compile(given) {
       { cause: error },
     )
   })
-  return WebAssembly.compile(bytes)
+  return WebAssembly.compile(bytes).catch((error) => {
+    throw new TabmqStartError(`${file} is not tabmq_bg.wasm: ${error.message}`, { cause: error })
+  })
 }
 
 /**

@@ -4,7 +4,7 @@ import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { attempt } from '../../kit/toasts.js'
 import { app } from '../../app.js'
-import { rich, t } from '../../i18n/index.js'
+import { inReadersWords, rich, t, time } from '../../i18n/index.js'
 import { factsOf } from '../topics/facts.js'
 
 /** The resource type of a group's configs. */
@@ -12,7 +12,7 @@ const GROUP = 32
 const TOPIC_NAME = 'errors.deadletterqueue.topic.name'
 
 class DeadLetters extends View {
-  static slices = ['topics', 'progress', 'page']
+  static slices = ['topics', 'progress', 'timeline', 'page']
   static everyMs = 500
   static properties = { group: {}, topic: { state: true } }
   /** The group whose configs were requested. */ #asked = ''
@@ -58,7 +58,17 @@ class DeadLetters extends View {
       </p>`
     const count = app.store.model.topics.has(topic) ? factsOf(topic).records : 0
     const link = html`<a href="#/records?topic=${encodeURIComponent(topic)}&partition=all">${topic}</a>`
-    return html`<p data-dead-letters>${rich('groups.deadLetters', { count, topic: link })}</p>`
+    return html`<p data-dead-letters>${rich('groups.deadLetters', { count, topic: link })} ${this.#loss()}</p>`
+  }
+
+  /** The last time that a broker could not write the group's dead letters. */
+  #loss() {
+    const loss = app.store.timeline
+      .filter(({ type, group }) => type === 'deadLettersLost' && group === this.group)
+      .at(-1)
+    if (!loss) return ''
+    const params = { time: time(loss.at), reason: inReadersWords(loss.reason) }
+    return html`<b class="bad">${t('groups.deadLettersLost', params)}</b>`
   }
 
   /** Gives the group a topic for its dead letters. */

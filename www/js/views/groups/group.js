@@ -167,27 +167,31 @@ class Group extends View {
     const described = (this.described.of === this.group && this.described.group?.members) || []
     const one = (/** @type {string} */ id) => described.find(({ memberId }) => memberId === id)
     const shares = app.store.model.groups.get(this.group)?.kind === 'share'
-    const ours = new Set(here.map(({ memberId, state }) => (state === 'crashed' ? '' : memberId)).filter(Boolean))
+    const ours = new Set(here.map(({ memberId }) => memberId))
     const others = members.filter(({ id }) => !ours.has(id))
     return [
       ...here.map((entry) => ({
         key: entry.id,
-        card: memberCard(entry, app.store.sources.coordinator(this.group), one(entry.memberId)),
+        card: memberCard(
+          entry,
+          app.store.sources.coordinator(this.group),
+          one(entry.memberId),
+          members.some(({ id }) => id === entry.memberId),
+        ),
       })),
       ...others.map(({ id, clientId }) => {
         // The coordinator may not have responded yet, or not be available.
         const assignment = one(id)?.assignment
-        const crashed = here.some((entry) => entry.state === 'crashed' && entry.memberId === id)
         return {
           key: id,
           card: html`<article
-            class="worker other ${crashed ? 'crashed' : ''}"
+            class="worker other"
             data-member=${id}
             aria-label=${t('groups.member', { name: clientId })}
           >
             <header class="row spread">
               <h3>${clientId}</h3>
-              <span class="state">${crashed ? t('groups.ghost') : t('groups.other')}</span>
+              <span class="state">${t('groups.other')}</span>
             </header>
             <p class="hint mono">${id}</p>
             <p>
@@ -195,7 +199,6 @@ class Group extends View {
               <b data-assignment>${assignment ? inWords(assignment) || t('groups.nothing') : '…'}</b>
             </p>
             ${targetOf(one(id))}
-            ${crashed ? html`<p class="hint">${t(shares ? 'groups.ghostShareHint' : 'groups.ghostHint')}</p>` : ''}
           </article>`,
         }
       }),

@@ -28,6 +28,11 @@ class Groups extends View {
   static slices = ['groups', 'lags', 'topics', 'page']
   static everyMs = 500
   static properties = { param: {}, query: { attribute: false } }
+  /**
+   * The topics that are assigned in groups without offsets. `of`: the state of the group at the request.
+   * @type {Map<string, { of: string, topics: string[] }>}
+   */
+  #assigned = new Map()
 
   constructor() {
     super()
@@ -44,12 +49,32 @@ class Groups extends View {
     )
   }
 
+  updated() {
+    if (this.param || app.store.paused) return
+    const { groups } = app.store.model
+    for (const id of this.#assigned.keys()) if (!groups.get(id)?.members.length) this.#assigned.delete(id)
+    for (const [id, { state, generation, members }] of groups) {
+      const of = [state, generation, ...members.map((member) => member.id)].join(' ')
+      if (members.length === 0 || lagOf(id).places.length > 0 || this.#assigned.get(id)?.of === of) continue
+      const entry = { of, topics: this.#assigned.get(id)?.topics ?? [] }
+      this.#assigned.set(id, entry)
+      app.admin.describeGroups([id]).then(
+        ({ groups: [found] }) => {
+          entry.topics = found?.members.flatMap(({ assignment }) => Object.keys(assignment ?? {})).sort() ?? []
+          this.requestUpdate()
+        },
+        // The coordinator is not available. The next update repeats the request.
+        () => (entry.of = ''),
+      )
+    }
+  }
+
   render() {
     if (this.param) return html`<tabmq-group .group=${this.param}></tabmq-group>`
     /** @type {Map<string, number>} */
     const here = new Map()
     for (const { spec, state } of list()) if (state === 'running') here.set(spec.group, (here.get(spec.group) ?? 0) + 1)
-    const rows = groupsNow(here)
+    const rows = groupsNow(here, this.#assigned)
     return html`<div class="head">
         <h1>${t('groups.title')}</h1>
         <p class="lead">${withTerms(t('groups.lead'))}</p>
@@ -132,8 +157,9 @@ customElements.define('tabmq-groups', Groups)
 /**
  * All groups, for the table.
  * @param {Map<string, number>} here the number of each group's members that run on this page
+ * @param {Map<string, { topics: string[] }>} assigned
  */
-function groupsNow(here) {
+function groupsNow(here, assigned) {
   return [...app.store.model.groups].map(([id, { kind, state, generation, members }]) => {
     const { total, places, silence } = lagOf(id)
     return {
@@ -157,7 +183,7 @@ function groupsNow(here) {
       lagSilence: silence,
       silence: app.store.sources.coordinator(id),
       here: here.get(id) ?? 0,
-      topics: [...new Set(places.map(({ topic }) => topic))].join(', '),
+      topics: [...new Set(places.length ? places.map(({ topic }) => topic) : assigned.get(id)?.topics)].join(', '),
     }
   })
 }

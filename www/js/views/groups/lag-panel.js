@@ -7,6 +7,8 @@ import { app } from '../../app.js'
 import { number, t } from '../../i18n/index.js'
 import { historyOf, lagOf, marksOf } from '../../state/lag.js'
 import { lastKnown } from '../last-known.js'
+import { leading } from '../topics/facts.js'
+import { hidden } from '../topics/hidden.js'
 import '../../kit/chart.js'
 import '../../kit/table.js'
 
@@ -15,6 +17,7 @@ import '../../kit/table.js'
 /** The chart has a line for each of the partitions with the largest lag, and at most this many: nobody can tell more apart. */
 const PARTITIONS_SHOWN = 7
 const MARKS_SHOWN = 8
+const HELD_SHOWN = 3
 /** Events from this many seconds before the first sample are shown, too. */
 const BEFORE_S = 30
 /** Events within this time, in ms, share one mark. */
@@ -37,7 +40,9 @@ class LagPanel extends View {
   render() {
     const { places, silence } = lagOf(this.group)
     const shares = app.store.model.groups.get(this.group)?.kind === 'share'
-    if (places.length === 0) return emptyState(t(shares ? 'groups.noneFinished' : 'groups.noCommits'))
+    // By default, a share group does not wait for transactions.
+    const held = shares ? '' : this.#held(places)
+    if (places.length === 0) return [emptyState(t(shares ? 'groups.noneFinished' : 'groups.noCommits')), held]
     const history = historyOf(this.group)
     const names = [...history.places.keys()]
       .sort((a, b) => most(history.places.get(b)) - most(history.places.get(a)))
@@ -95,7 +100,25 @@ class LagPanel extends View {
             },
           ])
         }
-      ></tabmq-table>`
+      ></tabmq-table
+      >${held}`
+  }
+
+  /** The group's partitions in which an open transaction hides records. @param {Place[]} places */
+  #held(places) {
+    const offsets = new Map(places.map(({ topic, partition, committed }) => [`${topic}-${partition}`, committed]))
+    const names = [...new Set([...offsets.keys(), ...(this.owners?.keys() ?? [])])]
+    const topics = new Set(names.map((name) => name.slice(0, name.lastIndexOf('-'))))
+    const notes = [...topics].flatMap((topic) =>
+      app.store.sources.partitions(topic).flatMap((partition, index) => {
+        const name = `${topic}-${index}`
+        const replica = leading(partition)
+        // A group that has passed the last stable offset reads uncommitted records.
+        const why = (offsets.get(name) ?? 0) <= replica.lastStable && hidden(topic, index, replica)
+        return why ? [html`<div><b>${name}</b>${why}</div>`] : []
+      }),
+    )
+    return notes.slice(0, HELD_SHOWN)
   }
 
   /** The events of a group, and the user's actions on it. @param {number} from seconds since the epoch */

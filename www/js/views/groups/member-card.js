@@ -23,8 +23,9 @@ export function targetOf(member) {
  * @param {any} entry of work/members.js
  * @param {import('../../state/sources.js').Silence | null} silence of the group's coordinator
  * @param {import('../../../sdk/index.js').MemberDescription | undefined} described by the coordinator
+ * @param {boolean} isMember true while the coordinator counts the member
  */
-export function memberCard(entry, silence, described) {
+export function memberCard(entry, silence, described, isMember) {
   const { id, spec, state, error, figures, memberId, leads, assignment, stuck, out } = entry
   const runs = state === 'starting' || state === 'running'
   const paces = PACES.includes(spec.perSecond) ? PACES : [...PACES, spec.perSecond].sort((a, b) => a - b)
@@ -33,6 +34,8 @@ export function memberCard(entry, silence, described) {
   // Without a coordinator, nothing has removed the member: it stopped reading by itself.
   const alone = out && silence !== null
   const shown = !runs ? state : alone ? 'alone' : out ? 'out' : inHandler ? 'stuck' : state
+  const isGhost = state === 'crashed' && isMember
+  const partitions = runs ? assignment : isGhost && described?.assignment
   return html`<article
     class="worker ${state} ${stuck ? 'stuck' : ''} ${out ? 'out' : ''}"
     data-consumer=${spec.clientId}
@@ -42,23 +45,24 @@ export function memberCard(entry, silence, described) {
       <h3>${spec.clientId}</h3>
       ${leads && runs && !out ? html`<span class="badge" title=${t('groups.leadsTitle')}>${t('groups.leads')}</span>` : ''}<span
         class="state"
-        >${t(`work.${shown}`)}</span
+        >${isGhost ? t('groups.ghost') : t(`work.${shown}`)}</span
       >
     </header>
     ${
-      runs
+      partitions
         ? html`<p>
               ${t(shares ? 'groups.sharesPartitions' : 'groups.has')}
-              <b data-assignment>${inWords(assignment) || t('groups.nothing')}</b>
+              <b data-assignment>${inWords(partitions) || t('groups.nothing')}</b>
             </p>
             ${targetOf(described)}`
         : ''
     }
     <p>
       ${t('groups.read')} <b class="number" data-count>${number(figures?.read ?? 0)}</b>
-      <span class="rate">${t('produce.perSecond', { rate: figures?.perSecond ?? 0 })}</span>
+      <span class="rate">(${t('produce.perSecond', { rate: runs ? (figures?.perSecond ?? 0) : 0 })})</span>
     </p>
     ${state === 'crashed' ? html`<p class="hint">${crashedHint(spec)}</p>` : ''}
+    ${isGhost ? html`<p class="hint">${t(shares ? 'groups.ghostShareHint' : 'groups.ghostHint')}</p>` : ''}
     ${
       out && runs
         ? html`<p class="hint">

@@ -59,6 +59,7 @@ class Tasks extends View {
         ${tasksDemo.workers().map(lane)}
       </ul>
       <p data-loss role="status">${lossInWords()}</p>
+      <p class="hint">${rich('tasks.more', params)}</p>
       <div class="row">
         <button type="button" data-do="stop-tasks" @click=${() => tasksDemo.stop()}>${t('demo.stop')}</button>
       </div>`

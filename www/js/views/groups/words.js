@@ -33,14 +33,14 @@ export function factsOf(kind, generation, count, described) {
   return [
     generation < 0 ? t('kafka.members', { count }) : t(isClassic ? 'groups.facts' : 'groups.factsNew', params),
     kind === 'consumer' && assigned !== null ? t('groups.assignmentEpoch', { epoch: assigned }) : '',
-    described?.protocol ?? '',
+    described?.protocol ? t('groups.byAssignor', { name: described.protocol }) : '',
   ]
     .filter(Boolean)
     .join(' · ')
 }
 
-/** `orders: 0 1 2; payments: 1` @param {Record<string, number[]>} assignment */
+/** `orders #0 #1 #2; payments #1` @param {Record<string, number[]>} assignment */
 export function inWords(assignment) {
   const topics = Object.entries(assignment).filter(([, partitions]) => partitions.length)
-  return topics.map(([topic, partitions]) => `${topic}: ${[...partitions].sort((a, b) => a - b).join(' ')}`).join('; ')
+  return topics.map(([topic, partitions]) => `${topic} #${[...partitions].sort((a, b) => a - b).join(' #')}`).join('; ')
 }

@@ -3,6 +3,7 @@
 import { app } from '../../app.js'
 import { explain } from '../../i18n/index.js'
 import { decodeBatches } from '../../../sdk/index.js'
+import { markerOf } from './control.js'
 
 /** The maximum size of one fetch. */
 const PIECE_BYTES = 128 * 1024
@@ -17,8 +18,8 @@ const TIMEOUT_MS = 15000
  *   messages: any[] }} Batch
  * @typedef {{ partition: number, offset: number, timestamp: number, key: Uint8Array | null, value: Uint8Array | null,
  *   headers: Record<string, any>, batch: Batch, raw: Uint8Array }} Row raw: the batch's bytes
- * @typedef {{ partition: number, from: number, to: number, rows: Map<number, Row>, used: number }} Piece offsets it
- *   covers
+ * @typedef {{ partition: number, from: number, to: number, rows: Map<number, Row>, markers?: Row[], used: number }}
+ *   Piece offsets it covers
  */
 
 /** Decodes fetched bytes into rows. @param {number} partition @param {Uint8Array} bytes */
@@ -61,7 +62,7 @@ export class RecordCache {
    * @param {number} partition @param {number} offset @returns {Row | null | undefined}
    */
   at(partition, offset) {
-    const piece = this.#pieces.find((one) => one.partition === partition && one.from <= offset && offset < one.to)
+    const piece = this.#pieceAt(partition, offset)
     if (piece) {
       piece.used = ++this.#clock
       return piece.rows.get(offset) ?? null
@@ -73,6 +74,28 @@ export class RecordCache {
         this.#ask()
       }, SETTLE_MS)
     return undefined
+  }
+
+  /**
+   * How a record's transaction has ended: the producer's next marker tells. Null for a record without a transaction,
+   * and if the records up to that marker are not fetched.
+   * @param {Row} row @param {number} highWatermark @returns {'commit' | 'abort' | 'open' | null}
+   */
+  outcomeOf({ partition, offset, batch }, highWatermark) {
+    if (!batch.transactional || batch.control) return null
+    for (let next = offset; next < highWatermark;) {
+      const piece = this.#pieceAt(partition, next)
+      if (!piece) return null
+      const marker = piece.markers?.find((row) => row.offset > offset && row.batch.producerId === batch.producerId)
+      if (marker) return markerOf(marker.key)
+      next = piece.to
+    }
+    return 'open'
+  }
+
+  /** @param {number} partition @param {number} offset */
+  #pieceAt(partition, offset) {
+    return this.#pieces.find((one) => one.partition === partition && one.from <= offset && offset < one.to)
   }
 
   /** Waits for one record. @param {number} partition @param {number} offset @returns {Promise<Row | null>} */
@@ -140,6 +163,7 @@ export class RecordCache {
       from: Math.min(offset, batches[0]?.baseOffset ?? offset),
       to: Math.max(to, offset + 1),
       rows: new Map(rows.map((row) => [row.offset, row])),
+      markers: rows.filter(({ batch }) => batch.control),
       used: 0,
     })
   }

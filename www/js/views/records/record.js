@@ -72,9 +72,7 @@ class RecordView extends View {
       <details
         class="record-part"
         ?open=${this.bytesOpen}
-        @toggle=${(/** @type {Event & { target: HTMLDetailsElement }} */ event) => {
-          this.bytesOpen = event.target.open
-        }}
+        @toggle=${(/** @type {Event & { target: HTMLDetailsElement }} */ event) => this.#toggled(event.target)}
       >
         <summary>${t('records.bytes', { size: { bytes: raw.length } })}</summary>
         ${this.bytesOpen ? this.#bytes(batch, raw, offset) : ''}
@@ -87,6 +85,14 @@ class RecordView extends View {
             </section>`
           : ''
       }`
+  }
+
+  /** @param {HTMLDetailsElement} details */
+  async #toggled(details) {
+    this.bytesOpen = details.open
+    await this.updateComplete
+    await /** @type {View | null} */ (this.querySelector('tabmq-hex'))?.updateComplete
+    if (details.open) details.scrollIntoView({ block: 'nearest' })
   }
 
   /** @param {string} name @param {string} label @param {Uint8Array | null} data */

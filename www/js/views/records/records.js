@@ -128,6 +128,8 @@ class Records extends View {
     const partition = this.query.get('partition')
     if (partition !== null && (partition === ALL || /^\d+$/.test(partition))) this.partition = partition
     const offset = this.query.get('offset')
+    if (topic && partition === null && offset === null && app.store.sources.partitions(topic).length > 1)
+      this.partition = ALL
     const place =
       offset !== null && /^\d+$/.test(offset)
         ? { partition: Number(this.partition === ALL ? 0 : this.partition), offset: Number(offset) }
@@ -384,12 +386,13 @@ class Records extends View {
     const cache = this.#cache
     if (!cache) return ''
     cache.begin()
+    const ends = this.#ends()
     const row = (/** @type {number} */ index) => {
       const place = this.#placeOf(spans, index)
       if (!place) return ''
       const found = cache.at(place.partition, place.offset)
       return found
-        ? line(brief(found), wide)
+        ? line(brief(found), wide, cache.outcomeOf(found, ends.get(place.partition) ?? Infinity))
         : html`<div class="record-row ${wide ? 'wide' : ''}">
             ${wide ? html`<span>${place.partition}</span>` : ''}<span>${number(place.offset)}</span
             ><span class="none">${found === null ? t('records.none') : t('records.loading')}</span>
@@ -399,7 +402,7 @@ class Records extends View {
       ${cache.failure ? html`<p class="note bad" role="alert">${cache.failure} <button type="button" class="small" @click=${() => cache.retry()}>${t('records.retry')}</button></p>` : ''}
       ${
         count === 0
-          ? emptyState(t('records.empty'), html`<a href="#/produce">${t('nav.produce')}</a>`)
+          ? this.#empty()
           : html`${columns}
               <tabmq-virtual
                 class="record-list"
@@ -413,6 +416,18 @@ class Records extends View {
                 }}
               ></tabmq-virtual>`
       }`
+  }
+
+  #empty() {
+    const replicas = app.store.sources.partitions(this.topic).filter(Boolean).map(leading)
+    if (!replicas.some(({ logStart, highWatermark }) => logStart < highWatermark))
+      return emptyState(t('records.empty'), html`<a href="#/produce">${t('nav.produce')}</a>`)
+    return emptyState(
+      t('records.elsewhere'),
+      html`<button type="button" data-do="all" @click=${() => this.#choose({ partition: ALL })}>
+        ${t('records.showAll')}
+      </button>`,
+    )
   }
 
   /** @param {{ partition: number, offset: number }} place */
@@ -609,17 +624,24 @@ class Records extends View {
 }
 customElements.define('tabmq-records', Records)
 
-/** A record in a list. @param {import('./scan.js').Brief} row @param {boolean} wide true: also shows the partition */
-function line(row, wide) {
+/**
+ * A record in a list.
+ * @param {import('./scan.js').Brief} row @param {boolean} wide true: also shows the partition
+ * @param {ReturnType<RecordCache['outcomeOf']>} [outcome] of the record's transaction
+ */
+function line(row, wide, outcome) {
   if (!row) return ''
   const { partition, offset, timestamp, key, value, headers, control, marker, transactional } = row
+  const tag = control ? t('records.control') : outcome ? t(`records.tx.${outcome}`) : transactional ? 'tx' : ''
+  const count = headers
+    ? html`<b class="tag" title=${t('records.headerCount', { count: headers })}>+${headers}</b> `
+    : ''
+  const text = marker ? t(`records.marker.${marker}`) : (value ?? 'null')
   return html`<div class="record-row ${wide ? 'wide' : ''}">
     ${wide ? html`<span>${partition}</span>` : ''}<span>${number(offset)}</span
     ><span title=${timestamp < 0 ? nothing : dateTime(timestamp)}>${timestamp < 0 ? '–' : time(timestamp)}</span>
     <span class=${key === null || marker ? 'none' : ''}>${marker ? '–' : (key ?? 'null')}</span
-    ><span class=${value === null ? 'none' : ''}
-      >${control ? html`<b class="tag">${t('records.control')}</b> ` : transactional ? html`<b class="tag">tx</b> ` : ''}${headers ? html`<b class="tag" title=${t('records.headerCount', { count: headers })}>+${headers}</b> ` : ''}${marker ? t(`records.marker.${marker}`) : (value ?? 'null')}</span
-    >
+    ><span class=${value === null ? 'none' : ''}>${tag ? html`<b class="tag">${tag}</b> ` : ''}${count}${text}</span>
   </div>`
 }
 

@@ -26,6 +26,7 @@ class Transactions extends View {
   static slices = ['transactions', 'topics', 'page']
   static everyMs = 200
   static properties = { param: {}, query: { attribute: false } }
+  /** The transaction that the form's note calls open. */ #begun = ''
 
   constructor() {
     super()
@@ -42,6 +43,14 @@ class Transactions extends View {
   connectedCallback() {
     super.connectedCallback()
     this.own(onOwn(() => this.requestUpdate()))
+  }
+
+  willUpdate() {
+    const id = this.#begun
+    // The coordinator ends a transaction, too: at its timeout.
+    if (!id || (isOwn(id) && !app.store.model.transactions.get(id)?.state.startsWith('Complete'))) return
+    this.#begun = ''
+    this.form.say('')
   }
 
   render() {
@@ -83,6 +92,7 @@ class Transactions extends View {
       @submit=${(/** @type {SubmitEvent} */ event) =>
         form.submit(event, async ({ topic, records }) => {
           const id = await begin(topic, Number(records))
+          this.#begun = id
           return t('transactions.begun', { id, topic, count: Number(records) })
         })}
     >
@@ -152,7 +162,7 @@ const columns = () => [
   { id: 'actions', label: '', cell: actions },
 ]
 
-/** Links to the partitions of a transaction: `orders: 0 2`. @param {Row['partitions']} partitions */
+/** Links to the partitions of a transaction: `orders #0 #2`. @param {Row['partitions']} partitions */
 function places(partitions) {
   /** @type {Map<string, number[]>} */
   const topics = new Map()
@@ -160,7 +170,7 @@ function places(partitions) {
   return [...topics].map(
     ([topic, indexes], at) =>
       html`${at ? ', ' : ''}<a href="#/topics/${encodeURIComponent(topic)}?partition=${indexes[0]}"
-          >${topic}: ${indexes.sort((a, b) => a - b).join(' ')}</a
+          >${topic} #${indexes.sort((a, b) => a - b).join(' #')}</a
         >`,
   )
 }

@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Pace } from '../../www/sdk/pace.js'
+
+test('a share consumer reserves many records only while its program is fast', () => {
+  const pace = new Pace()
+  pace.took(3, 0)
+  assert.equal(pace.records(1), 3)
+  pace.took(1000, 2)
+  assert.equal(pace.records(3), 500)
+  assert.equal(pace.records(100), 0)
+})

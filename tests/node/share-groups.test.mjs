@@ -1,0 +1,79 @@
+// A share consumer with its defaults loses no task when it starts and stops.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { open, until } from './harness.mjs'
+
+/** @param {import('node:test').TestContext} t @param {object} [options] */
+async function start(t, options = {}) {
+  /** @type {string[]} */ const logged = []
+  const logCreator = () => (/** @type {any} */ entry) => void logged.push(entry.log.message)
+  const cluster = await open(t, { brokers: 1, config: {}, ...options })
+  const kafka = cluster.kafka({ logCreator })
+  const producer = kafka.producer()
+  await kafka.admin().createTopics({ topics: [{ topic: 'tasks', numPartitions: 3 }] })
+  const worker = kafka.shareConsumer({ groupId: 'workers' })
+  await worker.subscribe({ topics: ['tasks'] })
+  const send = (/** @type {number} */ length) =>
+    producer.send({ topic: 'tasks', messages: Array.from({ length }, (_, n) => ({ partition: n % 3, value: `${n}` })) })
+  return { cluster, kafka, worker, send, logged }
+}
+
+/** Tasks wait for a new group. @param {import('node:test').TestContext} t @param {number} tasks */
+async function withTasks(t, tasks) {
+  const parts = await start(t)
+  await parts.send(tasks)
+  await parts.worker.subscribe({ topic: 'tasks', fromBeginning: true })
+  return parts
+}
+
+for (const profile of ['lab', 'kafka'])
+  test(`a new group gets the records that are sent right after run: ${profile}`, async (t) => {
+    const { worker, send } = await start(t, { profile })
+    let handled = 0
+    await worker.run({ eachMessage: async () => void handled++ })
+    await send(3)
+    await until('all are handled', () => handled === 3)
+  })
+
+test('a consumer that stops after each task does not use up the deliveries of the others', async (t) => {
+  const { worker } = await withTasks(t, 9)
+  for (let round = 0; round < 6; round++) {
+    for await (const { message, deliveryCount } of worker) {
+      assert.equal(deliveryCount, 1)
+      await worker.acknowledge(message, 'accept')
+      break
+    }
+  }
+})
+
+test('fromBeginning also holds for a leader that hears of it late', async (t) => {
+  const { cluster, kafka, worker, send } = await start(t, { brokers: 3 })
+  await send(3)
+  // Creates the coordinators' topics, which would give the leader time to catch up.
+  await worker.run({ eachMessage: async () => {} })
+  const { leaderId } = await kafka.admin().describeQuorum()
+  await cluster.setLink(leaderId, (leaderId % 3) + 1, { delayMs: 100 })
+  for (const groupId of ['a', 'b', 'c']) {
+    const late = kafka.shareConsumer({ groupId })
+    let handled = 0
+    await late.subscribe({ topic: 'tasks', fromBeginning: true })
+    await late.run({ eachMessage: async () => void handled++ })
+    await until('all are handled', () => handled >= 3)
+  }
+})
+
+test('a consumer with the name of a share group gets the reason why it is refused', async (t) => {
+  const { kafka, worker } = await start(t)
+  await worker.run({ eachMessage: async () => {} })
+  const consumer = kafka.consumer({ groupId: 'workers', groupProtocol: 'consumer' })
+  await consumer.subscribe({ topics: ['tasks'] })
+  await assert.rejects(consumer.run({ eachMessage: async () => {} }), /Group 'workers' is of another kind/)
+})
+
+test('the log says that dead letters are lost if their topic is missing', async (t) => {
+  const { kafka, worker, logged } = await withTasks(t, 1)
+  const configEntries = [{ name: 'errors.deadletterqueue.topic.name', value: 'dlq.none' }]
+  await kafka.admin().alterConfigs({ resources: [{ type: 32, name: 'workers', configEntries }] })
+  await worker.run({ eachMessage: async ({ reject }) => reject() })
+  await until('it is logged', () => logged.some((line) => line.startsWith('Dead letters are lost')))
+})
