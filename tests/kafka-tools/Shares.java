@@ -136,7 +136,9 @@ public class Shares {
             var got = new TreeSet<Integer>();
             member.take(20, null).forEach(record -> got.add(Integer.valueOf(record.value())));
             System.out.println("implicit: read " + got);
-            System.out.println("implicit: committed " + member.consumer.commitSync().values());
+            // The last poll may have brought records of one partition, or of both.
+            var results = member.consumer.commitSync().values().stream().distinct().toList();
+            System.out.println("implicit: committed " + results);
         }
         produce("a", 2, 20, 22);
         try (Member member = new Member("implicit", "a", false, 100)) {
