@@ -9,14 +9,15 @@ const RECORDS_MAX = 500
 export class Pace {
   /** When the program took each record of the last moment. @type {number[]} */ #times = []
 
-  /** @param {number} records @param {number} now */
+  /** @param {number} records @param {number} now in ms */
   took(records, now) {
     for (let n = 0; n < records; n++) this.#times.push(now)
+    while (this.#times.length > RECORDS_MAX) this.#times.shift()
   }
 
-  /** @param {number} now */
+  /** @param {number} now in ms */
   records(now) {
-    while (this.#times.length > RECORDS_MAX || this.#times[0] < now - MOMENT_MS) this.#times.shift()
+    while (this.#times[0] < now - MOMENT_MS) this.#times.shift()
     return this.#times.length
   }
 }
