@@ -170,7 +170,7 @@ test('the picture has room for nine brokers and twenty clients, each of which ca
   }
 })
 
-test('the clock steps to a frame and to a storage completion, forks, and plays at its slowest and fastest', async (t) => {
+test('the clock steps to a frame and a storage completion, forks, and plays at its slowest and fastest', async (t) => {
   const page = await openLab(t, 'en', 1690, { commands: COMMANDS.slice(0, 3) })
   for (const [kind, said] of Object.entries({ frame: / sent | answered /, storage: / stored / })) {
     await page.selectOption('[name=step]', kind)

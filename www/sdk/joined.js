@@ -176,7 +176,7 @@ export class Joined {
     this.#pulse?.stop()
     this.#port.onmessage = null
     this.#port.close()
-    // Clients connect again while they are hung up on. Nobody would ever answer on these connections.
+    // A client reconnects as soon as its connection closes. This refuses it, because the old brokers never answer.
     this.#reach = { up: [], silent: [] }
     this.#connections.hangUpAll()
     const error = new KafkaJSConnectionError(

@@ -6,7 +6,8 @@ import { Heartbeat } from './heartbeat.js'
 const FROZEN_AFTER = { beatMs: 250, beats: 5 }
 
 /**
- * The channel's name. Null in memory, where no other tab can take over, and in WebKit, whose channels go through the page.
+ * The channel's name. Null for a cluster in memory, which no other tab can take over. Null in WebKit, too: there a busy
+ * page also holds up its workers' channels.
  * @param {string} cluster @param {number | null} epoch workers of an earlier owner may still be alive
  */
 export const pulseOf = (cluster, epoch) => (epoch === null || isWebKit() ? null : `tabmq/${cluster}/pulse/${epoch}`)

@@ -3,7 +3,7 @@ import { asking } from './asking.js'
 import { KafkaJSNonRetriableError, TabmqOptionError } from './errors.js'
 import { anything, by, check, list, offsetOf, partitionOf, text, topicOf } from './options.js'
 
-/** The method with which a consumer tells a transaction who has read some partitions. */
+/** Names the consumer's method that returns its group, member id and generation for `sendOffsets`. */
 export const READER_OF = Symbol('readerOf')
 
 const OFFSETS = { consumerGroupId: text, consumer: anything, topics: by(list, []) }
