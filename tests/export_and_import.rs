@@ -35,7 +35,7 @@ impl Rig {
         bench.ready();
         let mut clients = Clients::default();
         let producer = clients.add(Producer::new(producer_options(), seed));
-        let copier = clients.add(Copier::new(client_options("copier"), ms(15_000)));
+        let copier = clients.add(Copier::new(client_options("copier"), ms(15_000), None));
         let admin = clients.add(Admin::new(client_options("admin"), ms(10_000)));
         Rig { bench, clients, copier: Rc::new(copier), producer: Rc::new(producer), admin: Rc::new(admin) }
     }
@@ -222,7 +222,7 @@ fn an_exported_topic_can_be_imported_under_another_name_record_by_record() {
 }
 
 #[test]
-fn of_transactions_an_import_writes_the_records_that_were_committed() {
+fn an_import_of_committed_records_leaves_out_markers_and_other_transactions() {
     let mut rig = Rig::new(5);
     rig.create("orders", 1);
     let transactional = Some(TransactionalOptions { id: "mover".to_owned(), timeout: ms(20_000) });
@@ -245,6 +245,40 @@ fn of_transactions_an_import_writes_the_records_that_were_committed() {
     let copied = headers(&rig.export("copy", 1, 1 << 20), 0);
     assert!(copied.iter().all(|(header, _)| !header.is_transactional()));
     assert_eq!(copied.iter().map(|(_, records)| records.len()).collect::<Vec<_>>(), [3, 2, 5]);
+}
+
+#[test]
+fn a_copier_ends_its_transactions_as_asked_despite_a_crash_of_any_broker() {
+    for seed in 0..45 {
+        let mut rig = Rig::new(seed);
+        rig.create("orders", 1);
+        rig.create("copy", 1);
+        for _ in 0..3 {
+            rig.send("orders", 0, 1, 10, Compression::None);
+        }
+        let log = rig.read("orders", 0, None).unwrap().bytes;
+        let copier = Copier::new(client_options("import"), ms(30_000), Some("import".to_owned()));
+        rig.copier = Rc::new(rig.clients.add(copier));
+        for (round, commit) in [true, false, true].into_iter().enumerate() {
+            rig.append("copy", 0, log.clone()).unwrap();
+            if round == 0 {
+                rig.bench.world.crash_after_ios(BrokerId(1 + seed as i32 % 3), 1 + seed / 3, seed);
+            }
+            let end = CopierCall::End { topic: TopicName::from("copy"), partition: 0, commit };
+            assert_eq!(rig.ask(|rig| &rig.copier, end), Ok(CopierReply::Done), "seed {seed}");
+        }
+        let copied = headers(&rig.export("copy", 1, u64::MAX), 0);
+        let kind = |(header, records): &(BatchHeader, Vec<Record>)| match records[0].key.as_deref() {
+            _ if !header.is_transactional() => '?',
+            Some([0, 0, 0, 1]) => 'C',
+            Some([0, 0, 0, 0]) => 'A',
+            _ => 'r',
+        };
+        let mut kinds: Vec<char> = copied.iter().map(kind).collect();
+        // After a crash a coordinator may write a marker again.
+        kinds.dedup_by(|one, other| one == other && *one != 'r');
+        assert_eq!(String::from_iter(kinds), "rrrCrrrArrrC", "seed {seed}");
+    }
 }
 
 #[test]
@@ -412,6 +446,6 @@ fn every_call_ends_with_the_brokers_error_or_by_its_deadline() {
     assert!(rig.bench.world.now().since(begun) <= ms(15_010));
     let turns = rig.copier.look().turns - turns;
     assert!(turns < 1500, "{turns} turns");
-    assert_eq!(rig.ask(|rig| &rig.copier, CopierCall::Close), Ok(CopierReply::Closed));
+    assert_eq!(rig.ask(|rig| &rig.copier, CopierCall::Close), Ok(CopierReply::Done));
     assert_eq!(rig.read("orders", 0, None).unwrap_err().kind, FailureKind::Closed);
 }

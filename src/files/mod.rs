@@ -5,6 +5,7 @@
 //! orders-0/00000000000000000000.log        record batches of magic 2, exactly as stored (`protocol::batch`)
 //! orders-0/00000000000000000000.index      8 bytes an entry: offset minus the file's (i32), position in the .log (i32)
 //! orders-0/00000000000000000000.timeindex  12 bytes an entry: timestamp (i64, ms), offset minus the file's (i32)
+//! orders-0/00000000000000000000.txnindex   34 bytes for each aborted transaction, if there is any (`txn_index`)
 //! orders-0/00000000000000001234.log        the next segment, named by its first offset
 //! orders-0/leader-epoch-checkpoint         text: "0", the number of lines that follow, then "epoch startOffset" each
 //! ```
@@ -19,6 +20,7 @@ mod index;
 mod path;
 mod producible;
 mod reader;
+mod txn_index;
 mod writer;
 
 pub use checkpoint::EpochStart;

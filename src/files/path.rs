@@ -10,8 +10,8 @@ use super::fault::Fault;
 const TOPIC_BYTES_MAX: usize = 249;
 /// Files of Kafka in a partition's directory that are ignored, because they have no data about its records.
 const IGNORED: [&str; 1] = ["partition.metadata"];
-/// The name endings of other ignored files: producer state and aborted transactions.
-const IGNORED_ENDINGS: [&str; 2] = ["snapshot", "txnindex"];
+/// The name ending of files with the state of producers, which are ignored, too.
+const IGNORED_ENDING: &str = "snapshot";
 
 /// A file of a partition.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,6 +33,8 @@ pub enum FileKind {
     OffsetIndex(Offset),
     /// `.timeindex`: offsets by time.
     TimeIndex(Offset),
+    /// `.txnindex`: aborted transactions.
+    TxnIndex(Offset),
     /// `leader-epoch-checkpoint`: the start offsets of leader epochs.
     LeaderEpochs,
     /// An ignored file.
@@ -73,7 +75,8 @@ fn kind(file: &str) -> Result<FileKind, Fault> {
         "log" => Ok(FileKind::Log(Offset(base))),
         "index" => Ok(FileKind::OffsetIndex(Offset(base))),
         "timeindex" => Ok(FileKind::TimeIndex(Offset(base))),
-        other if IGNORED_ENDINGS.contains(&other) => Ok(FileKind::Ignored),
+        "txnindex" => Ok(FileKind::TxnIndex(Offset(base))),
+        IGNORED_ENDING => Ok(FileKind::Ignored),
         _ => Err(Fault::ForeignFile),
     }
 }
@@ -90,6 +93,7 @@ impl fmt::Display for FilePath {
             FileKind::Log(base) => write!(f, "{:020}.log", base.0),
             FileKind::OffsetIndex(base) => write!(f, "{:020}.index", base.0),
             FileKind::TimeIndex(base) => write!(f, "{:020}.timeindex", base.0),
+            FileKind::TxnIndex(base) => write!(f, "{:020}.txnindex", base.0),
             FileKind::LeaderEpochs => f.write_str("leader-epoch-checkpoint"),
             FileKind::Ignored => f.write_str("partition.metadata"),
         }
@@ -107,6 +111,7 @@ mod tests {
             FileKind::Log(Offset(i64::MAX)),
             FileKind::OffsetIndex(Offset(1234)),
             FileKind::TimeIndex(Offset(1234)),
+            FileKind::TxnIndex(Offset(1234)),
             FileKind::LeaderEpochs,
             FileKind::Ignored,
         ] {

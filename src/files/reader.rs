@@ -33,12 +33,12 @@ pub struct PartitionFacts {
     pub logs: Vec<String>,
     /// The offset in the name of the first one.
     pub start: Offset,
-    /// The number of records that an import writes.
+    /// The number of records, without those in `left_out`.
     pub records: u64,
     /// The offset after the last record; `None` if there are no records.
     pub end: Option<Offset>,
     /// The batches that a consumer with `read_committed` does not see, by their first offsets: markers, and records of aborted
-    /// and open transactions. An import leaves them out.
+    /// and open transactions. An import of the committed records leaves them out.
     pub left_out: SortedSet<Offset>,
 }
 
@@ -114,7 +114,8 @@ impl TopicReader {
                 let epochs = checkpoint::parse(bytes).map_err(wrong)?;
                 files.epochs.replace((given, epochs)).is_some()
             }
-            FileKind::Ignored => false,
+            // An import finds aborted transactions by their markers.
+            FileKind::TxnIndex(_) | FileKind::Ignored => false,
         };
         if twice { Err(wrong((0, Fault::Twice))) } else { Ok(()) }
     }

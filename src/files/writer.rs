@@ -9,6 +9,7 @@ use super::INDEX_INTERVAL_BYTES;
 use super::checkpoint::{self, EpochStart};
 use super::index::{OffsetEntry, TimeEntry, write_offsets, write_times};
 use super::path::{FileKind, FilePath};
+use super::txn_index::TxnIndex;
 
 /// Bytes to append to a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,6 +31,7 @@ pub struct PartitionWriter {
     begun: bool,
     segment: Option<Segment>,
     epochs: Vec<EpochStart>,
+    transactions: TxnIndex,
 }
 
 #[derive(Debug)]
@@ -52,8 +54,16 @@ impl PartitionWriter {
         start: Offset,
         segment_bytes: u64,
     ) -> PartitionWriter {
-        let epochs = Vec::new();
-        PartitionWriter { topic, partition, segment_bytes, next: start, begun: false, segment: None, epochs }
+        PartitionWriter {
+            topic,
+            partition,
+            segment_bytes,
+            next: start,
+            begun: false,
+            segment: None,
+            epochs: Vec::new(),
+            transactions: TxnIndex::default(),
+        }
     }
 
     /// The next offset to fetch.
@@ -78,7 +88,8 @@ impl PartitionWriter {
             if header.next_offset() <= self.next {
                 continue;
             }
-            validate_stored(fetched.get(range.clone()).unwrap_or_default())?;
+            let batch = fetched.get(range.clone()).unwrap_or_default();
+            validate_stored(batch)?;
             let rolls = self.segment.as_ref().is_some_and(|segment| !self.has_room(segment, &header));
             if rolls || run.end != range.start {
                 pieces.extend(self.piece(fetched, run));
@@ -89,6 +100,7 @@ impl PartitionWriter {
             }
             run.end = range.end;
             self.note(&header);
+            self.transactions.note(&header, batch);
         }
         pieces.extend(self.piece(fetched, run));
         Ok(pieces)
@@ -142,10 +154,15 @@ impl PartitionWriter {
         let base = segment.base;
         let offsets = write_offsets(base, &segment.offsets);
         let times = write_times(base, &segment.times);
-        vec![
+        let mut pieces = vec![
             Piece { path: self.path(FileKind::OffsetIndex(base)), bytes: offsets.into() },
             Piece { path: self.path(FileKind::TimeIndex(base)), bytes: times.into() },
-        ]
+        ];
+        let aborted = std::mem::take(&mut self.transactions.entries);
+        if !aborted.is_empty() {
+            pieces.push(Piece { path: self.path(FileKind::TxnIndex(base)), bytes: aborted.into() });
+        }
+        pieces
     }
 }
 

@@ -298,10 +298,14 @@ pub(super) fn set_compression(batch: &mut [u8], header: &BatchHeader, codec: Com
     renew_crc(batch);
 }
 
-/// Makes a whole batch one of an idempotent producer, outside of any transaction, and updates its checksum.
-pub fn set_producer(batch: &mut [u8], id: ProducerId, epoch: ProducerEpoch, base_sequence: i32) {
+/// Makes a whole batch one of another producer, inside or outside of a transaction, and updates its checksum.
+pub fn set_producer(
+    batch: &mut [u8],
+    (id, epoch, base_sequence): (ProducerId, ProducerEpoch, i32),
+    transactional: bool,
+) {
     if let Some(attributes) = batch.get_mut(22) {
-        *attributes &= !TRANSACTIONAL;
+        *attributes = if transactional { *attributes | TRANSACTIONAL } else { *attributes & !TRANSACTIONAL };
     }
     put(batch, 43, &id.0.to_be_bytes());
     put(batch, 51, &epoch.0.to_be_bytes());

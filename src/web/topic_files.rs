@@ -27,8 +27,13 @@ pub struct CopierHost {
 impl CopierHost {
     /// Opens no connection yet. `patience_ms`: a call fails if it makes no progress for this long.
     #[wasm_bindgen(constructor)]
-    pub fn new(client: &JsValue, patience_ms: u32, connect: Function) -> Result<CopierHost, JsValue> {
-        let copier = Copier::new(FromJs::from_js(client)?, ms(patience_ms));
+    pub fn new(
+        client: &JsValue,
+        patience_ms: u32,
+        connect: Function,
+        transactional_id: Option<String>,
+    ) -> Result<CopierHost, JsValue> {
+        let copier = Copier::new(FromJs::from_js(client)?, ms(patience_ms), transactional_id);
         Ok(CopierHost { engine: Engine::new(copier, connect, |_| ()) })
     }
 
@@ -93,6 +98,13 @@ impl CopierHost {
         let call = CopierCall::Append { topic, partition, batches };
         let reply = Rc::clone(&self.engine).call(call).await?;
         Ok(matches!(reply, CopierReply::Appended { offsets_kept: true }))
+    }
+
+    /// Ends the transaction of the appends so far. Resolves when the partition has the marker.
+    #[wasm_bindgen(js_name = endTransaction)]
+    pub async fn end_transaction(&self, topic: String, partition: i32, commit: bool) -> Result<(), JsValue> {
+        let call = CopierCall::End { topic: TopicName::from(topic.as_str()), partition, commit };
+        Rc::clone(&self.engine).call(call).await.map(drop)
     }
 
     /// Closes the connections.

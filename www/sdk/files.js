@@ -2,9 +2,10 @@
 import { FilesReader } from './tabmq.js'
 import { TabmqFileError, TabmqOptionError, topicExists } from './errors.js'
 import { asking } from './asking.js'
+import { ImportedTransactions } from './imported-transactions.js'
 import { Kafka } from './kafka.js'
 import { needsModule } from './module.js'
-import { DAY_MS, abortSignal, by, check, func, list, whole } from './options.js'
+import { DAY_MS, abortSignal, by, check, flag, func, list, whole } from './options.js'
 
 const TOPIC_CONFIG = 2
 /** Partitions written at a time: each has a file in the wasm's memory. */
@@ -14,7 +15,12 @@ const BATCH_BYTES_DEFAULT = 1048588
 /** Kafka's default of segment.bytes. */
 const SEGMENT_BYTES_DEFAULT = 1 << 30
 const COMMON = { timeout: by(whole(100, DAY_MS), 30000), signal: abortSignal, onProgress: func }
-const IMPORT = { ...COMMON, replicationFactor: by(whole(-1, 32767), -1), configEntries: by(list, []) }
+const IMPORT = {
+  ...COMMON,
+  replicationFactor: by(whole(-1, 32767), -1),
+  configEntries: by(list, []),
+  committedOnly: by(flag, false),
+}
 
 /**
  * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {any} given
@@ -60,8 +66,8 @@ export async function importTopic(cluster, topic, files, given) {
   const options = check(given, IMPORT)
   checkName(topic)
   const facts = await checkFiles(files, options)
-  return withClients(cluster, options, async (admin, copier) => {
-    const { signal, replicationFactor, configEntries, onProgress } = options
+  return withClients(cluster, options, async (admin, copier, kafka) => {
+    const { signal, timeout, replicationFactor, configEntries, committedOnly, onProgress } = options
     const configs = new Map([['retention.ms', '-1']])
     if (facts.batchBytesMax > BATCH_BYTES_DEFAULT) configs.set('max.message.bytes', String(facts.batchBytesMax))
     for (const { name, value } of configEntries) configs.set(name, value)
@@ -81,14 +87,24 @@ export async function importTopic(cluster, topic, files, given) {
     if (!isNew) throw topicExists(topic)
     const of = sum(facts.partitions.flatMap(({ logs }) => logs.map((path) => files[path].length)))
     let bytes = 0
-    let offsetsKept = facts.partitions.every(({ start, leftOut }) => start === 0 && leftOut.length === 0)
+    const wrote = (/** @type {number} */ more) => onProgress?.({ phase: 'writing', bytes: (bytes += more), of })
+    let offsetsKept = facts.partitions.every(({ start, leftOut }) => start === 0 && !(committedOnly && leftOut.length))
     const write = async (/** @type {number} */ partition) => {
       const { logs, leftOut } = facts.partitions[partition]
+      if (leftOut.length > 0 && !committedOnly) return writeTransactions(partition)
       for (const path of logs) {
-        const kept = await asking(() => copier.append(topic, partition, files[path], leftOut), signal)
-        offsetsKept &&= kept
-        bytes += files[path].length
-        onProgress?.({ phase: 'writing', bytes, of })
+        if (!(await asking(() => copier.append(topic, partition, files[path], leftOut), signal))) offsetsKept = false
+        wrote(files[path].length)
+      }
+    }
+    const writeTransactions = async (/** @type {number} */ partition) => {
+      const transactions = new ImportedTransactions({ kafka, copier, topic, partition, timeout, signal })
+      try {
+        for (const path of facts.partitions[partition].logs)
+          if (!(await transactions.write(files[path], wrote))) offsetsKept = false
+        await transactions.abortOpen()
+      } finally {
+        await Promise.allSettled((await transactions.close()).map((id) => admin.forceTerminateTransaction(id)))
       }
     }
     try {
@@ -119,7 +135,7 @@ export async function checkTopicFiles(files, given = {}) {
 /**
  * Runs `work` with its own admin and copier, and closes them afterwards.
  * @template T @param {{ kafka: (options: object) => Kafka }} cluster @param {{ timeout: number }} options
- * @param {(admin: import('./admin.js').Admin, copier: import('./tabmq.js').CopierHost) => Promise<T>} work
+ * @param {(admin: import('./admin.js').Admin, copier: import('./tabmq.js').CopierHost, kafka: Kafka) => Promise<T>} work
  * @returns {Promise<T>}
  */
 async function withClients(cluster, { timeout }, work) {
@@ -127,7 +143,7 @@ async function withClients(cluster, { timeout }, work) {
   const admin = kafka.admin({ timeout })
   const { copier, close } = Kafka.openCopier(kafka, timeout)
   try {
-    return await work(admin, copier)
+    return await work(admin, copier, kafka)
   } finally {
     await admin.disconnect().catch(() => {})
     await close()
@@ -135,8 +151,8 @@ async function withClients(cluster, { timeout }, work) {
 }
 
 /**
- * The contents of a topic's .log files, one entry for each partition. leftOut: the first offsets of the batches that an
- * import leaves out, because they are markers or belong to aborted or open transactions.
+ * The contents of a topic's .log files, one entry for each partition. leftOut: the first offsets of the batches that
+ * `committedOnly` leaves out, because they are markers or belong to aborted or open transactions.
  * @typedef {{ partitions: { start: number, records: number, logs: string[], leftOut: Float64Array }[],
  *   batchBytesMax: number }} Facts
  */

@@ -306,11 +306,14 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Creates a topic from log files, exported by tabmq or copied from the `log.dirs` of a Kafka broker. All files are
    * checked before anything is created: TabmqFileError names the file and the position of the first error. Keys,
-   * values, headers, timestamps and compression are kept; leader epochs and producer ids are new. Records of committed
-   * transactions become ordinary records; those of aborted and open transactions are left out. Offsets are kept if the
-   * files of each partition begin at 0 and have no gaps, which compaction and transactions cause; `offsetsKept` says
-   * whether they were. Rejects with KafkaJSProtocolError (for example TOPIC_ALREADY_EXISTS) or with the errors of
-   * exportTopic. An incomplete topic is then deleted.
+   * values, headers, timestamps and compression are kept; leader epochs and producer ids are new. Offsets are kept
+   * if the files of each partition begin at 0 and have no gaps, which compaction causes; `offsetsKept` says whether they
+   * were. Rejects with KafkaJSProtocolError (for example TOPIC_ALREADY_EXISTS) or with the errors of exportTopic. An
+   * incomplete topic is then deleted.
+   *
+   * Each transaction is committed or aborted again, partition by partition; one that is open in the files is aborted.
+   * That takes as long as new transactions would, and needs Kafka 4.0 or later. The markers have the time of the import,
+   * so a search by time ends at the first marker at the latest. `committedOnly` has none of these costs.
    */
   importTopic(topic: string, files: TopicFiles, options?: ImportOptions): Promise<ImportSummary>
   /**
@@ -406,8 +409,9 @@ export interface Upstream extends AsyncDisposable {
 }
 
 /**
- * Files by path, with Kafka's names: `<topic>-<partition>/<20-digit base offset>.log`, `.index`, `.timeindex`, and
- * `<topic>-<partition>/leader-epoch-checkpoint`. An import needs only the .log files.
+ * Files by path, with Kafka's names: `<topic>-<partition>/<20-digit base offset>.log`, `.index`, `.timeindex`,
+ * `.txnindex` if the segment has aborted transactions, and `<topic>-<partition>/leader-epoch-checkpoint`.
+ * An import needs only the .log files.
  */
 export type TopicFiles = Record<string, Uint8Array>
 export interface ExportOptions {
@@ -425,10 +429,16 @@ export interface ImportOptions {
    * Configs of the new topic. `retention.ms` is -1 by default, because otherwise old records could be deleted at once.
    */
   configEntries?: { name: string; value: string }[]
+  /**
+   * Writes the records of committed transactions as ordinary records, and leaves out markers and other transactions.
+   * Later records get new offsets. Default false.
+   */
+  committedOnly?: boolean
   onProgress?: (progress: { phase: 'checking' | 'writing'; bytes: number; of: number }) => void
 }
 export interface ImportSummary {
   partitions: number
+  /** Without the records of aborted and open transactions. */
   records: number
   /** False if any record has a new offset. */
   offsetsKept: boolean
@@ -756,7 +766,8 @@ export interface Transaction {
   ): Promise<void>
   /**
    * Waits for all earlier calls, and fails if one of them has failed. After a failure, call `abort`. If the producer is
-   * fenced, that fails too: the brokers have aborted the transaction already, and you need a new producer.
+   * fenced, that fails too: the brokers have aborted the transaction already, and you need a new producer. A commit
+   * that has timed out may still succeed: call it again to find out.
    */
   commit(): Promise<void>
   abort(): Promise<void>

@@ -101,11 +101,11 @@ export class Kafka {
 
   /**
    * Opens a Rust client that reads and writes whole batches. The caller must close it.
-   * @param {Kafka} kafka @param {number} patienceMs
+   * @param {Kafka} kafka @param {number} patienceMs @param {string} [transactionalId]
    */
-  static openCopier(kafka, patienceMs) {
+  static openCopier(kafka, patienceMs, transactionalId) {
     const { client, connect, closed } = kafka.#shared
-    const copier = new CopierHost(client, patienceMs, connect)
+    const copier = new CopierHost(client, patienceMs, connect, transactionalId)
     const unlisten = endWith(closed, copier)
     const close = async () => {
       unlisten()

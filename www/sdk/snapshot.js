@@ -181,6 +181,8 @@ export function restore(cluster, file, given) {
         const wanted = { 'retention.ms': '-1', ...configs }
         const { records, offsetsKept } = await importTopic(cluster, topic, files[topic], {
           signal,
+          // A coordinator may write a marker twice, and then the offsets of groups would not fit.
+          committedOnly: true,
           // A compacted topic would refuse the deletion.
           configEntries: [...entriesOf(wanted), ...(deleted.length > 0 ? KEEP : [])],
           replicationFactor: Math.min(replicationFactor, alive),

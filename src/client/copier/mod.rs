@@ -5,6 +5,11 @@
 //! belong to another producer, and without sequence numbers a retry after a lost response would write a batch twice. A
 //! compacted batch that no leader accepts is sent as a new batch of the same records. After a failure the copier first
 //! waits for all responses, then sends the unacknowledged batches again.
+//!
+//! A copier with a transactional id writes in a transaction, from its first append until `End`. The partition's leader adds
+//! the partition to it (`transaction.version` 2, Kafka 4.0 or later).
+
+mod identity;
 
 use std::collections::VecDeque;
 
@@ -18,19 +23,20 @@ use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use crate::protocol::messages::{
-    self, FetchRequest, FetchResponse, InitProducerIdRequest, ListOffsetsRequest, ListOffsetsResponse,
-    ProduceRequest, ProduceResponse,
+    self, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest,
+    ProduceResponse,
 };
 use crate::protocol::{ErrorCode, Response};
 use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicName};
+use crate::types::{BrokerId, LeaderEpoch, Offset, TopicName};
 
 use super::net::{Lane, Net, RETRY, Tag};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
     not_before, wire_topic,
 };
+use identity::Identity;
 
 /// Up to these versions requests name topics; later versions use topic ids.
 const FETCH_VERSION_MAX: i16 = 12;
@@ -69,6 +75,15 @@ pub enum CopierCall {
         /// The batches, concatenated.
         batches: Bytes,
     },
+    /// End the transaction of the appends so far. Answered when the partition has the marker.
+    End {
+        /// The topic.
+        topic: TopicName,
+        /// The partition.
+        partition: i32,
+        /// True to commit, false to abort.
+        commit: bool,
+    },
     /// Close the connections.
     Close,
 }
@@ -84,7 +99,7 @@ pub enum CopierReply {
         offsets_kept: bool,
     },
     /// Done.
-    Closed,
+    Done,
 }
 
 /// Batches as the leader stored them.
@@ -112,17 +127,7 @@ pub struct Copier {
     out: Outbox<CopierReply, ()>,
     tasks: SortedMap<CallId, Task>,
     identity: Identity,
-    /// The next sequence number of each partition.
-    sequences: SortedMap<(TopicName, i32), i32>,
     closed: bool,
-}
-
-/// The copier's producer id and epoch.
-#[derive(Debug)]
-enum Identity {
-    Unknown { ask_at: Instant },
-    Asked(Tag),
-    Known(ProducerId, ProducerEpoch),
 }
 
 #[derive(Debug)]
@@ -140,6 +145,7 @@ struct Task {
 enum Work {
     Read { from: Option<Offset>, start_known: bool, bytes_max: i32, asked: Option<Tag> },
     Append(Append),
+    End,
 }
 
 #[derive(Debug)]
@@ -149,6 +155,9 @@ struct Append {
     taken: usize,
     /// Batches that are not acknowledged yet, in order.
     sent: VecDeque<Sent>,
+    /// 1 until the first batch is acknowledged. A leader lets a new producer begin with any sequence number, so it could
+    /// refuse the first batch and take the second.
+    in_flight_max: usize,
     /// True after a failure, until every request in flight is answered.
     recovering: bool,
     offsets_kept: bool,
@@ -203,18 +212,18 @@ impl Client for Copier {
 
 impl Copier {
     /// A copier whose calls fail when they make no progress for `patience`.
-    pub fn new(options: ClientOptions, patience: Duration) -> Self {
+    pub fn new(options: ClientOptions, patience: Duration, transactional_id: Option<String>) -> Self {
+        let request_timeout = options.request_timeout.min(patience);
         let mut net = Net::new(options.client_id.clone(), options.bootstrap.clone(), options.request_timeout);
         net.forbid_creation();
         Self {
             now: Instant::default(),
             patience,
-            request_timeout: options.request_timeout.min(patience),
+            request_timeout,
             net,
             out: Outbox::default(),
             tasks: SortedMap::new(),
-            identity: Identity::Unknown { ask_at: Instant::default() },
-            sequences: SortedMap::new(),
+            identity: Identity::new(transactional_id, request_timeout),
             closed: false,
         }
     }
@@ -236,10 +245,15 @@ impl Copier {
                     batches,
                     taken: 0,
                     sent: VecDeque::new(),
+                    in_flight_max: 1,
                     recovering: false,
                     offsets_kept: true,
                 };
                 (topic, partition, Work::Append(append))
+            }
+            CopierCall::End { topic, partition, commit } => {
+                self.identity.end(commit);
+                (topic, partition, Work::End)
             }
             CopierCall::Close => return self.close(id),
         };
@@ -255,37 +269,35 @@ impl Copier {
         for (task, _) in std::mem::take(&mut self.tasks) {
             self.out.reply(task, Err(ClientError::new(FailureKind::Closed, "The copier was closed first.")));
         }
-        self.out.reply(id, Ok(CopierReply::Closed));
+        self.out.reply(id, Ok(CopierReply::Done));
     }
 
     fn next_deadline(&self) -> Option<Instant> {
-        let ask_at = match self.identity {
-            Identity::Unknown { ask_at } => Some(ask_at),
-            _ => None,
-        };
         self.tasks.values().fold(self.net.next_deadline(), |next, task| {
-            let idle = match &task.work {
-                Work::Read { asked, .. } => asked.is_none(),
-                Work::Append(append) => append.sent.iter().all(|sent| sent.tag.is_none()),
+            let retry = match &task.work {
+                Work::Read { asked, .. } => asked.is_none().then_some(task.retry_at),
+                Work::Append(append) if self.identity.producer().is_some() => {
+                    append.sent.iter().all(|sent| sent.tag.is_none()).then_some(task.retry_at)
+                }
+                Work::Append(_) | Work::End => self.identity.next_deadline(),
             };
-            // The producer id is requested with the first append.
-            let nameless = matches!(task.work, Work::Append(_)) && !self.is_known();
-            let retry = if nameless { ask_at } else { idle.then_some(task.retry_at) };
             earliest(next, Some(retry.map_or(task.deadline, |at| at.min(task.deadline))))
         })
     }
 
-    fn is_known(&self) -> bool {
-        matches!(self.identity, Identity::Known(..))
-    }
-
     /// Sends the task's next requests. Gives the result when the task is finished.
     fn proceed(&mut self, now: Instant, task: &mut Task) -> Option<CopierReply> {
-        if let Work::Append(append) = &task.work
-            && append.sent.is_empty()
-            && append.taken == append.batches.len()
-        {
-            return Some(CopierReply::Appended { offsets_kept: append.offsets_kept });
+        match &task.work {
+            Work::Read { .. } => {}
+            Work::Append(append) if append.sent.is_empty() && append.taken == append.batches.len() => {
+                return Some(CopierReply::Appended { offsets_kept: append.offsets_kept });
+            }
+            _ if self.identity.producer().is_none() => {
+                self.identity.act(now, &mut self.net);
+                return None;
+            }
+            Work::Append(_) => {}
+            Work::End => return Some(CopierReply::Done),
         }
         if task.retry_at > now {
             return None;
@@ -299,7 +311,7 @@ impl Copier {
             return None;
         };
         match &mut task.work {
-            Work::Read { asked: Some(_), .. } => {}
+            Work::Read { asked: Some(_), .. } | Work::End => {}
             Work::Read { from, bytes_max, asked, .. } => {
                 let (topic, partition) = (&task.topic, task.partition);
                 *asked = Some(match *from {
@@ -346,7 +358,7 @@ impl Copier {
 
     /// Sends the next batches, as many as may be in flight.
     fn send_batches(&mut self, now: Instant, leader: BrokerId, task: &mut Task) {
-        let Some((id, epoch)) = self.identity(now) else { return };
+        let Some((id, epoch)) = self.identity.producer() else { return };
         let Work::Append(append) = &mut task.work else { return };
         if append.recovering {
             if append.sent.iter().any(|sent| sent.tag.is_some()) {
@@ -355,7 +367,7 @@ impl Copier {
             append.recovering = false;
         }
         let place = (task.topic.clone(), task.partition);
-        while append.sent.len() < IN_FLIGHT_MAX {
+        while append.sent.len() < append.in_flight_max {
             let rest = append.batches.get(append.taken..).unwrap_or_default();
             let Some(found) = batches(rest).next() else { break };
             let (header, range) = match found {
@@ -375,12 +387,12 @@ impl Copier {
                 }
             }
             let records = BatchHeader::parse(&batch).map_or(0, |header| header.record_count);
-            let sequence = self.sequences.entry(place.clone()).or_default();
+            let sequence = self.identity.sequences.entry(place.clone()).or_default();
             let mut copy = BytesMut::from(batch.as_ref());
             // As in any producer's batch: the leader sets the base offset and the leader epoch.
             set_base_offset(&mut copy, Offset::ZERO);
             set_leader_epoch(&mut copy, LeaderEpoch(-1));
-            set_producer(&mut copy, id, epoch, *sequence);
+            set_producer(&mut copy, (id, epoch, *sequence), self.identity.transactional_id.is_some());
             *sequence = sequence_after(*sequence, records);
             let bytes = copy.freeze();
             append.sent.push_back(Sent { bytes, base: header.base_offset, tag: None, acked: false });
@@ -393,6 +405,7 @@ impl Copier {
                 .with_name(wire_topic(task.topic.as_str()))
                 .with_partition_data(vec![data]);
             let body = ProduceRequest::default()
+                .with_transactional_id(self.identity.transactional_id.clone())
                 .with_acks(-1)
                 .with_timeout_ms(self.request_timeout.as_millis() as i32)
                 .with_topic_data(vec![topic]);
@@ -403,39 +416,20 @@ impl Copier {
         }
     }
 
-    /// The copier's producer id; requests one if there is none yet.
-    fn identity(&mut self, now: Instant) -> Option<(ProducerId, ProducerEpoch)> {
-        match self.identity {
-            Identity::Known(id, epoch) => return Some((id, epoch)),
-            Identity::Unknown { ask_at } if ask_at <= now => {
-                let body = InitProducerIdRequest::default()
-                    .with_transactional_id(None)
-                    .with_transaction_timeout_ms(i32::MAX)
-                    .with_producer_id(messages::ProducerId(-1))
-                    .with_producer_epoch(-1);
-                self.identity =
-                    Identity::Asked(self.net.send_to_any(now, body.into(), 4, self.request_timeout));
-            }
-            _ => {}
-        }
-        None
-    }
-
     fn on_result(&mut self, now: Instant, tag: Tag, result: Result<Response, NetError>) {
-        if matches!(self.identity, Identity::Asked(asked) if asked == tag) {
-            self.identity = match result {
-                Ok(Response::InitProducerId(body)) if body.error_code == 0 => {
-                    Identity::Known(ProducerId(body.producer_id.0), ProducerEpoch(body.producer_epoch))
-                }
-                _ => Identity::Unknown { ask_at: now + RETRY },
-            };
-            return;
-        }
         let waits = |task: &Task| match &task.work {
             Work::Read { asked, .. } => *asked == Some(tag),
             Work::Append(append) => append.sent.iter().any(|sent| sent.tag == Some(tag)),
+            Work::End => false,
         };
-        let Some(id) = self.tasks.iter().find(|(_, task)| waits(task)).map(|(id, _)| *id) else { return };
+        let Some(id) = self.tasks.iter().find(|(_, task)| waits(task)).map(|(id, _)| *id) else {
+            if let Some(error) = self.identity.on_response(now, &mut self.net, tag, result) {
+                for task in self.tasks.values_mut() {
+                    (task.deadline, task.last_error) = (now, Some(ClientError::protocol(error, None)));
+                }
+            }
+            return;
+        };
         let Some(mut task) = self.tasks.remove(&id) else { return };
         match task.take_result(tag, result) {
             // Nothing to read yet. The pause keeps a broker that answers at once from being asked in a tight loop.
@@ -502,6 +496,7 @@ impl Task {
                 }
             }
             Work::Append(append) => append.take_result(tag, partition, result),
+            Work::End => Ok(Progress::None),
         }
     }
 }
@@ -558,6 +553,7 @@ impl Append {
         match result.map_err(|error| ClientError::from(&error)).and_then(|body| produced(&body, partition)) {
             Ok(base) => {
                 sent.acked = true;
+                self.in_flight_max = IN_FLIGHT_MAX;
                 self.offsets_kept &= base == Some(sent.base);
                 while self.sent.pop_front_if(|sent| sent.acked).is_some() {}
                 Ok(Progress::Some)
