@@ -214,3 +214,15 @@ fn a_consumer_gets_the_records_of_committed_transactions_and_with_read_uncommitt
     let values: Vec<&str> = reader.got.iter().map(|got| got.2.as_str()).collect();
     assert_eq!(values, ["committed", "after"]);
 }
+
+#[test]
+fn a_record_that_never_got_into_a_batch_fails_the_commit() {
+    let mut rig = Rig::with_topic(1, PARTITIONS);
+    let producer = rig.producer(options("shop"));
+    rig.answer(&producer, ProducerCall::Begin, ms(30_000)).unwrap();
+    rig.answer(&producer, to_all("half"), ms(30_000)).unwrap();
+    let nowhere = ProducerRecord { partition: Some(99), ..record("key", "other half") };
+    rig.answer(&producer, send(vec![nowhere]), ms(30_000)).unwrap_err();
+    rig.answer(&producer, ProducerCall::End { commit: true }, ms(30_000)).unwrap_err();
+    rig.answer(&producer, ProducerCall::End { commit: false }, ms(30_000)).unwrap();
+}

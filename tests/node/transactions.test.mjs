@@ -5,7 +5,8 @@ import { open, until } from './harness.mjs'
 
 /** @param {import('node:test').TestContext} t */
 async function start(t) {
-  const kafka = (await open(t, { brokers: 1, config: {} })).kafka({ logCreator: () => () => {} })
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const kafka = cluster.kafka({ logCreator: () => () => {} })
   await kafka.admin().createTopics({ topics: ['in', 'out'].map((topic) => ({ topic, numPartitions: 1 })) })
   /** The committed values of `out`. */
   async function results(options = {}) {
@@ -17,7 +18,7 @@ async function start(t) {
     }
     return values
   }
-  return { kafka, results }
+  return { cluster, kafka, results }
 }
 
 const record = (/** @type {string} */ value, topic = 'out') => ({ topic, messages: [{ value }] })
@@ -128,3 +129,32 @@ for (const groupProtocol of /** @type {const} */ (['classic', 'consumer']))
     await until('slow is a member again', () => story.lastIndexOf('slow joined') > story.indexOf('slow ended'))
     assert.ok(!story.includes('slow crashed'))
   })
+
+test('after a send has timed out in flight, the next transaction works', async (t) => {
+  const { cluster, kafka, results } = await start(t)
+  const producer = kafka.producer({ transactionalId: 'a' })
+  const first = await producer.transaction()
+  await first.send(record('first'))
+  await cluster.pause(1)
+  await assert.rejects(first.send({ ...record('late'), timeout: 100 }))
+  await cluster.resume(1)
+  await first.abort()
+  const second = await producer.transaction()
+  await second.send({ ...record('second'), timeout: 20_000 })
+  await second.commit()
+  assert.deepEqual(await results(), ['second'])
+})
+
+test('a commit that has timed out takes no more records, and an abort says if it has succeeded', async (t) => {
+  const { cluster, kafka, results } = await start(t)
+  // Creates the coordinator's topic, which may take longer than the timeout below.
+  await kafka.producer({ transactionalId: 'a' }).transaction()
+  const transaction = await kafka.producer({ transactionalId: 'a', deliveryTimeout: 2000 }).transaction()
+  await transaction.send(record('first'))
+  await cluster.pause(1)
+  await assert.rejects(transaction.commit())
+  await assert.rejects(transaction.send(record('late')), /no open transaction/)
+  await cluster.resume(1)
+  assert.deepEqual(await results(), ['first'])
+  await assert.rejects(transaction.abort(), /commit has succeeded after all/)
+})

@@ -25,6 +25,7 @@ export class Transaction {
   #isActive = true
   /** Calls that have no result yet. @type {Set<Promise<unknown>>} */ #calls = new Set()
   /** Why the transaction can only be aborted. @type {unknown} */ #failure
+  /** True if a commit got no answer in time. It may have succeeded. */ #isInDoubt = false
   /** Set from `commit` or `abort` until its result. @type {Promise<void> | null} */ #ending = null
 
   /**
@@ -60,19 +61,26 @@ export class Transaction {
     })
   }
 
-  /** If this fails, the transaction is still open. `abort` ends it. */
+  /** @type {Api['commit']} */
   commit() {
     return this.#end(async () => {
       await Promise.allSettled(this.#calls)
       if (this.#failure) throw this.#failure
-      await this.#sends.endTransaction(true)
+      await asking(() => this.#sends.endTransaction(true)).catch((error) => {
+        this.#isInDoubt ||= !FENCED.includes(error?.type)
+        throw error
+      })
     })
   }
 
   abort() {
     return this.#end(() => {
       this.#failure ??= new KafkaJSNonRetriableError('The transaction was aborted')
-      return this.#sends.endTransaction(false)
+      return asking(() => this.#sends.endTransaction(false)).catch((error) => {
+        if (!this.#isInDoubt || error?.type !== 'INVALID_TXN_STATE') throw error
+        const message = 'The earlier commit has succeeded after all. To go on, make a new producer'
+        throw new KafkaJSNonRetriableError(message, { cause: error })
+      })
     })
   }
 
@@ -101,7 +109,7 @@ export class Transaction {
     while (this.#ending) await this.#ending.catch(() => {})
     if (!this.#isActive) throw ended()
     try {
-      await (this.#ending = asking(end).catch(explain))
+      await (this.#ending = end().catch(explain))
       this.#isActive = false
     } finally {
       this.#ending = null

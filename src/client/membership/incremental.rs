@@ -288,24 +288,35 @@ impl Incremental {
         }
     }
 
-    /// Follows the latest assignment, once the names of its topics are known.
+    /// Follows the latest assignment: its revocations at once, and the rest when the names of all its topics are known.
     fn name_assignment(&mut self, turn: &mut Turn<'_>) {
         let Some(unnamed) = &self.unnamed else { return };
         let name =
             |id: Uuid| self.topics.iter().find(|name| turn.net.topic(name).is_some_and(|meta| meta.id == id));
-        let named: Option<Assignment> =
-            unnamed.iter().map(|(id, partitions)| Some((name(*id)?.clone(), partitions.clone()))).collect();
-        let Some(next) = named else {
+        let next: Assignment = unnamed
+            .iter()
+            .filter_map(|(id, partitions)| Some((name(*id)?.clone(), partitions.clone())))
+            .collect();
+        let revoked = without(self.read(), &next);
+        if next.len() == unnamed.len() {
+            self.unnamed = None;
+        } else {
             for topic in &self.topics {
                 turn.net.want_topic(turn.now, topic);
             }
-            return turn.net.refresh_soon(turn.now);
-        };
-        self.unnamed = None;
-        let revoked = without(self.read(), &next);
+            turn.net.refresh_soon(turn.now);
+            // A deleted topic never gets a name, and the next assignment comes only after this one's revocations.
+            if revoked.is_empty() {
+                return;
+            }
+        }
         let force_at = match &self.phase {
             Phase::Revoking { force_at, .. } => *force_at,
-            _ if revoked.is_empty() => return self.take_over(next),
+            _ if revoked.is_empty() => {
+                // The coordinator may wait to hear that the member has given up partitions that it never came to read.
+                self.tells_partitions = true;
+                return self.take_over(next);
+            }
             _ => turn.now + self.options.rebalance_timeout,
         };
         self.phase = Phase::Revoking { kept: without(self.read(), &revoked), next, force_at };

@@ -35,7 +35,7 @@ struct Alone {
     now: Instant,
     net: Net,
     coordinator: Coordinator,
-    machine: Classic,
+    machine: Box<dyn Membership>,
     host: HostState,
 }
 
@@ -53,7 +53,7 @@ impl Alone {
             now: Instant(1_000_000),
             net: Net::new("alone".to_owned(), bootstrap, request_timeout),
             coordinator: Coordinator::new(KeyType::Group, "readers".to_owned(), request_timeout),
-            machine: Classic::new(options),
+            machine: Box::new(Classic::new(options)),
             host: HostState::default(),
         };
         alone.topic_has(2);
@@ -76,8 +76,8 @@ impl Alone {
         self.coordinator.found(&mut self.net, BrokerId(1), "broker", 9092);
     }
 
-    fn turn(&mut self) -> (&mut Classic, Turn<'_>) {
-        (&mut self.machine, Turn { now: self.now, net: &mut self.net, coordinator: &mut self.coordinator })
+    fn turn(&mut self) -> (&mut dyn Membership, Turn<'_>) {
+        (&mut *self.machine, Turn { now: self.now, net: &mut self.net, coordinator: &mut self.coordinator })
     }
 
     /// The request that was sent since the last call, if there was one. Metadata is asked for at any time.
@@ -345,4 +345,32 @@ fn a_partition_whose_revocation_is_taken_back_is_assigned_anew() {
         matches!(&last, Some(Event::Assigned { partitions: new, .. }) if *new == partitions(&[0])),
         "{last:?}"
     );
+}
+
+#[test]
+fn a_member_of_the_new_protocol_confirms_revocations_although_an_assigned_topic_was_deleted() {
+    use crate::protocol::messages::ConsumerGroupHeartbeatResponse;
+    use crate::protocol::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+
+    let orders = |partitions: &[i32]| TopicPartitions::default().with_partitions(partitions.to_vec());
+    let deleted = || orders(&[0]).with_topic_id(uuid::Uuid::max());
+    let cases = [
+        [vec![orders(&[0, 1])], vec![orders(&[0]), deleted()]],
+        [vec![orders(&[0]), deleted()], vec![orders(&[0])]],
+    ];
+    for assignments in cases {
+        let mut alone = Alone::subscribed();
+        alone.machine = Box::new(Incremental::new(options(Assignor::Range), "me".to_owned(), None));
+        alone.machine.subscribe(alone.now, vec![TopicName::from("orders")]);
+        let mut asked = alone.after(Duration::ZERO);
+        for topics in assignments {
+            let response = ConsumerGroupHeartbeatResponse::default()
+                .with_member_epoch(1)
+                .with_heartbeat_interval_ms(3000)
+                .with_assignment(Some(Assignment::default().with_topic_partitions(topics)));
+            asked = alone.answer(asked, response).or_else(|| alone.after(HEARTBEAT));
+        }
+        let Some((_, Request::ConsumerGroupHeartbeat(last))) = asked else { panic!("{asked:?}") };
+        assert_eq!(last.topic_partitions.expect("it names its partitions")[0].partitions, [0]);
+    }
 }

@@ -213,6 +213,9 @@ impl Producer {
     pub(super) fn finish_if_done(&mut self, id: CallId) {
         let done = self.sends.get(&id).is_some_and(|call| call.open_parts == 0 && call.unplaced.is_empty());
         if done && let Some(call) = self.sends.remove(&id) {
+            if let (Some(transactions), Some(error)) = (&mut self.transactions, &call.error) {
+                transactions.fail(error);
+            }
             let results = call.results.into_values().collect();
             self.out.reply(id, call.error.map_or(Ok(ProducerReply::Sent(results)), Err));
         }

@@ -82,6 +82,8 @@ pub(super) struct Transactions {
     ending: Option<(CallId, bool, Instant)>,
     /// True if the open transaction has records or offsets, or may have.
     has_content: bool,
+    /// True once EndTxn was sent. It may take effect at any moment, even after the call has timed out.
+    is_sealed: bool,
     /// Why the open transaction can only be aborted.
     failed: Option<ClientError>,
     /// Set when a newer producer has the transactional id: this one is of no more use.
@@ -102,6 +104,7 @@ impl Transactions {
             offsets: VecDeque::new(),
             ending: None,
             has_content: false,
+            is_sealed: false,
             failed: None,
             fenced: None,
         }
@@ -116,7 +119,7 @@ impl Transactions {
         if let Some(error) = self.fenced.as_ref().or(self.failed.as_ref()) {
             return Some(error.clone());
         }
-        let open = self.phase == Phase::Open && self.ending.is_none();
+        let open = self.phase == Phase::Open && self.ending.is_none() && !self.is_sealed;
         (!open).then(|| ClientError::new(FailureKind::Invalid, "There is no open transaction."))
     }
 
@@ -145,6 +148,9 @@ impl Transactions {
             .offsets
             .front()
             .map(|first| earliest(first.coordinator.next_deadline(), Some(first.deadline)));
+        if offsets.is_none() && calls == [None, None] {
+            return None;
+        }
         let retry = self.retry_at.filter(|_| self.asked.is_none());
         let find = self.coordinator.next_deadline();
         calls.into_iter().chain([offsets.flatten(), retry, find]).fold(None, earliest)
@@ -310,6 +316,7 @@ impl Producer {
                     coordinator.find(now, net);
                     let tag = Turn { now, net, coordinator }.ask(Lane::Meta, body, END_VERSION_MAX, timeout);
                     txns.asked = tag.map(|tag| (tag, Asked::End));
+                    txns.is_sealed |= tag.is_some();
                 }
             }
             Phase::New => {}
@@ -391,6 +398,7 @@ impl Producer {
                 if producer_epoch >= 0 {
                     self.identity = Some((ProducerId(producer_id.0), ProducerEpoch(producer_epoch)));
                     self.queues.values_mut().for_each(|queue| queue.next_sequence = 0);
+                    self.reset = false;
                 }
                 self.transaction_ended();
             }
@@ -401,6 +409,7 @@ impl Producer {
     fn transaction_ended(&mut self) {
         let Some(txns) = &mut self.transactions else { return };
         (txns.phase, txns.has_content, txns.failed, txns.last_error) = (Phase::Ready, false, None, None);
+        txns.is_sealed = false;
         if let Some((call, ..)) = txns.ending.take() {
             self.out.reply(call, Ok(ProducerReply::Ended));
         }
