@@ -74,7 +74,7 @@ pub enum Lane {
     Verify,
     /// Transaction coordinator to partition leader: WriteTxnMarkers.
     Markers,
-    /// Partition leader to share coordinator: the state of share groups (KIP-932).
+    /// Partition leader to share coordinator and group coordinator: the state of share groups (KIP-932).
     Shares,
     /// Partition leader to partition leader: dead letters of share groups (KIP-1191).
     DeadLetters,

@@ -11,6 +11,7 @@ use tabmq::log::{
     AppendError, CompactionRules, LogConfig, LogOpening, PartitionLog, ReadOutcome, stored_batches, unsealed,
 };
 use tabmq::protocol::batch;
+use tabmq::protocol::marker::TxnMarker;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, Record, decode_records};
 use tabmq::sim::storage::FaultyStorage;
 use tabmq::time::{Duration, Instant};
@@ -431,4 +432,71 @@ fn a_truncation_that_waits_for_a_cleaning_keeps_its_results() {
     ops.extend([Op::Execute(2), Op::Deliver(2), Op::Execute(1), Op::Deliver(1), Op::Truncate(0)]);
     ops.extend([append(&[0; 4], 246), append(&[0; 4], 127), append(&[2, 0], 264)]);
     run(0, &ops);
+}
+
+/// Without its marker, a consumer would take the producer's later records for aborted, too.
+#[test]
+fn an_aborted_transaction_is_forgotten_with_its_marker_even_if_the_cleaning_is_interrupted() {
+    for operations in 0..30 {
+        let mut world = World::new(0);
+        world.config.segment_bytes = 1 << 20;
+        world.log.set_config(world.config.clone());
+        let (id, epoch, time) = (ProducerId(9), ProducerEpoch(0), world.now.as_timestamp());
+        let append = |world: &mut World, batch: Bytes| {
+            world.log.append_as_leader(&batch, LeaderEpoch(0), world.now).unwrap();
+            world.submit();
+            world.settle();
+        };
+        for sequence in 0..24 {
+            let producer = Some((id, epoch, sequence));
+            let mut batch =
+                BatchBuilder::new(BatchOptions { producer, transactional: true, ..BatchOptions::default() });
+            batch.push(time, Some(&[sequence as u8]), Some(&[0; 100_000]), &[]);
+            append(&mut world, batch.build());
+            append(
+                &mut world,
+                TxnMarker { commit: sequence > 0, coordinator_epoch: 0 }.batch(time, id, epoch),
+            );
+            if sequence == 12 {
+                // Removes the aborted record. The marker stays for `delete.retention.ms`.
+                world.log.begin_cleaning(world.now, world.log.log_end_offset(), 1 << 20);
+                world.submit();
+                world.settle();
+            }
+        }
+        world.log.begin_cleaning(world.now + Duration::from_secs(1), world.log.log_end_offset(), 1 << 20);
+        world.submit();
+        for _ in 0..operations {
+            world.execute();
+            world.deliver();
+        }
+        world.log.abort_cleaning();
+        world.settle();
+        let has_marker = world.read_all()[0].offset == Offset(1);
+        assert_eq!(
+            world.log.aborted_between(Offset(0), Offset(9)).len(),
+            usize::from(has_marker),
+            "{operations}"
+        );
+        assert!(operations < 29 || !has_marker, "the last cleaning gets past the marker");
+    }
+}
+
+#[test]
+fn retention_goes_on_behind_a_segment_that_compaction_has_emptied() {
+    let mut world = World::new(0);
+    let retention = Some(Duration::from_secs(1));
+    world.log.set_config(LogConfig { delete: true, retention, ..world.config.clone() });
+    // Compaction removes records without a key.
+    for _ in 0..2 {
+        let mut batch = BatchBuilder::new(BatchOptions::default());
+        batch.push(world.now.as_timestamp(), None, Some(&[0; 1000]), &[]);
+        world.log.append_as_leader(&batch.build(), LeaderEpoch(0), world.now).unwrap();
+    }
+    world.settle();
+    world.log.begin_cleaning(world.now, Offset(2), 1 << 20);
+    world.settle();
+    assert_eq!(world.log.segments()[0].facts.size_bytes, 0);
+    let expired = world.log.retain(world.now + Duration::from_secs(2), Offset(2));
+    assert_eq!(expired.map(|expired| expired.to), Some(Offset(2)));
 }

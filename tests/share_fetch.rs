@@ -4,7 +4,8 @@ mod support;
 
 use support::Bench;
 use tabmq::protocol::messages::*;
-use tabmq::protocol::{Request, Response, StrBytes};
+use tabmq::protocol::{Request, Response, StrBytes, encode_request};
+use tabmq::time::Duration;
 use tabmq::types::{BrokerId, TopicName, Uuid};
 
 const GROUP_RESOURCE: i8 = 32;
@@ -13,31 +14,36 @@ fn text(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
 }
 
-/// Fetches in a new session. Returns the number of bytes, and how long the response took in ms.
-fn fetch(bench: &mut Bench, topic: Uuid, min_bytes: i32, max_wait_ms: i32) -> (usize, u128) {
+/// Opens a session with the first `partitions` of a topic.
+fn request(topic: Uuid, partitions: i32) -> ShareFetchRequest {
+    let partition = |index| share_fetch_request::FetchPartition::default().with_partition_index(index);
     let asked = share_fetch_request::FetchTopic::default()
         .with_topic_id(topic)
-        .with_partitions(vec![share_fetch_request::FetchPartition::default()]);
-    let request = ShareFetchRequest::default()
+        .with_partitions((0..partitions).map(partition).collect());
+    ShareFetchRequest::default()
         .with_group_id(Some(GroupId(text("g"))))
         .with_member_id(Some(text("member")))
-        .with_max_wait_ms(max_wait_ms)
-        .with_min_bytes(min_bytes)
+        .with_max_wait_ms(5000)
         .with_max_bytes(1 << 20)
         .with_max_records(500)
-        .with_topics(vec![asked]);
+        .with_topics(vec![asked])
+}
+
+/// Fetches in a new session. Returns the number of bytes, and how long the response took in ms.
+fn fetch(bench: &mut Bench, topic: Uuid, min_bytes: i32, max_wait_ms: i32) -> (usize, u128) {
+    let request = request(topic, 1).with_min_bytes(min_bytes).with_max_wait_ms(max_wait_ms);
     let begun = bench.world.now();
     let Response::ShareFetch(response) = bench.ask(BrokerId(1), 2, request.into()) else { panic!() };
     let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
     (partitions.map(|data| data.records.len()).sum(), bench.world.now().since(begun).as_millis())
 }
 
-#[test]
-fn a_fetch_waits_for_its_min_bytes_but_no_longer_than_its_max_wait() {
+/// One broker with the topic `t` of two partitions, which the group `g` reads from the beginning.
+fn cluster() -> (Bench, Uuid) {
     let mut bench = Bench::new(1, 1);
     bench.ready();
-    bench.create_topic_through(BrokerId(1), "t", 1, 1);
-    bench.settled("t", 1, 1);
+    bench.create_topic_through(BrokerId(1), "t", 2, 1);
+    bench.settled("t", 2, 1);
     let broker = bench.world.broker(BrokerId(1)).unwrap();
     let topic = broker.image().topic_named(&TopicName::from("t")).unwrap().0.0;
     let earliest = incremental_alter_configs_request::AlterableConfig::default()
@@ -49,6 +55,12 @@ fn a_fetch_waits_for_its_min_bytes_but_no_longer_than_its_max_wait() {
         .with_configs(vec![earliest]);
     let alter: Request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]).into();
     bench.ask(BrokerId(1), 1, alter);
+    (bench, topic)
+}
+
+#[test]
+fn a_fetch_waits_for_its_min_bytes_but_no_longer_than_its_max_wait() {
+    let (mut bench, topic) = cluster();
     bench.produce(BrokerId(1), "t", 0, &[7; 1000]);
 
     // The first fetch also creates the topic with the group's state.
@@ -63,4 +75,23 @@ fn a_fetch_waits_for_its_min_bytes_but_no_longer_than_its_max_wait() {
     }
     let (bytes, took) = fetch(&mut bench, topic, 2500, 5000);
     assert!(bytes > 2500 && took < 2000, "{bytes} bytes after {took} ms");
+}
+
+#[test]
+fn a_batch_that_another_partition_has_crowded_out_comes_with_the_next_fetch() {
+    let (mut bench, topic) = cluster();
+    // Another member, whose connection stays open, keeps both partitions loaded.
+    let other = request(topic, 2).with_member_id(Some(text("other"))).with_max_wait_ms(10);
+    let conn = bench.world.connect(BrokerId(1));
+    bench.world.send(conn, encode_request(2, 1, None, other.into()).unwrap());
+    bench.world.run_for(Duration::from_secs(5));
+    for partition in 0..2 {
+        bench.produce(BrokerId(1), "t", partition, &[7; 600_000]);
+    }
+    let fetches = (0..2).map(|epoch| request(topic, 2).with_share_session_epoch(epoch).into());
+    for response in bench.ask_all(BrokerId(1), 2, fetches.collect()) {
+        let Response::ShareFetch(response) = response else { panic!() };
+        let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+        assert_eq!(partitions.flat_map(|data| &data.acquired_records).count(), 1);
+    }
 }

@@ -7,7 +7,7 @@ mod support;
 use support::Bench;
 use tabmq::protocol::messages::*;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions};
-use tabmq::protocol::{ErrorCode, Response, StrBytes};
+use tabmq::protocol::{ErrorCode, Request, Response, StrBytes};
 use tabmq::time::Duration;
 use tabmq::types::{BrokerId, ProducerEpoch};
 
@@ -136,38 +136,45 @@ impl Producer {
     }
 
     fn produce(&mut self, bench: &mut Bench, partition: usize, value: &str) -> i16 {
-        let producer = Some((self.id.into(), ProducerEpoch(self.epoch), self.sequences[partition]));
+        patiently(bench, |bench| (self.produce_once(bench, partition, value), ())).0
+    }
+
+    fn produce_version(&self) -> i16 {
+        if self.client == Client::Old { 9 } else { 12 }
+    }
+
+    fn produce_request(&self, bench: &Bench, partition: usize, sequence: i32, value: &str) -> Request {
+        let producer = Some((self.id.into(), ProducerEpoch(self.epoch), sequence));
         let mut batch =
             BatchBuilder::new(BatchOptions { producer, transactional: true, ..BatchOptions::default() });
         batch.push(bench.world.now().as_timestamp(), None, Some(value.as_bytes()), &[]);
         let data = produce_request::PartitionProduceData::default()
             .with_index(partition as i32)
             .with_records(Some(batch.build()));
-        let leader = bench.leader(TOPIC, partition as i32);
-        let version = if self.client == Client::Old { 9 } else { 12 };
         let topic = produce_request::TopicProduceData::default()
             .with_name(name(TOPIC))
             .with_partition_data(vec![data]);
-        let request = ProduceRequest::default()
+        ProduceRequest::default()
             .with_transactional_id(Some(text(ID).into()))
             .with_acks(-1)
             .with_timeout_ms(5000)
-            .with_topic_data(vec![topic]);
-        let (code, ()) = patiently(bench, |bench| {
-            let Response::Produce(answer) = bench.ask(leader, version, request.clone().into()) else {
-                panic!()
-            };
-            let code = answer.responses[0].partition_responses[0].error_code;
-            let of_coordinators = [
-                ErrorCode::CoordinatorLoadInProgress,
-                ErrorCode::CoordinatorNotAvailable,
-                ErrorCode::NotCoordinator,
-                ErrorCode::NetworkException,
-            ];
-            // Clients would not repeat the request.
-            assert!(of_coordinators.iter().all(|error| error.code() != code), "{code}");
-            (code, ())
-        });
+            .with_topic_data(vec![topic])
+            .into()
+    }
+
+    fn produce_once(&mut self, bench: &mut Bench, partition: usize, value: &str) -> i16 {
+        let request = self.produce_request(bench, partition, self.sequences[partition], value);
+        let leader = bench.leader(TOPIC, partition as i32);
+        let Response::Produce(answer) = bench.ask(leader, self.produce_version(), request) else { panic!() };
+        let code = answer.responses[0].partition_responses[0].error_code;
+        let of_coordinators = [
+            ErrorCode::CoordinatorLoadInProgress,
+            ErrorCode::CoordinatorNotAvailable,
+            ErrorCode::NotCoordinator,
+            ErrorCode::NetworkException,
+        ];
+        // Clients would not repeat the request.
+        assert!(of_coordinators.iter().all(|error| error.code() != code), "{code}");
         self.sequences[partition] += i32::from(code == 0);
         code
     }
@@ -401,6 +408,53 @@ fn a_producer_goes_on_when_the_coordinator_fails_in_the_middle_of_a_transaction(
     }
 }
 
+#[test]
+fn a_transaction_ends_in_a_topic_that_its_coordinator_hears_of_late() {
+    let lagging = (1..).find_map(|seed| {
+        let mut bench = Bench::new(seed, 5);
+        bench.ready();
+        let producer = Producer::start(&mut bench, Client::New);
+        let is_voter = |id: &BrokerId| id.0 <= 3;
+        let image = bench.world.broker(producer.coordinator)?.image();
+        let (_, states) = image.topic_named(&"__transaction_state".into())?;
+        let led = states.partitions.values().filter(|state| state.leader == Some(producer.coordinator));
+        let replicas: Vec<BrokerId> = led.flat_map(|state| state.replicas.clone()).collect();
+        let controller = bench.world.broker(producer.coordinator)?.quorum().leader()?;
+        (!is_voter(&producer.coordinator) && !replicas.contains(&controller))
+            .then_some((bench, producer, controller))
+    });
+    let (mut bench, mut producer, controller) = lagging.unwrap();
+    // The coordinator gets no more metadata, but it can still write its own topic.
+    bench.world.set_cut(controller, producer.coordinator, true);
+    let leader = BrokerId(controller.0 % 3 + 1);
+    let replicas =
+        create_topics_request::CreatableReplicaAssignment::default().with_broker_ids(vec![leader.0.into()]);
+    let topic = create_topics_request::CreatableTopic::default()
+        .with_name(name(TOPIC))
+        .with_num_partitions(-1)
+        .with_replication_factor(-1)
+        .with_assignments(vec![replicas]);
+    bench.ask(
+        leader,
+        7,
+        CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(5000).into(),
+    );
+    bench.world.run_for(Duration::from_millis(50));
+
+    let early = producer.produce_once(&mut bench, 0, "kept");
+    if early != 0 {
+        assert_eq!(early, ErrorCode::NotEnoughReplicas.code(), "every client tries again after this error");
+        bench.world.set_cut(controller, producer.coordinator, false);
+        bench.world.run_for(Duration::from_secs(5));
+        producer.coordinator = coordinator(&mut bench, 1, ID);
+        assert_eq!(producer.produce(&mut bench, 0, "kept"), 0);
+    }
+    assert_eq!(producer.end(&mut bench, true), 0);
+    bench.world.set_cut(controller, producer.coordinator, false);
+    bench.world.run_for(Duration::from_secs(20));
+    assert_eq!(read(&mut bench, 0, true), ["kept"]);
+}
+
 /// What `kafka-transactions abort` does.
 #[test]
 fn an_operator_aborts_a_transaction_in_one_partition() {
@@ -442,4 +496,42 @@ fn an_id_without_a_transaction_is_listed_with_the_long_ones_as_by_kafka() {
     assert_eq!(listed(&mut bench), 1);
     assert_eq!(producer.send(&mut bench, 0, "now"), 0);
     assert_eq!(listed(&mut bench), 0);
+}
+
+/// Java's producer has up to five requests in flight.
+#[test]
+fn batches_that_are_sent_without_waiting_keep_their_order() {
+    for client in CLIENTS {
+        let mut bench = cluster();
+        let mut producer = Producer::start(&mut bench, client);
+        for partition in [0, 0, 1, 1, 0, 1] {
+            if client == Client::Old {
+                assert_eq!(producer.add_partition(&mut bench, partition as i32), 0);
+            }
+            let sequences = (producer.sequences[partition]..).take(30);
+            let requests = sequences
+                .map(|sequence| producer.produce_request(&bench, partition, sequence, "x"))
+                .collect();
+            bench.ask_all(bench.leader(TOPIC, partition as i32), producer.produce_version(), requests);
+            producer.sequences[partition] += 30;
+            assert_eq!(producer.end(&mut bench, true), 0);
+        }
+        assert_eq!([0, 1].map(|partition| read(&mut bench, partition, false).len()), [90, 90], "{client:?}");
+    }
+}
+
+#[test]
+fn a_later_batch_does_not_take_the_place_of_a_refused_first_one() {
+    let mut bench = cluster();
+    let mut producer = Producer::start(&mut bench, Client::Old);
+    assert_ne!(producer.produce(&mut bench, 0, "first"), 0);
+    let mut ahead = Producer { sequences: [1, 0], ..producer.clone() };
+    assert_eq!(ahead.send(&mut bench, 0, "second"), ErrorCode::OutOfOrderSequenceNumber.code());
+    assert_eq!(["first", "second"].map(|value| producer.send(&mut bench, 0, value)), [0, 0]);
+}
+
+#[test]
+fn a_request_that_adds_partitions_to_no_transaction_is_answered() {
+    let answer = cluster().ask(BrokerId(1), 5, AddPartitionsToTxnRequest::default().into());
+    assert_eq!(answer, AddPartitionsToTxnResponse::default().into());
 }

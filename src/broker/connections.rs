@@ -9,6 +9,7 @@
 //!
 //! - another request of the connection is being served. Produces are served together: their responses are small, and their
 //!   writes share a storage transaction;
+//! - a Produce waits for the transaction coordinator, and the next one could overtake it;
 //! - more than `SEND_BUFFER_BYTES` of responses wait for the client to take them (hosts report this with `Input::Taken`);
 //! - the client is throttled because it exceeded its quota.
 
@@ -95,6 +96,8 @@ struct Inbound {
     /// Bytes of responses that the client still has to take.
     untaken: usize,
     throttled_until: Option<Instant>,
+    /// See `Connections::hold`.
+    is_held: bool,
     /// True if the client has closed the connection. Requests that came before, except fetches, are still served, but
     /// get no response.
     is_closed: bool,
@@ -112,6 +115,7 @@ impl Inbound {
             waiting,
             untaken: 0,
             throttled_until: None,
+            is_held: false,
             is_closed: false,
         }
     }
@@ -122,6 +126,7 @@ impl Inbound {
         let beside = |last: &Waiting| is_produce && last.is_produce && self.waiting.len() < PRODUCES_MAX;
         self.untaken <= SEND_BUFFER_BYTES
             && self.throttled_until.is_none()
+            && !self.is_held
             && self.waiting.back().is_none_or(beside)
     }
 }
@@ -366,6 +371,14 @@ impl Connections {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
             inbound.throttled_until = inbound.throttled_until.max(Some(until));
             self.next_deadline = earliest(self.next_deadline, Some(until));
+        }
+    }
+
+    /// Serves no further request of a client's connection while `is_held`.
+    pub fn hold(&mut self, conn: Conn, is_held: bool) {
+        if let Some(inbound) = self.inbound.get_mut(&conn) {
+            inbound.is_held = is_held;
+            self.ready.push_back(conn);
         }
     }
 

@@ -2,20 +2,20 @@
 
 use bytes::Bytes;
 
-use crate::controller::{GROUP_VERSION, MetadataImage, SHARE_VERSION};
+use crate::controller::{GROUP_VERSION, SHARE_VERSION};
 use crate::coordinator::ClientInfo;
 use crate::effects::{Call, Reply, ReplyToken, Turn};
 use crate::event::ClusterEvent;
 use crate::protocol::messages::delete_topics_request::DeleteTopicState;
 use crate::protocol::messages::{
-    AddPartitionsToTxnResponse, ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
+    AddPartitionsToTxnRequest, ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
 };
 use crate::protocol::{
-    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve,
-    TransactionRequest, caller_of, decode_request,
+    Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve, caller_of,
+    decode_request,
 };
 use crate::time::{Duration, Instant};
-use crate::types::{Offset, PartitionIndex, TopicId, TopicName};
+use crate::types::{LogId, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
@@ -56,6 +56,14 @@ impl Broker {
         }
     }
 
+    /// The connection on which a request came in.
+    pub(super) fn conn_of(&self, token: ReplyToken) -> Option<Conn> {
+        match self.origins.get(&token) {
+            Some(Origin::Conn(place)) => Some(place.conn),
+            _ => None,
+        }
+    }
+
     /// Serves a request of a broker, which may be this one.
     pub(super) fn serve_peer(&mut self, now: Instant, token: ReplyToken, version: i16, body: Request) {
         if caller_of(body.key()) == Caller::Client {
@@ -88,17 +96,18 @@ impl Broker {
                 }
             }
             PartRequest::Groups(request) => self.serve_group(asked, request),
-            PartRequest::Transactions(request) => {
-                let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
-                match unknown_partitions(&self.image, version, &request) {
-                    Some(answer) => call.reply(answer),
-                    None => request.serve_by(&mut self.coordinators.transactions, call),
-                }
-            }
-            PartRequest::Shares(request) => request.serve_by(
-                &mut self.coordinators.shares,
+            PartRequest::Transactions(request) => request.serve_by(
+                &mut self.coordinators.transactions,
                 Call { turn: Turn { now, fx: &mut self.fx }, token, version },
             ),
+            PartRequest::Shares(request) => {
+                let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
+                // Another broker may know of a partition before this one does.
+                let exists = |log: LogId| {
+                    asked.client.is_none() || self.image.partition(log.topic_id, log.partition).is_some()
+                };
+                self.coordinators.shares.handle(request, call, &exists);
+            }
             PartRequest::Controller(request) => self.serve_controller(asked, request),
             PartRequest::Quorum(request) => {
                 self.quorum
@@ -199,31 +208,6 @@ fn newest(body: Request) -> Request {
     }
 }
 
-/// The error response to a client's AddPartitionsToTxn if one of its partitions does not exist; the transaction then gets
-/// none of them. `None` if all partitions exist.
-fn unknown_partitions(
-    image: &MetadataImage,
-    version: i16,
-    request: &TransactionRequest,
-) -> Option<AddPartitionsToTxnResponse> {
-    let TransactionRequest::AddPartitionsToTxn(request) = request else { return None };
-    let exists = |topic: &str, index: i32| {
-        let topic = image.topic_named(&TopicName::from(topic)).map(|(_, topic)| topic);
-        topic.is_some_and(|topic| topic.partitions.contains_key(&PartitionIndex(index)))
-    };
-    let mut answer = request.refuse(version, ErrorCode::OperationNotAttempted, "");
-    let mut unknown = false;
-    for topic in &mut answer.results_by_topic_v3_and_below {
-        for partition in &mut topic.results_by_partition {
-            if !exists(&topic.name, partition.partition_index) {
-                partition.partition_error_code = ErrorCode::UnknownTopicOrPartition.code();
-                unknown = true;
-            }
-        }
-    }
-    unknown.then_some(answer)
-}
-
 /// True for a client's requests that only the active controller can serve.
 fn is_for_controller(request: &Request) -> bool {
     caller_of(request.key()) == Caller::Client && matches!(request.part(), Part::Controller | Part::Quorum)
@@ -268,6 +252,17 @@ impl Serve<InitProducerIdRequest, Asked, ()> for Broker {
             return self.coordinators.transactions.serve(request, call);
         }
         self.producer_ids.init(turn, &self.config, asked.token);
+    }
+}
+
+impl Serve<AddPartitionsToTxnRequest, Asked, ()> for Broker {
+    fn serve(&mut self, request: AddPartitionsToTxnRequest, Asked { now, token, version, .. }: Asked) {
+        let exists = |tp: &TopicPartition| {
+            let topic = self.image.topic_named(&tp.topic);
+            topic.is_some_and(|(_, topic)| topic.partitions.contains_key(&tp.partition))
+        };
+        let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
+        self.coordinators.transactions.add_partitions(request, call, &exists);
     }
 }
 

@@ -106,8 +106,7 @@ impl Broker {
         for (id, topic) in &changes.removed {
             let logs = topic.partitions.keys().map(|index| LogId { topic_id: *id, partition: *index });
             removed.extend(logs);
-            // A new topic may already have the name of the deleted one.
-            gone.extend(self.image.topic_named(&topic.name).is_none().then(|| topic.name.clone()));
+            gone.push(topic.name.clone());
         }
         let changed = self.specs(&changes);
         // Visits only the changed topics: ISRs change often, and there may be many topics.

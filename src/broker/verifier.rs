@@ -32,6 +32,8 @@ const OFFSETS_ABORTABLE_VERSION: i16 = 4;
 /// The pause before the next request to the coordinator. The coordinator can't add partitions while the markers of the
 /// producer's last transaction are being written.
 const RETRY: Duration = Duration::from_millis(10);
+/// How many refused batches are remembered. Producers send them again within moments.
+const REFUSED_MAX: usize = 1000;
 
 /// A request that waits for the transaction coordinator.
 #[derive(Debug, Clone)]
@@ -55,9 +57,37 @@ struct Waiting {
 pub(super) struct Verifier {
     in_flight: SortedMap<RequestId, Waiting>,
     later: Vec<(Instant, Waiting)>,
+    /// The first batches of new producers that were refused, oldest first.
+    refused: Vec<Unverified>,
 }
 
 impl Verifier {
+    /// Keeps a new producer's batches in order: after its first one was refused, a later one must not become the first.
+    /// (Kafka's `VerificationStateEntry`.)
+    fn in_order(
+        &mut self,
+        batch: &Unverified,
+        result: Result<Offset, ErrorCode>,
+    ) -> Result<Offset, ErrorCode> {
+        let is_same = |other: &Unverified| other.producer == batch.producer && other.tp == batch.tp;
+        let has_earlier =
+            |all: &[Unverified]| all.iter().any(|other| is_same(other) && other.sequence < batch.sequence);
+        // One that is to be verified again may have come on another connection.
+        if has_earlier(&self.refused)
+            || self.later.iter().any(|(_, waiting)| has_earlier(&waiting.unverified))
+        {
+            return result.and(Err(ErrorCode::OutOfOrderSequenceNumber));
+        }
+        self.refused.retain(|other| !is_same(other));
+        if result.is_err() && batch.sequence.is_some() {
+            if self.refused.len() == REFUSED_MAX {
+                self.refused.remove(0);
+            }
+            self.refused.push(batch.clone());
+        }
+        result
+    }
+
     /// The time at which `Broker::verify_again` must be called next.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
         self.later.iter().map(|(at, _)| Some(*at)).fold(None, earliest)
@@ -72,6 +102,9 @@ impl Broker {
             Err((error, _)) => return self.verified(now, waiting, |_| Err(error)),
         };
         let Some((id, epoch)) = waiting.unverified.first().map(|first| first.producer) else { return };
+        if let Some(conn) = self.conn_of(waiting.asked.token) {
+            self.connections.hold(conn, true);
+        }
         let mut topics: Vec<AddPartitionsToTxnTopic> = Vec::new();
         for Unverified { tp, .. } in &waiting.unverified {
             match topics.iter_mut().find(|topic| topic.name.as_str() == tp.topic.as_str()) {
@@ -138,20 +171,24 @@ impl Broker {
         of: impl Fn(&TopicPartition) -> Result<(), ErrorCode>,
     ) {
         let Waiting { asked, write, unverified, adds, .. } = waiting;
+        if let Some(conn) = self.conn_of(asked.token) {
+            self.connections.hold(conn, false);
+        }
         let producer = unverified.first().map(|first| first.producer);
         // Where each transaction has an epoch of its own, the epoch tells whether a marker has ended this one. A marker that was
         // written since may be that of the producer's last transaction.
         let as_of = |end| if adds { Offset(i64::MAX) } else { end };
         let verified: Verified = unverified
             .into_iter()
-            .map(|Unverified { tp, end, producer: of_batch }| {
-                let result = match Some(of_batch) == producer {
-                    true => {
-                        of(&tp).map(|()| as_of(end)).map_err(|error| write.told(error, asked.version, adds))
-                    }
+            .map(|one| {
+                let result = match Some(one.producer) == producer {
+                    true => of(&one.tp)
+                        .map(|()| as_of(one.end))
+                        .map_err(|error| write.told(error, asked.version, adds)),
                     false => Err(ErrorCode::InvalidProducerIdMapping),
                 };
-                (tp, result)
+                let result = self.verifier.in_order(&one, result);
+                (one.tp, result)
             })
             .collect();
         let asked = Asked { now, ..asked };
@@ -211,6 +248,10 @@ impl Write {
                 if is_produce =>
             {
                 ErrorCode::NotEnoughReplicas
+            }
+            // The coordinator does not know a new partition yet.
+            ErrorCode::UnknownTopicOrPartition | ErrorCode::OperationNotAttempted => {
+                self.told(ErrorCode::CoordinatorLoadInProgress, version, adds)
             }
             ErrorCode::NetworkException => ErrorCode::CoordinatorLoadInProgress,
             other => other,

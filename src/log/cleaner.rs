@@ -349,7 +349,12 @@ impl PartitionLog {
                 let bytes = match cleaning.compact(&header, &bytes, is_last)? {
                     Compacted::Unchanged => bytes,
                     Compacted::Gone => {
-                        segment.aborted.retain(|aborted| aborted.marker != header.base_offset);
+                        if let Some(at) =
+                            segment.aborted.iter().position(|aborted| aborted.marker == header.base_offset)
+                        {
+                            segment.aborted.remove(at);
+                            self.aborts_forgotten += 1;
+                        }
                         cleaning.records_removed += u64::from(header.record_count.unsigned_abs());
                         changed = true;
                         continue;
@@ -385,7 +390,8 @@ impl PartitionLog {
             let gone = (cleaning.bytes_before - before).saturating_sub(cleaning.bytes_after - after);
             let size_bytes = known.facts.size_bytes.saturating_sub(gone);
             let facts = SegmentFacts { size_bytes, ..known.facts };
-            let smaller = Segment { facts, sparse: segment.sparse, ..known.clone() };
+            let smaller =
+                Segment { facts, sparse: segment.sparse, aborted: segment.aborted.clone(), ..known.clone() };
             cleaning.dense.retain(|(base, _)| !smaller.sparse || *base != smaller.base);
             let rows = vec![self.closed_row(&smaller, end)];
             let segment = Segment { sparse: true, ..smaller };

@@ -152,6 +152,8 @@ pub struct PartitionLog {
     pub(super) emptied: bool,
     pub(super) deleted: bool,
     pub(super) truncations: u64,
+    /// How many aborted transactions the cleaner has removed from the index.
+    pub(super) aborts_forgotten: u64,
     pub(super) cleaning: Option<Cleaning>,
     /// What follows when the slice of a cleaning that is being written is done.
     pub(super) rewritten: Option<Rewritten>,
@@ -239,6 +241,12 @@ impl PartitionLog {
     /// correct batches, but perhaps fewer than possible: read again.
     pub fn truncations(&self) -> u64 {
         self.truncations
+    }
+
+    /// Changes when chunks that a reader has kept become void: after a truncation, or when the log no longer knows that their
+    /// records were aborted.
+    pub fn edition(&self) -> u64 {
+        self.truncations + self.aborts_forgotten
     }
 
     /// The settings.

@@ -231,6 +231,7 @@ impl PartitionLog {
             emptied: false,
             deleted: false,
             truncations: 0,
+            aborts_forgotten: 0,
             cleaning: None,
             rewritten: None,
             cleaned: None,

@@ -43,7 +43,11 @@ impl PartitionLog {
             let next = self.segments.get(at + 1).map(|next| next.base);
             let end = next.unwrap_or(self.log_end);
             let size = segment.facts.size_bytes;
-            if size == 0 || end > high_watermark {
+            if size == 0 {
+                // Compaction may have emptied it. It goes with the next segment that expires.
+                continue;
+            }
+            if end > high_watermark {
                 break;
             }
             reason = match () {

@@ -263,6 +263,7 @@ apis! {
         10 FindCoordinator 0..=6 from client error each;
         18 ApiVersions 0..=5 from client error each;
         22 InitProducerId 0..=5 from client error code;
+        24 AddPartitionsToTxn 0..=5 from any error each;
         32 DescribeConfigs 1..=4 from client error each;
         60 DescribeCluster 0..=2 from client error code_and_message;
         74 ListConfigResources 0..=1 from client error code;
@@ -273,7 +274,7 @@ apis! {
         28 TxnOffsetCommit 0..=6 from client error each;
         78 ShareFetch 1..=2 from client error code_and_message;
         79 ShareAcknowledge 1..=2 from client error code_and_message;
-        90 DescribeShareGroupOffsets 0..=1 from client error each;
+        90 DescribeShareGroupOffsets 0..=1 from any error each;
         91 AlterShareGroupOffsets 0..=0 from client error code_and_message;
         92 DeleteShareGroupOffsets 0..=0 from client error code_and_message;
         58 Envelope 0..=0 from peer error code;
@@ -307,7 +308,6 @@ apis! {
     }
     /// The coordinator of the transactional id.
     Transactions TransactionRequest {
-        24 AddPartitionsToTxn 0..=5 from any error each;
         25 AddOffsetsToTxn 0..=4 from client error code;
         26 EndTxn 0..=5 from client error code;
         65 DescribeTransactions 0..=0 from client error each;

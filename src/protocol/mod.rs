@@ -25,8 +25,8 @@ mod wire;
 pub use aborted::Aborted;
 pub use api::{
     ApiKey, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part, PartRequest, QuorumRequest, Refuse,
-    ReplicaRequest, Request, Response, Serve, TransactionRequest, advertised_versions, caller_of,
-    newest_version, supported_versions,
+    ReplicaRequest, Request, Response, Serve, ShareRequest, advertised_versions, caller_of, newest_version,
+    supported_versions,
 };
 pub use codec::Message;
 pub use error::ErrorCode;

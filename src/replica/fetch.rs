@@ -239,7 +239,7 @@ impl Fetches {
         for (entry, op, read) in reads {
             let ahead = match &op {
                 IoOp::Read { log, from, bytes_max } => {
-                    self.read_ahead.claim(*log, read.truncations, (*from, *bytes_max), (number, entry))
+                    self.read_ahead.claim(*log, read.edition, (*from, *bytes_max), (number, entry))
                 }
                 _ => Ahead::Nothing,
             };

@@ -46,9 +46,10 @@ impl Told {
     /// Before the first response.
     pub(super) const NOTHING: Told = Told { high_watermark: -1, log_start: -1 };
 
-    /// The offsets in `data`. After an error the high watermark is sent again.
+    /// The offsets in `data`. After an error or a divergence the high watermark is sent again.
     pub(super) fn by(data: &PartitionData) -> Told {
-        let high_watermark = if data.error_code == 0 { data.high_watermark } else { -1 };
+        let counts = data.error_code == 0 && data.diverging_epoch.end_offset < 0;
+        let high_watermark = if counts { data.high_watermark } else { -1 };
         Told { high_watermark, log_start: data.log_start_offset }
     }
 
@@ -105,7 +106,8 @@ pub(super) struct StorageRead {
     reader: Reader,
     up_to: Offset,
     pub(super) bytes_max: usize,
-    pub(super) truncations: u64,
+    truncations: u64,
+    pub(super) edition: u64,
     leader_epoch: LeaderEpoch,
 }
 
@@ -200,9 +202,9 @@ impl FetchEntry {
                 EntryRead { data, bytes, urgent: false, storage: None }
             }
             ReadOutcome::NeedsIo(op) => {
-                let truncations = partition.log.truncations();
+                let (truncations, edition) = (partition.log.truncations(), partition.log.edition());
                 let leader_epoch = partition.leader_epoch;
-                let read = StorageRead { reader, up_to, bytes_max, truncations, leader_epoch };
+                let read = StorageRead { reader, up_to, bytes_max, truncations, edition, leader_epoch };
                 EntryRead { data, bytes: 0, urgent: false, storage: Some((op, read)) }
             }
         }
@@ -258,8 +260,9 @@ impl FetchEntry {
                 return Ok(None);
             }
         };
-        // The log was truncated meanwhile: the empty response makes the reader fetch again.
-        if partition.log.truncations() != read.truncations {
+        // The log has lost these records meanwhile, and no longer knows which were aborted. The empty response makes the
+        // reader fetch again.
+        if partition.log.truncations() != read.truncations || self.offset < partition.log.log_start_offset() {
             return Ok(None);
         }
         let records = partition.log.supply(&chunks, self.offset, read.up_to, read.bytes_max, true)?;

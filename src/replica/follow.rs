@@ -139,7 +139,9 @@ fn take_fetched(
         return Outcome::Overtaken;
     }
     let error = ErrorCode::try_from_code(data.error_code);
-    if error.is_none() {
+    let diverges = data.diverging_epoch.end_offset >= 0;
+    // After one truncation the rest of the log may still diverge, so the leader's high watermark does not apply to it yet.
+    if error.is_none() && !diverges {
         partition.heard_high_watermark(Offset(data.high_watermark));
         replicas.touched.insert(log);
     }
@@ -151,7 +153,7 @@ fn take_fetched(
     let outcome = match error {
         Some(ErrorCode::OffsetOutOfRange) => partition.out_of_range(Offset(data.log_start_offset), turn.fx),
         Some(_) => Outcome::Failed,
-        None if data.diverging_epoch.end_offset >= 0 => {
+        None if diverges => {
             let epoch = LeaderEpoch(data.diverging_epoch.epoch);
             partition.diverged(epoch, Offset(data.diverging_epoch.end_offset), turn.fx)
         }

@@ -100,9 +100,12 @@ fn write(
     raises_epoch: bool,
 ) -> Result<(LogId, Offset, LeaderEpoch), ErrorCode> {
     let log = replicas.directory.named(topic, index)?;
-    if epoch.0 < 0 {
-        // Kafka can't build the marker.
-        return Err(ErrorCode::UnknownServerError);
+    // In Kafka both epochs of a new producer are -1. A lower one is old, and no marker can be built with producer epoch -1.
+    match (epoch.0, marker.coordinator_epoch) {
+        (..-1, _) => return Err(ErrorCode::InvalidProducerEpoch),
+        (-1, _) => return Err(ErrorCode::UnknownServerError),
+        (_, ..-1) => return Err(ErrorCode::TransactionCoordinatorFenced),
+        _ => {}
     }
     if raises_epoch && let Some(partition) = replicas.partitions.get(&log) {
         check_marker(partition, id, epoch)?;

@@ -30,8 +30,8 @@ pub(super) struct ReadAhead {
 struct Stream {
     id: u64,
     log: LogId,
-    /// The log's number of truncations when the chunks were read. After another truncation the chunks are void.
-    truncations: u64,
+    /// The log's `edition` when the chunks were read.
+    edition: u64,
     /// The expected offset of the reader's next fetch.
     next: Offset,
     chunks: Vec<Chunk>,
@@ -59,12 +59,11 @@ impl ReadAhead {
     pub fn claim(
         &mut self,
         log: LogId,
-        truncations: u64,
+        edition: u64,
         (from, bytes_max): (Offset, usize),
         waiter: (u64, usize),
     ) -> Ahead {
-        let fits =
-            |stream: &Stream| stream.log == log && stream.next == from && stream.truncations == truncations;
+        let fits = |stream: &Stream| stream.log == log && stream.next == from && stream.edition == edition;
         let free = |stream: &Stream| !stream.lent && stream.waiter.is_none();
         let found = self.streams.iter().position(|stream| fits(stream) && free(stream));
         let Some(mut stream) = found.and_then(|at| self.streams.remove(at)) else { return Ahead::Nothing };
@@ -110,11 +109,11 @@ impl ReadAhead {
         if chunks.is_empty() && more.is_none() {
             return;
         }
-        let truncations = partition.log.truncations();
+        let edition = partition.log.edition();
         let id = self.next_id;
         self.next_id += 1;
         let (reading, size) = (more.is_some(), kept + more.as_ref().map_or(0, |_| bytes_max));
-        self.add(Stream { id, log, truncations, next, chunks, size, reading, lent: false, waiter: None });
+        self.add(Stream { id, log, edition, next, chunks, size, reading, lent: false, waiter: None });
         if let Some(op) = more {
             replicas.ios.submit(turn, IoFor::ReadAhead(id), op);
         }

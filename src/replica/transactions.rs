@@ -25,13 +25,15 @@ pub struct Unverified {
     pub end: Offset,
     /// The producer.
     pub producer: (ProducerId, ProducerEpoch),
+    /// The first sequence number of its batch, if the log does not know the producer and would take any.
+    pub sequence: Option<i32>,
 }
 
 /// The partition, if this broker leads it and the producer has no open transaction there.
 pub(super) fn unverified(partition: &Partition, producer: (ProducerId, ProducerEpoch)) -> Option<Unverified> {
     let leads = partition.leading().is_some() && !has_open(partition, producer.0, producer.1);
     let (tp, end) = (partition.tp.clone(), partition.log.log_end_offset());
-    leads.then_some(Unverified { tp, end, producer })
+    leads.then_some(Unverified { tp, end, producer, sequence: None })
 }
 
 /// The partitions of a request that must be verified.
@@ -43,8 +45,13 @@ pub(super) fn to_verify(replicas: &Replicas, by_id: bool, request: &ProduceReque
             let Some(Ok((header, _))) = batches(records).next() else { continue };
             let Some(id) = header.producer_id.filter(|_| header.is_transactional()) else { continue };
             let log = replicas.directory.resolve(by_id, &topic.name, topic.topic_id, data.index);
-            let partition = log.ok().and_then(|(log, _)| replicas.partitions.get(&log));
-            found.extend(partition.and_then(|partition| unverified(partition, (id, header.producer_epoch))));
+            let Some(partition) = log.ok().and_then(|(log, _)| replicas.partitions.get(&log)) else {
+                continue;
+            };
+            let sequence = partition.log.producers().producer(id).is_none().then_some(header.base_sequence);
+            found.extend(
+                unverified(partition, (id, header.producer_epoch)).map(|one| Unverified { sequence, ..one }),
+            );
         }
     }
     found

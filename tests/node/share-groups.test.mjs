@@ -77,3 +77,48 @@ test('the log says that dead letters are lost if their topic is missing', async 
   await worker.run({ eachMessage: async ({ reject }) => reject() })
   await until('it is logged', () => logged.some((line) => line.startsWith('Dead letters are lost')))
 })
+
+test('a group reads a partition that was added from its beginning, unless the group is newer', async (t) => {
+  const { cluster, kafka, worker } = await start(t, { brokers: 3 })
+  const admin = kafka.admin()
+  /** @type {string[]} */ const seen = []
+  const run = () => worker.run({ eachMessage: async ({ message }) => void seen.push(message.value.text()) })
+  const send = (/** @type {string} */ value) =>
+    kafka.producer().send({ topic: 'tasks', messages: [{ partition: 3, value }] })
+  await run()
+  await worker.stop()
+  await admin.createPartitions({ topicPartitions: [{ topic: 'tasks', count: 4 }] })
+  // The next coordinator has only what was written.
+  await Promise.all([1, 2, 3].map((id) => cluster.kill(id)))
+  await Promise.all([1, 2, 3].map((id) => cluster.start(id)))
+  await send('early')
+  await run()
+  await until('the task is handled', () => seen.length === 1)
+  await worker.stop()
+
+  await admin.deleteShareOffsets({ groupId: 'workers', topics: ['tasks'] })
+  await run()
+  await send('late')
+  await until('the next task is handled', () => seen.length > 1)
+  assert.deepEqual(seen, ['early', 'late'])
+})
+
+test('a group gets past aborted records and markers at the end of a partition', async (t) => {
+  const { kafka, worker } = await start(t)
+  const admin = kafka.admin()
+  const configEntries = [{ name: 'share.isolation.level', value: 'read_committed' }]
+  await admin.alterConfigs({ resources: [{ type: 32, name: 'workers', configEntries }] })
+  let handled = 0
+  await worker.run({ eachMessage: async () => void handled++ })
+  const producer = kafka.producer({ transactionalId: 'a' })
+  for (const end of /** @type {const} */ (['commit', 'abort'])) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'tasks', messages: [{ partition: 0, value: end }] })
+    await transaction[end]()
+  }
+  await until('the group is at the end', async () => {
+    const [{ partitions }] = await admin.fetchShareOffsets({ groupId: 'workers' })
+    return partitions[0].offset === '4'
+  })
+  assert.equal(handled, 1)
+})

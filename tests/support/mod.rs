@@ -87,10 +87,20 @@ impl Bench {
 
     /// Sends a request on a new connection, and waits for the response.
     pub fn ask(&mut self, broker: BrokerId, version: i16, request: Request) -> Response {
-        let key: ApiKey = request.key();
+        self.ask_all(broker, version, vec![request]).remove(0)
+    }
+
+    /// Sends requests of one API on a new connection, 1 ms apart, and only then waits for the responses.
+    pub fn ask_all(&mut self, broker: BrokerId, version: i16, requests: Vec<Request>) -> Vec<Response> {
+        let (key, count): (ApiKey, _) = (requests[0].key(), requests.len());
         let conn = self.world.connect(broker);
-        let bytes = encode_request(version, 1, Some("bench"), request.clone()).unwrap();
-        self.world.send(conn, bytes);
+        for (at, request) in requests.into_iter().enumerate() {
+            if at > 0 {
+                self.world.run_for(Duration::from_millis(1));
+            }
+            self.world.send(conn, encode_request(version, 1, Some("bench"), request).unwrap());
+        }
+        let mut responses = Vec::new();
         let until = self.world.now() + Duration::from_secs(30);
         let mut reader = FrameReader::new(100_000_000);
         loop {
@@ -101,9 +111,13 @@ impl Bench {
                     _ => {}
                 }
             }
-            if let Some(frame) = reader.next() {
+            responses.extend(
+                std::iter::from_fn(|| reader.next())
+                    .map(|frame| decode_response(key, version, frame.unwrap()).unwrap().1),
+            );
+            if responses.len() == count {
                 self.world.disconnect(conn);
-                return decode_response(key, version, frame.unwrap()).unwrap().1;
+                return responses;
             }
             assert!(self.world.step(until), "{key:?} v{version}: no answer");
         }

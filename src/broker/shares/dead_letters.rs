@@ -89,6 +89,14 @@ impl Broker {
         mut dead: Vec<Dead>,
         result: PeerResult,
     ) {
+        if let (Some((_, log_start, _)), Some(first)) = (self.replicas.led(key.log), dead.first())
+            && first.first < log_start.0
+            && let Some(shared) = self.shares.partitions.get_mut(key)
+        {
+            // The first record was deleted during the read. The next read begins with one that exists.
+            shared.burial.is_busy = false;
+            return;
+        }
         let read = match result {
             Ok(Response::Fetch(response)) => response.responses.into_iter().next(),
             _ => None,

@@ -211,6 +211,10 @@ impl Broker {
             self.shares.forget(key);
             return None;
         };
+        // First, because the originals of dead letters can't be read from below the log start offset.
+        if let Some(records) = &mut shared.records {
+            records.log_begins(log_start.0);
+        }
         self.bury_dead(now, key);
         let shared = self.shares.partitions.get_mut(key)?;
         let waits = shared.retry_at.filter(|at| *at > now);
@@ -221,7 +225,6 @@ impl Broker {
             return self.shares.partitions.get(key).and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
         records.expire(now, &shared.config);
-        records.log_begins(log_start.0);
         if records.has_news()
             && let Some(topic) = self.image.topic(key.log.topic_id)
         {

@@ -111,7 +111,14 @@ impl Broker {
 
     fn begin_job(&mut self, asked: Asked, request: Request, verb: Verb, keys: Vec<(ShareKey, i64)>) {
         let (now, token) = (asked.now, asked.token);
-        let found = SortedMap::new();
+        // A partition's leader has found no state, and only asks whether the partition was added.
+        let is_for_leader = asked.client.is_none();
+        let end = if is_for_leader { Ok(0) } else { Err(ErrorCode::LeaderNotAvailable.code()) };
+        let mut found = SortedMap::new();
+        for (key, _) in keys.iter().filter(|(key, _)| self.coordinators.groups.was_added(&key.group, key.log))
+        {
+            found.insert(key.clone(), Found { start: 0, finished: 0, leader_epoch: 0, end });
+        }
         let job = Job {
             asked,
             request,
@@ -122,6 +129,11 @@ impl Broker {
             retry_at: None,
             retries: 0,
         };
+        if is_for_leader {
+            let has_failed =
+                keys.first().is_none_or(|(key, _)| self.coordinators.groups.serves(&key.group).is_err());
+            return self.end_job(now, Job { has_failed, ..job });
+        }
         self.shares.jobs.insert(token, job);
         self.ask_coordinators(now, token, verb, keys);
         self.go_on(now, token);
@@ -302,7 +314,12 @@ impl Broker {
                 let groups = request.groups.into_iter().map(|group| self.described(group, &found));
                 DescribeShareGroupOffsetsResponse::default().with_groups(groups.collect()).into()
             }
-            Request::DeleteShareGroupOffsets(request) => self.deleted(&request, &found).into(),
+            Request::DeleteShareGroupOffsets(request) => {
+                let stays = |id| found.keys().all(|key| key.log.topic_id != id);
+                let turn = &mut Turn { now, fx: &mut self.fx };
+                self.coordinators.groups.forget_share_topics(turn, &request.group_id, &stays);
+                self.deleted(&request, &found).into()
+            }
             Request::AlterShareGroupOffsets(request) => {
                 let refusal = request.refuse(version, ErrorCode::NotCoordinator, "");
                 let answers = (self.altered(&request), refusal);

@@ -8,13 +8,17 @@ use crate::config::{KeyType, ShareStart};
 use crate::coordinator::{ShareKey, ShareState, StateBatch};
 use crate::effects::{Asker, Lane, PeerResult, ReplyToken, RequestId};
 use crate::protocol::batch::batches;
+use crate::protocol::messages::describe_share_group_offsets_request::{
+    DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
+};
 use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use crate::protocol::messages::fetch_response::{AbortedTransaction, PartitionData};
 use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use crate::protocol::messages::read_share_group_state_request::{self as read, ReadStateData};
 use crate::protocol::messages::write_share_group_state_request::{self as write, WriteStateData};
 use crate::protocol::messages::{
-    self, FetchRequest, ListOffsetsRequest, ReadShareGroupStateRequest, WriteShareGroupStateRequest,
+    self, DescribeShareGroupOffsetsRequest, FetchRequest, ListOffsetsRequest, ReadShareGroupStateRequest,
+    WriteShareGroupStateRequest,
 };
 use crate::protocol::{Aborted, ErrorCode, Request, Response, StrBytes};
 use crate::time::Instant;
@@ -34,6 +38,8 @@ const READ_COMMITTED: i8 = 1;
 pub(super) enum Question {
     /// How far is the group in the partition?
     State(ShareKey, LeaderEpoch),
+    /// Was the partition added after the group subscribed to the topic?
+    Added(ShareKey, LeaderEpoch),
     /// Where does a new group begin?
     Start(ShareKey, LeaderEpoch),
     /// Write the group's new state.
@@ -122,6 +128,40 @@ impl Broker {
             .with_group_id(StrBytes::from_string(key.group.clone()))
             .with_topics(vec![topic]);
         self.ask(coordinator, body, Question::State(key.clone(), epoch));
+    }
+
+    /// Asks the group coordinator about a partition without a state. It has a start offset for one that was added.
+    fn ask_added(&mut self, now: Instant, key: &ShareKey) {
+        let Some(shared) = self.shares.partitions.get(key) else { return };
+        if key.log.partition.0 == 0 || shared.config.start == ShareStart::Earliest {
+            return self.ask_start(now, key, None);
+        }
+        let question = Question::Added(key.clone(), shared.epoch);
+        let found = self.coordinator_of(now, KeyType::Group as i8, &key.group);
+        let (Ok((coordinator, ..)), Some(topic)) = (found, self.image.topic(key.log.topic_id)) else {
+            return self.retry_later(now, key);
+        };
+        let topic = DescribeShareGroupOffsetsRequestTopic::default()
+            .with_topic_name(StrBytes::from_string(topic.name.to_string()).into())
+            .with_partitions(vec![key.log.partition.0]);
+        let group = DescribeShareGroupOffsetsRequestGroup::default()
+            .with_group_id(StrBytes::from_string(key.group.clone()).into())
+            .with_topics(Some(vec![topic]));
+        self.ask(coordinator, DescribeShareGroupOffsetsRequest::default().with_groups(vec![group]), question);
+    }
+
+    fn added_answered(&mut self, now: Instant, key: &ShareKey, result: &PeerResult) {
+        let group = match result {
+            Ok(Response::DescribeShareGroupOffsets(response)) => response.groups.first(),
+            _ => None,
+        };
+        let found = group
+            .filter(|group| group.error_code == 0)
+            .and_then(|group| group.topics.first()?.partitions.first());
+        match found.filter(|found| found.error_code == 0) {
+            None => self.retry_later(now, key),
+            Some(found) => self.ask_start(now, key, (found.start_offset >= 0).then_some(EARLIEST)),
+        }
     }
 
     /// Asks the replicas where a new group begins.
@@ -223,6 +263,7 @@ impl Broker {
         let question = self.shares.questions.remove(&id);
         if let Some(
             Question::State(key, epoch)
+            | Question::Added(key, epoch)
             | Question::Start(key, epoch)
             | Question::Write(key, epoch)
             | Question::Originals(key, epoch, _)
@@ -234,6 +275,7 @@ impl Broker {
         }
         match (question, result) {
             (Some(Question::State(key, _)), result) => self.state_read(now, &key, result),
+            (Some(Question::Added(key, _)), result) => self.added_answered(now, &key, &result),
             (Some(Question::Start(key, _)), result) => self.start_found(now, &key, result),
             (Some(Question::Write(key, _)), result) => {
                 let code = match result {
@@ -284,7 +326,7 @@ impl Broker {
             shared.state_epoch = state.state_epoch;
         }
         if state.start_offset < 0 {
-            return self.ask_start(now, key, None);
+            return self.ask_added(now, key);
         }
         let batches: Vec<StateBatch> = state
             .state_batches
@@ -330,7 +372,9 @@ impl Broker {
         match result {
             Ok(()) => self.shares.written(key, number, AckResult::Done),
             // Another broker leads the partition now, or the group was deleted.
-            Err(ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch) => self.shares.forget(key),
+            Err(ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch | ErrorCode::InvalidRequest) => {
+                self.shares.forget(key)
+            }
             Err(_) => {
                 shared.retry_at = Some(now + RETRY);
                 let message = "The share coordinator could not write the acknowledgement.";
@@ -348,14 +392,14 @@ impl Broker {
         positions: Vec<(ShareKey, i64)>,
         mut data: Vec<(LogId, PartitionData)>,
     ) {
+        let bytes_read: usize =
+            data.iter().filter_map(|(_, data)| data.records.as_ref()).map(Bytes::len).sum();
         let mut waiting = self.shares.waiting.get_mut(&token);
         let member = waiting.as_ref().map(|waiting| waiting.member());
         let mut fetch = waiting.as_mut().and_then(|waiting| waiting.fetch.as_mut());
         if let Some(fetch) = &mut fetch {
             fetch.is_reading = false;
-            let bytes: usize =
-                data.iter().filter_map(|(_, data)| data.records.as_ref()).map(Bytes::len).sum();
-            if (1..fetch.bytes_min).contains(&bytes) && now < fetch.deadline {
+            if (1..fetch.bytes_min).contains(&bytes_read) && now < fetch.deadline {
                 // Others may take them in the meantime.
                 for (key, _) in &positions {
                     if let Some(shared) = self.shares.partitions.get_mut(key) {
@@ -387,6 +431,11 @@ impl Broker {
             };
             let bytes = read.records.unwrap_or_default();
             let found = batches_for_members(&bytes, read.aborted_transactions.unwrap_or_default());
+            if found.is_empty()
+                && let Some((last, _)) = batches(&bytes).map_while(Result::ok).last()
+            {
+                records.skip(position, last.next_offset().0);
+            }
             let offsets: Vec<(i64, i64)> = found.iter().map(|(offsets, _)| *offsets).collect();
             let wanted = Wanted {
                 now,
@@ -397,7 +446,9 @@ impl Broker {
                 together: fetch.batch_size,
             };
             let acquired = records.acquire(wanted, position, &offsets);
-            if left <= 0 || !acquired.is_empty() {
+            // A batch that is larger than its partition's part of a fetch comes only as the first of a response.
+            let was_crowded_out = bytes.is_empty() && bytes_read > 0;
+            if left <= 0 || !acquired.is_empty() || was_crowded_out {
                 shared.nothing_at = None;
             }
             let (Some(first), Some(last)) = (acquired.first(), acquired.last()) else { continue };

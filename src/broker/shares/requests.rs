@@ -20,11 +20,11 @@ use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant};
 use crate::types::{BrokerId, LogId, PartitionIndex, TopicId};
 
+use super::super::Broker;
 use super::super::dispatch::Asked;
-use super::super::{Broker, Origin};
 use super::partition::{Ack, RENEW};
 use super::sessions::{CLOSES, OPENS, SessionKey};
-use super::{AckResult, Conn, Fetch, Waiting};
+use super::{AckResult, Fetch, Waiting};
 
 /// The first version in which members may hold records for longer.
 const RENEW_VERSION: i16 = 2;
@@ -84,13 +84,6 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
 }
 
 impl Broker {
-    fn conn_of(&self, token: ReplyToken) -> Option<Conn> {
-        match self.origins.get(&token) {
-            Some(Origin::Conn(place)) => Some(place.conn),
-            _ => None,
-        }
-    }
-
     /// The member's session. Its group has the newest configs from now on.
     fn share_session(
         &mut self,

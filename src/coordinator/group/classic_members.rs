@@ -207,8 +207,11 @@ impl Shard {
         let (member, classic, current) = group.classic_member(id, instance, request.generation_id)?;
         turn.set_timer(Timer::member(name, id, Wait::Session), duration(classic.session_timeout_ms));
         let is_free = |place| current.assigned.contains_key(place) || !group.is_owned(*place);
+        // Without members of the new protocol, only a JoinGroup computes the next target assignment.
+        let is_classic = group.members().values().all(|member| member.classic.is_some());
+        let epoch = if is_classic { group.epoch().epoch } else { group.target_epoch().epoch };
         let rejoins = match current.state {
-            _ if current.epoch < group.target_epoch().epoch => true,
+            _ if current.epoch < epoch => true,
             MemberState::Revoking => true,
             MemberState::Waiting => group.target(id).iter().all(is_free),
             MemberState::Stable => false,

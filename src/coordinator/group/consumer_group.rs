@@ -18,6 +18,7 @@
 use bytes::Bytes;
 
 use crate::mutation::{Mutation, mutated};
+use crate::protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::types::{LogId, TopicId, TopicName};
 
@@ -27,6 +28,8 @@ use super::KnownTopic;
 pub type Owned = SortedMap<LogId, i32>;
 /// The partitions that a member is to get.
 pub type Target = SortedSet<LogId>;
+/// Topics, each with the partitions that it had when a share group first subscribed to it.
+pub type FirstPartitions = Vec<TopicPartitionsInfo>;
 
 /// The assignor of share groups.
 pub const SIMPLE: &str = "simple";
@@ -178,6 +181,8 @@ pub enum GroupChange {
     Current(String, Option<Current>),
     /// A regular expression.
     Pattern(String, Option<Pattern>),
+    /// The topics of a share group, as it first saw them.
+    FirstPartitions(Option<FirstPartitions>),
 }
 
 impl GroupChange {
@@ -190,6 +195,7 @@ impl GroupChange {
             GroupChange::Target(_, value) => value.is_none(),
             GroupChange::Current(_, value) => value.is_none(),
             GroupChange::Pattern(_, value) => value.is_none(),
+            GroupChange::FirstPartitions(value) => value.is_none(),
         }
     }
 }
@@ -204,6 +210,7 @@ pub struct ConsumerGroup {
     targets: SortedMap<String, Target>,
     current: SortedMap<String, Current>,
     patterns: SortedMap<String, Pattern>,
+    first_partitions: Option<FirstPartitions>,
 }
 
 fn put<V: Clone>(map: &mut SortedMap<String, V>, key: &str, value: &Option<V>) -> Option<V> {
@@ -240,6 +247,9 @@ impl ConsumerGroup {
             GroupChange::Current(id, value) => {
                 GroupChange::Current(id.clone(), put(&mut self.current, id, value))
             }
+            GroupChange::FirstPartitions(value) => {
+                GroupChange::FirstPartitions(std::mem::replace(&mut self.first_partitions, value.clone()))
+            }
             GroupChange::Pattern(text, value) => {
                 GroupChange::Pattern(text.clone(), put(&mut self.patterns, text, value))
             }
@@ -248,7 +258,7 @@ impl ConsumerGroup {
 
     /// True if no record of the group is left.
     pub fn is_gone(&self) -> bool {
-        *self == Self::new(self.kind)
+        self.epoch.is_none() && self.deletion().is_empty()
     }
 
     /// The changes that delete the group, in the order in which Kafka writes them.
@@ -259,6 +269,7 @@ impl ConsumerGroup {
         changes.extend(self.target_epoch.map(|_| GroupChange::TargetEpoch(None)));
         changes.extend(self.subscribers.keys().map(|id| GroupChange::Subscriber(id.clone(), None)));
         changes.extend(self.patterns.keys().map(|text| GroupChange::Pattern(text.clone(), None)));
+        changes.extend(self.first_partitions.as_ref().map(|_| GroupChange::FirstPartitions(None)));
         changes.extend(self.epoch.map(|_| GroupChange::Epoch(None)));
         changes
     }
@@ -292,6 +303,11 @@ impl ConsumerGroup {
     /// A member's target assignment.
     pub fn target(&self, member: &str) -> Target {
         self.targets.get(member).cloned().unwrap_or_default()
+    }
+
+    /// The topics of a share group, as it first saw them.
+    pub fn first_partitions(&self) -> &FirstPartitions {
+        self.first_partitions.as_ref().unwrap_or(const { &Vec::new() })
     }
 
     /// The regular expressions that have been resolved.

@@ -43,7 +43,7 @@ impl GroupCoordinator {
         let groups = request.groups.iter().map(|name| {
             let partition = self.partition_of(name);
             let described = partition.and_then(|partition| {
-                let described = self.read(partition, |shard| describe(version, name, shard.written(name)));
+                let described = self.read(partition, |shard, _| describe(version, name, shard.written(name)));
                 described.ok_or(ErrorCode::NotCoordinator)
             });
             let operations = match request.include_authorized_operations && version >= 3 {
@@ -70,7 +70,7 @@ impl GroupCoordinator {
         };
         let mut groups = Vec::new();
         for partition in partitions {
-            self.read(partition, |shard| {
+            self.read(partition, |shard, _| {
                 for (name, written) in shard.hard.groups() {
                     let (kind, state, protocol_type) = match (written, shard.groups.get(name)) {
                         // Their protocol types are Kafka's names of their kinds, too.
@@ -150,7 +150,7 @@ impl GroupCoordinator {
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };
-            let committed = self.read(partition, |shard| {
+            let committed = self.read(partition, |shard, _| {
                 (shard.hard.consumer_group(name).cloned(), shard.hard.group(name).is_some())
             });
             match committed {
@@ -222,6 +222,9 @@ impl Shard {
             let (classic, consumer) = (self.groups.remove(name.as_str()), self.hard.modern_group(name));
             for (topic, partitions) in self.hard.offsets_of(name).into_iter().flatten() {
                 records.extend(partitions.keys().map(|partition| tombstone(name, topic, *partition)));
+            }
+            for (topic, partition) in self.hard.pending_of(name) {
+                records.push(tombstone(name, topic, partition));
             }
             if let Some(mut group) = classic {
                 group.dissolve(turn, ErrorCode::GroupIdNotFound);

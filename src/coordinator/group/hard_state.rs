@@ -200,6 +200,11 @@ impl HardState {
         self.pending.values().any(|one| one.is_of(group, topic, partition))
     }
 
+    /// The partitions for which open transactions have offsets of a group.
+    pub(super) fn pending_of(&self, group: &str) -> impl Iterator<Item = (&TopicName, PartitionIndex)> {
+        self.pending.values().filter(move |one| one.group == group).map(|one| (&one.topic, one.partition))
+    }
+
     /// True if an open transaction has offsets of a group.
     pub(super) fn has_pending(&self, group: &str) -> bool {
         self.pending.values().any(|one| one.group == group)

@@ -43,6 +43,7 @@ mod responses;
 pub mod schema;
 mod shard;
 mod share_group;
+mod share_topics;
 mod sync;
 #[cfg(test)]
 mod tests;

@@ -115,6 +115,7 @@ impl Shard {
                         metadata: metadata.to_owned(),
                         commit_timestamp: turn.now.as_timestamp(),
                         expire_timestamp,
+                        topic_id: turn.shared.topics.as_ref().and_then(|all| Some(all.get(&topic_name)?.id)),
                     }),
                 });
             }
@@ -174,8 +175,9 @@ impl Shard {
                     true => result.with_error_code(ErrorCode::GroupSubscribedToTopic.code()),
                     false => result,
                 });
-                if !subscribed.contains(of.as_str()) && known.is_some_and(|known| known.contains_key(&index))
-                {
+                let exists = known.is_some_and(|known| known.contains_key(&index))
+                    || self.hard.is_pending(&name, &of, index);
+                if exists && !subscribed.contains(of.as_str()) {
                     records.push(tombstone(&name, &of, index));
                 }
             }
@@ -259,6 +261,7 @@ impl Shard {
     /// One group's part of an OffsetFetch response.
     fn fetch(
         &self,
+        shared: &Shared,
         version: i16,
         request: &OffsetFetchRequestGroup,
         stable: bool,
@@ -268,8 +271,8 @@ impl Shard {
         }
         let offsets = self.hard.offsets_of(&request.group_id);
         let mut topics: Vec<OffsetFetchResponseTopics> = match &request.topics {
-            Some(topics) => topics.iter().map(|topic| fetch_topic(version, offsets, topic)).collect(),
-            None => offsets.into_iter().flatten().map(all_of_topic).collect(),
+            Some(topics) => topics.iter().map(|topic| fetch_topic(shared, version, offsets, topic)).collect(),
+            None => offsets.into_iter().flatten().filter_map(|topic| all_of_topic(shared, topic)).collect(),
         };
         if stable && self.hard.has_pending(&request.group_id) {
             for topic in &mut topics {
@@ -339,6 +342,12 @@ impl Shared {
             true => Some(ErrorCode::UnknownTopicId),
             false => (!self.knows(topic, partition)).then_some(ErrorCode::UnknownTopicOrPartition),
         }
+    }
+
+    /// False for an offset of a deleted topic. It has no tombstone if the group had no coordinator at that time, if the write
+    /// failed, or if the offset was in an open transaction.
+    fn applies(&self, offset: &OffsetValue) -> bool {
+        offset.topic_id.is_none_or(|id| self.topic_names.contains_key(&id))
     }
 
     /// The name of a topic; `None` if it does not exist.
@@ -465,12 +474,14 @@ impl GroupCoordinator {
             if require_stable {
                 self.read_stable(turn, partition, move |shard, turn, written| {
                     let part = match written {
-                        Ok(()) => shard.fetch(version, &request, true),
+                        Ok(()) => shard.fetch(turn.shared, version, &request, true),
                         Err(_) => fetch_error(version, &request, ErrorCode::NotCoordinator),
                     };
                     turn.shared.gathered_fetch(turn.fx, token, slot, part);
                 });
-            } else if let Some(part) = self.read(partition, |shard| shard.fetch(version, &request, false)) {
+            } else if let Some(part) =
+                self.read(partition, |shard, shared| shard.fetch(shared, version, &request, false))
+            {
                 self.shared.gathered_fetch(turn.fx, token, slot, part);
             }
         }
@@ -494,6 +505,7 @@ fn fetch_groups(version: i16, request: OffsetFetchRequest) -> Vec<OffsetFetchReq
 }
 
 fn fetch_topic(
+    shared: &Shared,
     version: i16,
     offsets: Option<&GroupOffsets>,
     topic: &OffsetFetchRequestTopics,
@@ -502,7 +514,7 @@ fn fetch_topic(
     let unknown = (version >= BY_ID && topic.name.is_empty()).then_some(ErrorCode::UnknownTopicId);
     let partitions = topic.partition_indexes.iter().map(|index| {
         let value = known.and_then(|partitions| partitions.get(&PartitionIndex(*index)));
-        fetch_partition(*index, value).with_error_code(code_of(unknown))
+        fetch_partition(*index, value.filter(|value| shared.applies(value))).with_error_code(code_of(unknown))
     });
     OffsetFetchResponseTopics::default()
         .with_name(topic.name.clone())
@@ -511,10 +523,12 @@ fn fetch_topic(
 }
 
 fn all_of_topic(
+    shared: &Shared,
     (topic, partitions): (&TopicName, &SortedMap<PartitionIndex, OffsetValue>),
-) -> OffsetFetchResponseTopics {
-    let partitions = partitions.iter().map(|(index, value)| fetch_partition(index.0, Some(value)));
-    OffsetFetchResponseTopics::default()
+) -> Option<OffsetFetchResponseTopics> {
+    let partitions = partitions.iter().filter(|(_, value)| shared.applies(value));
+    let topic = OffsetFetchResponseTopics::default()
         .with_name(wire(topic.as_str()).into())
-        .with_partitions(partitions.collect())
+        .with_partitions(partitions.map(|(index, value)| fetch_partition(index.0, Some(value))).collect());
+    (!topic.partitions.is_empty()).then_some(topic)
 }

@@ -4,7 +4,7 @@
 //!
 //! | type | key | value | content |
 //! |---|---|---|---|
-//! | 0, 1 | group, topic, partition | 3; 1 with a retention time | a committed offset |
+//! | 0, 1 | group, topic, partition | 4; 1 with a retention time | a committed offset |
 //! | 2 | group | 3 | a classic group |
 //! | 3 | group | 0 | a consumer group (KIP-848): its epoch |
 //! | 5 | group, member | 0 | the member's subscription |
@@ -13,6 +13,7 @@
 //! | 8 | group, member | 0 | the member's current assignment |
 //! | 16 | group, regular expression | 0 | the topics that match it |
 //! | 10 to 14 | as 5, 3, 6, 7 and 8 | 0 | the same of a share group (KIP-932) |
+//! | 15 | group | 0 | the topics of a share group (`share_topics`) |
 //!
 //! This code writes these versions, as Kafka does, and reads all. A null value is a tombstone.
 
@@ -30,7 +31,7 @@ use crate::protocol::messages::{
     ConsumerGroupRegularExpressionValue, ConsumerGroupTargetAssignmentMemberValue,
     ConsumerGroupTargetAssignmentMetadataValue, GroupKey, GroupMetadataValue, GroupPartKey, OffsetCommitKey,
     OffsetCommitValue, ShareGroupCurrentMemberAssignmentValue, ShareGroupMemberMetadataValue,
-    ShareGroupMetadataValue,
+    ShareGroupMetadataValue, ShareGroupStatePartitionMetadataValue,
 };
 use crate::protocol::{StrBytes, decode_numbered, encode_numbered};
 use crate::sorted::SortedMap;
@@ -97,6 +98,8 @@ pub struct OffsetValue {
     pub commit_timestamp: i64,
     /// Time of expiry, in ms since the Unix epoch, if the commit set one (OffsetCommit 2-4).
     pub expire_timestamp: Option<i64>,
+    /// The offset does not apply to a later topic of the same name. `None` below version 4.
+    pub topic_id: Option<TopicId>,
 }
 
 /// The metadata of a classic group.
@@ -182,7 +185,7 @@ impl GroupRecord {
                     value: read(value, 4, decode_group)?,
                 })
             }
-            3 | 6 | 11 | 12 => {
+            3 | 6 | 11 | 12 | 15 => {
                 let key: GroupKey = decode_numbered(key.clone(), kind)?;
                 let change = match kind {
                     3 => GroupChange::Epoch(read(value, 0, |value: ConsumerGroupMetadataValue| Epoch {
@@ -193,6 +196,11 @@ impl GroupRecord {
                         epoch: value.epoch,
                         topics_hash: value.metadata_hash,
                     })?),
+                    15 => GroupChange::FirstPartitions(read(
+                        value,
+                        0,
+                        |value: ShareGroupStatePartitionMetadataValue| value.initialized_topics,
+                    )?),
                     _ => GroupChange::TargetEpoch(read(
                         value,
                         0,
@@ -224,7 +232,7 @@ impl GroupRecord {
 
 /// The kind of group that a record type is for.
 fn kind_of(record_type: i16) -> GroupKind {
-    if matches!(record_type, 10..=14) { GroupKind::Share } else { GroupKind::Consumer }
+    if matches!(record_type, 10..=15) { GroupKind::Share } else { GroupKind::Consumer }
 }
 
 fn text(text: &str) -> StrBytes {
@@ -248,12 +256,13 @@ fn group_key(kind: i16, group: &str) -> Bytes {
 }
 
 fn encode_offset(value: &OffsetValue) -> Bytes {
-    let version = if value.expire_timestamp.is_some() { 1 } else { 3 };
+    let version = if value.expire_timestamp.is_some() { 1 } else { 4 };
     let message = OffsetCommitValue::default()
         .with_offset(value.offset.0)
         .with_leader_epoch(value.leader_epoch.map_or(-1, |epoch| epoch.0))
         .with_metadata(text(&value.metadata))
         .with_commit_timestamp(value.commit_timestamp)
+        .with_topic_id(value.topic_id.filter(|_| version == 4).map(|id| id.0).unwrap_or_default())
         .with_expire_timestamp(value.expire_timestamp.unwrap_or(-1));
     encode_numbered(version, message)
 }
@@ -265,6 +274,7 @@ fn decode_offset(value: OffsetCommitValue) -> OffsetValue {
         metadata: value.metadata.to_string(),
         commit_timestamp: value.commit_timestamp,
         expire_timestamp: (value.expire_timestamp != -1).then_some(value.expire_timestamp),
+        topic_id: (!value.topic_id.is_nil()).then_some(TopicId(value.topic_id)),
     }
 }
 
@@ -355,6 +365,15 @@ fn encode_change(group: &str, kind: GroupKind, change: &GroupChange) -> (Bytes, 
             (part(if shares { 13 } else { 7 }, member), value.as_ref().map(encode_target))
         }
         GroupChange::Current(member, value) => (part(8, member), value.as_ref().map(encode_current)),
+        GroupChange::FirstPartitions(value) => {
+            let value = value.clone().map(|topics| {
+                encode_numbered(
+                    0,
+                    ShareGroupStatePartitionMetadataValue::default().with_initialized_topics(topics),
+                )
+            });
+            (group_key(15, group), value)
+        }
         GroupChange::Pattern(pattern, value) => {
             let value = value.as_ref().map(|value| {
                 let message = ConsumerGroupRegularExpressionValue::default()
@@ -555,6 +574,7 @@ mod tests {
                 metadata: "m".into(),
                 commit_timestamp: 1_700_000_000_000,
                 expire_timestamp,
+                topic_id: expire_timestamp.is_none().then_some(TopicId(uuid::Uuid::from_u128(9))),
             }),
         }
     }
@@ -588,10 +608,12 @@ mod tests {
     }
 
     #[test]
-    fn an_offset_commit_is_byte_for_byte_kafkas_key_1_and_value_3() {
+    fn an_offset_commit_is_byte_for_byte_kafkas_key_1_and_value_4() {
         let (key, value) = offset(None).encode();
         assert_eq!(key, hex("0001 0002 6731 0006 6f7264657273 00000003"));
-        assert_eq!(value.unwrap(), hex("0003 0000000000000102 00000005 0001 6d 0000018bcfe56800"));
+        let expected =
+            "0004 0000000000000102 00000005 02 6d 0000018bcfe56800 01 00 10 00000000000000000000000000000009";
+        assert_eq!(value.unwrap(), hex(expected));
         round_trip(&offset(None));
     }
 
@@ -681,7 +703,7 @@ mod tests {
         for end in 0..value.len() {
             assert_eq!(GroupRecord::decode(&key, Some(&value.slice(..end))), None);
         }
-        assert_eq!(GroupRecord::decode(&hex("000f 0001 67"), None), None);
+        assert_eq!(GroupRecord::decode(&hex("0063 0001 67"), None), None);
         assert_eq!(GroupRecord::decode(&key, Some(&hex("0009"))), None);
     }
 }

@@ -109,6 +109,7 @@ impl Shard {
         told.client_id = client.client_id.clone();
         told.client_host = client.host.clone();
         let resubscribed = draft.subscribe(&id, told);
+        draft.note_first_partitions(turn.shared);
         draft.update(turn, &before, resubscribed)?;
         draft.reconcile(turn, &id, None, resubscribed);
 
@@ -237,7 +238,7 @@ impl GroupCoordinator {
                 Ok(partition) => partition,
                 Err(code) => return empty().with_error_code(code.code()),
             };
-            let committed = self.read(partition, |shard| {
+            let committed = self.read(partition, |shard, _| {
                 (shard.hard.share_group(name).cloned(), shard.hard.group(name).is_some())
             });
             let message = match committed {

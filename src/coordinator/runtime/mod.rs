@@ -370,8 +370,12 @@ impl<S: Shard> Runtime<S> {
     }
 
     /// Reads the committed state of a partition, without the writes in flight.
-    pub fn read<R>(&mut self, partition: PartitionIndex, read: impl FnOnce(&S) -> R) -> Option<R> {
-        self.partitions.get_mut(&partition).map(|known| known.read(read))
+    pub fn read<R>(
+        &mut self,
+        partition: PartitionIndex,
+        read: impl FnOnce(&S, &S::Shared) -> R,
+    ) -> Option<R> {
+        self.partitions.get_mut(&partition).map(|known| known.read(|shard| read(shard, &self.shared)))
     }
 
     /// Reads the committed state of a partition, once all writes that are in flight now have ended.

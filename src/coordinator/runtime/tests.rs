@@ -206,8 +206,9 @@ impl Bench {
     }
 
     fn committed(&mut self) -> Vec<(String, i64)> {
-        let read =
-            |shard: &Numbers| shard.kept.iter().map(|(name, number)| (name.clone(), *number)).collect();
+        let read = |shard: &Numbers, _: &_| {
+            shard.kept.iter().map(|(name, number)| (name.clone(), *number)).collect()
+        };
         self.runtime.read(PARTITION, read).unwrap()
     }
 }

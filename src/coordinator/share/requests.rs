@@ -15,7 +15,7 @@ use crate::protocol::messages::{
     initialize_share_group_state_response as initialized, read_share_group_state_summary_response as summary,
     write_share_group_state_response as written,
 };
-use crate::protocol::{ErrorCode, Refuse, Response, Serve};
+use crate::protocol::{ErrorCode, Refuse, Response, Serve, ShareRequest};
 use crate::sorted::SortedSet;
 use crate::types::{LogId, PartitionIndex, TopicId};
 
@@ -56,6 +56,33 @@ macro_rules! keys {
 }
 
 impl ShareCoordinator {
+    /// Serves a request, or refuses it if one of its partitions does not exist.
+    pub fn handle(&mut self, request: ShareRequest, call: Call<'_>, exists: &dyn Fn(LogId) -> bool) {
+        // `partition_of` has the error for a negative number.
+        let is_unknown = |topic, index| {
+            index >= 0 && !exists(LogId { topic_id: TopicId(topic), partition: PartitionIndex(index) })
+        };
+        macro_rules! refuse_unknown {
+            ($request:expr, $error:ident) => {
+                for topic in &$request.topics {
+                    if topic.partitions.iter().any(|asked| is_unknown(topic.topic_id, asked.partition)) {
+                        return call.reply($request.refuse(0, ErrorCode::$error, ""));
+                    }
+                }
+            };
+        }
+        match &request {
+            ShareRequest::ReadShareGroupState(asked) => refuse_unknown!(asked, InvalidRequest),
+            ShareRequest::WriteShareGroupState(asked) => refuse_unknown!(asked, InvalidRequest),
+            ShareRequest::InitializeShareGroupState(asked) => refuse_unknown!(asked, UnknownTopicOrPartition),
+            ShareRequest::DeleteShareGroupState(asked) => refuse_unknown!(asked, UnknownTopicOrPartition),
+            ShareRequest::ReadShareGroupStateSummary(asked) => {
+                refuse_unknown!(asked, UnknownTopicOrPartition)
+            }
+        }
+        request.serve_by(self, call);
+    }
+
     /// The partition that has the states of all `keys`.
     fn partition_of_all(&self, keys: &SortedSet<ShareKey>) -> Result<PartitionIndex, ErrorCode> {
         let mut all = keys.iter().map(|key| self.partition_of(key));

@@ -83,7 +83,7 @@ impl Shard {
         state: ShareState,
     ) -> Result<(), ErrorCode> {
         check_epoch(state.epoch.min(state.leader_epoch))?;
-        let before = self.states.get(key).ok_or(ErrorCode::FencedStateEpoch)?;
+        let before = self.states.get(key).ok_or(ErrorCode::InvalidRequest)?;
         if before.leader_epoch > state.leader_epoch {
             return Err(ErrorCode::FencedLeaderEpoch);
         }

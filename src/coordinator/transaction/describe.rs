@@ -34,7 +34,7 @@ impl TransactionCoordinator {
             return Err(ErrorCode::InvalidRequest);
         }
         let partition = self.partition_of(id)?;
-        let found = self.read(partition, |shard| shard.transactions.get(id.as_str()).cloned());
+        let found = self.read(partition, |shard, _| shard.transactions.get(id.as_str()).cloned());
         found.flatten().ok_or(ErrorCode::TransactionalIdNotFound)
     }
 }
@@ -89,7 +89,7 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
         };
         let mut states = Vec::new();
         for partition in partitions {
-            self.read(partition, |shard| {
+            self.read(partition, |shard, _| {
                 let listed = shard.transactions.iter().filter(|(id, txn)| wanted(id, txn));
                 states.extend(listed.map(|(id, txn)| {
                     list_transactions_response::TransactionState::default()

@@ -23,7 +23,7 @@ use crate::protocol::{ErrorCode, Serve};
 use crate::types::{PartitionIndex, ProducerEpoch, ProducerId, TopicName, TopicPartition};
 
 use super::shard::Shard;
-use super::state::{EPOCH_PER_TRANSACTION, End, Init, Producer, Transaction};
+use super::state::{EPOCH_PER_TRANSACTION, End, Init, Producer, Status, Transaction};
 use super::{ShardTurn, Shared, TransactionCoordinator};
 use crate::coordinator::runtime::partition_for;
 
@@ -201,7 +201,7 @@ impl TransactionCoordinator {
 
     /// Checks for a partition's leader that the partitions belong to the producer's open transaction.
     fn verify(
-        &self,
+        &mut self,
         id: &str,
         from: Producer,
         partitions: &[TopicPartition],
@@ -209,11 +209,18 @@ impl TransactionCoordinator {
         if id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
         }
-        let shard = self.partition_of(id).map(|partition| self.shard(partition))?;
-        let txn = shard.and_then(|shard| shard.transactions.get(id));
+        let partition = self.partition_of(id)?;
+        // The next coordinator may not know of a partition whose write is in flight, and would write no marker to it.
+        let committed = self.read(partition, |shard, _| shard.transactions.get(id).cloned()).flatten();
+        let txn = self.shard(partition).and_then(|shard| shard.transactions.get(id));
         let txn = txn.ok_or(ErrorCode::InvalidProducerIdMapping)?;
         txn.verify(from)?;
-        let missing = |tp| (!txn.partitions.contains(tp)).then_some(ErrorCode::TransactionAbortable);
+        let committed = committed.filter(|txn| txn.status == Status::Ongoing);
+        let missing = |tp| match txn.partitions.contains(tp) {
+            false => Some(ErrorCode::TransactionAbortable),
+            true if committed.as_ref().is_some_and(|txn| txn.partitions.contains(tp)) => None,
+            true => Some(ErrorCode::ConcurrentTransactions),
+        };
         Ok(partitions.iter().map(missing).collect())
     }
 }
@@ -238,8 +245,15 @@ impl Serve<AddOffsetsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
     }
 }
 
-impl Serve<AddPartitionsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
-    fn serve(&mut self, request: AddPartitionsToTxnRequest, mut call: Call<'_>) {
+impl TransactionCoordinator {
+    /// Serves AddPartitionsToTxn. `exists`: this broker's metadata has the partition. It refuses any other partition, even
+    /// if its leader asks: at the transaction's end it would take the partition for deleted, and write no marker.
+    pub fn add_partitions(
+        &mut self,
+        request: AddPartitionsToTxnRequest,
+        mut call: Call<'_>,
+        exists: &dyn Fn(&TopicPartition) -> bool,
+    ) {
         let (token, version) = (call.token, call.version);
         let transactions = match version {
             BATCHED_VERSION.. => request.transactions,
@@ -251,6 +265,9 @@ impl Serve<AddPartitionsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
                     .with_topics(request.v3_and_below_topics),
             ],
         };
+        if transactions.is_empty() {
+            return call.reply(AddPartitionsToTxnResponse::default());
+        }
         let results = vec![None; transactions.len()];
         self.shared.gathers.insert(token, Gather { version, results });
         for (slot, asked) in transactions.into_iter().enumerate() {
@@ -258,25 +275,27 @@ impl Serve<AddPartitionsToTxnRequest, Call<'_>, ()> for TransactionCoordinator {
             let from = producer((asked.producer_id, asked.producer_epoch));
             let partitions = partitions_of(&asked.topics);
             let count = partitions.len();
-            let refused = if asked.verify_only {
-                let verified = self.verify(&id, from, &partitions);
-                let errors = verified.unwrap_or_else(|error| vec![Some(error); count]);
-                self.shared.gathered(&mut call.turn, token, slot, result(&asked, version, errors));
-                continue;
+            let errors = if !partitions.iter().all(exists) {
+                let error = |tp| match exists(tp) {
+                    true => Some(ErrorCode::OperationNotAttempted),
+                    false => Some(ErrorCode::UnknownTopicOrPartition),
+                };
+                partitions.iter().map(error).collect()
+            } else if asked.verify_only {
+                self.verify(&id, from, &partitions).unwrap_or_else(|error| vec![Some(error); count])
             } else {
                 // Only clients of older versions send this themselves.
                 let client = if version < BATCHED_VERSION { ONE_EPOCH } else { EPOCH_PER_TRANSACTION };
                 let asked = asked.clone();
-                self.add(&mut call.turn, (&id, from, client), &partitions, move |turn, added| {
+                let added = self.add(&mut call.turn, (&id, from, client), &partitions, move |turn, added| {
                     let part = result(&asked, version, vec![added.err(); count]);
                     let ShardTurn { now, fx, shared, .. } = turn;
                     shared.gathered(&mut Turn { now: *now, fx }, token, slot, part);
-                })
+                });
+                let Err(error) = added else { continue };
+                vec![Some(error); count]
             };
-            if let Err(error) = refused {
-                let part = result(&asked, version, vec![Some(error); count]);
-                self.shared.gathered(&mut call.turn, token, slot, part);
-            }
+            self.shared.gathered(&mut call.turn, token, slot, result(&asked, version, errors));
         }
     }
 }

@@ -79,7 +79,18 @@ impl runtime::Shard for Shard {
         }
     }
 
-    fn undone(&mut self, _: &mut ShardTurn<'_>, _: &TxnRecord, _: ErrorCode) {}
+    /// No client repeats the writes that a timeout or the last marker has caused.
+    fn undone(&mut self, turn: &mut ShardTurn<'_>, TxnRecord { id, value }: &TxnRecord, _: ErrorCode) {
+        let (Some(txn), Some(lost)) = (self.transactions.get(id), value) else { return };
+        let timer = match lost.status {
+            Status::PrepareCommit | Status::PrepareAbort => Timer::Timeout { id: id.clone() },
+            Status::CompleteCommit | Status::CompleteAbort => {
+                Timer::Complete { id: id.clone(), producer: (txn.producer_id, txn.epoch) }
+            }
+            Status::Empty | Status::Ongoing => return,
+        };
+        turn.set_timer(timer, super::RETRY);
+    }
 
     fn resigned(&mut self, turn: &mut ShardTurn<'_>) {
         turn.shared.orders.push_back(MarkerOrder::Stop(turn.partition));
@@ -136,12 +147,6 @@ impl Shard {
         let txn = self.transactions.get(id).filter(|txn| txn.status.is_prepared());
         let Some(txn) = txn.filter(|txn| (txn.producer_id, txn.epoch) == producer) else { return };
         turn.write_state(id, txn.completed(turn.now.as_timestamp()));
-        let timer = Timer::Complete { id: id.to_owned(), producer };
-        turn.then(move |_, turn, written| {
-            if written.is_err() {
-                turn.set_timer(timer, super::RETRY);
-            }
-        });
     }
 
     /// Aborts a transaction that has taken longer than its timeout.
@@ -159,12 +164,6 @@ impl Shard {
             return turn.set_timer(Timer::Timeout { id }, super::RETRY);
         };
         turn.write_state(&id, fenced);
-        // If the write fails, the transaction is still open.
-        turn.then(move |_, turn, written| {
-            if written.is_err() {
-                turn.set_timer(Timer::Timeout { id }, super::RETRY);
-            }
-        });
     }
 
     /// Deletes transactional ids that were not used for `transactional.id.expiration.ms`.
@@ -175,8 +174,9 @@ impl Shard {
         let expired = self.transactions.iter().filter(|(_, txn)| idle(txn) && unused(txn.updated_at));
         let records: Vec<TxnRecord> =
             expired.map(|(id, _)| TxnRecord { id: id.clone(), value: None }).collect();
-        if !records.is_empty() {
-            turn.write(records);
+        for record in records {
+            // All in one batch could exceed `max.message.bytes`.
+            turn.write(vec![record]);
         }
     }
 }

@@ -149,7 +149,8 @@ impl Transaction {
     ) -> Result<Init, ErrorCode> {
         let Some(known) = known else { return Ok(Init::Ready(Self::new(new_id(), timeout_ms, now))) };
         let repeats_last = |(id, epoch)| known.previous_id == Some(id) && epoch >= EPOCH_MAX;
-        if expected.is_some_and(|expected| expected.0 != known.producer_id && !repeats_last(expected)) {
+        let is_own = |id| id == known.producer_id || Some(id) == known.next_id;
+        if expected.is_some_and(|expected| !is_own(expected.0) && !repeats_last(expected)) {
             return Err(ErrorCode::ProducerFenced);
         }
         match known.status {
@@ -192,6 +193,8 @@ impl Transaction {
 
     fn check_producer(&self, (id, epoch): Producer) -> Result<(), ErrorCode> {
         match () {
+            // The producer has its next id before the markers of the last one are written.
+            () if self.next_id == Some(id) => Err(ErrorCode::ConcurrentTransactions),
             () if self.producer_id != id => Err(ErrorCode::InvalidProducerIdMapping),
             () if self.epoch != epoch => Err(ErrorCode::ProducerFenced),
             () => Ok(()),

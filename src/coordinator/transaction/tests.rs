@@ -76,6 +76,10 @@ fn another_producer_id_replaces_one_whose_epochs_are_used_up() {
     let Ok(End::Write(prepared)) = ended(&txn, i16::MAX - 1, true, NEW) else { panic!() };
     assert_eq!((prepared.producer_id, prepared.epoch.0), (ID, i16::MAX));
     assert_eq!(prepared.next_producer(), (NEXT_ID, ProducerEpoch(0)));
+    let (next, busy) = (prepared.next_producer(), Some(ErrorCode::ConcurrentTransactions));
+    assert_eq!(prepared.add(next, &[], NEW, 5).err(), busy);
+    assert_eq!(prepared.end(next, false, NEW, 5, new_id).err(), busy);
+    assert_eq!(Transaction::init(Some(&prepared), Some(next), 60_000, 5, new_id).err(), busy);
     let complete = prepared.completed(6);
     assert_eq!((complete.producer_id, complete.epoch.0), (NEXT_ID, 0));
     assert_eq!(ended(&complete, i16::MAX - 1, true, NEW), Ok(End::Done), "the response was lost");

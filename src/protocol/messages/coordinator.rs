@@ -154,6 +154,25 @@ message! { share_group_current_member_assignment_value::ShareGroupCurrentMemberA
     }
 }
 
+message! { share_group_state_partition_metadata_value::ShareGroupStatePartitionMetadataValue, flexible 0+;
+    ShareGroupStatePartitionMetadataValue {
+        initializing_topics: Vec<TopicPartitionsInfo>;
+        initialized_topics: Vec<TopicPartitionsInfo>;
+        deleting_topics: Vec<TopicInfo>;
+    }
+    TopicPartitionsInfo {
+        topic_id: Uuid;
+        topic_name: StrBytes;
+        partitions: Vec<i32>;
+    }
+    TopicInfo {
+        topic_id: Uuid;
+        topic_name: StrBytes;
+    }
+}
+
+impl Eq for share_group_state_partition_metadata_value::TopicPartitionsInfo {}
+
 message! { share_snapshot_key::ShareSnapshotKey, flexible never;
     ShareSnapshotKey {
         group_id: StrBytes;

@@ -60,6 +60,29 @@ fn logs_that_diverged_in_several_epochs_become_equal() {
 }
 
 #[test]
+fn a_follower_ignores_the_leaders_high_watermark_while_their_logs_diverge() {
+    let mut cluster = Cluster::new(3);
+    let tp = cluster.create("t", &[1, 2, 3], 1);
+    cluster.run_for(20);
+    for (one, other) in [(1, 2), (1, 3), (2, 3)] {
+        cluster.set_cut(one, other, true);
+    }
+    // Two brokers lead in turn. Broker 1 has to truncate twice.
+    for (leader, value) in [(1, "x"), (2, "y"), (1, "z"), (2, "w")] {
+        cluster.elect(&tp, Some(leader), &[1, 2, 3]);
+        cluster.produce_and_wait(leader, &tp, 1, &[value]);
+    }
+    cluster.elect(&tp, Some(2), &[2]);
+    cluster.set_cut(1, 2, false);
+    for _ in 0..4_000 {
+        cluster.run_for(1);
+        let has_diverged = cluster.stored(1, &tp).first().is_some_and(|value| value == "x");
+        assert!(!has_diverged || cluster.status(1, &tp).high_watermark.0 == 0);
+    }
+    assert_eq!(cluster.status(1, &tp).high_watermark.0, 2);
+}
+
+#[test]
 fn a_leader_with_an_empty_log_empties_its_followers() {
     let mut cluster = Cluster::new(2);
     let tp = cluster.create("t", &[1, 2], 1);

@@ -341,3 +341,19 @@ fn a_member_whose_removal_fails_is_removed_later() {
     h.commit();
     assert_eq!(describe(&mut h).group_state.as_str(), "Empty");
 }
+
+#[test]
+fn classic_members_get_the_partitions_of_the_last_new_member_in_a_group_that_may_not_become_classic() {
+    let mut h = Harness::with(|config| config.set("group.consumer.migration.policy", "upgrade").unwrap());
+    h.topics(&[("t", 4)]);
+    heartbeat(&mut h, joins("new", &["t"])).unwrap();
+    let old = join_of(h.call(5, "old", classic("", &[]))).member_id;
+    classic_round(&mut h, &old, &[]);
+    heartbeat(&mut h, lives("new", 1, "t0 t1 t2 t3")).unwrap();
+    heartbeat(&mut h, lives("new", 1, "t2 t3")).unwrap();
+    let (generation, owned) = classic_round(&mut h, &old, &[]);
+    assert_eq!(h.heartbeat(&old, generation), None);
+    heartbeat(&mut h, leaves("new")).unwrap();
+    assert_eq!(h.heartbeat(&old, generation), Some(ErrorCode::RebalanceInProgress));
+    assert_eq!(classic_round(&mut h, &old, &owned).1, [0, 1, 2, 3]);
+}

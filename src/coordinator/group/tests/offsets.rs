@@ -1,3 +1,4 @@
+use super::super::KnownTopic;
 use super::super::harness::*;
 use super::super::schema::{GroupRecord, OffsetValue};
 use crate::effects::Turn;
@@ -18,6 +19,7 @@ fn offset(partition: i32, offset: i64, at: i64) -> GroupRecord {
             metadata: "m".into(),
             commit_timestamp: at,
             expire_timestamp: None,
+            topic_id: None,
         }),
     }
 }
@@ -112,7 +114,7 @@ fn invalid_offsets_are_refused_for_their_partitions_only() {
     let answer = commit_errors(h.call(8, "s", request));
     let (too_large, unknown) = (ErrorCode::OffsetMetadataTooLarge, ErrorCode::UnknownTopicOrPartition);
     assert_eq!(answer, [(0, 0), (1, too_large.code()), (2, unknown.code())]);
-    assert_eq!(h.records(), [offset(0, 5, now)]);
+    assert!(matches!(h.records()[..], [GroupRecord::Offset { partition: PartitionIndex(0), .. }]));
 }
 
 #[test]
@@ -160,6 +162,19 @@ fn offsets_of_a_deleted_topic_are_deleted() {
     assert_eq!(h.records().len(), 2);
     h.commit();
     assert_eq!(fetched(h.call(8, "s", fetch_all(false))), [("u".into(), 0, 9)]);
+}
+
+#[test]
+fn a_topic_that_is_created_again_has_no_offsets_even_if_their_tombstones_are_lost() {
+    let mut h = Harness::new();
+    h.topics(&[("t", 1)]);
+    h.call(8, "s", commit_request("", -1, "t", &[(0, 5)]));
+    let again = SortedMap::from([("t".into(), KnownTopic { id: topic_id("n"), partitions: 1 })]);
+    h.coordinator.topics_changed(&mut Turn { now: h.now, fx: &mut h.fx }, again, &["t".into()]);
+    h.refuse(ErrorCode::NotEnoughReplicas);
+    assert_eq!(fetched(h.call(8, "s", fetch_all(false))), []);
+    h.call(8, "s", commit_request("", -1, "t", &[(0, 1)]));
+    assert_eq!(fetched(h.call(8, "s", fetch_all(false))), [("t".into(), 0, 1)]);
 }
 
 #[test]

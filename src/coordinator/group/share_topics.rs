@@ -1,0 +1,62 @@
+//! The size of each topic when a share group first subscribed to it. `share.auto.offset.reset` applies only to those
+//! partitions. One that is added later is read from its beginning, since all its records came after the group (KAFKA-20742).
+
+use crate::effects::Turn;
+use crate::protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
+use crate::types::{LogId, TopicId};
+
+use super::consumer_group::{FirstPartitions, GroupChange};
+use super::draft::Draft;
+use super::responses::wire;
+use super::{GroupCoordinator, Shared};
+
+impl Draft {
+    /// Notes the partitions of the topics that are new to the group.
+    pub(super) fn note_first_partitions(&mut self, shared: &Shared) {
+        let known = self.group.first_partitions();
+        let mut topics = Vec::new();
+        for name in &self.group.topics() {
+            let Some(topic) = shared.topics.as_ref().and_then(|all| all.get(name)) else { continue };
+            if !known.iter().any(|known| known.topic_id == topic.id.0) {
+                let new = TopicPartitionsInfo::default()
+                    .with_topic_id(topic.id.0)
+                    .with_topic_name(wire(name.as_str()));
+                topics.push(new.with_partitions((0..topic.partitions as i32).collect()));
+            }
+        }
+        if !topics.is_empty() {
+            self.set_first_partitions(topics, &|id| shared.topic_names.contains_key(&id));
+        }
+    }
+
+    /// Writes `topics`, and those of the known ones that stay.
+    fn set_first_partitions(&mut self, mut topics: FirstPartitions, stays: &dyn Fn(TopicId) -> bool) {
+        for known in self.group.first_partitions().iter().filter(|known| stays(TopicId(known.topic_id))) {
+            topics.push(known.clone());
+        }
+        self.change(GroupChange::FirstPartitions(Some(topics)));
+    }
+}
+
+impl GroupCoordinator {
+    /// True if the partition was added after the share group first subscribed to its topic. False if this broker does not
+    /// coordinate the group.
+    pub fn was_added(&self, name: &str, log: LogId) -> bool {
+        let group = self.partition_of(name).ok().and_then(|at| self.shard(at)?.hard.share_group(name));
+        let lacks = |topic: &TopicPartitionsInfo| {
+            topic.topic_id == log.topic_id.0 && log.partition.0 >= topic.partitions.len() as i32
+        };
+        group.is_some_and(|group| group.first_partitions().iter().any(lacks))
+    }
+
+    /// The offsets of some topics were deleted: these topics are new to the share group again.
+    pub fn forget_share_topics(&mut self, turn: &mut Turn<'_>, name: &str, stays: &dyn Fn(TopicId) -> bool) {
+        let Ok(partition) = self.partition_of(name) else { return };
+        self.on_shard(turn, partition, |shard, turn| {
+            let Some(group) = shard.hard.share_group(name) else { return };
+            let mut draft = Draft::new(name, group.clone());
+            draft.set_first_partitions(Vec::new(), stays);
+            turn.write(draft.records);
+        });
+    }
+}
