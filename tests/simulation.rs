@@ -13,7 +13,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 41] = [
+const FOUND: [(u64, &str); 42] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -98,6 +98,7 @@ const FOUND: [(u64, &str); 41] = [
         "a broker that went on after a pause was looked at only when it had worked through all that had waited",
     ),
     (63513, "! a follower took the leader's high watermark although its log still diverged"),
+    (71536, "! a late acknowledgement was confirmed before the end of its record was written"),
     (89378, "! as 35248"),
     (
         101862,

@@ -388,7 +388,9 @@ impl SharePartition {
             }
         }
         let write = self.writes + 1;
-        let mut writes = false;
+        // A member that has lost its lock may acknowledge a record that was archived since, but is not written so yet.
+        let mut writes =
+            (self.is_writing || self.has_changed) && acks.iter().any(|ack| ack.first < self.start);
         for ack in acks {
             let each = ack.types.len() > 1;
             for (at, kind) in ack.types.iter().enumerate() {

@@ -82,6 +82,19 @@ fn a_record_before_its_last_delivery_goes_alone_and_is_archived_after_it() {
 }
 
 #[test]
+fn a_late_acknowledgement_waits_until_the_end_of_its_record_is_written() {
+    let batch = StateBatch { first: 0, last: 0, state: 0, deliveries: 4 };
+    let mut partition = SharePartition::new(0, &[batch], &config());
+    take(&mut partition, "a", 1, &[(0, 0)]);
+    partition.release("a", &config());
+    let late = [Ack { first: 0, last: 0, types: vec![ACCEPT] }];
+    assert_eq!(partition.acknowledge(Instant(0), "a", &late, &config()), Ok(Some(1)));
+    partition.begin_write(0, 1).unwrap();
+    partition.end_write(true);
+    assert_eq!(partition.acknowledge(Instant(0), "a", &late, &config()), Ok(None));
+}
+
+#[test]
 fn a_delivery_that_ends_with_the_leader_does_not_count() {
     let mut partition = SharePartition::begun(0);
     let first = take(&mut partition, "a", 1, &[(0, 0)]);

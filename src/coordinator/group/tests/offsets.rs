@@ -110,7 +110,6 @@ fn invalid_offsets_are_refused_for_their_partitions_only() {
     h.topics(&[("t", 2), ("__consumer_offsets", 4)]);
     let mut request = commit_request("", -1, "t", &[(0, 5), (1, 6), (2, 7)]);
     request.topics[0].partitions[1].committed_metadata = Some(text(&"x".repeat(4097)));
-    let now = h.now.as_timestamp();
     let answer = commit_errors(h.call(8, "s", request));
     let (too_large, unknown) = (ErrorCode::OffsetMetadataTooLarge, ErrorCode::UnknownTopicOrPartition);
     assert_eq!(answer, [(0, 0), (1, too_large.code()), (2, unknown.code())]);
