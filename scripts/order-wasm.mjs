@@ -12,6 +12,8 @@ const PIECE_BYTES = 6
 const SHARERS_MAX = 1000
 /** How far back a piece counts as a repetition, in bytes. */
 const WINDOW_BYTES = 20_000
+/** Counted on top of the pieces of each function, so that a tiny one does not win with a single match. */
+const EXTRA_PIECES = 20
 /** Loads and stores promise an alignment of at most 2^2 bytes. It is only a hint, and so more of them are equal. */
 const ALIGNMENT_MAX = 2
 
@@ -183,7 +185,7 @@ function similarOrder(bodies) {
       if (piece.inWindow !== Math.max(step, 0)) continue
       // A rare piece counts more: a common one will be in the window again later.
       const weight = step / Math.log2(1 + piece.sharers.length)
-      for (const other of piece.sharers) scores[other] += weight / pieces[other].length
+      for (const other of piece.sharers) scores[other] += weight / (pieces[other].length + EXTRA_PIECES)
     }
   }
   const order = []

@@ -409,7 +409,7 @@ impl PartitionLog {
             }
             (Some(Outstanding::Cut), IoResult::Done) => self.cut_done(),
             (Some(Outstanding::Delete), IoResult::Done) => self.failed &= !self.deleted,
-            (Some(outstanding), result) => panic!("{}: {outstanding:?} ended as {result:?}", self.id),
+            (Some(_), _) => panic!("{}: storage gave the result of another kind of operation", self.id),
         }
         IoOutcome::Done { durable_end_offset: self.durable_end }
     }

@@ -1,7 +1,7 @@
 //! Producer and consumer for JavaScript: connects the clients of `crate::client`, which do no I/O, with
 //! MessagePorts, and turns each call into a promise. The public API is in `www/sdk/kafka.js`, which calls this module.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
@@ -52,8 +52,8 @@ pub(super) struct Engine<C: Client> {
     connect: Function,
     tell: Box<dyn Fn(Told<C>)>,
     ports: RefCell<SortedMap<ConnId, Port>>,
-    /// Not a `SortedMap`: there may be thousands of calls, and the oldest are removed first.
-    callers: RefCell<BTreeMap<CallId, Caller<C>>>,
+    /// Oldest first. Not a `SortedMap`: there may be thousands of calls, and the oldest are removed first.
+    callers: RefCell<VecDeque<(CallId, Caller<C>)>>,
     /// The number of the next awaited call. These numbers count down; those of `take` count up from 1.
     next_call: Cell<u64>,
     timer: RefCell<Option<(Instant, Timeout)>>,
@@ -111,7 +111,7 @@ impl<C: Client + 'static> Engine<C> {
         let id = CallId(self.next_call.get());
         self.next_call.set(id.0 - 1);
         let (sender, receiver) = oneshot::channel();
-        self.callers.borrow_mut().insert(id, sender);
+        self.callers.borrow_mut().push_back((id, sender));
         self.give(ClientInput::Call(id, call));
         match receiver.await {
             Ok(result) => result.map_err(|error| error_object(&error)),
@@ -147,7 +147,7 @@ impl<C: Client + 'static> Engine<C> {
         let ports = std::mem::take(&mut *self.ports.borrow_mut());
         drop(ports);
         let callers = std::mem::take(&mut *self.callers.borrow_mut());
-        for caller in callers.into_values() {
+        for (_, caller) in callers {
             // Fails only if the promise was dropped.
             let _ = caller.send(Err(ClientError::new(FailureKind::Closed, reason)));
         }
@@ -159,6 +159,12 @@ impl<C: Client + 'static> Engine<C> {
         }
         self.machine.borrow_mut().handle(clock::now(), input);
         self.carry_out();
+    }
+
+    fn take_caller(&self, id: CallId) -> Option<Caller<C>> {
+        let mut callers = self.callers.borrow_mut();
+        let at = callers.binary_search_by(|(other, _)| id.cmp(other)).ok()?;
+        callers.remove(at).map(|(_, caller)| caller)
     }
 
     fn carry_out(&self) {
@@ -185,8 +191,7 @@ impl<C: Client + 'static> Engine<C> {
                     drop(closed);
                 }
                 ClientOutput::Reply(id, result) => {
-                    let caller = self.callers.borrow_mut().remove(&id);
-                    match caller {
+                    match self.take_caller(id) {
                         // Fails only if the promise was dropped.
                         Some(caller) => drop(caller.send(result)),
                         None => answers.push((id, result)),
