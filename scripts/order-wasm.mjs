@@ -10,8 +10,8 @@ const SECTION = { custom: 0, types: 3, globals: 6, exports: 7, start: 8, element
 const PIECE_BYTES = 6
 /** A piece that more functions have says little about them, and takes long to look up. */
 const SHARERS_MAX = 1000
-/** How far back a piece counts as a repetition, in bytes. */
-const WINDOW_BYTES = 20_000
+/** How far back a piece counts as a repetition, in bytes. It counts once in each window, since a near one takes fewer bits. */
+const WINDOWS = [500, 2000, 8000, 16_000, 24_000, 30_000]
 /** Counted on top of the pieces of each function, so that a tiny one does not win with a single match. */
 const EXTRA_PIECES = 20
 /** Loads and stores promise an alignment of at most 2^2 bytes. It is only a hint, and so more of them are equal. */
@@ -160,7 +160,7 @@ function sharedPieces(bodies) {
     for (let at = 0; at + PIECE_BYTES <= bytes.length; at++) {
       let hash = 0
       for (let next = at; next < at + PIECE_BYTES; next++) hash = Math.imul(hash ^ bytes[next], 0x01000193)
-      if (!known.has(hash)) known.set(hash, { sharers: [], inWindow: 0 })
+      if (!known.has(hash)) known.set(hash, { sharers: [], inWindows: WINDOWS.map(() => 0) })
       const piece = known.get(hash)
       if (piece.sharers.at(-1) === index) continue
       piece.sharers.push(index)
@@ -178,26 +178,31 @@ function sharedPieces(bodies) {
 function similarOrder(bodies) {
   const pieces = sharedPieces(bodies)
   const scores = new Float64Array(bodies.length)
-  /** @param {number} index @param {number} step */
-  const move = (index, step) => {
+  /** @param {number} window @param {number} index @param {number} step */
+  const move = (window, index, step) => {
     for (const piece of pieces[index]) {
-      piece.inWindow += step
-      if (piece.inWindow !== Math.max(step, 0)) continue
+      piece.inWindows[window] += step
+      if (piece.inWindows[window] !== Math.max(step, 0)) continue
       // A rare piece counts more: a common one will be in the window again later.
       const weight = step / Math.log2(1 + piece.sharers.length)
       for (const other of piece.sharers) scores[other] += weight / (pieces[other].length + EXTRA_PIECES)
     }
   }
   const order = []
-  for (let oldest = 0, bytes = 0; order.length < bodies.length;) {
+  const windows = WINDOWS.map((room) => ({ room, oldest: 0 }))
+  while (order.length < bodies.length) {
     let best = 0
     for (let index = 1; index < scores.length; index++) if (scores[index] > scores[best]) best = index
     order.push(best)
     scores[best] = -Infinity
-    move(best, 1)
-    for (bytes += bodies[best].bytes.length; bytes > WINDOW_BYTES && order[oldest] !== best; oldest++) {
-      bytes -= bodies[order[oldest]].bytes.length
-      move(order[oldest], -1)
+    for (const [at, window] of windows.entries()) {
+      move(at, best, 1)
+      window.room -= bodies[best].bytes.length
+      while (window.room < 0 && order[window.oldest] !== best) {
+        const oldest = order[window.oldest++]
+        window.room += bodies[oldest].bytes.length
+        move(at, oldest, -1)
+      }
     }
   }
   return order

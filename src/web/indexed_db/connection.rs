@@ -262,8 +262,8 @@ fn named(name: &str, message: &str) -> IoError {
 
 /// A failure of rexie's, in the storage's terms.
 pub(super) fn io_error(error: impl Into<rexie::Error>) -> IoError {
-    let error = error.into();
-    // Its own text is only that there was one.
-    let text = std::error::Error::source(&error).map_or_else(|| error.to_string(), ToString::to_string);
-    if text.contains("QuotaExceeded") { IoError::QuotaExceeded } else { IoError::Other(text) }
+    // This has the browser's own message. `Display` would add a text for each of rexie's errors to the wasm.
+    let text = format!("{:?}", error.into());
+    let is_full = js_sys::JsString::from(text.as_str()).includes("QuotaExceeded", 0);
+    if is_full { IoError::QuotaExceeded } else { IoError::Other(text) }
 }

@@ -9,9 +9,9 @@
 //! So in WebKit no transaction calls `commit` before it has begun, and a worker closes its database before it is
 //! terminated, if it can.
 
-use js_sys::Reflect;
-use wasm_bindgen::JsValue;
+use js_sys::{JsString, Reflect};
 use wasm_bindgen::prelude::wasm_bindgen;
+use wasm_bindgen::{JsCast, JsValue};
 
 /// True in browsers where a terminated worker leaves transactions and connections behind.
 #[wasm_bindgen(js_name = keepsWhatWorkersLeave)]
@@ -19,7 +19,7 @@ pub fn keeps_what_workers_leave() -> bool {
     // Checks the name of the browser, because the fault can't be tested for.
     let navigator = Reflect::get(&js_sys::global(), &JsValue::from_str("navigator"));
     let agent = navigator.and_then(|navigator| Reflect::get(&navigator, &JsValue::from_str("userAgent")));
-    let agent = agent.ok().and_then(|agent| agent.as_string()).unwrap_or_default();
+    let Ok(agent) = agent.and_then(JsCast::dyn_into::<JsString>) else { return false };
     // Chromium's user agent has both names.
-    agent.contains("AppleWebKit") && !agent.contains("Chrome")
+    agent.includes("AppleWebKit", 0) && !agent.includes("Chrome", 0)
 }
