@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs all tests, the fastest first; or only the named steps: scripts/test.sh native wasm
-# The steps: fmt clippy native bugs build js node wasm browser. Others run only by name: `unit`, the quick part of `native`, and `bundlers`,
+# Runs all tests, or only the named steps: scripts/test.sh native wasm
+# The steps: fmt clippy native build js node browser bugs wasm. Others run only by name: `unit`, the quick part of `native`, and `bundlers`,
 # `runtimes`, `owners` and `suites`, which take minutes each.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -18,7 +18,8 @@ step_clippy() {
 step_native() { cargo test --workspace; }
 step_unit() { cargo test --lib; }
 # Tests the simulator: it must find each known bug.
-step_bugs() { cargo test --profile sim --features mutations --test known_bugs_are_found; }
+BUGS=(--profile sim --features mutations --test known_bugs_are_found)
+step_bugs() { cargo test "${BUGS[@]}"; }
 step_build() { scripts/build.sh; }
 # Runs after the build, which writes the types of the wasm glue to dist/sdk/.
 step_js() {
@@ -61,10 +62,21 @@ step_suites() {
   APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/beside-kafka/suites.test.mjs tests/browser/pipe-ui.test.mjs
 }
 
-for step in ${*:-fmt clippy native bugs build js node wasm browser}; do
-  echo
-  echo "== $step"
-  begun=$SECONDS
-  "step_$step"
-  echo "== $step: passed in $((SECONDS - begun)) s"
-done
+run() {
+  for step in "$@"; do
+    echo
+    echo "== $step"
+    begun=$SECONDS
+    "step_$step"
+    echo "== $step: passed in $((SECONDS - begun)) s"
+  done
+}
+
+if [ $# != 0 ]; then run "$@"; exit; fi
+run fmt clippy native build js
+# The tests in Node and in browsers often wait. Meanwhile the last two steps are compiled, at the lowest priority. These steps
+# report an error of the compiler themselves.
+nice -n 19 bash -c "cargo test ${BUGS[*]} --no-run -j 1; cargo test --target $WASM --test 'web_*' --no-run -j 1" >/dev/null 2>&1 &
+run node browser
+wait $! || true
+run bugs wasm
