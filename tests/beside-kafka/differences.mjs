@@ -21,29 +21,16 @@ export const DIFFERENCES = [
     ],
   },
   {
-    reason: 'Committed offsets are stored in version 3, without the topic id.',
-    lines: [/offsets-decoder, type 1: .* offset v3$/],
-  },
-  {
     reason: "A share group's partition needs no initialization: its state begins when its leader first reads it.",
-    lines: [
-      /offsets-decoder, type 15: .*tabmq nothing$/,
-      /^(Read|Write)ShareGroupState \d \S+(groupId|topicId|partition) \w+: Kafka \[INVALID_REQUEST\], tabmq \[(FENCED_STATE_EPOCH)?\]$/,
-    ],
-  },
-  {
-    reason:
-      'Only brokers send these requests, for partitions that they know. The coordinator does not check again that these exist.',
-    lines: [/^(AddPartitionsToTxn 5|\w+ShareGroupState\w*) .*: Kafka \[UNKNOWN_TOPIC_OR_PARTITION\], tabmq \[\]$/],
+    lines: [/^ReadShareGroupState \d \S+groupId \w+: Kafka \[INVALID_REQUEST\], tabmq \[\]$/],
   },
   {
     reason: 'Kafka has no error code for this: it fails with an exception, or does not answer within 10 s.',
     lines: [/^\w+ \d+ \/.*: Kafka (\[UNKNOWN_SERVER_ERROR\]|no response), tabmq \[\w*\]$/],
   },
   {
-    reason:
-      'No coordinator writes a marker with a negative id or epoch. tabmq refuses such a producer, and only compares coordinator epochs.',
-    lines: [/^WriteTxnMarkers 2 \S+(producerId|Epoch) -5: /],
+    reason: 'No coordinator writes a marker with a negative producer id. Kafka appends it, and tabmq refuses it.',
+    lines: [/^WriteTxnMarkers 2 \S+producerId -5: /],
   },
   {
     reason: 'If a request names a partition twice, tabmq applies both acknowledgements, and the second one fails.',

@@ -13,6 +13,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
@@ -257,6 +258,11 @@ public class Shares {
             System.out.println("latest: old records " + (assigned("latest", member) + member.idle()));
             produce("f", 1, 3, 5);
             System.out.println("latest: new ones " + values(member.take(2, null)));
+        }
+        admin.createPartitions(Map.of("f", NewPartitions.increaseTo(2))).all().get();
+        produce("f", 2, 5, 6);
+        try (Member member = new Member("latest", "f", false, 10)) {
+            System.out.println("latest: in an added partition " + values(member.take(1, null)));
         }
     }
 

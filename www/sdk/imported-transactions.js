@@ -9,6 +9,10 @@ const [LENGTH_AT, HEAD_BYTES] = [8, 12]
 const NOTHING_LEFT_OUT = new Float64Array()
 
 /** @typedef {import('./tabmq.js').CopierHost} Copier */
+/**
+ * Bytes of a file. `producer`: set for a transaction. `commits`: set for its marker.
+ * @typedef {{ from: number, to: number, producer?: number, commits?: boolean }} Part
+ */
 
 export class ImportedTransactions {
   #parts
@@ -86,12 +90,11 @@ export class ImportedTransactions {
 
 /**
  * Splits a checked .log file into markers, and rows of batches that one append can write.
- * `producer`: set for a transaction. `commits`: set for its marker.
- * @param {Uint8Array} log @returns {Generator<{ from: number, to: number, producer?: number, commits?: boolean }>}
+ * @param {Uint8Array} log @returns {Generator<Part>}
  */
 function* partsOf(log) {
   const view = new DataView(log.buffer, log.byteOffset, log.byteLength)
-  let row
+  /** @type {Part | undefined} */ let row
   for (let from = 0, to; from < log.length; from = to) {
     to = from + HEAD_BYTES + view.getInt32(from + LENGTH_AT)
     const [batch] = decodeBatches(log.subarray(from, to))
@@ -102,7 +105,7 @@ function* partsOf(log) {
       yield row
       row = undefined
     }
-    if (!batch.control) row = { from, producer, ...row, to }
+    if (!batch.control) row = { from: row?.from ?? from, to, producer }
     // The last byte of a marker's key is 1 for a commit. Compaction may have removed the record.
     else if (batch.messages.length > 0) yield { from, to, producer, commits: batch.messages[0].key.at(-1) === 1 }
   }
