@@ -13,7 +13,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 42] = [
+const FOUND: [(u64, &str); 43] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -100,6 +100,7 @@ const FOUND: [(u64, &str); 42] = [
     (63513, "! a follower took the leader's high watermark although its log still diverged"),
     (71536, "! a late acknowledgement was confirmed before the end of its record was written"),
     (89378, "! as 35248"),
+    (91928, "the end of a skipped shutdown crashed the only replica that had the records"),
     (
         101862,
         "! a broker that was away was sure of what is committed by the word of a leader that was new and did not know it itself",

@@ -284,6 +284,8 @@ impl<'a> Run<'a> {
                 self.checker.loses_storage(&self.world, *broker);
                 fault.kind.begin(&mut self.world);
             }
+            // It was skipped, and its end would crash the broker.
+            FaultKind::Stop { .. } if !due.begins && !self.active.contains(&due.fault) => return,
             FaultKind::Pause { broker } if !due.begins => {
                 if self.world.paused_for(*broker).is_some_and(|paused| paused >= LONG_PAUSE) {
                     self.checker.stale_leaders.comes_back(&self.world, *broker);

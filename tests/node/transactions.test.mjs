@@ -155,6 +155,8 @@ test('a commit that has timed out takes no more records, and an abort says if it
   await assert.rejects(transaction.commit())
   await assert.rejects(transaction.send(record('late')), /no open transaction/)
   await cluster.resume(1)
-  assert.deepEqual(await results(), ['first'])
-  await assert.rejects(transaction.abort(), /commit has succeeded after all/)
+  // A broker that has just woken up may refuse the commit.
+  const error = await transaction.abort().catch((error) => error)
+  if (error) assert.match(error.message, /commit has succeeded after all/)
+  assert.deepEqual(await results(), error ? ['first'] : [])
 })
