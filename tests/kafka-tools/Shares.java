@@ -258,6 +258,7 @@ public class Shares {
             System.out.println("latest: old records " + (assigned("latest", member) + member.idle()));
             produce("f", 1, 3, 5);
             System.out.println("latest: new ones " + values(member.take(2, null)));
+            member.consumer.commitSync();
         }
         admin.createPartitions(Map.of("f", NewPartitions.increaseTo(2))).all().get();
         produce("f", 2, 5, 6);
