@@ -10,7 +10,7 @@ const SECTION = { custom: 0, types: 3, globals: 6, exports: 7, start: 8, element
 const PIECE_BYTES = 6
 /** A piece that more functions have says little about them, and takes long to look up. */
 const SHARERS_MAX = 1000
-/** How far back a piece counts as a repetition, in bytes. It counts once in each window, since a near one takes fewer bits. */
+/** How far back a piece counts as a repetition, in bytes. It counts in each window: a near one takes fewer bits. */
 const WINDOWS = [500, 2000, 8000, 16_000, 24_000, 30_000]
 /** Counted on top of the pieces of each function, so that a tiny one does not win with a single match. */
 const EXTRA_PIECES = 20

@@ -198,6 +198,8 @@ pub struct Net {
     metadata_version: u64,
     wanted: SortedSet<TopicName>,
     allow_create: bool,
+    /// The last request for metadata left out topics that are not missing.
+    asked_in_part: bool,
     /// Topics that a call needs and the metadata lacks. A request for metadata creates topics only if this is not
     /// empty. Otherwise a client that is merely open would bring deleted topics back.
     missing: SortedSet<TopicName>,
@@ -231,6 +233,7 @@ impl Net {
             metadata_version: 0,
             wanted: SortedSet::new(),
             allow_create: true,
+            asked_in_part: false,
             missing: SortedSet::new(),
             refresh_at: None,
             refreshing: None,
@@ -617,7 +620,7 @@ impl Net {
                     || topic.partitions.values().any(|partition| partition.leader.is_none())
             })
         };
-        let age = match self.wanted.iter().any(incomplete) || self.brokers.is_empty() {
+        let age = match self.asked_in_part || self.wanted.iter().any(incomplete) || self.brokers.is_empty() {
             true => INCOMPLETE_RETRY,
             false => METADATA_AGE_MAX,
         };
@@ -668,13 +671,18 @@ impl Net {
             self.refresh_at = None;
             self.series = if now.since(self.asked_at) < SERIES_GAP { self.series + 1 } else { 0 };
             self.asked_at = now;
-            let topics = self.wanted.iter().map(|topic| {
+            // A request that may create topics names only the missing ones: it would bring back others that were deleted.
+            // Then the next request is for all topics.
+            let creates = self.allow_create && !self.missing.is_empty() && !self.asked_in_part;
+            let asked = if creates { &self.missing } else { &self.wanted };
+            self.asked_in_part = asked.len() < self.wanted.len();
+            let topics = asked.iter().map(|topic| {
                 let name = messages::TopicName(StrBytes::from_string(topic.to_string()));
                 MetadataRequestTopic::default().with_name(Some(name))
             });
             let body = MetadataRequest::default()
                 .with_topics(Some(topics.collect()))
-                .with_allow_auto_topic_creation(self.allow_create && !self.missing.is_empty());
+                .with_allow_auto_topic_creation(creates);
             let timeout = self.request_timeout.min(Duration::from_secs(2));
             let tag = self.send_to_any(now, body.into(), 12, timeout);
             self.refreshing = Some(tag);

@@ -193,3 +193,14 @@ test("an unknown option of send is refused with the names of send's own", async 
   const wrong = /** @type {any} */ ({ topic: 'orders', message: 'two apples' })
   await assert.rejects(producer.send(wrong), /^TabmqOptionError: message: .*there are topic, messages, acks/)
 })
+
+test('a producer finds a partition that was just added, and does not bring back a deleted topic', async (t) => {
+  const kafka = (await open(t, { brokers: 1, config: {} })).kafka()
+  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  await producer.send({ topic: 'old', messages: [{ value: 'x' }] })
+  await admin.createPartitions({ topicPartitions: [{ topic: 'old', count: 8 }] })
+  await producer.send({ topic: 'old', messages: [{ partition: 7, value: 'x' }] })
+  await admin.deleteTopics({ topics: ['old'] })
+  await producer.send({ topic: 'new', messages: [{ value: 'x' }] })
+  assert.deepEqual(await admin.listTopics(), ['new'])
+})

@@ -77,7 +77,7 @@ export class ImportedTransactions {
     return copier
   }
 
-  /** A marker whose transaction has no records in the files is left out. @param {number} producer @param {boolean} commits */
+  /** Leaves out a marker without records. @param {number} producer @param {boolean} commits */
   async #end(producer, commits) {
     const { topic, partition, signal } = this.#parts
     const copier = this.#open.get(producer)

@@ -296,8 +296,8 @@ export interface Cluster extends AsyncDisposable {
    */
   fetchBatches(options: FetchBatchesOptions): Promise<FetchedBatches>
   /**
-   * Exports the committed records of a topic as Kafka's log files, with the batches, offsets and leader epochs of the
-   * leaders, from the log start to the high watermark at the time of the call. Batches are exported whole, so the first
+   * Exports a topic as Kafka's log files, with the batches, offsets and leader epochs of the leaders. That includes
+   * aborted and open transactions, from the log start to the high watermark. Batches are exported whole, so the first
    * one may also have deleted records. Rejects with KafkaJSProtocolError (UNKNOWN_TOPIC_OR_PARTITION;
    * OFFSET_OUT_OF_RANGE if retention deletes records during the export), with KafkaJSConnectionError or
    * KafkaJSRequestTimeoutError after `timeout` ms without progress, or with the signal's reason.
@@ -309,11 +309,14 @@ export interface Cluster extends AsyncDisposable {
    * values, headers, timestamps and compression are kept; leader epochs and producer ids are new. Offsets are kept
    * if the files of each partition begin at 0 and have no gaps, which compaction causes; `offsetsKept` says whether they
    * were. Rejects with KafkaJSProtocolError (for example TOPIC_ALREADY_EXISTS) or with the errors of exportTopic. An
-   * incomplete topic is then deleted.
+   * incomplete topic is then deleted. Deleted records that the first batch still has can be read again.
    *
    * Each transaction is committed or aborted again, partition by partition; one that is open in the files is aborted.
-   * That takes as long as new transactions would, and needs Kafka 4.0 or later. The markers have the time of the import,
-   * so a search by time ends at the first marker at the latest. `committedOnly` has none of these costs.
+   * This has costs, which `committedOnly` avoids:
+   * - It takes as long as new transactions would, and needs Kafka 4.0 or later.
+   * - The marker that ends a transaction gets the time of the import. A search by time may find too early an offset.
+   * - If a broker fails, a marker may be written twice. A marker without records is left out. Both move later offsets.
+   * - Transactional ids that begin with `tabmq-import:` are listed until they expire.
    */
   importTopic(topic: string, files: TopicFiles, options?: ImportOptions): Promise<ImportSummary>
   /**

@@ -9,7 +9,7 @@ use crate::protocol::ErrorCode;
 use crate::protocol::frame::FRAME_BYTES_MAX_DEFAULT;
 use crate::protocol::records::{BatchBuilder, BatchOptions, RecordHeader};
 use crate::sorted::SortedSet;
-use crate::time::Instant;
+use crate::time::{Duration, Instant};
 use crate::types::TopicName;
 
 use super::super::partitioner::partition_of_key;
@@ -23,6 +23,8 @@ const RECORD_BYTES_MAX: usize = FRAME_BYTES_MAX_DEFAULT - 64 * 1024;
 const VARINT_BYTES_MAX: usize = 5;
 /// The largest size of a record's fields beside key, value and headers.
 const RECORD_OVERHEAD_MAX: usize = 1 + 10 + 5 * VARINT_BYTES_MAX;
+/// How long a record waits for its partition to appear in the metadata. It may have been added a moment ago.
+const NEW_PARTITION_WAIT: Duration = Duration::from_millis(300);
 
 impl Producer {
     pub(super) fn place_waiting(&mut self, now: Instant) {
@@ -70,6 +72,10 @@ impl Producer {
                 },
                 None => None,
             };
+            let usable = usable.filter(|count| {
+                now >= call.called_at + NEW_PARTITION_WAIT
+                    || records.iter().all(|record| record.partition < Some(*count))
+            });
             if usable.is_none() {
                 self.net.refresh_soon(now);
             }
