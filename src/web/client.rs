@@ -1,19 +1,19 @@
 //! Producer and consumer for JavaScript: connects the clients of `crate::client`, which do no I/O, with
 //! MessagePorts, and turns each call into a promise. The public API is in `www/sdk/kafka.js`, which calls this module.
 
-use std::collections::VecDeque;
-
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::rc::{Rc, Weak};
 
 use bytes::Bytes;
 use futures_channel::oneshot;
 use gloo_timers::callback::Timeout;
-use js_sys::{Array, ArrayBuffer, Float64Array, Function, Object, Reflect, Uint8Array};
+use js_sys::{Array, ArrayBuffer, Float64Array, Function, Object, Promise, Reflect, Uint8Array};
 use serde::Serialize;
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen_futures::future_to_promise;
 use web_sys::{MessageEvent, MessagePort};
 
 use crate::broker::SEND_BUFFER_BYTES;
@@ -57,6 +57,8 @@ pub(super) struct Engine<C: Client> {
     /// The number of the next awaited call. These numbers count down; those of `take` count up from 1.
     next_call: Cell<u64>,
     timer: RefCell<Option<(Instant, Timeout)>>,
+    /// The time of the last `tell_often`.
+    told_at: Cell<Instant>,
     /// The reason why the cluster was closed. From then on every call fails.
     ended: RefCell<Option<String>>,
     this: Weak<Engine<C>>,
@@ -99,6 +101,7 @@ impl<C: Client + 'static> Engine<C> {
             callers: RefCell::default(),
             next_call: Cell::new(u64::MAX),
             timer: RefCell::default(),
+            told_at: Cell::default(),
             ended: RefCell::default(),
             this: this.clone(),
         })
@@ -119,6 +122,18 @@ impl<C: Client + 'static> Engine<C> {
         }
     }
 
+    /// Makes a call. The promise resolves with what `shape` makes of the result. Each `async` method would add its own
+    /// copy of this code to the wasm.
+    pub(super) fn promise(self: &Rc<Self>, call: C::Call, shape: fn(C::Reply) -> JsValue) -> Promise {
+        let engine = Rc::clone(self);
+        future_to_promise(async move { engine.call(call).await.map(shape) })
+    }
+
+    /// Makes a call. The promise resolves without a value.
+    pub(super) fn done(self: &Rc<Self>, call: C::Call) -> Promise {
+        self.promise(call, |_| JsValue::UNDEFINED)
+    }
+
     /// Starts a call whose result is reported as `Told::Answers`. It begins with the next `turn`.
     fn take(&self, id: CallId, call: C::Call) {
         self.machine.borrow_mut().take(clock::now(), ClientInput::Call(id, call));
@@ -136,6 +151,13 @@ impl<C: Client + 'static> Engine<C> {
     pub(super) fn tell_machine(&self, call: C::Call) {
         self.take(CallId(0), call);
         self.turn();
+    }
+
+    /// As `tell_machine`, for a call that is made for each record: further calls in the same millisecond share a turn.
+    pub(super) fn tell_often(&self, call: C::Call) {
+        let now = clock::now();
+        self.machine.borrow_mut().take(now, ClientInput::Call(CallId(0), call));
+        if self.told_at.replace(now) < now { self.turn() } else { self.schedule(Some(now)) }
     }
 
     /// The cluster was closed. Every pending and every later call fails with this reason.
@@ -348,12 +370,11 @@ impl ProducerHost {
     }
 
     /// The partitions of a topic, as kafkajs passes them to a partitioner.
-    pub async fn partitions(&self, topic: String) -> Result<Array, JsValue> {
-        let engine = Rc::clone(&self.engine);
-        match engine.call(ProducerCall::Partitions(TopicName::from(topic.as_str()))).await? {
-            ProducerReply::Partitions(partitions) => Ok(partitions.iter().map(partition_object).collect()),
-            _ => Ok(Array::new()),
-        }
+    pub fn partitions(&self, topic: &str) -> Promise {
+        self.engine.promise(ProducerCall::Partitions(TopicName::from(topic)), |reply| match reply {
+            ProducerReply::Partitions(all) => all.iter().map(partition_object).collect::<Array>().into(),
+            _ => Array::new().into(),
+        })
     }
 
     /// See `Producer::refuse_topic`. `code`: Kafka's error code.
@@ -366,28 +387,22 @@ impl ProducerHost {
 
     /// Resolves when a transaction is open.
     #[wasm_bindgen(js_name = beginTransaction)]
-    pub async fn begin_transaction(&self) -> Result<(), JsValue> {
-        Rc::clone(&self.engine).call(ProducerCall::Begin).await.map(drop)
+    pub fn begin_transaction(&self) -> Promise {
+        self.engine.done(ProducerCall::Begin)
     }
 
     /// Commits a group's offsets with the open transaction. `member`: `[id, generation]`, or null. `offsets`: a list
     /// of `[topic, partition, offset]`.
     #[wasm_bindgen(js_name = sendOffsets)]
-    pub async fn send_offsets(
-        &self,
-        group: String,
-        member: JsValue,
-        offsets: JsValue,
-    ) -> Result<(), JsValue> {
+    pub fn send_offsets(&self, group: String, member: JsValue, offsets: JsValue) -> Result<Promise, JsValue> {
         let (member, offsets) = (FromJs::from_js(&member)?, FromJs::from_js(&offsets)?);
-        let call = ProducerCall::SendOffsets { group, member, offsets };
-        Rc::clone(&self.engine).call(call).await.map(drop)
+        Ok(self.engine.done(ProducerCall::SendOffsets { group, member, offsets }))
     }
 
     /// Resolves when the open transaction is committed or aborted.
     #[wasm_bindgen(js_name = endTransaction)]
-    pub async fn end_transaction(&self, commit: bool) -> Result<(), JsValue> {
-        Rc::clone(&self.engine).call(ProducerCall::End { commit }).await.map(drop)
+    pub fn end_transaction(&self, commit: bool) -> Promise {
+        self.engine.done(ProducerCall::End { commit })
     }
 
     /// The batch that has waited longest for its acknowledgement: `{ topic, partition, ms, error }`. `error`: Kafka's
@@ -409,8 +424,8 @@ impl ProducerHost {
     }
 
     /// Resolves when all sends have ended and the connections are closed.
-    pub async fn close(&self) -> Result<(), JsValue> {
-        Rc::clone(&self.engine).call(ProducerCall::Close).await.map(drop)
+    pub fn close(&self) -> Promise {
+        self.engine.done(ProducerCall::Close)
     }
 }
 
@@ -520,23 +535,23 @@ impl ConsumerHost {
     }
 
     /// Adds topics to the subscription.
-    pub async fn subscribe(&self, topics: Vec<String>, from_beginning: bool) -> Result<(), JsValue> {
+    pub fn subscribe(&self, topics: Vec<String>, from_beginning: bool) -> Promise {
         let topics = topics.iter().map(|topic| TopicName::from(topic.as_str())).collect();
-        self.done(ConsumerCall::Subscribe { topics, from_beginning }).await
+        self.engine.done(ConsumerCall::Subscribe { topics, from_beginning })
     }
 
     /// Joins the group.
-    pub async fn start(&self) -> Result<(), JsValue> {
-        self.done(ConsumerCall::Start).await
+    pub fn start(&self) -> Promise {
+        self.engine.done(ConsumerCall::Start)
     }
 
     /// The next batches, at most one per partition. Empty if none has come within `wait_ms`.
-    pub async fn poll(&self, batches_max: usize, wait_ms: u32) -> Result<Array, JsValue> {
-        let call = ConsumerCall::Poll { batches_max, wait: ms(wait_ms) };
-        match Rc::clone(&self.engine).call(call).await? {
-            ConsumerReply::Batches(batches) => Ok(batches.iter().map(batch_object).collect()),
-            ConsumerReply::Done => Ok(Array::new()),
-        }
+    #[wasm_bindgen(unchecked_return_type = "Promise<any[]>")]
+    pub fn poll(&self, batches_max: usize, wait_ms: u32) -> Promise {
+        self.engine.promise(ConsumerCall::Poll { batches_max, wait: ms(wait_ms) }, |reply| match reply {
+            ConsumerReply::Batches(batches) => batches.iter().map(batch_object).collect::<Array>().into(),
+            ConsumerReply::Done => Array::new().into(),
+        })
     }
 
     /// The handler has processed its batch up to `next` (exclusive), and continues with it.
@@ -580,8 +595,8 @@ impl ConsumerHost {
     }
 
     /// Commits `offsets`: `[[topic, partition, next, metadata], ...]`.
-    pub async fn commit(&self, offsets: JsValue) -> Result<(), JsValue> {
-        self.done(ConsumerCall::Commit(FromJs::from_js(&offsets)?)).await
+    pub fn commit(&self, offsets: JsValue) -> Result<Promise, JsValue> {
+        Ok(self.engine.done(ConsumerCall::Commit(FromJs::from_js(&offsets)?)))
     }
 
     /// Continues to read at `offset`. -1 is the end of the partition, -2 its beginning.
@@ -615,12 +630,8 @@ impl ConsumerHost {
     }
 
     /// Commits, leaves the group and closes the connections.
-    pub async fn close(&self) -> Result<(), JsValue> {
-        self.done(ConsumerCall::Close).await
-    }
-
-    async fn done(&self, call: ConsumerCall) -> Result<(), JsValue> {
-        Rc::clone(&self.engine).call(call).await.map(drop)
+    pub fn close(&self) -> Promise {
+        self.engine.done(ConsumerCall::Close)
     }
 }
 

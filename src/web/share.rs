@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use js_sys::{Array, Function, Object};
+use js_sys::{Array, Function, Object, Promise};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
@@ -51,37 +51,43 @@ impl ShareConsumerHost {
     }
 
     /// Adds topics to the subscription.
-    pub async fn subscribe(&self, topics: Vec<String>) -> Result<(), JsValue> {
+    pub fn subscribe(&self, topics: Vec<String>) -> Promise {
         let topics = topics.iter().map(|topic| TopicName::from(topic.as_str())).collect();
-        self.done(ShareCall::Subscribe(topics)).await
+        self.engine.done(ShareCall::Subscribe(topics))
     }
 
     /// Joins the group.
-    pub async fn start(&self) -> Result<(), JsValue> {
-        self.done(ShareCall::Start).await
+    pub fn start(&self) -> Promise {
+        self.engine.done(ShareCall::Start)
     }
 
     /// The next records, in batches with the fields `firstDelivery` and `deliveryCount` besides a consumer's. Empty if none
     /// has come within `wait_ms`. `reserve`: the most records that a fetch acquires for this poll and later ones.
-    pub async fn poll(&self, records_max: usize, reserve: i32, wait_ms: u32) -> Result<Array, JsValue> {
+    #[wasm_bindgen(unchecked_return_type = "Promise<any[]>")]
+    pub fn poll(&self, records_max: usize, reserve: i32, wait_ms: u32) -> Promise {
         self.engine.machine.borrow_mut().reserve(reserve);
-        let call = ShareCall::Poll { records_max, wait: ms(wait_ms) };
-        match Rc::clone(&self.engine).call(call).await? {
-            ShareReply::Batches(batches) => Ok(batches.iter().map(share_batch_object).collect()),
-            ShareReply::Done => Ok(Array::new()),
-        }
+        self.engine.promise(ShareCall::Poll { records_max, wait: ms(wait_ms) }, |reply| match reply {
+            ShareReply::Batches(batches) => batches.iter().map(share_batch_object).collect::<Array>().into(),
+            ShareReply::Done => Array::new().into(),
+        })
+    }
+
+    /// See `ShareConsumer::is_locked`.
+    #[wasm_bindgen(js_name = isLocked)]
+    pub fn is_locked(&self, delivery: f64) -> bool {
+        self.engine.machine.borrow().is_locked(delivery as u64)
     }
 
     /// The handler has finished a record. `outcome`: 1 accepts it, 2 releases it, 3 rejects it.
     pub fn finish(&self, delivery: f64, outcome: u8) {
         let outcome = outcome_of(outcome);
-        self.engine.tell_machine(ShareCall::Finish { delivery: delivery as u64, outcome });
+        self.engine.tell_often(ShareCall::Finish { delivery: delivery as u64, outcome });
     }
 
     /// As `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's lock.
-    pub async fn acknowledge(&self, delivery: f64, outcome: u8) -> Result<(), JsValue> {
+    pub fn acknowledge(&self, delivery: f64, outcome: u8) -> Promise {
         let outcome = outcome_of(outcome);
-        self.done(ShareCall::Acknowledge { delivery: delivery as u64, outcome }).await
+        self.engine.done(ShareCall::Acknowledge { delivery: delivery as u64, outcome })
     }
 
     /// The page is being closed: acknowledges and leaves the group without waiting for responses.
@@ -95,12 +101,8 @@ impl ShareConsumerHost {
     }
 
     /// Waits for the handlers, leaves the group and closes the connections.
-    pub async fn close(&self) -> Result<(), JsValue> {
-        self.done(ShareCall::Close).await
-    }
-
-    async fn done(&self, call: ShareCall) -> Result<(), JsValue> {
-        Rc::clone(&self.engine).call(call).await.map(drop)
+    pub fn close(&self) -> Promise {
+        self.engine.done(ShareCall::Close)
     }
 }
 

@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use bytes::Bytes;
-use js_sys::{Array, Float64Array, Function, Object, Uint8Array};
+use js_sys::{Array, Float64Array, Function, Object, Promise, Uint8Array};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
@@ -56,60 +56,53 @@ impl CopierHost {
 
     /// Makes one fetch from `offset` on, or from the log start without one. Resolves with `{ bytes, offset, logStart,
     /// highWatermark }`. `bytes`: the batches as stored; the last one may be incomplete.
-    pub async fn read(
+    pub fn read(
         &self,
-        topic: String,
+        topic: &str,
         partition: i32,
         offset: Option<f64>,
         bytes_max: i32,
         patience_ms: u32,
-    ) -> Result<JsValue, JsValue> {
+    ) -> Promise {
         let call = CopierCall::Read {
-            topic: TopicName::from(topic.as_str()),
+            topic: TopicName::from(topic),
             partition,
             from: offset.map(|offset| Offset(offset as i64)),
             bytes_max: Some(bytes_max),
             patience: Some(ms(patience_ms)),
         };
-        let CopierReply::Read(read) = Rc::clone(&self.engine).call(call).await? else {
-            return Ok(JsValue::NULL);
-        };
-        let object = Object::new();
-        set(&object, "bytes", &Uint8Array::from(read.bytes.as_ref()));
-        set(&object, "offset", &(read.from.0 as f64).into());
-        set(&object, "logStart", &(read.log_start.0 as f64).into());
-        set(&object, "highWatermark", &(read.high_watermark.0 as f64).into());
-        Ok(object.into())
+        self.engine.promise(call, |reply| {
+            let CopierReply::Read(read) = reply else { return JsValue::NULL };
+            let object = Object::new();
+            set(&object, "bytes", &Uint8Array::from(read.bytes.as_ref()));
+            set(&object, "offset", &(read.from.0 as f64).into());
+            set(&object, "logStart", &(read.log_start.0 as f64).into());
+            set(&object, "highWatermark", &(read.high_watermark.0 as f64).into());
+            object.into()
+        })
     }
 
     /// Appends the batches of a .log file with acks=all, without those that begin at the offsets `left_out`. Resolves with true
     /// if each batch got its old offset.
-    pub async fn append(
-        &self,
-        topic: String,
-        partition: i32,
-        log: Uint8Array,
-        left_out: Vec<f64>,
-    ) -> Result<bool, JsValue> {
-        let topic = TopicName::from(topic.as_str());
+    pub fn append(&self, topic: &str, partition: i32, log: Uint8Array, left_out: Vec<f64>) -> Promise {
+        let topic = TopicName::from(topic);
         let log = Bytes::from(log.to_vec());
         let left_out = left_out.into_iter().map(|offset| Offset(offset as i64)).collect();
         let batches = without(&log.slice(..log_end(&log)), &left_out);
-        let call = CopierCall::Append { topic, partition, batches };
-        let reply = Rc::clone(&self.engine).call(call).await?;
-        Ok(matches!(reply, CopierReply::Appended { offsets_kept: true }))
+        self.engine.promise(CopierCall::Append { topic, partition, batches }, |reply| {
+            matches!(reply, CopierReply::Appended { offsets_kept: true }).into()
+        })
     }
 
     /// Ends the transaction of the appends so far. Resolves when the partition has the marker.
     #[wasm_bindgen(js_name = endTransaction)]
-    pub async fn end_transaction(&self, topic: String, partition: i32, commit: bool) -> Result<(), JsValue> {
-        let call = CopierCall::End { topic: TopicName::from(topic.as_str()), partition, commit };
-        Rc::clone(&self.engine).call(call).await.map(drop)
+    pub fn end_transaction(&self, topic: &str, partition: i32, commit: bool) -> Promise {
+        self.engine.done(CopierCall::End { topic: TopicName::from(topic), partition, commit })
     }
 
     /// Closes the connections.
-    pub async fn close(&self) -> Result<(), JsValue> {
-        Rc::clone(&self.engine).call(CopierCall::Close).await.map(drop)
+    pub fn close(&self) -> Promise {
+        self.engine.done(CopierCall::Close)
     }
 }
 

@@ -1,7 +1,8 @@
 // A share consumer with its defaults loses no task when it starts and stops.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { open, until } from './harness.mjs'
+import { logLevel } from '../../dist/sdk/node.js'
+import { defer, open, until } from './harness.mjs'
 
 /** @param {import('node:test').TestContext} t @param {object} [options] */
 async function start(t, options = {}) {
@@ -44,6 +45,62 @@ test('a consumer that stops after each task does not use up the deliveries of th
       break
     }
   }
+})
+
+/**
+ * A member that has reserved all ten tasks of a partition, and works on the first.
+ * @param {import('node:test').TestContext} t @param {Record<string, number>} [config]
+ */
+async function stalled(t, config = {}) {
+  const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 1, ...config } })
+  const kafka = cluster.kafka({ logLevel: logLevel.ERROR })
+  const messages = Array.from({ length: 10 }, () => ({ value: 'task' }))
+  await kafka.producer().send({ topic: 'tasks', messages })
+  const worker = kafka.shareConsumer({ groupId: 'workers', maxRecords: 10 })
+  await worker.subscribe({ topic: 'tasks', fromBeginning: true })
+  /** @type {[number, number][]} Offset and delivery count. */ const handled = []
+  let goOn = () => {}
+  const stall = new Promise((resolve) => (goOn = () => resolve(undefined)))
+  defer(t, goOn)
+  await worker.run({
+    async eachMessage({ message, deliveryCount }) {
+      handled.push([Number(message.offset), deliveryCount])
+      await stall
+    },
+  })
+  await until('the first task has begun', () => handled.length === 1)
+  return { cluster, kafka, worker, handled, goOn }
+}
+
+test('a member that stops leaves its reserved tasks to others, also while its handler still works', async (t) => {
+  const { kafka, worker, handled, goOn } = await stalled(t)
+  const stopped = worker.stop()
+  const other = kafka.shareConsumer({ groupId: 'workers' })
+  await other.subscribe({ topic: 'tasks' })
+  /** @type {string[]} */ const offsets = []
+  await other.run({ eachMessage: async ({ message }) => void offsets.push(message.offset) })
+  await until('the other member has nine tasks', () => offsets.length === 9)
+  goOn()
+  await stopped
+  assert.equal(offsets.join(''), '123456789')
+  assert.deepEqual(handled, [[0, 1]])
+})
+
+test('a reserved task whose lock is lost is not begun, and only the begun one is reported', async (t) => {
+  const { cluster, worker, handled, goOn } = await stalled(t, {
+    'group.share.min.record.lock.duration.ms': 1000,
+    'group.share.record.lock.duration.ms': 4000,
+  })
+  /** @type {string[]} */ const reported = []
+  worker.on(worker.events.NOT_ACKNOWLEDGED, ({ payload }) => void reported.push(...payload.offsets))
+  // A renewal finds the session gone.
+  await cluster.kill(1)
+  await cluster.start(1)
+  await until('the loss is reported', () => reported.length > 0)
+  goOn()
+  await until('all tasks have come again', () => handled.length >= 11)
+  assert.deepEqual(reported, ['0'])
+  assert.equal(handled.map(([offset]) => offset).join(''), '00123456789')
 })
 
 test('fromBeginning also holds for a leader that hears of it late', async (t) => {

@@ -9,10 +9,9 @@ const RECORDS_MAX = 500
 export class Pace {
   /** When the program took each record of the last moment. @type {number[]} */ #times = []
 
-  /** @param {number} records @param {number} now in ms */
-  took(records, now) {
-    for (let n = 0; n < records; n++) this.#times.push(now)
-    while (this.#times.length > RECORDS_MAX) this.#times.shift()
+  /** The program has taken a record. @param {number} now in ms */
+  took(now) {
+    if (this.#times.push(now) > RECORDS_MAX) this.#times.shift()
   }
 
   /** @param {number} now in ms */

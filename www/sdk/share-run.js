@@ -32,7 +32,10 @@ const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
  * @property {(error: Error) => void} crashed called when the consumer can't continue
  */
 
-/** @typedef {{ topic: string, partition: number, message: any, deliveryCount: number, delivery: number }} Delivery */
+/**
+ * @typedef {{ topic: string, partition: number, message: any, deliveryCount: number, delivery: number }} Delivery
+ * `delivery`: its number in the Rust client
+ */
 
 export class ShareRun {
   #parts
@@ -40,6 +43,8 @@ export class ShareRun {
   #isStopping = false
   #memberId = ''
   #pace = new Pace()
+  /** @type {Delivery[]} Records that wait for the handler. A call into wasm for each would take most of the time. */
+  #waiting = []
   /** @type {any} Why the run has ended by itself. */ #failure
   /** @type {Map<any, number>} Messages that a loop has got and not acknowledged, with their deliveries. */ #held =
     new Map()
@@ -107,24 +112,36 @@ export class ShareRun {
   /** Gives each record to the handler, at most `concurrency` at a time. */
   async #consume() {
     const { concurrency } = this.#parts.options
-    const busy = new Set()
+    let busy = 0
+    /** @type {((value?: unknown) => void) | undefined} */ let wake
+    const ended = () => {
+      busy--
+      wake?.()
+    }
     while (!this.#isStopping) {
-      if (busy.size >= concurrency) {
-        await Promise.race(busy)
+      if (busy === concurrency) {
+        await new Promise((resolve) => (wake = resolve))
         continue
       }
-      for (const delivery of await this.#poll(concurrency - busy.size)) {
-        const work = this.#handle(delivery).finally(() => busy.delete(work))
-        busy.add(work)
+      const next = this.#waiting.shift()
+      if (next) {
+        busy++
+        this.#handle(next).then(ended)
+      } else {
+        const reserve = this.#reserve(concurrency - busy)
+        await this.#poll(reserve, reserve)
       }
     }
+    this.#releaseWaiting()
   }
 
   /** For `for await`. After the loop, the records that it has not acknowledged are released. */
   async *iterate() {
     try {
       while (!this.#isStopping) {
-        for (const { delivery, ...record } of await this.#poll(1)) {
+        await this.#poll(1, this.#reserve(1))
+        for (const { delivery, ...record } of this.#waiting.splice(0)) {
+          this.#pace.took(performance.now())
           try {
             record.message = decoded(this.#parts.consumer.decode, record, record.message)
           } catch (error) {
@@ -154,50 +171,64 @@ export class ShareRun {
     await asking(() => this.#host.acknowledge(delivery, TYPES[type]))
   }
 
-  /** @param {number} records the most records to return @returns {Promise<Delivery[]>} */
-  async #poll(records) {
-    const { events, consumer } = this.#parts
+  /** How many records a fetch is to acquire. @param {number} wanted how many the program could begin now */
+  #reserve(wanted) {
+    return this.#parts.consumer.maxRecords ?? Math.max(wanted, this.#pace.records(performance.now()))
+  }
+
+  /** Adds at most `records` to those that wait. @param {number} records @param {number} reserve */
+  async #poll(records, reserve) {
+    const { events } = this.#parts
     const begun = Date.now()
-    const reserve = consumer.maxRecords ?? Math.max(records, this.#pace.records(performance.now()))
     events.emit(EVENTS.FETCH_START, { nodeId: -1 })
     try {
       const found = await asking(() => this.#host.poll(records, reserve, POLL_MS))
+      for (const { topic, partition, deliveryCount, firstDelivery, bytes, numbers } of found)
+        for (const [at, message] of unpack(bytes, numbers).entries())
+          this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at })
       events.emit(EVENTS.FETCH, { numberOfBatches: found.length, duration: Date.now() - begun, nodeId: -1 })
-      const deliveries = found.flatMap(({ topic, partition, deliveryCount, firstDelivery, bytes, numbers }) =>
-        unpack(bytes, numbers).map((message, at) => ({
-          topic,
-          partition,
-          message,
-          deliveryCount,
-          delivery: firstDelivery + at,
-        })),
-      )
-      this.#pace.took(deliveries.length, performance.now())
-      return deliveries
     } catch (error) {
       this.#fail(error)
-      return []
     }
   }
 
+  #releaseWaiting() {
+    for (const { delivery } of this.#waiting.splice(0)) this.#host.finish(delivery, RELEASE)
+  }
+
+  /**
+   * Drops the waiting records of a partition whose locks are lost: another member may have them by now.
+   * @param {string} topic @param {number} partition @returns {Set<string>} their offsets
+   */
+  #dropLost(topic, partition) {
+    const lost = new Set()
+    this.#waiting = this.#waiting.filter((one) => {
+      const isLost = one.topic === topic && one.partition === partition && !this.#host.isLocked(one.delivery)
+      if (isLost) lost.add(one.message.offset)
+      return !isLost
+    })
+    return lost
+  }
+
   /** @param {Delivery} record */
-  async #handle({ delivery, ...record }) {
+  async #handle(record) {
+    const { topic, partition, deliveryCount, delivery } = record
     /** @type {number | undefined} */ let outcome
+    this.#pace.took(performance.now())
     try {
-      // After `stop`, another member may get it.
-      if (this.#isStopping) outcome = RELEASE
-      else
-        await this.#parts.options.eachMessage?.({
-          ...record,
-          message: decoded(this.#parts.consumer.decode, record, record.message),
-          release: () => {
-            outcome = RELEASE
-          },
-          reject: () => {
-            outcome = REJECT
-          },
-          renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),
-        })
+      await this.#parts.options.eachMessage?.({
+        topic,
+        partition,
+        deliveryCount,
+        message: decoded(this.#parts.consumer.decode, record, record.message),
+        release: () => {
+          outcome = RELEASE
+        },
+        reject: () => {
+          outcome = REJECT
+        },
+        renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),
+      })
       outcome ??= ACCEPT
     } catch (error) {
       outcome ??= error instanceof RejectError ? REJECT : RELEASE
@@ -238,7 +269,10 @@ export class ShareRun {
       case 'notAcknowledged': {
         const error = typed(payload.error)
         const { topic, partition } = payload.error
-        const { offsets } = payload
+        // The program has not seen the records that wait, so it hears nothing of them.
+        const unseen = this.#dropLost(topic, partition)
+        const offsets = payload.offsets.filter((/** @type {string} */ offset) => !unseen.has(offset))
+        if (offsets.length === 0) break
         log.warn(`Records may be delivered again: ${error.message}`, { topic, partition, offsets, error })
         events.emit(EVENTS.NOT_ACKNOWLEDGED, { ...group, topic, partition, offsets, error })
         break
@@ -268,6 +302,7 @@ export class ShareRun {
   async stop() {
     this.#isStopping = true
     this.#unhide()
+    this.#releaseWaiting()
     this.#joining?.reject(stoppedEarly())
     await asking(() => this.#host.close()).catch((error) =>
       this.#parts.log.debug(`Closing: ${error.message}`, { error }),

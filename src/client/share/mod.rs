@@ -145,6 +145,11 @@ impl ShareConsumer {
         self.sessions.reserve(records_max);
     }
 
+    /// True until the record of a delivery is finished, or its lock is known to be lost.
+    pub fn is_locked(&self, delivery: u64) -> bool {
+        self.sessions.lock(delivery).is_some()
+    }
+
     fn call(&mut self, now: Instant, id: CallId, call: ShareCall) {
         // Handlers may finish their records while the consumer closes.
         let finishes = matches!(call, ShareCall::Finish { .. } | ShareCall::Acknowledge { .. });

@@ -129,7 +129,7 @@ impl Sessions {
         None
     }
 
-    fn lock(&self, delivery: u64) -> Option<&Lock> {
+    pub fn lock(&self, delivery: u64) -> Option<&Lock> {
         self.sessions.values().find_map(|session| session.locks.get(&delivery))
     }
 
