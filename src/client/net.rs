@@ -262,6 +262,11 @@ impl Net {
         }
     }
 
+    /// No request for metadata creates this topic, until another call needs it.
+    pub fn do_not_create(&mut self, topic: &TopicName) {
+        self.missing.remove(topic);
+    }
+
     /// Forbids requests for metadata to create unknown topics.
     pub fn forbid_creation(&mut self) {
         self.allow_create = false;
@@ -671,8 +676,8 @@ impl Net {
             self.refresh_at = None;
             self.series = if now.since(self.asked_at) < SERIES_GAP { self.series + 1 } else { 0 };
             self.asked_at = now;
-            // A request that may create topics names only the missing ones: it would bring back others that were deleted.
-            // Then the next request is for all topics.
+            // A request that may create topics names only the missing ones, or it would bring back deleted topics. The
+            // request after it names all topics.
             let creates = self.allow_create && !self.missing.is_empty() && !self.asked_in_part;
             let asked = if creates { &self.missing } else { &self.wanted };
             self.asked_in_part = asked.len() < self.wanted.len();

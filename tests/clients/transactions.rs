@@ -226,3 +226,51 @@ fn a_record_that_never_got_into_a_batch_fails_the_commit() {
     rig.answer(&producer, ProducerCall::End { commit: true }, ms(30_000)).unwrap_err();
     rig.answer(&producer, ProducerCall::End { commit: false }, ms(30_000)).unwrap();
 }
+
+/// A call of a transaction, which may have to wait for metadata or fail. Records that it sends to `TOPIC` have `value`.
+fn any_call(rng: &mut Rng, value: &str) -> ProducerCall {
+    let one = |partition| vec![ProducerRecord { partition, ..record("key", value) }];
+    match rng.below(8) {
+        0 => send_to(&format!("new-{value}"), one(None), -1, None),
+        1 => send_to("not a name", one(None), -1, None),
+        2 => send(one(Some(PARTITIONS))),
+        3 => send_to(&format!("late-{value}"), one(None), -1, Some(ms(1))),
+        4 => {
+            let offsets = vec![(TopicName::from(TOPIC), 0, 1)];
+            ProducerCall::SendOffsets { group: "readers".to_owned(), member: None, offsets }
+        }
+        _ => to_all(value),
+    }
+}
+
+#[test]
+fn a_transaction_can_end_while_its_calls_wait() {
+    for seed in 0..20 {
+        let mut rig = Rig::with_topic(seed, PARTITIONS);
+        let mut rng = Rng::new(seed);
+        let producer = rig.producer(options("writer"));
+        let mut outcomes = BTreeMap::new();
+        for round in 0..8 {
+            rig.answer(&producer, ProducerCall::Begin, ms(30_000)).unwrap();
+            let mut values = Vec::new();
+            for number in 0..=rng.below(3) {
+                let value = format!("{round}-{number}");
+                let call = any_call(&mut rng, &value);
+                if matches!(&call, ProducerCall::Send { topics, .. } if topics[0].0.as_str() == TOPIC) {
+                    values.push(value);
+                }
+                producer.call(&mut rig.bench.world, call);
+                rig.run_for(ms(rng.below(3) * rng.below(10)));
+            }
+            let commit = ProducerCall::End { commit: true };
+            let is_committed = rng.below(2) == 0 && rig.answer(&producer, commit, ms(30_000)).is_ok();
+            if !is_committed {
+                rig.answer(&producer, ProducerCall::End { commit: false }, ms(30_000)).unwrap();
+            }
+            assert!(producer.look().unanswered().is_empty(), "seed {seed}: a call outlives its transaction");
+            let outcome = if is_committed { Outcome::Committed } else { Outcome::Aborted };
+            outcomes.extend(values.into_iter().map(|value| (value, outcome)));
+        }
+        check(&mut rig, &outcomes, seed);
+    }
+}

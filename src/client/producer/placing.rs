@@ -52,6 +52,7 @@ impl Producer {
                 call.error = Some(ClientError::protocol(error, Some(message)).at(topic.as_str(), None));
             }
         }
+        self.net.do_not_create(topic);
         // The next turn looks at all waiting calls again, and ends those without records.
         self.tried = Tried::default();
     }

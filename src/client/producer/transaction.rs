@@ -24,7 +24,7 @@ use crate::types::{ProducerEpoch, ProducerId, TopicName};
 use super::super::coordinator::{Coordinator, KeyType, Turn};
 use super::super::net::{Lane, RETRY, Tag};
 use super::super::{CallId, ClientError, FailureKind, NetError, wire_topic};
-use super::{Place, Producer, ProducerReply};
+use super::{Place, Producer, ProducerReply, Tried};
 
 const INIT_VERSION_MAX: i16 = 5;
 const END_VERSION_MAX: i16 = 5;
@@ -224,6 +224,7 @@ impl Producer {
     /// The transaction is being aborted: fails everything that is not in flight.
     fn drop_unsent(&mut self) {
         let aborted = ClientError::new(FailureKind::Closed, "The transaction was aborted.");
+        self.tried = Tried::default();
         for id in std::mem::take(&mut self.waiting) {
             if let Some(call) = self.sends.get_mut(&id) {
                 call.unplaced.clear();
