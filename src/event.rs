@@ -305,7 +305,7 @@ pub enum ClusterEvent {
         /// The reason for the change, in words.
         reason: String,
     },
-    /// A group committed offsets. Frequent.
+    /// A group has committed an offset, or a new coordinator has loaded it. Frequent.
     OffsetsCommitted {
         /// The group.
         group: String,

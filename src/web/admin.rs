@@ -123,6 +123,9 @@ impl FromJs for AdminCall {
                 members: field(args, "members")?,
                 reason: field(args, "reason")?,
             },
+            "removeShareMember" => {
+                AdminCall::RemoveShareMember { group: field(args, "group")?, member: field(args, "member")? }
+            }
             "close" => AdminCall::Close,
             _ => return Err(Misfit::new(format!("there is no call `{call}`"))),
         })

@@ -1,7 +1,7 @@
 // Removes group members whose tab or worker has ended. A client that is disconnected leaves its groups, but a tab that
 // is closed or reloaded has no time for that, and its members would keep their partitions until their sessions time
 // out. So the tab that owns the cluster sends LeaveGroup for them, as Kafka's removeMembersFromConsumerGroup does.
-// Static members stay in their groups.
+// For a member of a share group it sends the last heartbeat. Static members stay in their groups.
 import { AdminHost } from './tabmq.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 import { hostOf, tabOf } from './hosts.js'
@@ -17,7 +17,7 @@ export class Departed {
   /** Opened when it is needed. @type {AdminHost | null} */ #admin = null
   #unwatch
   /** Hosts that have ended. The tab of an ended worker may still be open. @type {Set<string>} */ #hosts
-  /** Members whose LeaveGroup request is in progress. @type {Set<string>} */ #leaving = new Set()
+  /** Members that are being removed. @type {Set<string>} */ #leaving = new Set()
 
   /**
    * @param {{ feed: import('./feed.js').Feed, cluster: import('./cluster.js').Cluster,
@@ -70,7 +70,9 @@ export class Departed {
     for (const id of ids) this.#leaving.add(id)
     try {
       this.#admin ??= this.#open()
-      await this.#admin.call({ call: 'removeMembers', group, members: ids, reason: 'its tab or worker is gone' })
+      if (this.#feed.model.groups.get(group)?.kind === 'share')
+        for (const member of ids) await this.#admin.call({ call: 'removeShareMember', group, member })
+      else await this.#admin.call({ call: 'removeMembers', group, members: ids, reason: 'its tab or worker is gone' })
     } catch {
       // The cluster has ended, or the group has no coordinator. The next coordinator reports the group again.
     }

@@ -98,6 +98,7 @@ export interface ClusterEventFacts {
     members: { id: string; clientId: string; host: string; isStatic: boolean }[]
     reason: string
   }
+  /** A group has committed an offset, or a new coordinator has loaded it. */
   offsetsCommitted: { group: string; topic: string; partition: number; offset: number }
   /**
    * Dead letters of a share group could not be written to its topic for them, and are lost. `topic` and `partition`:

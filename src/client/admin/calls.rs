@@ -188,6 +188,13 @@ pub enum AdminCall {
         /// Why, in plain words: the coordinator tells it of the rebalance (KIP-800).
         reason: String,
     },
+    /// The same for one member of a share group: sends its last heartbeat. LeaveGroup is not for share groups.
+    RemoveShareMember {
+        /// The group.
+        group: String,
+        /// The member's id.
+        member: String,
+    },
     /// Describe the quorum's voters and observers.
     DescribeQuorum,
     /// Make a broker a voter.

@@ -355,6 +355,7 @@ fn target(call: &AdminCall) -> Target {
         | AdminCall::FetchShareOffsets(group)
         | AdminCall::SetShareOffsets { group, .. }
         | AdminCall::DeleteShareOffsets { group, .. }
+        | AdminCall::RemoveShareMember { group, .. }
         | AdminCall::RemoveMembers { group, .. } => Target::Coordinator(KeyType::Group, group.clone()),
         AdminCall::ListGroups | AdminCall::ListTransactions(_) => Target::Every,
         AdminCall::DescribeTransaction(id) | AdminCall::ForceTerminateTransaction(id) => {

@@ -38,13 +38,16 @@ use crate::protocol::messages::{
     ElectLeadersRequest, IncrementalAlterConfigsRequest, InitProducerIdRequest, LeaveGroupRequest,
     ListConfigResourcesRequest, ListGroupsRequest, ListOffsetsRequest, ListPartitionReassignmentsRequest,
     ListTransactionsRequest, MetadataRequest, OffsetCommitRequest, OffsetFetchRequest,
-    RemoveRaftVoterRequest, ShareGroupDescribeRequest, UnregisterBrokerRequest, WriteTxnMarkersRequest,
-    add_raft_voter_request, describe_producers_request, describe_quorum_request,
+    RemoveRaftVoterRequest, ShareGroupDescribeRequest, ShareGroupHeartbeatRequest, UnregisterBrokerRequest,
+    WriteTxnMarkersRequest, add_raft_voter_request, describe_producers_request, describe_quorum_request,
 };
 use crate::protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::super::wire_topic;
 use super::calls::AdminCall;
+
+/// The epoch of the heartbeat with which a member leaves.
+const LEAVES: i32 = -1;
 
 /// The newest API version whose fields a call needs.
 pub(super) fn version_max(call: &AdminCall) -> i16 {
@@ -357,6 +360,11 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
                 .with_members(members.collect())
                 .into()
         }
+        AdminCall::RemoveShareMember { group, member } => ShareGroupHeartbeatRequest::default()
+            .with_group_id(messages::GroupId(text(group)))
+            .with_member_id(text(member))
+            .with_member_epoch(LEAVES)
+            .into(),
         AdminCall::DescribeQuorum => {
             let partition = describe_quorum_request::PartitionData::default();
             let topic = describe_quorum_request::TopicData::default()

@@ -346,7 +346,7 @@ impl Shared {
 
     /// False for an offset of a deleted topic. It has no tombstone if the group had no coordinator at that time, if the write
     /// failed, or if the offset was in an open transaction.
-    fn applies(&self, offset: &OffsetValue) -> bool {
+    pub(super) fn applies(&self, offset: &OffsetValue) -> bool {
         offset.topic_id.is_none_or(|id| self.topic_names.contains_key(&id))
     }
 

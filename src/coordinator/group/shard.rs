@@ -11,7 +11,7 @@ use crate::event::ClusterEvent;
 use crate::protocol::ErrorCode;
 use crate::sorted::SortedMap;
 use crate::time::Duration;
-use crate::types::ProducerId;
+use crate::types::{Offset, PartitionIndex, ProducerId, TopicName};
 
 use super::classic_group::ClassicGroup;
 use super::consumer_group::GroupChange;
@@ -85,16 +85,21 @@ impl runtime::Shard for Shard {
         for name in consumer_groups {
             self.restore_consumer_group(turn, &name, &reason);
         }
+        // A page that was opened after a commit has no other way to hear of it.
+        for (group, topics) in self.hard.offsets() {
+            for (topic, partitions) in topics {
+                for (partition, value) in partitions {
+                    if turn.shared.applies(value) {
+                        report_offset(turn, group, topic, *partition, value.offset);
+                    }
+                }
+            }
+        }
     }
 
     fn committed(&mut self, turn: &mut ShardTurn<'_>, record: &GroupRecord) {
         if let GroupRecord::Offset { group, topic, partition, value: Some(value) } = record {
-            turn.fx.event(ClusterEvent::OffsetsCommitted {
-                group: group.clone(),
-                topic: topic.clone(),
-                partition: *partition,
-                offset: value.offset,
-            });
+            report_offset(turn, group, topic, *partition, value.offset);
         }
     }
 
@@ -149,6 +154,17 @@ impl runtime::Shard for Shard {
             Timer::Expiry => self.expire_offsets(turn),
         }
     }
+}
+
+fn report_offset(
+    turn: &mut ShardTurn<'_>,
+    group: &str,
+    topic: &TopicName,
+    partition: PartitionIndex,
+    offset: Offset,
+) {
+    let (group, topic) = (group.to_owned(), topic.clone());
+    turn.fx.event(ClusterEvent::OffsetsCommitted { group, topic, partition, offset });
 }
 
 impl Shard {
