@@ -148,6 +148,9 @@ test(
     await says(page, '[data-loss]', /^worker-3 crashed with task \d+\. .* later worker-[12] got it: delivery \d/, {
       timeoutMs: 60_000,
     })
+    await page.click('[data-tasks] a[href="#/groups/resizers"]')
+    await says(page, '[data-dead-letters]', /0 dead letters in dlq\.resizers/)
+    await goTo(page, 'groups')
     await page.click('[data-do=stop-tasks]')
     await page.waitForSelector('[data-tasks=stopped]')
     // Its workers have left the list of members.
@@ -155,5 +158,43 @@ test(
       () => page.evaluate(async () => (await import(/** @type {any} */ ('/js/work/members.js'))).list().length),
       0,
     )
+  },
+)
+
+test(
+  'after a reload, groups of all kinds have lost their members and show their offsets',
+  { timeout: 240_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const page = await openPage(await openChromium(t), site, { view: 'groups' })
+    await fill(page, 6)
+    await page.evaluate(async () => {
+      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+      // The sessions last longer than the test waits.
+      const sessionTimeout = 600_000
+      const patient = (/** @type {string} */ name, /** @type {string} */ kind) => ({
+        type: 32,
+        name,
+        configEntries: [{ name: `${kind}.session.timeout.ms`, value: '60000' }],
+      })
+      await admin.alterConfigs({ resources: [patient('consumers', 'consumer'), patient('shares', 'share')] })
+      for (const groupId of ['classics', 'consumers'])
+        await admin.setOffsets({ groupId, topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+      for (const member of [
+        kafka.consumer({ groupId: 'classics', sessionTimeout }),
+        kafka.consumer({ groupId: 'consumers', groupProtocol: 'consumer' }),
+        kafka.shareConsumer({ groupId: 'shares' }),
+      ]) {
+        await member.subscribe({ topics: ['orders'] })
+        await member.run({ eachMessage: () => new Promise(() => {}) })
+      }
+    })
+    await page.reload()
+    for (const group of ['classics', 'consumers', 'shares']) {
+      await page.evaluate((group) => (location.hash = `#/groups/${group}`), group)
+      await says(page, 'h1', new RegExp(group))
+      await says(page, '[data-group]', /Empty/, { timeoutMs: 30_000 })
+      if (group !== 'shares') await says(page, 'tabmq-lag tbody', /orders-0\s*1\s*\d\s*\d\s*nobody/)
+    }
   },
 )

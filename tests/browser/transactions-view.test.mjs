@@ -112,6 +112,13 @@ test(
     await says(page, '[data-note=begin]', /^$/)
     await go(page, '#/records?topic=orders')
     await says(page, '.record-list', /tx aborted page-2, record 1/)
+
+    // A transaction that its coordinator has ended has nothing left to commit.
+    await goTo(page, 'transactions')
+    await page.click('[data-form=begin] button.primary')
+    await page.waitForSelector('[data-do=commit]')
+    await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.forceTerminateTransaction('page-3'))
+    await page.waitForSelector('[data-do=commit]', { state: 'detached' })
   },
 )
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
-import { createCluster } from '../../dist/sdk/node.js'
-import { open, until } from './harness.mjs'
+import { createCluster, logLevel } from '../../dist/sdk/node.js'
+import { open, sendTo, until } from './harness.mjs'
 
 test('ensureTopics creates, changes and leaves topics as they are wanted, or changes none', async (t) => {
   const cluster = await open(t)
@@ -204,3 +204,33 @@ test('a producer finds a partition that was just added, and does not bring back 
   await producer.send({ topic: 'new', messages: [{ value: 'x' }] })
   assert.deepEqual(await admin.listTopics(), ['new'])
 })
+
+test('a send that was refused does not create its topic later', async (t) => {
+  const kafka = (await open(t, { brokers: 1, config: {} })).kafka({ logLevel: logLevel.NOTHING })
+  const [admin, producer] = [kafka.admin(), kafka.producer()]
+  await admin.createTopics({ topics: [{ topic: 'a.b' }] })
+  await assert.rejects(sendTo(producer, 'a_b', 'x'), /collides/)
+  await admin.deleteTopics({ topics: ['a.b'] })
+  await sendTo(producer, 'new', 'x')
+  assert.deepEqual(await admin.listTopics(), ['new'])
+})
+
+for (const kind of /** @type {const} */ (['consumer', 'shareConsumer']))
+  test(`after the cluster is closed, a ${kind} begins none of the records that it has fetched`, async (t) => {
+    const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 1 } })
+    const kafka = cluster.kafka({ logLevel: logLevel.NOTHING })
+    await sendTo(kafka.producer(), 'tasks', 'a', 'b', 'c')
+    const groupId = 'workers'
+    const consumer = kind === 'consumer' ? kafka.consumer({ groupId }) : kafka.shareConsumer({ groupId, maxRecords: 3 })
+    await consumer.subscribe({ topics: ['tasks'], fromBeginning: true })
+    let [begun, hasEnded] = [0, false]
+    consumer.on(consumer.events.STOP, () => void (hasEnded = true))
+    const eachMessage = async () => {
+      begun++
+      await cluster.close()
+    }
+    // `run` rejects if the cluster is closed before it has resolved.
+    consumer.run({ eachMessage }).catch(() => {})
+    await until('the consumer has stopped', () => hasEnded)
+    assert.equal(begun, 1)
+  })

@@ -125,6 +125,10 @@ test('a consumer with the name of a share group gets the reason why it is refuse
   const consumer = kafka.consumer({ groupId: 'workers', groupProtocol: 'consumer' })
   await consumer.subscribe({ topics: ['tasks'] })
   await assert.rejects(consumer.run({ eachMessage: async () => {} }), /Group 'workers' is of another kind/)
+  const classic = kafka.consumer({ groupId: 'workers' })
+  await classic.subscribe({ topics: ['tasks'] })
+  await assert.rejects(classic.run({ eachMessage: async () => {} }), /Group 'workers' is a share group/)
+  await assert.rejects(kafka.admin().fetchOffsets({ groupId: 'workers' }), /use fetchShareOffsets/)
 })
 
 test('the log says that dead letters are lost if their topic is missing', async (t) => {
@@ -178,4 +182,16 @@ test('a group gets past aborted records and markers at the end of a partition', 
     return partitions[0].offset === '4'
   })
   assert.equal(handled, 1)
+})
+
+test('a handler that throws a value without a text gets its task again', async (t) => {
+  const { worker } = await withTasks(t, 1)
+  let deliveries = 0
+  await worker.run({
+    async eachMessage({ deliveryCount }) {
+      deliveries = deliveryCount
+      if (deliveryCount === 1) throw Object.create(null)
+    },
+  })
+  await until('the second delivery', () => deliveries === 2)
 })

@@ -4,6 +4,7 @@ import { app } from './app.js'
 import { explain } from './i18n/index.js'
 import { endOf } from './state/lag.js'
 import { inFlight } from './state/shared.js'
+import { keepDeadLetters } from './work/dead-letters.js'
 import { crash, list, onMembers, remove, start, stop } from './work/members.js'
 import { Sender, senders } from './work/sender.js'
 
@@ -30,6 +31,7 @@ class TasksDemo {
   #sender = new Sender(TOPIC)
   /** @type {(() => void)[]} */ #ends = []
   #busyTurns = 0
+  #photos = 0
   /** @type {'stopped' | 'starting' | 'running' | 'stopping'} */
   state = 'stopped'
   failure = ''
@@ -57,6 +59,7 @@ class TasksDemo {
         // One partition is enough for any number of workers.
         await app.admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, replicationFactor, configEntries }] })
       }
+      await keepDeadLetters(GROUP)
       this.#sender.start()
       const timer = setInterval(() => this.#tick(), EVERY_MS)
       this.#ends = [
@@ -125,9 +128,8 @@ class TasksDemo {
     const [partition] = app.store.sources.partitions(TOPIC)
     const taken = app.store.model.groups.get(GROUP)?.shared[`${TOPIC}-0`]?.end ?? 0
     if (partition && endOf(partition) - taken >= TASKS_AHEAD) return
-    await this.#sender.turn(() =>
-      Array.from({ length: TASKS_AHEAD }, () => ({ value: JSON.stringify({ width: 640 }) })),
-    )
+    const task = () => ({ value: JSON.stringify({ photo: `${++this.#photos}.jpg`, width: 640 }) })
+    await this.#sender.turn(() => Array.from({ length: TASKS_AHEAD }, task))
     this.failure = this.#sender.failure
   }
 

@@ -308,16 +308,20 @@ export class Admin {
           return [topic, partitions.map(({ partitionId }) => partitionId)]
         }),
       ))
-    const found = (await this.#call('fetchOffsets', { group: groupId, topics: asked })).map(
-      ({ topic, partitions }) => ({
-        topic,
-        partitions: partitions.map(({ partition, offset, metadata }) => ({
-          partition,
-          offset,
-          metadata: metadata || null,
-        })),
-      }),
-    )
+    const committed = await this.#call('fetchOffsets', { group: groupId, topics: asked }).catch((error) => {
+      // A group that does not exist has no offsets, and no error.
+      if (error.type === 'GROUP_ID_NOT_FOUND')
+        error.message = `Group '${groupId}' is a share group: use fetchShareOffsets`
+      throw error
+    })
+    const found = committed.map(({ topic, partitions }) => ({
+      topic,
+      partitions: partitions.map(({ partition, offset, metadata }) => ({
+        partition,
+        offset,
+        metadata: metadata || null,
+      })),
+    }))
     if (!resolveOffsets) return found
     for (const { topic, partitions } of found) {
       const missing = partitions.filter(({ offset }) => offset === '-1')

@@ -1,5 +1,5 @@
 // The events of one client, in kafkajs's shape: `on(name, listener)` and `{ id, type, timestamp, payload }`.
-import { TabmqOptionError } from './errors.js'
+import { TabmqOptionError, messageOf } from './errors.js'
 
 const NETWORK = Object.freeze({
   REQUEST: 'network.request',
@@ -51,7 +51,7 @@ export class ClientEvents {
   emit(type, payload = null) {
     for (const listener of this.#listeners.get(type) ?? []) {
       const failed = (/** @type {any} */ error) =>
-        this.#log.error(`A listener of ${type} failed: ${error?.message ?? error}`, { error })
+        this.#log.error(`A listener of ${type} failed: ${messageOf(error)}`, { error })
       try {
         Promise.resolve(listener({ id: String(this.#next++), type, timestamp: Date.now(), payload })).catch(failed)
       } catch (error) {

@@ -16,6 +16,7 @@ import {
   RejectError,
   TabmqOptionError,
   groupError,
+  messageOf,
   typed,
 } from './errors.js'
 import { InHand } from './in-hand.js'
@@ -327,7 +328,7 @@ export class ConsumerRun {
 
   /** True if the rest of the batch must not be processed now. @param {InHand} batch */
   #isOver(batch) {
-    return this.isStopping || batch.isStale || batch.isPaused
+    return this.isStopping || this.#parts.closed.aborted || batch.isStale || batch.isPaused
   }
 
   /**
@@ -350,7 +351,7 @@ export class ConsumerRun {
     }
     if (!(error instanceof KafkaJSError)) {
       const name = options.eachMessage ? 'eachMessage' : 'eachBatch'
-      log.error(`${name} failed: ${error?.message ?? error}`, {
+      log.error(`${name} failed: ${messageOf(error)}`, {
         topic,
         partition,
         offset: String(next),
@@ -378,7 +379,7 @@ export class ConsumerRun {
     if (failures.givesUp) return this.#giveUp(batch, error, count + 1)
     this.#fail(
       isHopeless
-        ? new KafkaJSNonRetriableError(String(error?.message ?? error), { cause: error })
+        ? new KafkaJSNonRetriableError(messageOf(error), { cause: error })
         : new KafkaJSNumberOfRetriesExceeded(error, { retryCount: count, retryTime: pause }),
     )
     return false
@@ -460,7 +461,7 @@ export class ConsumerRun {
       if (!this.isStopping) this.#host.assign(group.generationId, assignments)
     } catch (error) {
       this.#fail(
-        new KafkaJSNonRetriableError(`The assigner ${group.protocol} failed: ${error?.message ?? error}`, {
+        new KafkaJSNonRetriableError(`The assigner ${group.protocol} failed: ${messageOf(error)}`, {
           cause: error,
         }),
       )

@@ -1,5 +1,6 @@
 // Dead letters: copies of the records that a program could not process, in a topic of their own. Their headers have the
 // names that share groups use (KIP-1191).
+import { messageOf } from './errors.js'
 
 /** Configs of a topic whose records nobody has dealt with yet: they must not expire. */
 export const KEEP = [
@@ -53,7 +54,7 @@ export class DeadLetters {
       offset,
       ...(group !== undefined && { group }),
       'delivery.count': String(tries),
-      message: String(error?.message ?? error),
+      message: messageOf(error),
     }
     const reasons = Object.fromEntries(Object.entries(why).map(([name, text]) => [`__dlq.errors.${name}`, text]))
     const message = { key, value, timestamp, headers: { ...headers, ...reasons } }

@@ -1,5 +1,5 @@
 // The option `decode` of consumers: what a program gets as the value of a record.
-import { RejectError } from './errors.js'
+import { RejectError, messageOf } from './errors.js'
 
 /** @typedef {import('./index.js').Decode<unknown> | undefined} Decode */
 
@@ -20,6 +20,6 @@ export function decoded(decode, { topic, partition }, message) {
     return { ...message, value: decode === 'json' ? message.value.json() : decode(message.value, message) }
   } catch (error) {
     const words = `Can't decode the record at offset ${message.offset} of ${topic}-${partition}`
-    throw new RejectError(`${words}: ${error?.message ?? error}`, { cause: error })
+    throw new RejectError(`${words}: ${messageOf(error)}`, { cause: error })
   }
 }

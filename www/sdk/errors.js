@@ -60,7 +60,7 @@ export class KafkaJSDeleteGroupsError extends KafkaJSProtocolError {
 export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
   /** @param {any} error @param {{ retryCount: number, retryTime: number }} tries */
   constructor(error, { retryCount, retryTime }) {
-    super(String(error?.message ?? error), { cause: error })
+    super(messageOf(error), { cause: error })
     this.originalError = error
     this.retryCount = retryCount
     this.retryTime = retryTime
@@ -173,11 +173,16 @@ function wordsOf({ message, type, topic, partition }) {
   return `${message} (${topic}${partition === undefined ? '' : `-${partition}`})`
 }
 
+/** @type {Record<string, string>} */
+const GROUP_REFUSALS = {
+  GROUP_ID_NOT_FOUND: "is of another kind: a share group and a consumer group can't have the same name",
+  INCONSISTENT_GROUP_PROTOCOL: "is a share group, or its members have none of this consumer's assigners",
+}
+
 /** Converts the failure with which a group refuses a member. @param {any} failure @param {string} [groupId] */
 export function groupError(failure, groupId) {
-  if (failure.type !== 'GROUP_ID_NOT_FOUND') return typed(failure)
-  const message = `Group '${groupId}' is of another kind: a share group and a consumer group can't have the same name`
-  return typed({ ...failure, message })
+  const reason = GROUP_REFUSALS[failure.type]
+  return typed(reason ? { ...failure, message: `Group '${groupId}' ${reason}` } : failure)
 }
 
 /**
@@ -253,9 +258,18 @@ const CLASSES = {
   TabmqStorageDeletedError,
 }
 
+/** The text of whatever a program has thrown. Never throws itself. @param {any} error */
+export function messageOf(error) {
+  try {
+    return String(error?.message ?? error)
+  } catch {
+    return 'a value that has no text'
+  }
+}
+
 /** Converts an error so that it can be sent to another tab. @param {any} error */
 export function flattened(error) {
-  return { ...error, name: error?.name ?? 'Error', message: String(error?.message ?? error), cause: undefined }
+  return { ...error, name: error?.name ?? 'Error', message: messageOf(error), cause: undefined }
 }
 
 /** Restores an error that `flattened` converted. @param {any} plain */

@@ -3,7 +3,7 @@ import { Admin } from './admin.js'
 import { sleep } from './asking.js'
 import { EVENTS } from './consumer-events.js'
 import { DeadLetters, letterTopicOf } from './dead-letters.js'
-import { TabmqOptionError } from './errors.js'
+import { TabmqOptionError, messageOf } from './errors.js'
 import { topicOf } from './options.js'
 import { Producer } from './producer.js'
 
@@ -67,7 +67,7 @@ export class Failures {
       }
     }
     const words = deadLetterTopic ? 'A record is a dead letter now' : 'A record was skipped'
-    this.#log.warn(`${words}: ${error?.message ?? error}`, facts)
+    this.#log.warn(`${words}: ${messageOf(error)}`, facts)
     this.#events.emit(EVENTS.RECORD_FAILED, { groupId, ...facts, deadLetterTopic })
     return true
   }

@@ -1,6 +1,6 @@
 // The runs of a consumer or share consumer, one at a time, and its restart after a crash.
 import { EVENTS } from './consumer-events.js'
-import { TabmqStorageDeletedError } from './errors.js'
+import { TabmqStorageDeletedError, messageOf } from './errors.js'
 import { isRecoverable } from './retry.js'
 
 /**
@@ -134,7 +134,7 @@ async function mayRestart(restartOnFailure, error, log) {
   try {
     return Boolean(await restartOnFailure(error))
   } catch (failure) {
-    log.error(`restartOnFailure failed, so the consumer starts again: ${failure?.message ?? failure}`, {
+    log.error(`restartOnFailure failed, so the consumer starts again: ${messageOf(failure)}`, {
       error: failure,
     })
     return true

@@ -5,7 +5,15 @@ import { ShareConsumerHost } from './tabmq.js'
 import { asking, endWith, within } from './asking.js'
 import { SHARE_EVENTS as EVENTS } from './consumer-events.js'
 import { decoded } from './decoding.js'
-import { KafkaJSNonRetriableError, KafkaJSTimeout, RejectError, TabmqOptionError, groupError, typed } from './errors.js'
+import {
+  KafkaJSNonRetriableError,
+  KafkaJSTimeout,
+  RejectError,
+  TabmqOptionError,
+  groupError,
+  messageOf,
+  typed,
+} from './errors.js'
 import { Pace } from './pace.js'
 import { unpack } from './packed.js'
 import { whileOpen } from './platform.js'
@@ -75,6 +83,7 @@ export class ShareRun {
     this.#unlisten = endWith(shared.closed, {
       end: (reason) => {
         this.#host.end(reason)
+        this.#waiting = []
         this.#joining?.reject(new KafkaJSNonRetriableError(reason))
       },
     })
@@ -238,9 +247,9 @@ export class ShareRun {
   }
 
   /** @param {Omit<Delivery, 'delivery'>} record @param {any} error */
-  #failed({ topic, partition, message: { offset } }, error) {
-    const facts = { topic, partition, offset, stack: error?.stack, error }
-    const words = error?.message ?? error
+  #failed({ topic, partition, deliveryCount, message: { offset } }, error) {
+    const facts = { topic, partition, offset, deliveryCount, stack: error?.stack, error }
+    const words = messageOf(error)
     if (error instanceof RejectError) this.#parts.log.warn(`A record was rejected: ${words}`, facts)
     else this.#parts.log.error(`eachMessage failed: ${words}`, facts)
   }

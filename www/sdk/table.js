@@ -4,7 +4,7 @@ import { Admin } from './admin.js'
 import { sleep } from './asking.js'
 import { Consumer } from './consumer.js'
 import { decoder } from './decoding.js'
-import { KafkaJSNonRetriableError } from './errors.js'
+import { KafkaJSNonRetriableError, messageOf } from './errors.js'
 import { abortSignal, anything, check, topicOf } from './options.js'
 import { nextTask } from './platform.js'
 
@@ -103,7 +103,7 @@ export class Table {
         try {
           listener(this.getSnapshot())
         } catch (error) {
-          this.#log.error(`A listener failed: ${error?.message ?? error}`, { error })
+          this.#log.error(`A listener failed: ${messageOf(error)}`, { error })
         }
       }
     })

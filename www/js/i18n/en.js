@@ -837,7 +837,7 @@ export default {
   'topics.noGroup': '(a client without a group)',
   'topics.legend': 'What the strips show',
   'topics.legend.segments': 'segments',
-  'topics.legend.uncommitted': 'not committed',
+  'topics.legend.uncommitted': 'not replicated yet',
   'topics.legend.unstable': 'hidden from read_committed',
   'topics.legend.committed': "a group's committed offset",
   'topics.legend.position': "a group's read position",
@@ -1413,7 +1413,7 @@ export default {
   'tasks.start': 'Start the workers',
   'tasks.sentence':
     'Each task in topic {topic} goes to one worker of the share group {group} at a time, until one has finished it.',
-  'tasks.more': 'Open the group {group} to see its locks and dead letters.',
+  'tasks.more': 'Open the group {group} to see its locks. A task that you reject there becomes a dead letter.',
   'tasks.task': 'works on task {offset}',
   'tasks.delivery': 'delivery {count}',
   'tasks.idle': 'waits for a task',
@@ -1457,7 +1457,7 @@ export default {
   'transactions.hangingAborted': 'The transaction in {place} is aborted. Consumers read on.',
   'transactions.try': 'Begin a transaction',
   'transactions.tryHint':
-    "It stays open until you commit or abort it above. Meanwhile, look at the topic's page to see what it hides.",
+    "It stays open until you commit or abort it above, for at most {took}. Then its coordinator aborts it. Meanwhile, look at the topic's page to see what it hides.",
   'transactions.begin': 'Write and leave open',
   'transactions.begun': {
     one: 'Transaction {id} is open, with {count} record in {topic}.',

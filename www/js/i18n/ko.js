@@ -772,7 +772,7 @@ export default {
   'topics.noGroup': '(그룹 없는 클라이언트)',
   'topics.legend': '막대의 의미',
   'topics.legend.segments': '세그먼트',
-  'topics.legend.uncommitted': '커밋 전',
+  'topics.legend.uncommitted': '복제 전',
   'topics.legend.unstable': 'read_committed에 숨겨짐',
   'topics.legend.committed': '그룹의 커밋된 오프셋',
   'topics.legend.position': '그룹이 읽는 위치',
@@ -1305,7 +1305,7 @@ export default {
   'tasks.start': '워커 시작',
   'tasks.sentence':
     '{topic} 토픽의 작업은 한 번에 공유 그룹 {group}의 워커 하나에게만 가며, 끝날 때까지 다시 전달됩니다.',
-  'tasks.more': '잠금과 데드 레터는 {group} 그룹에서 볼 수 있습니다.',
+  'tasks.more': '잠금은 {group} 그룹에서 볼 수 있습니다. 그곳에서 거부한 작업은 데드 레터가 됩니다.',
   'tasks.task': '작업 {offset} 처리 중',
   'tasks.delivery': '{count}번째 전달',
   'tasks.idle': '작업을 기다리는 중',
@@ -1349,7 +1349,7 @@ export default {
   'transactions.hangingAborted': '{place} 파티션의 트랜잭션을 중단했습니다. 컨슈머가 계속 읽습니다.',
   'transactions.try': '트랜잭션 시작하기',
   'transactions.tryHint':
-    '위에서 커밋하거나 중단할 때까지 열려 있습니다. 그동안 토픽 화면에서 무엇이 보이지 않게 되는지 확인해 보세요.',
+    '위에서 커밋하거나 중단할 때까지 최대 {took} 동안 열려 있습니다. 이 시간이 지나면 코디네이터가 중단합니다. 그동안 토픽 화면에서 무엇이 보이지 않게 되는지 확인해 보세요.',
   'transactions.begin': '쓰고 열어 두기',
   'transactions.begun': '{id} 트랜잭션이 열렸습니다: {topic} 토픽에 레코드 {count}개.',
 

@@ -3,7 +3,7 @@
 import { app, atRewind } from '../app.js'
 
 /** The coordinator aborts a transaction that is open for longer, in ms. */
-const TIMEOUT_MS = 5 * 60_000
+export const TIMEOUT_MS = 5 * 60_000
 
 /**
  * @typedef {{ producer: import('../../sdk/index.js').Producer,

@@ -5,11 +5,8 @@ import { View } from '../../kit/view.js'
 import { attempt } from '../../kit/toasts.js'
 import { app } from '../../app.js'
 import { inReadersWords, rich, t, time } from '../../i18n/index.js'
+import { deadLetterTopic, keepDeadLetters } from '../../work/dead-letters.js'
 import { factsOf } from '../topics/facts.js'
-
-/** The resource type of a group's configs. */
-const GROUP = 32
-const TOPIC_NAME = 'errors.deadletterqueue.topic.name'
 
 class DeadLetters extends View {
   static slices = ['topics', 'progress', 'timeline', 'page']
@@ -37,9 +34,8 @@ class DeadLetters extends View {
     const { group } = this
     this.#asked = group
     try {
-      const resource = { type: GROUP, name: group, configNames: [TOPIC_NAME] }
-      const { resources } = await app.admin.describeConfigs({ resources: [resource] })
-      if (group === this.group) this.topic = resources[0].configEntries[0]?.configValue ?? ''
+      const topic = await deadLetterTopic(group)
+      if (group === this.group) this.topic = topic
     } catch {
       // No broker has answered: the next update asks again.
       this.#asked = ''
@@ -71,19 +67,12 @@ class DeadLetters extends View {
     return html`<b class="bad">${t('groups.deadLettersLost', params)}</b>`
   }
 
-  /** Gives the group a topic for its dead letters. */
-  async #keep() {
-    const topic = `dlq.${this.group.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 200)}`
-    const allowed = [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }]
-    const configEntries = [
-      { name: TOPIC_NAME, value: topic },
-      { name: 'errors.deadletterqueue.copy.record.enable', value: 'true' },
-    ]
-    const done = await attempt(t('groups.keepDeadLetters'), async () => {
-      await app.admin.createTopics({ topics: [{ topic, numPartitions: 1, configEntries: allowed }] })
-      await app.admin.alterConfigs({ resources: [{ type: GROUP, name: this.group, configEntries }] })
+  #keep() {
+    const { group } = this
+    return attempt(t('groups.keepDeadLetters'), async () => {
+      const topic = await keepDeadLetters(group)
+      if (group === this.group) this.topic = topic
     })
-    if (done) this.topic = topic
   }
 }
 customElements.define('tabmq-dead-letters', DeadLetters)

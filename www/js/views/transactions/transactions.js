@@ -10,7 +10,7 @@ import { attempt, toast } from '../../kit/toasts.js'
 import { app } from '../../app.js'
 import { duration, t } from '../../i18n/index.js'
 import { isOpen } from '../../state/transactions.js'
-import { begin, end, isOwn, onOwn } from '../../work/transactions.js'
+import { TIMEOUT_MS, begin, end, isOwn, onOwn } from '../../work/transactions.js'
 import { commandsOf } from '../../commands/index.js'
 import { lastKnown, lasting } from '../last-known.js'
 import '../../kit/table.js'
@@ -74,7 +74,7 @@ class Transactions extends View {
       <tabmq-hanging></tabmq-hanging>
       <section class="panel">
         <h2>${t('transactions.try')}</h2>
-        <p class="hint">${t('transactions.tryHint')}</p>
+        <p class="hint">${t('transactions.tryHint', { took: duration(TIMEOUT_MS) })}</p>
         ${termLine('transaction', 'coordinator', 'lastStableOffset', 'exactlyOnce')} ${this.#try()}
       </section>`
   }
@@ -177,6 +177,7 @@ function places(partitions) {
 
 /** @param {Row} row */
 function actions({ id, state }) {
+  if (state !== 'Ongoing') return ''
   if (isOwn(id))
     return html`<div class="row-actions">
       <button type="button" class="small" data-do="commit" @click=${() => finish(id, true)}>
@@ -186,7 +187,6 @@ function actions({ id, state }) {
         ${t('transactions.abort')}
       </button>
     </div>`
-  if (state !== 'Ongoing') return ''
   return html`<div class="row-actions">
     <button
       type="button"
