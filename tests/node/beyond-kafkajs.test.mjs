@@ -221,6 +221,7 @@ for (const kind of /** @type {const} */ (['consumer', 'shareConsumer']))
     const kafka = cluster.kafka({ logLevel: logLevel.NOTHING })
     await sendTo(kafka.producer(), 'tasks', 'a', 'b', 'c')
     const groupId = 'workers'
+    /** @type {any} */
     const consumer = kind === 'consumer' ? kafka.consumer({ groupId }) : kafka.shareConsumer({ groupId, maxRecords: 3 })
     await consumer.subscribe({ topics: ['tasks'], fromBeginning: true })
     let [begun, hasEnded] = [0, false]
