@@ -198,7 +198,7 @@ pub struct Net {
     metadata_version: u64,
     wanted: SortedSet<TopicName>,
     allow_create: bool,
-    /// The last request for metadata left out topics that are not missing.
+    /// True if the last request for metadata named only some of the wanted topics.
     asked_in_part: bool,
     /// Topics that a call needs and the metadata lacks. A request for metadata creates topics only if this is not
     /// empty. Otherwise a client that is merely open would bring deleted topics back.

@@ -188,7 +188,7 @@ pub enum AdminCall {
         /// Why, in plain words: the coordinator tells it of the rebalance (KIP-800).
         reason: String,
     },
-    /// The same for one member of a share group: sends its last heartbeat. LeaveGroup is not for share groups.
+    /// Take a member out of a share group, by sending its last heartbeat. Share groups have no LeaveGroup.
     RemoveShareMember {
         /// The group.
         group: String,
