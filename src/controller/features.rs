@@ -50,11 +50,18 @@ const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
 impl Controller {
-    /// The records with a new cluster's feature levels. An older cluster keeps its levels until UpdateFeatures changes
-    /// them.
+    /// Gives each feature that never had a level its highest one: all features in a new cluster, and the newer ones in a
+    /// cluster of an older build. Kafka leaves that to an operator, who knows when all brokers are upgraded; here they
+    /// always have the same build.
     pub(super) fn begin_features(&mut self, decision: &mut Decision) {
+        // These two came together. So a cluster with a metadata version only has turned the other one off, and an older
+        // build has left that out of a snapshot.
+        let had_elr = self.image.feature(METADATA_VERSION) > 0;
         for Feature { name, max, .. } in FEATURES {
-            self.decide(MetadataRecord::FeatureLevel { name: name.to_owned(), level: max }, decision);
+            let was_set = self.image.has_feature_level(name) || (name == ELR_FEATURE && had_elr);
+            if !was_set {
+                self.decide(MetadataRecord::FeatureLevel { name: name.to_owned(), level: max }, decision);
+            }
         }
     }
 

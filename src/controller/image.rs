@@ -64,6 +64,8 @@ pub struct MetadataImage {
     ids: SortedMap<TopicName, TopicId>,
     configs: SortedMap<Resource, SortedMap<String, String>>,
     features: SortedMap<String, i16>,
+    /// The features that were set to level 0.
+    disabled_features: SortedSet<String>,
     quotas: SortedMap<QuotaEntity, SortedMap<String, QuotaValue>>,
     next_producer_id: ProducerId,
 }
@@ -115,9 +117,11 @@ impl MetadataImage {
             }
             MetadataRecord::FeatureLevel { name, level: 0 } => {
                 self.features.remove(name);
+                self.disabled_features.insert(name.clone());
             }
             MetadataRecord::FeatureLevel { name, level } => {
                 self.features.insert(name.clone(), *level);
+                self.disabled_features.remove(name);
             }
             MetadataRecord::RemoveTopic { id } => {
                 if let Some(topic) = self.topics.remove(id) {
@@ -235,6 +239,16 @@ impl MetadataImage {
     /// The features in force, by name.
     pub fn features(&self) -> &SortedMap<String, i16> {
         &self.features
+    }
+
+    /// The features that were set to level 0.
+    pub(super) fn disabled_features(&self) -> &SortedSet<String> {
+        &self.disabled_features
+    }
+
+    /// True if a feature was ever given a level, even 0.
+    pub(super) fn has_feature_level(&self, name: &str) -> bool {
+        self.features.contains_key(name) || self.disabled_features.contains(name)
     }
 
     /// A feature's level; 0 if it is off.

@@ -68,7 +68,7 @@ pub struct Controller {
     image: MetadataImage,
     sessions: SortedMap<BrokerId, Session>,
     balance_at: Option<Instant>,
-    /// True for a new cluster without any earlier decision.
+    /// True from the activation until every feature has a level.
     begins: bool,
     /// True while topics have not yet followed a change of the broker configs that they inherit.
     follows_configs: bool,
@@ -101,9 +101,9 @@ impl Controller {
             .filter(|(_, broker)| !broker.fenced)
             .map(|(id, _)| (id, Session { ends_at: now + timeout, heard: false }))
             .collect();
-        self.begins = image.is_empty();
+        self.begins = true;
         // The previous controller may have ended after it changed configs, but before it applied them to the topics.
-        self.follows_configs = !self.begins;
+        self.follows_configs = !image.is_empty();
         self.image = image;
         self.balance_at = self.config.auto_leader_rebalance_enable().then(|| now + self.balance_interval());
     }

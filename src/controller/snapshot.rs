@@ -16,7 +16,8 @@ impl MetadataImage {
             let (name, level) = (name.clone(), *level);
             MetadataRecord::FeatureLevel { name, level }
         };
-        let mut records: Vec<MetadataRecord> = self.features().iter().map(feature).collect();
+        let disabled = self.disabled_features().iter().map(|name| (name, &0));
+        let mut records: Vec<MetadataRecord> = self.features().iter().chain(disabled).map(feature).collect();
         for (id, broker) in self.brokers() {
             let BrokerRegistration { incarnation, epoch, host, port, rack, fenced, in_controlled_shutdown } =
                 broker.clone();

@@ -43,7 +43,7 @@ impl Bench {
 }
 
 #[test]
-fn a_new_cluster_begins_with_all_features_and_an_older_one_without() {
+fn a_new_cluster_begins_with_all_features() {
     let config = BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]);
     let mut controller = Controller::new(&config, Rng::new(7));
     controller.activate(Instant(5), MetadataImage::default());
@@ -63,9 +63,32 @@ fn a_new_cluster_begins_with_all_features_and_an_older_one_without() {
             ("transaction.version", 2)
         ]
     );
-    let old = Bench::new(1).committed;
-    controller.activate(Instant(5), old);
-    assert_eq!(controller.tick(Instant(5)).records, []);
+}
+
+#[test]
+fn an_older_cluster_gets_the_features_that_it_never_had_and_keeps_those_that_were_turned_off() {
+    let level = |(name, level): &(&str, i16)| MetadataRecord::FeatureLevel {
+        name: (*name).to_owned(),
+        level: *level,
+    };
+    let replayed = |records: Vec<MetadataRecord>| {
+        let mut image = MetadataImage::default();
+        records.iter().for_each(|record| image.replay(record, &mut Changes::default()));
+        image
+    };
+    let raised = |levels: &[(&str, i16)]| {
+        let config = BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]);
+        let mut controller = Controller::new(&config, Rng::new(7));
+        // Through a snapshot, which must remember a level of 0.
+        controller.activate(Instant(5), replayed(replayed(levels.iter().map(level).collect()).records()));
+        controller.tick(Instant(5)).records
+    };
+    let newer = [("group.version", 1), ("share.version", 2), ("transaction.version", 2)];
+    let all: Vec<MetadataRecord> = newer.iter().map(level).collect();
+    assert_eq!(raised(&[(ELR_FEATURE, 1), ("metadata.version", 27)]), all);
+    assert_eq!(raised(&[("metadata.version", 27)]), all);
+    let chosen = [("metadata.version", 27), ("group.version", 0), ("share.version", 1)];
+    assert_eq!(raised(&chosen), [level(&newer[2])]);
 }
 
 #[test]
