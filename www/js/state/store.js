@@ -121,7 +121,10 @@ export class Store {
     /** The source of each fact, and whether it can still report the fact. */
     this.sources = new Sources(this)
     // Events from before the first snapshot go to the timeline only. The snapshot contains their effect.
-    this.#detach = source.subscribe((event) => this.#add(event))
+    /** @type {(event: ClusterEvent) => void} */
+    let hear = (event) => void (event.frequent || this.#tell(event))
+    this.#detach = source.subscribe((event) => hear(event))
+    hear = (event) => this.#add(event)
     this.#take()
     /** The data of the charts. It is recorded during a pause, too. */
     this.history = new History(source)
