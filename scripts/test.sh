@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs all tests, or only the named steps: scripts/test.sh native wasm
 # The steps: fmt clippy native build js node browser bugs wasm. Others run only by name: `unit`, the quick part of `native`, and `bundlers`,
-# `runtimes`, `owners` and `suites`, which take minutes each.
+# `runtimes`, `owners`, `releases` and `suites`, which take minutes each.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
@@ -57,6 +57,8 @@ step_runtimes() {
   for runtime in node@22 node@24 bun 'deno run --allow-all'; do npx --yes $runtime tests/node/any-runtime.mjs; done
 }
 step_owners() { TEN_OWNERS=1 node --test --test-reporter=spec --test-name-pattern='ten owners' tests/browser/tabs.test.mjs; }
+# The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
+step_releases() { node --test --test-reporter=spec tests/releases/builds.test.mjs; }
 # Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
 step_suites() {
   APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/beside-kafka/suites.test.mjs tests/browser/pipe-ui.test.mjs

@@ -163,13 +163,13 @@ async fn put(db: &Rexie, store: &str, key: &JsValue, bytes: &[u8]) {
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
     let key = |base: i64| Array::of2(&log.to_string().into(), &JsValue::from_f64(base as f64));
-    for version in 1..=2 {
+    for version in 1..=3 {
         let name = format!("test/format-{version}");
         let old = database(&name, version).await;
         put(&old, "meta", &"name".into(), b"small").await;
         put(&old, "segments", &key(0), b"row").await;
         put(&old, "chunks", &key(0), &[7; 100_000]).await;
-        if version == 2 {
+        if version >= 2 {
             for (piece, byte) in [(0, 1), (1, 2)] {
                 let key = key(9);
                 key.push(&JsValue::from_f64(piece.into()));
@@ -179,7 +179,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         }
         old.close();
         let mut chunks = vec![Chunk { base: Offset(0), bytes: vec![7; 100_000].into() }];
-        if version == 2 {
+        if version >= 2 {
             chunks.push(Chunk { base: Offset(9), bytes: [vec![1; 50_000], vec![2; 50_000]].concat().into() });
         }
         let db = IndexedDb::open(&name).await.unwrap();
@@ -201,7 +201,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         assert!(execute(&db, read).await == IoResult::Read(chunks), "format {version}");
         db.close();
         let ours = Rexie::builder(&name).build().await.unwrap();
-        assert_eq!(ours.version().unwrap(), 3, "it has our format's number now");
+        assert_eq!(ours.version().unwrap(), 4, "it has our format's number now");
         ours.close();
     }
 }
@@ -229,7 +229,6 @@ async fn a_database_that_was_deleted_under_its_connection_is_not_made_anew() {
     let db = IndexedDb::open(NAME).await.unwrap();
     let op = IoOp::WriteMeta { key: "a".to_owned(), value: Bytes::from_static(b"1"), flush: false };
     assert_eq!(execute(&db, op.clone()).await, IoResult::Done);
-    db.close();
     IndexedDb::delete(NAME).await.unwrap();
     for _ in 0..2 {
         let refused = execute(&db, op.clone()).await;

@@ -46,7 +46,7 @@ export { CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER }
  * and the package's unbundled sources at /sources/. All have the same origin, as in an app that has copied dist/sdk/ into its
  * site.
  * @param {TestContext} t
- * @param {Record<string, string>} [mounts] more of them: URL prefix to folder
+ * @param {Record<string, string | string[]>} [mounts] more of them: URL prefix to folder
  */
 export async function startSite(t, mounts = {}) {
   const site = await serve({

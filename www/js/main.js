@@ -5,7 +5,7 @@ import { applySettings } from './kit/settings.js'
 import { explainWaits } from './kit/waiting.js'
 import { joinLive, openLive } from './source/live.js'
 import { Actions } from './state/actions.js'
-import { FIRST, opening } from './state/clusters.js'
+import { FIRST, isOwn, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
 import { hindranceOfChanges } from './state/hindrances.js'
 import { LiveLedger } from './state/ledger/ledger.js'
@@ -20,6 +20,7 @@ if (!isLab) await shell.clusterNeeded
 const started = performance.now()
 
 const name = option('name') || FIRST
+const storage = isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb'
 
 try {
   app.actions = new Actions()
@@ -31,8 +32,7 @@ try {
         : option('join')
           ? await joinLive(location.href)
           : await openLive({
-              ...(await opening(name)),
-              storage: isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb',
+              ...(await opening(name, storage)),
               takeOver: option('takeOver') === 'yes',
             }),
   )
@@ -49,9 +49,9 @@ try {
   } else makeClients()
   await shell.opened(performance.now() - started)
   document.body.dataset.ready = 'true'
-  // A link with a scenario must not start the demo, and the cluster of a test must not get its topic.
+  // A link with a scenario must not start the demo, and the cluster of a test or of an app must not get its topic.
   const isDemo = option('demo') !== 'off' && !location.hash.includes('scenario=') && !app.source.isFar
-  if (isDemo) await app.demo.begin()
+  if (isDemo && (storage === 'memory' || isOwn(name))) await app.demo.begin()
 } catch (error) {
   console.warn(error)
   shell.failure = { error, cluster: name }

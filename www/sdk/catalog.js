@@ -1,12 +1,14 @@
-// The catalog: the stored list of a cluster's brokers, which can be added and removed. Only the tab that owns the
-// cluster writes it.
-import { deleteDatabase, readCatalog, writeCatalog } from './tabmq.js'
+// The catalog: the stored list of a cluster's brokers, which can be added and removed, and its settings. Only the tab
+// that owns the cluster writes it.
+import { beginOwnership, deleteDatabase, readCatalog, writeCatalog } from './tabmq.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from './errors.js'
 import { within } from './asking.js'
 import { released, withReserve } from './reserve.js'
 
 /** The time for which another tab may keep a database open before its deletion fails, in ms. */
 const DELETE_WAIT_MS = 10000
+/** Version 1 has no settings. */
+const VERSION = 2
 
 /**
  * @typedef {Object} Stored
@@ -17,7 +19,10 @@ const DELETE_WAIT_MS = 10000
  * @property {number} created the number of brokers when the cluster was created
  * @property {number} next the lowest id that no broker has ever had
  * @property {number[]} gone brokers that have left, whose databases are still to be deleted
+ * @property {Settings | null} settings null if no program has opened the cluster since they are stored
  */
+
+/** @typedef {import('./settings.js').Settings} Settings */
 
 export class Catalog {
   #name
@@ -35,12 +40,8 @@ export class Catalog {
 
   /** Reads the catalog. A new cluster gets the requested number of brokers. @param {number | undefined} asked */
   async open(asked) {
-    const stored = this.#epoch === null ? undefined : await readCatalog(`tabmq/${this.#name}`).catch(storageRefused)
-    if (!stored) return this.#save(newCluster(asked ?? 1))
-    const catalog = JSON.parse(stored)
-    catalog.created ??= catalog.brokers.length
-    catalog.next ??= Math.max(...catalog.brokers) + 1
-    catalog.gone ??= []
+    const catalog = this.#epoch === null ? null : ((await read(this.#name)) ?? (await rebuilt(this.#name)))
+    if (!catalog) return this.#save(newCluster(Array.from({ length: asked ?? 1 }, (_, index) => index + 1)))
     checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
     this.#stored = catalog
     // A database that can't be deleted now is deleted when the cluster is opened again.
@@ -58,6 +59,39 @@ export class Catalog {
   }
   get created() {
     return this.#stored.created
+  }
+
+  get settings() {
+    return this.#stored.settings
+  }
+
+  /** Stores the settings, if they have changed. @param {Settings} settings */
+  async keep(settings) {
+    if (JSON.stringify(settings) !== JSON.stringify(this.settings)) await this.#save({ ...this.#stored, settings })
+  }
+
+  /**
+   * Calls `deleted` when a script of this origin deletes the catalog, until the signal is aborted. The brokers would
+   * not notice, and would go on with a cluster that can't be opened again.
+   * @param {() => void} deleted @param {AbortSignal} signal
+   */
+  watch(deleted, signal) {
+    if (this.#epoch === null) return
+    const request = indexedDB.open(`tabmq/${this.#name}`)
+    request.onupgradeneeded = () => {
+      request.transaction?.abort()
+      if (!signal.aborted) deleted()
+    }
+    request.onerror = (event) => event.preventDefault()
+    request.onsuccess = () => {
+      const database = request.result
+      if (signal.aborted) return database.close()
+      signal.addEventListener('abort', () => database.close())
+      database.onversionchange = ({ newVersion }) => {
+        database.close()
+        if (newVersion === null) deleted()
+      }
+    }
   }
 
   /** The name of a broker's database; null for a cluster in memory. @param {number} id */
@@ -105,14 +139,67 @@ export class Catalog {
   }
 }
 
+/**
+ * The number of a new ownership. A catalog that this version can't read is refused before anything is written.
+ * @param {string} name @returns {Promise<number>}
+ */
+export async function nextEpoch(name) {
+  await read(name)
+  return withReserve(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
+}
+
+/** The stored catalog in the current version; null if there is none. @param {string} name @returns {Promise<Stored | null>} */
+async function read(name) {
+  const text = await withReserve(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused)
+  if (!text) return null
+  const catalog = parsed(text)
+  if (catalog?.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
+  if (!(catalog?.version >= 1) || !Array.isArray(catalog.brokers) || !Array.isArray(catalog.voters))
+    throw new TabmqStartError(`The list of the brokers of cluster '${name}' is damaged. Its data stays as it is.`)
+  const { brokers } = catalog
+  const added = { created: brokers.length, next: Math.max(...brokers) + 1, gone: [], settings: null }
+  return { ...added, ...catalog, version: VERSION }
+}
+
+/**
+ * A catalog for brokers whose databases have outlived theirs; null if there are none. A new cluster with other brokers
+ * would find their data, and could not form a quorum.
+ * @param {string} name
+ */
+async function rebuilt(name) {
+  const prefix = `tabmq/${name}/`
+  const databases = (await indexedDB.databases?.().catch(() => [])) ?? []
+  const ids = databases.map(({ name = '' }) => (name.startsWith(prefix) ? Number(name.slice(prefix.length)) : NaN))
+  const brokers = ids.filter(Number.isInteger).sort((a, b) => a - b)
+  return brokers.length > 0 ? newCluster(brokers) : null
+}
+
+/** @param {string} text */
+function parsed(text) {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
+  }
+}
+
+/** @param {string} detail @param {unknown} [cause] */
+function newer(detail, cause) {
+  return new TabmqStartError(
+    `The cluster was written by a newer version of tabmq, and stays as it is. Reload the page, or update tabmq: ${detail}`,
+    { cause },
+  )
+}
+
 /** @param {string} name @param {number} id */
 const databaseOf = (name, id) => `tabmq/${name}/${id}`
 
-/** @param {number} count @returns {Stored} */
-function newCluster(count) {
-  const brokers = Array.from({ length: count }, (_, index) => index + 1)
+/** @param {number[]} brokers @returns {Stored} */
+function newCluster(brokers) {
+  const [count, next] = [brokers.length, Math.max(...brokers) + 1]
   const voters = brokers.slice(0, count >= 5 ? 5 : count >= 3 ? 3 : 1)
-  return { version: 1, clusterId: randomClusterId(), brokers, voters, created: count, next: count + 1, gone: [] }
+  const clusterId = randomClusterId()
+  return { version: VERSION, clusterId, brokers, voters, created: count, next, gone: [], settings: null }
 }
 
 /**
@@ -131,8 +218,7 @@ export function checkBrokers(name, asked, count, created) {
 
 /** Deletes all data of a cluster that is open nowhere. @param {string} name */
 export async function deleteData(name) {
-  const stored = await readCatalog(`tabmq/${name}`).catch(storageRefused)
-  const { brokers = [], gone = [] } = stored ? JSON.parse(stored) : {}
+  const { brokers = [], gone = [] } = (await read(name)) ?? (await rebuilt(name)) ?? {}
   for (const database of [...[...brokers, ...gone].map((id) => `tabmq/${name}/${id}`), `tabmq/${name}`]) {
     await deleted(database, `'${name}'`)
   }
@@ -152,7 +238,8 @@ function deleted(database, whose) {
 }
 
 /** @param {any} error @returns {never} */
-export function storageRefused(error) {
+function storageRefused(error) {
+  if (/written by a newer version/.test(error?.message)) throw newer(error.message, error)
   throw new TabmqStartError(
     `The browser refuses storage (private mode, or no space left): ${error?.message ?? error}`,
     { cause: error },

@@ -12,6 +12,8 @@ import { Kafka } from './kafka.js'
 import { wholeOf } from './options.js'
 import { listen, startWorker } from './platform.js'
 import { pulseOf } from './pulse.js'
+import { settle } from './settings.js'
+import { MESSAGES_VERSION, otherScript } from './versions.js'
 import { checkQuorumWithout, leaveQuorum } from './voters.js'
 
 export const READY_WAIT_MS = 30000
@@ -38,6 +40,7 @@ export class Cluster {
   #options
   /** @type {WebAssembly.Module} */ #module
   #catalog
+  /** The settings with which the brokers start. @type {import('./settings.js').Settings} */ #settings
   /**
    * @type {number | null} The number of this ownership, which storage checks before each write; null for a cluster in
    *   memory.
@@ -109,11 +112,16 @@ export class Cluster {
    */
   async open() {
     await this.#catalog.open(this.#options.brokers)
+    this.#catalog.watch(this.#dataDeleted, this.#closing.signal)
+    const { settings, store } = settle(this.#catalog.settings, this.#options)
+    this.#settings = settings
     await within(
       READY_WAIT_MS,
       this.#startAll(),
       () => new TabmqStartError(`The storage or a worker was not ready within ${READY_WAIT_MS / 1000} s`),
     )
+    // Not earlier: a config that the brokers refuse must not be stored.
+    if (store) await this.#catalog.keep(settings)
     const later = [...this.#unanswered]
     await this.#until(
       READY_WAIT_MS,
@@ -159,9 +167,14 @@ export class Cluster {
     return this.#catalog.created
   }
 
+  /** The stored settings; null if there are none. */
+  get settings() {
+    return this.#catalog.settings
+  }
+
   /** @param {number} id */
   #brokerConfig(id) {
-    const { profile, config } = this.#options
+    const { profile, config } = this.#settings
     const brokers = this.#catalog.brokers.length
     const replication = String(Math.min(3, brokers))
     const inSync = String(Math.min(2, brokers))
@@ -237,6 +250,8 @@ export class Cluster {
       }
       worker.onmessage = ({ data: message }) => {
         /** @type {import('./messages.js').FromBroker} */ const data = message
+        if ((data.type === 'ready' || data.type === 'failed') && data.version !== MESSAGES_VERSION)
+          return failed(otherScript('worker.js'))
         switch (data.type) {
           case 'ready':
             clearTimeout(deadline)
@@ -266,7 +281,8 @@ export class Cluster {
             break
         }
       }
-      worker.postMessage({ type: 'open', module: this.#module, config: this.#brokerConfig(id), pulse: this.pulse })
+      const config = this.#brokerConfig(id)
+      worker.postMessage({ type: 'open', version: MESSAGES_VERSION, module: this.#module, config, pulse: this.pulse })
     })
     if (this.#ports.length > 0) worker.postMessage({ type: 'advertise', ports: this.#ports })
     for (const [other, peer] of this.#workers) {

@@ -160,7 +160,9 @@ export class TabmqListenError extends KafkaJSNonRetriableError {
 export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {
   /** @param {string} name */
   constructor(name) {
-    super(`The browser has deleted the data of cluster '${name}' while it was open: its site data was cleared`)
+    super(
+      `The browser has deleted the data of cluster '${name}' while it was open: its site data was cleared, or a script has deleted its databases`,
+    )
   }
 }
 

@@ -5,6 +5,7 @@ import { hostOf } from './hosts.js'
 import { COMMANDS } from './joined.js'
 import { hubFor } from './scripts.js'
 import { meet } from './search.js'
+import { TAB_VERSION } from './versions.js'
 
 /** How many meeting ids are remembered. A tab asks repeatedly, and each meeting is attended once. */
 const MEETINGS_MAX = 100
@@ -16,7 +17,7 @@ export class Guests {
   #presence
   #cluster
   #feed
-  #welcome
+  #epoch
   #hubUrl
   #commands
   #departed
@@ -31,16 +32,16 @@ export class Guests {
 
   /**
    * @param {{ presence: Pick<import('./presence.js').Presence, 'id' | 'say' | 'gone'>, cluster: import('./cluster.js').Cluster,
-   *   feed: import('./feed.js').Feed, welcome: { epoch: number, settings: any }, hubUrl: string | URL | undefined,
+   *   feed: import('./feed.js').Feed, epoch: number, hubUrl: string | URL | undefined,
    *   commands: Record<string, (...args: any[]) => any>, departed: (host: string) => void }} parts departed: called
    *   with
    *   the host of each tab or worker that has ended
    */
-  constructor({ presence, cluster, feed, welcome, hubUrl, commands, departed }) {
+  constructor({ presence, cluster, feed, epoch, hubUrl, commands, departed }) {
     this.#presence = presence
     this.#cluster = cluster
     this.#feed = feed
-    this.#welcome = welcome
+    this.#epoch = epoch
     this.#hubUrl = hubUrl
     this.#commands = commands
     this.#departed = departed
@@ -79,7 +80,8 @@ export class Guests {
     link.tab.postMessage({
       type: 'welcome',
       tab: this.#presence.id,
-      ...this.#welcome,
+      version: TAB_VERSION,
+      epoch: this.#epoch,
       known: this.#feed.snapshot(),
       reach: this.#cluster.reach(),
     })
@@ -156,7 +158,8 @@ export class Guests {
 
   /** Tells the joined tabs that all brokers are running. */
   ready() {
-    this.#ready = { type: 'ready', created: this.#cluster.created, pulse: this.#cluster.pulse }
+    const { created, pulse, settings } = this.#cluster
+    this.#ready = { type: 'ready', created, pulse, settings }
     for (const { tab } of this.#links.values()) tab.postMessage(this.#ready)
   }
 

@@ -17,6 +17,12 @@ export type * from './events.js'
 /** A browser's MessagePort, or Node's. */
 type Port = InstanceType<typeof MessagePort>
 
+/** The rules of a cluster, which are stored with its data. */
+export interface ClusterSettings {
+  profile: 'lab' | 'kafka'
+  config: Record<string, string>
+}
+
 export interface ClusterOptions {
   /** The same name opens the same data again. Default 'default'. */
   name?: string
@@ -28,7 +34,7 @@ export interface ClusterOptions {
   brokers?: number
   /**
    * 'kafka' (default): Kafka's defaults. 'lab': short timeouts, so that people can watch sessions end and leaders
-   * change.
+   * change. Without it, an existing cluster keeps its profile.
    */
   profile?: 'lab' | 'kafka'
   /**
@@ -39,14 +45,22 @@ export interface ClusterOptions {
   /**
    * Broker configs, with Kafka's names. As in Kafka, a new topic has one replica, and can't be used while that broker
    * is down: `{ 'default.replication.factor': 3 }` gives it three.
+   *
+   * They are stored with the cluster. An existing cluster keeps those that are not named here; `null` removes one.
    */
-  config?: Record<string, string | number | boolean>
+  config?: Record<string, string | number | boolean | null>
+  /**
+   * For a program that opens the clusters of other programs: a profile and configs that count only if the cluster has
+   * no stored settings, because it is new or from version 0.2.0. With `store: false` they count until it is closed.
+   */
+  defaults?: Pick<ClusterOptions, 'profile' | 'config'> & { store?: boolean }
   /**
    * What happens if several tabs open the cluster.
    *
    * 'shared' (default): all tabs use the same brokers. The first tab is the owner: the brokers are its workers, with
    * its `profile` and `config`. If it closes, crashes or stops responding, another tab becomes the owner and starts the
-   * brokers from storage. Producers and consumers in all tabs reconnect and continue.
+   * brokers from storage. Producers and consumers in all tabs reconnect and continue. A tab with another version of
+   * tabmq gets a TabmqClusterInUseError that says which tab to reload.
    *
    * 'exclusive': only one tab can open the cluster. The others get a TabmqClusterInUseError.
    *
@@ -145,6 +159,8 @@ export interface Cluster extends AsyncDisposable {
    * (KafkaJSConnectionError, retriable).
    */
   readonly role: 'opening' | 'owner' | 'joined' | 'waiting' | 'closed'
+  /** The stored profile and configs. Null only while the cluster runs on `defaults` that are not stored. */
+  readonly settings: ClusterSettings | null
   /**
    * Aborted when the cluster is closed in this tab, by `close`, or by `destroy` in any tab. All pending and later calls
    * of its clients then reject with KafkaJSNonRetriableError.
@@ -1618,7 +1634,7 @@ export class TabmqListenError extends KafkaJSNonRetriableError {
   readonly code: string | undefined
 }
 /**
- * The browser deleted the cluster's data while it was open, because the site data was cleared. The cluster is then
+ * The browser deleted the cluster's data while it was open, because the site data was cleared or a script asked it to. The cluster is then
  * closed, and this error is the reason of `closed` and of later calls.
  */
 export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {}

@@ -24,6 +24,8 @@ export const COMMANDS = Object.freeze({
   destroy: 60000,
 })
 
+/** @typedef {import('./messages.js').FromOwner} FromOwner */
+
 export class Joined {
   #port
   /** @type {import('./messages.js').To<import('./messages.js').ToOwner>} */ #owner
@@ -42,10 +44,13 @@ export class Joined {
   #left = new AbortController()
   /** The owner's tab; null before its first message. @type {string | null} */
   owner = null
+  /** The cluster's stored settings, once its brokers run. @type {import('./settings.js').Settings | null} */
+  settings = null
 
   /**
    * @param {{ port: MessagePort, feed: import('./feed.js').Feed, presence: Pick<import('./presence.js').Presence, 'gone'>,
-   *   welcomed: (welcome: { epoch: number, settings: any, known: any }) => boolean, ready: (created: number) => void,
+   *   welcomed: (welcome: Extract<FromOwner, { type: 'welcome' }>) => boolean,
+   *   ready: (ready: Extract<FromOwner, { type: 'ready' }>) => void,
    *   ended: (reason: string) => void, mayPause?: boolean }} parts welcomed: returns false if this tab knows a newer
    *   owner; mayPause: an owner that does not answer is waited for, because no other can take its place
    */
@@ -80,7 +85,8 @@ export class Joined {
         break
       case 'ready':
         if (message.pulse) this.#pulse = new Pulse(message.pulse, this.#ping, () => this.#noPulse())
-        this.#on.ready(message.created)
+        this.settings = message.settings ?? null
+        this.#on.ready(message)
         break
       case 'result':
         this.#calls.get(message.id)?.(message)

@@ -9,6 +9,7 @@ import { KafkaJSNonRetriableError } from './errors.js'
 import { Kafka } from './kafka.js'
 import { useModule } from './module.js'
 import { closingForMany } from './platform.js'
+import { MESSAGES_VERSION, otherScript } from './versions.js'
 
 /**
  * The page's end.
@@ -44,7 +45,7 @@ export function lend({ end: cluster, module, connect, ended }) {
       closed()
     }
   }
-  worker.postMessage({ type: 'hello', module, servers: cluster.bootstrapServers() })
+  worker.postMessage({ type: 'hello', version: MESSAGES_VERSION, module, servers: cluster.bootstrapServers() })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
   const over = () => worker.postMessage({ type: 'over', reason: cluster.closed.reason.message })
   if (cluster.closed.aborted) over()
@@ -74,8 +75,8 @@ export async function clientOf(port) {
   const closing = closingForMany()
   /** @type {import('./messages.js').To<import('./messages.js').ToLender>} */ const lender = port
   let next = 0
-  /** @type {{ module: WebAssembly.Module, servers: string[] }} */
-  const { module, servers } = await new Promise((resolve) => {
+  /** @type {{ version: number, module: WebAssembly.Module, servers: string[] }} */
+  const { version, module, servers } = await new Promise((resolve) => {
     port.onmessage = ({ data }) => {
       /** @type {import('./messages.js').FromLender} */ const message = data
       switch (message.type) {
@@ -94,6 +95,7 @@ export async function clientOf(port) {
       }
     }
   })
+  if (version !== MESSAGES_VERSION) throw new KafkaJSNonRetriableError(otherScript('This worker'))
   await useModule(module)
   /** @type {import('./kafka.js').ClusterEnd} */
   const cluster = {

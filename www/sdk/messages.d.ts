@@ -1,5 +1,5 @@
 // The messages between the page that owns a cluster, its brokers' workers, the tabs that joined, and workers with a
-// lent client. If a message transfers a port, the port is `ports[0]`.
+// lent client. If a message transfers a port, the port is `ports[0]`. For `version` see versions.js.
 
 /** The sending end of a port or worker, for messages of one table. */
 export interface To<Message> {
@@ -8,7 +8,7 @@ export interface To<Message> {
 
 /** From the owner's page to a broker's worker. Before the worker's `ready`, only `open` is sent. */
 export type ToBroker =
-  | { type: 'open'; module: WebAssembly.Module; config: object; pulse: string | null }
+  | { type: 'open'; version: number; module: WebAssembly.Module; config: object; pulse: string | null }
   /** With a port. The peer has the other end. */
   | { type: 'connectPeer'; broker: number }
   | { type: 'disconnectPeer'; broker: number }
@@ -33,8 +33,8 @@ export type ToBroker =
 export type FromBroker =
   /** The worker's script runs: see scripts.js. */
   | { type: 'loaded' }
-  | { type: 'ready' }
-  | { type: 'failed'; reason: string }
+  | { type: 'ready'; version: number }
+  | { type: 'failed'; version: number; reason: string }
   /** `fenced`: storage reported that another tab owns the cluster. `dataDeleted`: the cluster's data was deleted. */
   | { type: 'crashed'; reason: string; fenced?: boolean; dataDeleted?: boolean }
   | { type: 'stopped' }
@@ -66,9 +66,9 @@ export type ToOwner =
 
 /** From the owner to a tab that joined. */
 export type FromOwner =
-  | { type: 'welcome'; tab: string; epoch: number; settings: any; known: any; reach: Reach }
+  | { type: 'welcome'; version: string; tab: string; epoch: number; known: any; reach: Reach }
   /** All brokers are running. `created`: the number of brokers when the cluster was created. */
-  | { type: 'ready'; created: number; pulse: string | null }
+  | { type: 'ready'; created: number; pulse: string | null; settings: import('./settings.js').Settings | null }
   | { type: 'events'; events: any[]; memory: Map<number, number>; reach: Reach }
   | { type: 'result'; id: number; value?: any; error?: any }
   | { type: 'pong' }
@@ -82,7 +82,7 @@ export type ToLender =
 
 /** From the page to the worker that it has lent a client. */
 export type FromLender =
-  | { type: 'hello'; module: WebAssembly.Module; servers: string[] }
+  | { type: 'hello'; version: number; module: WebAssembly.Module; servers: string[] }
   /** The connection was refused, or its broker is gone. */
   | { type: 'closed'; id: number }
   /** A group has begun to rebalance. */

@@ -1,6 +1,7 @@
 // A model of the cluster, built from events alone. The page draws it without asking the brokers.
 
 export { released } from './reserve.js'
+export { DATABASE_VERSION } from './versions.js'
 
 /**
  * @typedef {{ id: number, state: 'starting'|'running'|'stopping'|'stopped'|'crashed',

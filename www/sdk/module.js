@@ -1,6 +1,6 @@
 // Loads the wasm module, compiles it once per page, and initialises the glue code with it.
 import init from './tabmq.js'
-import { KafkaJSNonRetriableError } from './errors.js'
+import { KafkaJSNonRetriableError, TabmqStartError } from './errors.js'
 import { compile } from './platform.js'
 
 /** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
@@ -23,7 +23,11 @@ export async function openModule(wasmUrl) {
 
 /** Passes a module that another thread compiled to the glue code. @param {WebAssembly.Module} module */
 export async function useModule(module) {
-  await init({ module_or_path: module })
+  await init({ module_or_path: module }).catch((error) => {
+    if (!(error instanceof WebAssembly.LinkError)) throw error
+    const files = 'tabmq_bg.wasm could not be loaded, because it has another version of tabmq than this script'
+    throw new TabmqStartError(`${files}: use the files of one version, and reload the page`, { cause: error })
+  })
   isThere = true
   return module
 }

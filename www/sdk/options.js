@@ -1,5 +1,6 @@
 // Checks options, all of them in this file. The error for an unknown or invalid option names it.
 import { TabmqOptionError } from './errors.js'
+import { configTexts, settle } from './settings.js'
 
 /**
  * The rule for an option: its default, its check, and its description for the error.
@@ -130,9 +131,18 @@ export function checkGroupId(groupId) {
 /** @param {any} value */
 const isUrl = (value) => value === undefined || typeof value === 'string' || value instanceof URL
 /** @type {Rule<string | URL | undefined>} */ const url = { check: isUrl, want: 'a URL' }
+/** @type {Rule<'kafka' | 'lab' | undefined>} */
+const profile = { check: (v) => v === undefined || v === 'lab' || v === 'kafka', want: "'lab' or 'kafka'" }
+/** @type {Rule<Record<string, unknown>>} */
+const config = {
+  default: {},
+  check: (v) => v !== null && typeof v === 'object',
+  want: "an object of broker configs by Kafka's names",
+}
 
 /**
- * @type {{ name: Rule<string>, brokers: Rule<number | undefined>, profile: Rule<'kafka' | 'lab'>,
+ * @type {{ name: Rule<string>, brokers: Rule<number | undefined>, profile: typeof profile,
+ *   defaults: Rule<object | undefined>,
  *   storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' | 'exclusive'>,
  *   wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
  *   hubUrl: Rule<string | URL | undefined> }}
@@ -144,13 +154,10 @@ const CLUSTER = {
     want: '1 to 100 letters, digits, dots, dashes or underscores',
   },
   brokers: whole(1, 9),
-  profile: { default: 'kafka', check: (v) => v === 'lab' || v === 'kafka', want: "'lab' or 'kafka'" },
+  profile,
   storage: anything,
-  config: {
-    default: {},
-    check: (v) => v !== null && typeof v === 'object',
-    want: "an object of broker configs by Kafka's names",
-  },
+  config,
+  defaults: { check: (v) => v === undefined || typeof v === 'object', want: 'an object with profile and config' },
   wait: by(flag, false),
   tabs: { default: 'shared', check: (v) => v === 'shared' || v === 'exclusive', want: "'shared' or 'exclusive'" },
   takeOver: by(flag, false),
@@ -187,6 +194,13 @@ export function check(given, table) {
 /** @param {any} given @param {Rule<'indexeddb' | 'memory'>} storage the platform's */
 export function checkOptions(given, storage) {
   const options = check(given, { ...CLUSTER, storage })
-  const config = Object.fromEntries(Object.entries(options.config).map(([name, value]) => [name, String(value)]))
-  return { ...options, config }
+  return { ...options, config: configTexts(options.config), defaults: checkDefaults(options.defaults) }
+}
+
+/** @param {object | undefined} given @returns {import('./settings.js').Asked['defaults']} */
+function checkDefaults(given) {
+  if (!given) return undefined
+  const checked = check(given, { profile, config, store: by(flag, true) })
+  const { settings } = settle(null, { profile: checked.profile, config: configTexts(checked.config) })
+  return { ...settings, store: checked.store }
 }

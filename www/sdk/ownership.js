@@ -14,9 +14,8 @@
 //
 // An owner that has lost the cluster without noticing (because it was frozen, or because its worker outlives the page)
 // can't write: see `beginOwnership`.
-import { beginOwnership } from './tabmq.js'
 import { within } from './asking.js'
-import { checkBrokers, deleteData, storageRefused } from './catalog.js'
+import { checkBrokers, deleteData, nextEpoch } from './catalog.js'
 import { Cluster, READY_WAIT_MS } from './cluster.js'
 import { refused } from './connections.js'
 import { Departed } from './departed.js'
@@ -33,8 +32,9 @@ import { Joined } from './joined.js'
 import { openModule } from './module.js'
 import { checkPlatform, closedHere, closingForMany } from './platform.js'
 import { Presence } from './presence.js'
-import { withReserve } from './reserve.js'
 import { Search } from './search.js'
+import { UNCHANGED } from './settings.js'
+import { RELOAD_BOTH, RELOAD_OTHER, TAB_VERSION } from './versions.js'
 import { ALONE, Visitors } from './visitors.js'
 
 /** The time for which a closing tab may keep the lock before the cluster counts as in use, in ms. */
@@ -81,6 +81,8 @@ export class Ownership {
   #closing = closingForMany()
   /** This tab's host, as brokers see it: see hosts.js. */ #host = hostOf(ALONE)
   /** Hosts of workers that have ended. Later owners need them, too. @type {string[]} */ #departed = []
+  /** The cluster's stored settings, as its last owner had them. @type {import('./settings.js').Settings | null} */
+  settings = null
 
   /** @param {any} options checked @param {import('./feed.js').Feed} feed */
   constructor(options, feed) {
@@ -171,7 +173,7 @@ export class Ownership {
         hold &&
         (await within(
           READY_WAIT_MS,
-          withReserve(this.#name, () => beginOwnership(`tabmq/${this.#name}`)).catch(storageRefused),
+          nextEpoch(this.#name),
           () => new TabmqStartError(`Storage has not answered within ${READY_WAIT_MS / 1000} s`),
         ))
       // A tab that was frozen since it got the lock may have lost it. Its ownership number would be the latest all the
@@ -199,6 +201,7 @@ export class Ownership {
       owning.guests = this.#invite(owning.cluster, owning.departed, epoch ?? 0)
       if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, reason: this.#reason })
       await owning.cluster.open()
+      this.#settled(owning.cluster.settings)
       owning.guests?.ready()
       return true
     } catch (error) {
@@ -210,11 +213,20 @@ export class Ownership {
   }
 
   /**
+   * A tab that inherits the cluster continues with the stored settings, whatever it has asked for at its start.
+   * @param {import('./settings.js').Settings | null} settings
+   */
+  #settled(settings) {
+    this.settings = settings
+    if (settings) Object.assign(this.#options, UNCHANGED)
+  }
+
+  /**
    * Lets other tabs join, unless the cluster is exclusive. A cluster in memory is joined only through `ui`.
    * @param {Cluster} cluster @param {Departed} departed @param {number} epoch
    */
   #invite(cluster, departed, epoch) {
-    const { hubUrl, profile, config, tabs } = this.#options
+    const { hubUrl, tabs } = this.#options
     if (tabs === 'exclusive' && this.#owning?.hold) return null
     /** @type {Record<string, (...args: any[]) => any>} */
     const commands = {
@@ -237,8 +249,7 @@ export class Ownership {
       hubUrl,
       commands,
       departed: (host) => departed.add(host),
-      // A tab that inherits the cluster continues with the same settings.
-      welcome: { epoch, settings: { profile, config } },
+      epoch,
     })
     presence.say({ type: 'owner', epoch })
     return guests
@@ -354,10 +365,11 @@ export class Ownership {
       port,
       feed: this.#feed,
       presence: this.#presence,
-      welcomed: ({ epoch, settings, known }) => {
-        if (epoch < this.#epoch) return false
+      welcomed: ({ version, epoch, known }) => {
+        if (version !== TAB_VERSION) this.#turnedAway(RELOAD_OTHER)
+        if (version !== TAB_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
-        Object.assign(this.#options, settings, { brokers: undefined })
+        this.#options.brokers = undefined
         this.#feed.load(known)
         joined.departed(this.#departed)
         if (this.#role === 'opening') return true
@@ -365,7 +377,8 @@ export class Ownership {
         this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: this.#reason })
         return true
       },
-      ready: (created) => {
+      ready: ({ created, settings }) => {
+        this.#settled(settings)
         this.#role = 'joined'
         try {
           if (this.#opening) checkBrokers(this.#name, asked, this.#feed.model.brokers.size, created)
@@ -410,7 +423,7 @@ export class Ownership {
     const owners = await this.#presence.owners()
     // The lock is free, so this tab or another one will get it.
     if (owners === null) return this.#wait()
-    if (owners.length === 0) return this.#turnedAway('its page is of another version, which does not share it')
+    if (owners.length === 0) return this.#turnedAway(RELOAD_OTHER)
     const hold = await this.#take(owner ?? owners[0]).catch(() => null)
     if (hold) this.#inherit(hold)
     else this.#wait()
@@ -458,7 +471,9 @@ export class Ownership {
   #heard(message) {
     switch (message.type) {
       case 'seek':
-        if (this.#owning?.guests) this.#owning.guests.seek(message)
+        if (this.#owning?.guests && message.version !== TAB_VERSION)
+          this.#presence.say({ type: 'refused', to: message.tab, why: RELOAD_BOTH })
+        else if (this.#owning?.guests) this.#owning.guests.seek(message)
         else if (this.#owning?.hold) {
           const exclusive = this.#options.tabs === 'exclusive'
           this.#presence.say(
@@ -469,6 +484,9 @@ export class Ownership {
         }
         break
       case 'met':
+        // An owner from before there were versions lets any tab join.
+        this.#search?.heard(message.version === TAB_VERSION ? message : { type: 'refused', why: RELOAD_OTHER })
+        break
       case 'starting':
       case 'refused':
         this.#search?.heard(message)

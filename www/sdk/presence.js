@@ -6,7 +6,7 @@
 //   tabmq/<name>/take over     held while taking over the owner's lock, so that only one tab does
 //
 // A frozen tab keeps its locks, so heartbeats detect it (heartbeat.js). Tabs that are not connected yet use a
-// BroadcastChannel:
+// BroadcastChannel. Each message also has the tab's `version` (versions.js):
 //
 //   { type: 'seek', tab, meeting, hub }  a tab looks for the owner, and waits for it at this hub under `meeting`
 //   { type: 'met', to, tab }             the owner is on its way to the hub
@@ -15,6 +15,7 @@
 //   { type: 'owner', tab, epoch }        a tab has become the owner
 //   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
 //   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
+import { TAB_VERSION } from './versions.js'
 
 /**
  * A lock that this tab has. `stolen` resolves when another tab has taken it.
@@ -71,7 +72,7 @@ export class Presence {
 
   /** @param {any} message */
   say(message) {
-    this.#channel.postMessage({ ...message, tab: this.id })
+    this.#channel.postMessage({ ...message, tab: this.id, version: TAB_VERSION })
   }
 
   async enter() {

@@ -83,6 +83,11 @@ export class ClusterTab {
     return this.#ownership.role
   }
 
+  /** The profile and the configs that are stored with the cluster. */
+  get settings() {
+    return structuredClone(this.#ownership.settings)
+  }
+
   /** Aborted when the cluster is closed in this tab. */
   get closed() {
     return this.#ownership.closed

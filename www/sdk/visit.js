@@ -29,6 +29,10 @@ export class Visit {
     return this.closed.aborted ? 'closed' : 'joined'
   }
 
+  get settings() {
+    return this.#joined.settings
+  }
+
   /** Aborted when the cluster is gone, or closed in this page. */
   get closed() {
     return this.#closing.signal

@@ -5,6 +5,7 @@ import { standStill } from './freezing.js'
 import { headroom } from './headroom.js'
 import { answerPulse } from './pulse.js'
 import { Reserve } from './reserve.js'
+import { MESSAGES_VERSION, otherScript } from './versions.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
   self.postMessage(message)
@@ -19,14 +20,17 @@ self.onmessage = async ({ data: message, ports }) => {
   switch (data.type) {
     case 'open':
       try {
+        if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js'))
         const wasm = await init({ module_or_path: data.module })
         const { database } = data.config
         if (!database) grow = headroom(wasm)
         host = await BrokerHost.open(data.config, post, database ? new Reserve(database) : undefined)
         if (data.pulse) answerPulse(data.pulse)
-        post({ type: 'ready' })
+        post({ type: 'ready', version: MESSAGES_VERSION })
       } catch (error) {
-        post({ type: 'failed', reason: String(error?.message ?? error) })
+        const isOther = error instanceof WebAssembly.LinkError
+        const reason = isOther ? otherScript('worker.js') : String(error?.message ?? error)
+        post({ type: 'failed', version: MESSAGES_VERSION, reason })
       }
       break
     case 'connectPeer':

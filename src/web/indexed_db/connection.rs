@@ -212,15 +212,10 @@ pub(super) async fn delete_database(name: &str) -> Result<(), IoError> {
 }
 
 fn watched(database: IdbDatabase) -> Open {
-    // Closes the connection if a newer tabmq wants to migrate the database, which would otherwise wait for this one.
-    // Does not close it for a deletion.
+    // A migration by a newer tabmq and a deletion both wait until this connection is closed. A deletion can't be refused:
+    // if it had to wait, it would later delete the records that were acknowledged in the meantime.
     let closing = database.clone();
-    let on_version_change =
-        Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |event: IdbVersionChangeEvent| {
-            if event.new_version().is_some() {
-                closing.close();
-            }
-        });
+    let on_version_change = Closure::<dyn FnMut(IdbVersionChangeEvent)>::new(move |_| closing.close());
     database.set_onversionchange(Some(on_version_change.as_ref().unchecked_ref()));
     Open { database, _on_version_change: on_version_change }
 }

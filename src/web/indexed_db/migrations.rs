@@ -3,7 +3,8 @@
 //!
 //! A database with a newer version is refused and stays unchanged. (Rows and small values have their own versions, see
 //! `log::segment` and `log::producer_state`, because storage does not interpret them. A new version of one of these
-//! also needs a step here, so that older code refuses the database.)
+//! also needs a step here, so that older code refuses the database. `tests/releases/formats` lists what each version
+//! may contain.)
 
 use wasm_bindgen::JsValue;
 use web_sys::{IdbDatabase, IdbTransaction};
@@ -18,7 +19,7 @@ pub const CHUNKS: &str = "chunks";
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.
-const STEPS: [Step; 3] = [to_1, to_2, to_3];
+const STEPS: [Step; 4] = [to_1, to_2, to_3, to_4];
 
 /// The current version.
 pub const VERSION: u32 = STEPS.len() as u32;
@@ -44,5 +45,11 @@ fn to_2(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
 
 /// From here on chunks end with a seal (`log::seal`). Existing chunks have none and can still be read.
 fn to_3(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
+    Ok(())
+}
+
+/// From here on segment rows have version 3, logs may have transactions and share groups, and the catalog has the
+/// cluster's settings. Existing rows can still be read. Some databases of version 3 have such rows, too.
+fn to_4(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }

@@ -21,6 +21,11 @@ export default {
   'shell.ended':
     'npx tabmq has ended, and its cluster with it; or it has disconnected this page, which did not answer while it was asleep.',
   'shell.again': 'Connect again',
+  'shell.noSettings':
+    'An earlier version of tabmq has made this cluster, and has not stored its settings. So retention and compaction are off until its own app opens it.',
+  'shell.adopt': "Use this page's settings",
+  'shell.adoptText':
+    'Retention and compaction start again. Records older than 7 days are deleted, unless their topic has its own retention.',
   'shell.openHere': 'Open it here',
   'shell.waiting': 'The tab that ran the brokers is gone. They start again in this tab or another one.',
   'shell.startingHere': 'The brokers are starting in this tab.',
@@ -67,6 +72,15 @@ export default {
   'start.locks': "Web Locks aren't available at this address. Without them, two tabs could write the same data.",
   'start.locks.1': 'Open the page over https, or at http://localhost.',
   'start.inUse': "Another tab runs the brokers of {cluster}. Two tabs can't write the same data.",
+  'start.otherTab': 'Another tab runs {cluster} with another version of tabmq. Reload the other tab, or close it.',
+  'start.reloaded.text': 'When both tabs have the same version, they share the cluster.',
+  'start.reloaded.do': 'Reload this tab',
+  'start.newer': 'A newer version of tabmq has written {cluster}. This page leaves its data as it is.',
+  'start.older': 'Another program has made {cluster}, with an earlier version of tabmq. Nothing was changed.',
+  'start.upgrade.text': 'All data is kept, but programs with the earlier version cannot open {cluster} afterwards.',
+  'start.upgrade.do': 'Upgrade and open',
+  'start.update.text': 'The browser may have kept an older copy of this page.',
+  'start.update.do': 'Reload',
   'start.files': 'Part of the page could not be loaded, or this browser is too old.',
   'start.files.1':
     'Update the browser, or check the network connection. The page needs WebAssembly and module workers.',
@@ -667,7 +681,7 @@ export default {
   'error.tabSilent': "The tab that runs the cluster did not answer '{name}' within {seconds} s",
   'error.tabGone': 'The tab that ran the cluster is gone ({error}): the call may or may not have taken effect',
   'error.dataDeleted':
-    "The browser has deleted the data of cluster '{name}' while it was open: its site data was cleared",
+    "The browser has deleted the data of cluster '{name}' while it was open: its site data was cleared, or a script has deleted its databases",
 
   'error.file': '{file}, byte {at}: {error}',
   'error.noLog': 'there is no .log file among these files',

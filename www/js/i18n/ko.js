@@ -20,6 +20,11 @@ export default {
   'shell.closed': '다른 탭이 클러스터를 넘겨받아 공유하지 않거나, 클러스터를 삭제했습니다.',
   'shell.ended': 'npx tabmq가 끝나 클러스터도 사라졌거나, 절전 중에 응답하지 않은 이 페이지의 연결이 끊어졌습니다.',
   'shell.again': '다시 연결',
+  'shell.noSettings':
+    '이전 버전의 tabmq가 만든 클러스터여서 설정이 저장되어 있지 않습니다. 원래 앱이 이 클러스터를 열 때까지 보존 기간에 따른 삭제와 압축 정리(compaction)를 하지 않습니다.',
+  'shell.adopt': '이 페이지의 설정 사용',
+  'shell.adoptText':
+    '보존 기간에 따른 삭제와 압축 정리(compaction)를 다시 시작합니다. 토픽에 보존 기간이 따로 없으면 7일이 지난 레코드는 삭제됩니다.',
   'shell.openHere': '여기서 열기',
   'shell.waiting': '브로커를 실행하던 탭이 사라졌습니다. 이 탭이나 다른 탭에서 곧 다시 시작합니다.',
   'shell.startingHere': '이 탭에서 브로커를 시작하는 중입니다.',
@@ -63,6 +68,18 @@ export default {
   'start.locks.1': '페이지를 https 또는 http://localhost 주소로 여세요.',
   'start.inUse':
     '다른 탭에서 {cluster} 클러스터의 브로커를 실행하고 있습니다. 두 탭이 같은 데이터를 동시에 쓸 수는 없습니다.',
+  'start.otherTab':
+    '다른 탭이 버전이 다른 tabmq로 {cluster} 클러스터를 실행하고 있습니다. 그 탭을 새로 고치거나 닫으세요.',
+  'start.reloaded.text': '두 탭의 버전이 같으면 클러스터를 함께 씁니다.',
+  'start.reloaded.do': '이 탭 새로 고침',
+  'start.newer':
+    '더 새로운 버전의 tabmq가 {cluster} 클러스터를 기록했습니다. 이 페이지는 그 데이터를 건드리지 않습니다.',
+  'start.older': '다른 프로그램이 이전 버전의 tabmq로 {cluster} 클러스터를 만들었습니다. 아무것도 바꾸지 않았습니다.',
+  'start.upgrade.text':
+    '데이터는 모두 남지만, 이전 버전을 쓰는 프로그램은 {cluster} 클러스터를 더 이상 열 수 없습니다.',
+  'start.upgrade.do': '업그레이드하고 열기',
+  'start.update.text': '브라우저에 이 페이지의 예전 사본이 남아 있을 수 있습니다.',
+  'start.update.do': '새로 고침',
   'start.files': '페이지의 일부를 불러오지 못했거나, 브라우저가 너무 오래되었습니다.',
   'start.files.1':
     '브라우저를 업데이트하거나 네트워크 연결을 확인하세요. 이 페이지에는 WebAssembly와 모듈 워커가 필요합니다.',
@@ -622,7 +639,8 @@ export default {
   'error.closedHere': '이 탭에서 {name} 클러스터가 닫혔습니다.',
   'error.tabSilent': '클러스터를 실행하는 탭이 {seconds}초 안에 {name} 요청에 응답하지 않았습니다.',
   'error.tabGone': '클러스터를 실행하던 탭이 사라졌습니다({error}). 요청이 처리되었는지 알 수 없습니다.',
-  'error.dataDeleted': '사이트 데이터가 지워지면서, 열려 있던 {name} 클러스터의 데이터도 삭제되었습니다.',
+  'error.dataDeleted':
+    '사이트 데이터가 지워졌거나 스크립트가 데이터베이스를 삭제하여, 열려 있던 {name} 클러스터의 데이터도 삭제되었습니다.',
 
   'error.file': '{file}, {at}바이트: {error}',
   'error.noLog': '.log 파일이 없음',

@@ -4,16 +4,18 @@ import { View } from '../kit/view.js'
 import { confirm } from '../kit/dialog.js'
 import { option } from '../app.js'
 import { explain, t } from '../i18n/index.js'
-import { addressOf, destroy, freeName, known, InUseError } from '../state/clusters.js'
+import { addressOf, allowUpgrade, destroy, freeName, known, InUseError } from '../state/clusters.js'
 
 /**
  * `far`: the page can't join a cluster in Node.
- * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'files'|'address'|'brokers'} Kind
+ * @typedef {'far'|'full'|'frame'|'storage'|'locks'|'inUse'|'otherTab'|'newer'|'older'|'files'|'address'|'brokers'} Kind
  */
 
 /** @param {any} error of createCluster @returns {Kind} */
 export function kindOf({ name, message, option }) {
-  if (name === 'TabmqClusterInUseError') return 'inUse'
+  if (name === 'TabmqClusterInUseError') return /another version/.test(message) ? 'otherTab' : 'inUse'
+  if (name === 'OlderError') return 'older'
+  if (/written by a newer version/.test(message)) return 'newer'
   if (option === 'name') return 'address'
   if (/quota/i.test(message)) return 'full'
   if (/gives this frame no storage/.test(message)) return 'frame'
@@ -39,7 +41,7 @@ class Failure extends View {
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
-      ${kind === 'frame' ? '' : html`<p class="mono said">${explain(this.error)}</p>`}
+      ${kind === 'frame' || kind === 'older' ? '' : html`<p class="mono said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
         ${this.#choices(kind)}
@@ -62,6 +64,12 @@ class Failure extends View {
           this.#choice('again', () => location.reload()),
           another,
         ]
+      case 'otherTab':
+        return [this.#choice('reloaded', () => location.reload(), true), another]
+      case 'newer':
+        return [this.#choice('update', () => location.reload(), true), another]
+      case 'older':
+        return [this.#choice('upgrade', () => this.#upgrade(), true), another]
       case 'full':
         return [
           html`<li>${t('start.full.1')}</li>`,
@@ -113,6 +121,11 @@ class Failure extends View {
     const address = new URL(location.href)
     for (const [name, value] of Object.entries(options)) address.searchParams.set(name, value)
     location.assign(address)
+  }
+
+  #upgrade() {
+    allowUpgrade(this.cluster)
+    location.reload()
   }
 
   async #another() {

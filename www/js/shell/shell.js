@@ -13,6 +13,7 @@ import { embed, isEmbedded } from './embedded.js'
 import './failure.js'
 import { kafkaNote } from './kafka-note.js'
 import './full-storage.js'
+import { settingsNote } from './settings-note.js'
 import { leaveErrors } from '../kit/toasts.js'
 import '../views/condition.js'
 import { lasting } from '../views/last-known.js'
@@ -203,7 +204,7 @@ class Shell extends View {
     return html`${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
     ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
     ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
-    ${this.#elsewhere()}
+    ${this.#elsewhere()} ${settingsNote()}
     ${this.readyMs === null ? '' : html`<tabmq-condition></tabmq-condition><tabmq-full-storage></tabmq-full-storage>`}`
   }
 

@@ -1,6 +1,6 @@
-// The clusters in this browser: lists, opens and deletes them. Their data is in IndexedDB; the profile chosen for a
-// cluster is in localStorage.
-import { released } from '../../sdk/model.js'
+// The clusters in this browser: lists, opens and deletes them. Their data is in IndexedDB; those that this page has
+// made are listed in localStorage.
+import { DATABASE_VERSION, released } from '../../sdk/model.js'
 import { store, stored } from '../kit/settings.js'
 
 export const NAME = /^[A-Za-z0-9._-]{1,100}$/
@@ -9,6 +9,15 @@ export const PROFILES = ['lab', 'kafka']
 /** The cluster of an address without `?name=`. */
 export const FIRST = 'playground'
 const DEFAULTS = { brokers: 3, profile: 'lab' }
+const INT_MAX = 2 ** 31 - 1
+/** For a cluster whose rules only its own program knows: no retention, no compaction, and nothing expires. */
+const DELETE_NOTHING = {
+  'log.retention.check.interval.ms': Number.MAX_SAFE_INTEGER,
+  'log.cleaner.enable': false,
+  'offsets.retention.minutes': INT_MAX,
+  'producer.id.expiration.ms': INT_MAX,
+  'transaction.remove.expired.transaction.cleanup.interval.ms': INT_MAX,
+}
 const DATABASE = /^tabmq\/([A-Za-z0-9._-]{1,100})(?:\/(\d+))?$/
 
 /** @typedef {{ name: string, brokers: number }} Known a cluster in IndexedDB */
@@ -52,24 +61,55 @@ function forget(name) {
   store('clusters', JSON.stringify(others))
 }
 
+/** True for a cluster that this page has made, or has been told to treat so. @param {string} name */
+export const isOwn = (name) => name === FIRST || Object.hasOwn(remembered(), name)
+
+/** Lets a cluster without stored settings have the page's, from its next start on. @param {string} name */
+export const adopt = (name) => remember(name, DEFAULTS)
+
+/** Opening would upgrade another program's cluster, which that program may then be unable to open. */
+export class OlderError extends Error {
+  name = 'OlderError'
+}
+
+/** Allows the page to upgrade a cluster. It is not a part of the address, so that no link can. @param {string} name */
+export const allowUpgrade = (name) => store('upgrade', name)
+
+/** @param {string} name */
+async function isOlder(name) {
+  const databases = await indexedDB.databases()
+  return databases.some((one) => one.name === `tabmq/${name}` && Number(one.version) < DATABASE_VERSION)
+}
+
 /**
- * The options for `createCluster`. The number of brokers is given only for a new cluster.
- * @param {string} name
- * @returns {Promise<{ name: string, brokers: number | undefined, profile: any, config: Record<string, number> }>}
+ * The options for `createCluster`. They change no settings that a cluster has. The number of brokers is given only for
+ * a new cluster.
+ * @param {string} name @param {'indexeddb' | 'memory'} storage
+ * @returns {Promise<import('../../sdk/index.js').ClusterOptions>}
  */
-export async function opening(name) {
+export async function opening(name, storage) {
   const { brokers, profile } = { ...DEFAULTS, ...remembered()[name] }
   const there = (await known()).find((one) => one.name === name)
+  if (storage === 'indexeddb' && !isOwn(name) && NAME.test(name)) {
+    const mayUpgrade = stored('upgrade') === name
+    if (mayUpgrade) store('upgrade', '')
+    else if (there && (await isOlder(name))) throw new OlderError()
+    if (there) return { name, storage, defaults: { config: DELETE_NOTHING, store: false } }
+    adopt(name)
+  }
   const count =
     there?.brokers || (Number.isInteger(brokers) && brokers >= 1 && brokers <= BROKERS_MAX ? brokers : DEFAULTS.brokers)
   return {
     name,
-    brokers: there ? undefined : count,
-    profile: PROFILES.includes(profile) ? profile : DEFAULTS.profile,
-    config: {
-      'default.replication.factor': Math.min(3, count),
-      'min.insync.replicas': count >= 3 ? 2 : 1,
-      'num.partitions': 6,
+    storage,
+    brokers: there && storage === 'indexeddb' ? undefined : count,
+    defaults: {
+      profile: profile === 'kafka' ? 'kafka' : 'lab',
+      config: {
+        'default.replication.factor': Math.min(3, count),
+        'min.insync.replicas': count >= 3 ? 2 : 1,
+        'num.partitions': 6,
+      },
     },
   }
 }

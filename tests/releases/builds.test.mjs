@@ -1,0 +1,39 @@
+// The releases' own builds beside this one, in one browser: `scripts/test.sh releases`.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+import { fromRoot, openChromium } from '../browser/harness.mjs'
+import { RELEASES, inTab, startRelease } from './harness.mjs'
+
+for (const commit of RELEASES)
+  test(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
+    const stdio = ['ignore', 'pipe', 'inherit']
+    const released = execFileSync(fromRoot('scripts/build-release.sh'), [commit], { encoding: 'utf8', stdio }).trim()
+    const site = await startRelease(t, released)
+    const browser = await openChromium(t)
+    const tabOf = async (dist) => {
+      site.deploy(dist)
+      const page = await browser.open(site.blank)
+      await page.evaluate(async () => void (await import('/releases/shop.js')))
+      return page
+    }
+    const old = await tabOf(released)
+    const contents = await inTab(old, 'shop', 'fill')
+    await inTab(old, 'shop', 'open')
+
+    const today = await tabOf(fromRoot('dist'))
+    await assert.rejects(inTab(today, 'shop', 'open'), /reload the other tab/)
+    await old.close()
+    assert.equal(await inTab(today, 'shop', 'open'), 'owner')
+
+    const cached = await tabOf(released)
+    await assert.rejects(inTab(cached, 'shop', 'open'), /reload this tab/)
+    await today.close()
+    const stored = await inTab(cached, 'dump', 'dump')
+    await assert.rejects(inTab(cached, 'shop', 'open'), /newer version of tabmq/)
+    assert.deepEqual(await inTab(cached, 'dump', 'dump'), stored)
+
+    const again = await tabOf(fromRoot('dist'))
+    await inTab(again, 'shop', 'open', { name: 'shop' })
+    assert.deepEqual(await inTab(again, 'shop', 'contents'), contents)
+  })

@@ -1,0 +1,143 @@
+// Names the formats that a dump of databases contains, from their description in the sources and without tabmq's code.
+// A row that is longer or shorter than its version allows is a format of its own.
+
+const METADATA = '1'.padStart(32, '0')
+const SNAPSHOTS = `${METADATA}-1`
+const TOPIC_RECORD = 2
+const bytesOf = (value) => Buffer.from(value.base64, 'base64')
+
+class Reader {
+  at = 0
+  constructor(bytes) {
+    this.bytes = bytes
+  }
+  take(count) {
+    return this.bytes.subarray(this.at, (this.at += count))
+  }
+  int(size) {
+    return this.take(size).readUIntBE(0, size)
+  }
+  unsigned() {
+    let value = 0
+    for (let scale = 1; ; scale *= 128) {
+      const byte = this.int(1)
+      value += (byte & 127) * scale
+      if (byte < 128) return value
+    }
+  }
+  /** A key or a value of a record. */
+  field() {
+    const zigzag = this.unsigned()
+    return zigzag % 2 ? null : this.take(zigzag / 2)
+  }
+  /** A count, and so many entries. */
+  list(size) {
+    this.take(this.int(4) * size)
+  }
+  get rest() {
+    return this.bytes.length - this.at
+  }
+}
+
+/** src/log/segment.rs and producer_state.rs */
+function segmentRow(bytes) {
+  const row = new Reader(bytes)
+  const version = row.int(1)
+  if (version !== 3) return `segment row ${version}`
+  const flags = row.take(61)[4]
+  row.list(12)
+  row.list(16)
+  const producers = new Reader(row.take(row.int(4)))
+  row.list(32)
+  if (producers.rest > 0) {
+    for (let left = producers.int(4); left > 0; left--) producers.take(24 * producers.take(39)[38])
+    producers.list(16)
+  }
+  return flags < 8 && row.rest === 0 && producers.rest === 0 ? 'segment row 3' : 'segment row 3, with other fields'
+}
+
+/** The batches of a chunk (src/log/seal.rs), or of a metadata snapshot. */
+function batchesOf(bytes, isSealed) {
+  const end = isSealed ? bytes.length - 8 - 4 * bytes.readUInt32BE(bytes.length - 8) : bytes.length
+  const batches = []
+  for (let at = 0; at < end; at += batches.at(-1).length)
+    batches.push(bytes.subarray(at, at + 12 + bytes.readUInt32BE(at + 8)))
+  return batches
+}
+
+function* recordsOf(batch) {
+  const records = new Reader(batch.subarray(61))
+  while (records.rest > 0) {
+    const record = new Reader(records.field())
+    record.take(1)
+    record.unsigned()
+    record.unsigned()
+    yield { key: record.field(), value: record.field() }
+  }
+}
+
+function metaValue(key, value) {
+  if (Array.isArray(key)) return `turn of ${key.length} numbers, ${value}`
+  if (value?.base64 === undefined) return `${key}: ${typeof value}`
+  const bytes = bytesOf(value)
+  if (key === 'cluster') {
+    const catalog = JSON.parse(bytes.toString())
+    return `catalog ${catalog.version}: ${Object.keys(catalog).sort()}; ${Object.keys(catalog.settings ?? {}).sort()}`
+  }
+  if (key === 'replication-offset-checkpoint') {
+    const [version, ...lines] = bytes.toString().trim().split('\n')
+    return `${key} ${version}${lines.every((line) => /^\S+-\d+ \d+$/.test(line)) ? '' : ', with other lines'}`
+  }
+  return `${key}${key === 'quorum-state' ? ` ${bytes.readInt16BE()}` : ''}: ${bytes.length} bytes`
+}
+
+/** The chunks of a database as `[log, bytes]`, the metadata first, with their pieces joined. */
+function chunksOf(rows) {
+  const chunks = []
+  for (const [[log, , piece], value] of rows)
+    if (piece > 0) chunks.at(-1)[1] = Buffer.concat([chunks.at(-1)[1], bytesOf(value)])
+    else chunks.push([log, bytesOf(value)])
+  return chunks
+}
+
+function* formatsOfChunks(rows) {
+  const names = new Map()
+  for (const [log, bytes] of chunksOf(rows)) {
+    const isSealed = bytes.subarray(-4).toString() === 'SEAL'
+    const isMetadata = log.startsWith(METADATA)
+    yield `${log === SNAPSHOTS ? 'metadata snapshot' : 'chunk'} ${isSealed ? 'with' : 'without'} a seal`
+    const topic = names.get(log.slice(0, METADATA.length))
+    for (const batch of batchesOf(bytes, isSealed)) {
+      yield `batch ${batch[16]}`
+      const isControl = batch.readInt16BE(21) & 32
+      if (!isControl && !isMetadata && !topic?.startsWith('__')) continue
+      for (const { key, value } of recordsOf(batch)) {
+        if (isControl) yield `control record ${key.readInt16BE(2)}, version ${value.readInt16BE()}`
+        else if (isMetadata) {
+          const record = new Reader(value)
+          const [frame, type, version] = [record.unsigned(), record.unsigned(), record.unsigned()]
+          yield `metadata record ${type}, version ${frame}.${version}`
+          if (type !== TOPIC_RECORD) continue
+          const name = record.take(record.unsigned() - 1).toString()
+          names.set(record.take(16).toString('hex'), name)
+        } else if (value) yield `${topic} record ${key.readInt16BE()}, version ${value.readInt16BE()}`
+      }
+    }
+  }
+}
+
+/** One sorted line for each format. */
+export function formatsOf(databases) {
+  const found = new Set()
+  for (const { stores } of databases) {
+    found.add(`stores: ${Object.keys(stores)}`)
+    for (const [key, value] of stores.meta) found.add(metaValue(key, value))
+    for (const [[log], value] of stores.segments) {
+      const row = bytesOf(value)
+      found.add(log === SNAPSHOTS ? `metadata snapshot ${row.readInt16BE()}: ${row.length} bytes` : segmentRow(row))
+    }
+    for (const [key] of stores.chunks) found.add(`chunk key of ${key.length} parts`)
+    for (const format of formatsOfChunks(stores.chunks)) found.add(format)
+  }
+  return [...found].sort()
+}

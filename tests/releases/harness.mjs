@@ -1,0 +1,28 @@
+// For tests on the databases of releases.
+import { readFile } from 'node:fs/promises'
+import { gunzipSync } from 'node:zlib'
+import { fromRoot, startSite } from '../browser/harness.mjs'
+
+export const RELEASES = ['6da9f85', 'd79f899']
+
+export const databasesOf = (commit) => new URL(`${commit}/databases.json.gz`, import.meta.url)
+
+/** `{ contents, databases }`, as make-databases.mjs has kept them. */
+export const storedBy = async (commit) => JSON.parse(gunzipSync(await readFile(databasesOf(commit))).toString())
+
+/** Serves a build. `deploy` replaces it by another one, for pages that are opened afterwards. */
+export async function startRelease(t, dist = fromRoot('dist')) {
+  const deployed = [dist]
+  const site = await startSite(t, { '/': deployed, '/releases/': fromRoot('tests/releases/pages') })
+  return { ...site, blank: `${site.url}/pages/blank.html`, deploy: (other) => void (deployed[0] = other) }
+}
+
+/** Calls a function of a script in pages/. */
+export const inTab = (page, script, name, ...args) =>
+  page.evaluate(
+    async ({ script, name, args }) => {
+      const result = await (await import(`/releases/${script}.js`))[name](...args)
+      return result === globalThis.cluster ? result?.role : result
+    },
+    { script, name, args },
+  )

@@ -1,0 +1,21 @@
+// Lets a release fill a cluster in Chromium, and keeps its databases beside what they must contain:
+//
+//   node tests/releases/make-databases.mjs COMMIT DIST
+import { mkdir, writeFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { test } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { openChromium } from '../browser/harness.mjs'
+import { databasesOf, inTab, startRelease } from './harness.mjs'
+
+const [commit, dist] = process.argv.slice(2)
+
+test(`${commit} fills a cluster`, { timeout: 300_000 }, async (t) => {
+  const site = await startRelease(t, resolve(dist))
+  const page = await (await openChromium(t)).open(site.blank)
+  const contents = await inTab(page, 'shop', 'fill')
+  await page.reload()
+  const databases = await inTab(page, 'dump', 'dump')
+  await mkdir(new URL('.', databasesOf(commit)), { recursive: true })
+  await writeFile(databasesOf(commit), gzipSync(JSON.stringify({ contents, databases }), { level: 9 }))
+})

@@ -1,0 +1,25 @@
+// A notice above every view of a cluster that has no stored settings, and therefore deletes nothing.
+import { html } from 'lit'
+import { confirm } from '../kit/dialog.js'
+import { app } from '../app.js'
+import { t } from '../i18n/index.js'
+import { adopt } from '../state/clusters.js'
+
+export function settingsNote() {
+  const { source } = app
+  if (!source || source.isFar || source.role === 'closed' || source.cluster.settings !== null) return ''
+  return html`<p class="elsewhere" role="status" data-note="settings">
+    <span>${t('shell.noSettings')}</span>
+    ${source.role === 'owner' ? html`<button type="button" data-do="adopt" @click=${useOurs}>${t('shell.adopt')}</button>` : ''}
+  </p>`
+}
+
+async function useOurs() {
+  const action = t('shell.adopt')
+  if (!(await confirm({ title: action, text: t('shell.adoptText'), action, danger: true }))) return
+  adopt(app.source.name)
+  // Another tab of this page may inherit the brokers, and would go on without the settings.
+  const address = new URL(location.href)
+  address.searchParams.set('takeOver', 'yes')
+  location.replace(address)
+}
