@@ -41,14 +41,16 @@ export async function checkPlatform(storage) {
 
 /** The storage that this origin uses, and the browser's quota for it, in bytes. */
 export async function storageEstimate() {
-  const { usage = 0, quota = 0 } = await navigator.storage.estimate()
-  return { usage, quota, persisted: await navigator.storage.persisted() }
+  // A page without https has no `navigator.storage`.
+  const { usage = 0, quota = 0 } = (await navigator.storage?.estimate()) ?? {}
+  return { usage, quota, persisted: await isPersisted() }
 }
 
-/** Asks the browser not to clear this origin's storage by itself. */
-export async function persist() {
-  return navigator.storage.persist()
-}
+/** True if the browser does not clear this origin's storage by itself. It rejects in a frame without storage. */
+export const isPersisted = async () => (await navigator.storage?.persisted?.().catch(() => false)) ?? false
+
+/** Asks the browser not to clear this origin's storage by itself. A worker can't ask, and learns what a page has got. */
+export const persist = async () => (await navigator.storage?.persist?.().catch(() => false)) ?? isPersisted()
 
 /** @type {(() => void)[]} */ const due = []
 /**

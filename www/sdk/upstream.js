@@ -1,19 +1,25 @@
 // An outbox: takes the records of a topic to a server, by a function of the program. docs/OUTBOX.md says what it
 // promises.
 //
-// All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions (only-one.js). It
-// reads the records into one `Undelivered` a partition, sends them line by line, and commits after each result.
+// All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions (outbox/only-one.js).
+// It reads the records into one `Undelivered` a partition, sends them line by line, and commits after each result.
 // Accepted records are deleted from the topic.
-import { asking, sleep } from './asking.js'
-import { DeadLetters, KEEP, letterTopicOf } from './dead-letters.js'
+import { asking } from './asking.js'
+import { NewerStateError } from './commit-metadata.js'
+import { DeadLetters, letterTopicOf } from './dead-letters.js'
 import { KafkaJSError, KafkaJSTimeout, RejectError, TabmqOptionError } from './errors.js'
-import { onlyOne } from './only-one.js'
-import { DAY_MS, abortSignal, anything, by, check, func, topicOf, whole } from './options.js'
+import { DAY_MS, abortSignal, anything, by, check, flag, func, topicOf, whole } from './options.js'
+import { failureOf } from './outbox/answer.js'
+import { Counter } from './outbox/counter.js'
+import { Hold } from './outbox/hold.js'
+import { Keeping } from './outbox/keeping.js'
+import { onlyOne } from './outbox/only-one.js'
+import { Partitions } from './outbox/partitions.js'
+import { commitsOf, groupFor } from './outbox/progress.js'
+import { isOffline, onWake, shareTryNow } from './outbox/waking.js'
+import { isPersisted, persist } from './platform.js'
 import { ratio } from './retry.js'
 import { Store } from './store.js'
-import { topicIdOf } from './topic-id.js'
-import { Undelivered } from './undelivered.js'
-import { isOffline, onWake } from './waking.js'
 
 const OPTIONS = {
   topic: anything,
@@ -23,6 +29,7 @@ const OPTIONS = {
   maxRecords: by(whole(1, 10000), 100),
   concurrency: by(whole(1, 100), 4),
   timeout: by(whole(1, DAY_MS), 30000),
+  persist: by(flag, true),
   signal: abortSignal,
 }
 const RETRY = {
@@ -33,20 +40,11 @@ const RETRY = {
   multiplier: by(ratio, 2),
 }
 
-/** The pause after an error of the brokers, in ms. */
-const PAUSE_MS = 1000
-const NOTHING_COMMITTED = { offset: '-1', metadata: null }
-/** Kafka's offset for the first record of a partition. */
-const EARLIEST = '-2'
-/**
- * Answers that may change without a change of the request: Unauthorized, Request Timeout, Too Early, Too Many Requests.
- */
-const TEMPORARY = [401, 408, 425, 429]
-
 /**
  * @typedef {import('./index.js').KafkaMessage} KafkaMessage
  * @typedef {import('./index.js').UpstreamState} State
- * @typedef {import('./undelivered.js').Line} Line
+ * @typedef {import('./outbox/undelivered.js').Line} Line
+ * @typedef {import('./outbox/undelivered.js').Undelivered} Undelivered
  */
 
 export class Upstream {
@@ -57,24 +55,39 @@ export class Upstream {
   #letters
   #consumer
   #group
+  #keeping
+  #counter
+  #isStored
   #clusterId = ''
-  /** The id of the topic whose retention this tab has set. */ #keptId = ''
-  /** The partitions that this tab has; null at the end. @type {Map<number, Promise<Undelivered | null>>} */ #partitions =
-    new Map()
-  /** Those of them that are ready. Empty while the group rebalances. @type {Set<Undelivered>} */ #ready = new Set()
+  #partitions
   /** @type {Set<Promise<void>>} */ #sending = new Set()
-  /** Partitions whose state is being committed. @type {Map<Undelivered, Promise<void>>} */ #saving = new Map()
   #stopping = new AbortController()
-  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  #hold = new Hold(() => this.#holdChanged(), this.#stopping.signal)
+  /** How often the pauses were ended early. */ #wakes = 0
   #unwake = () => {}
+  #askOthers = () => {}
   #store = new Store(
-    /** @type {State} */ ({ isActive: false, waiting: 0, failing: 0, delivered: 0, deadLetters: 0, error: null }),
+    /** @type {State} */ ({
+      isActive: false,
+      waiting: 0,
+      failing: 0,
+      delivered: 0,
+      deadLetters: 0,
+      error: null,
+      retryAt: null,
+      persisted: false,
+    }),
   )
   getSnapshot = this.#store.getSnapshot
   subscribe = this.#store.subscribe
 
-  /** @param {import('./kafka.js').Kafka} kafka @param {AbortSignal} closed the cluster's @param {any} given */
-  constructor(kafka, closed, given) {
+  /**
+   * @param {import('./kafka.js').Kafka} kafka
+   * @param {{ closed: AbortSignal, watch: import('./outbox/counter.js').Parts['watch'], isStored: boolean }} cluster
+   *   isStored: its records are in this browser's storage
+   * @param {unknown} given
+   */
+  constructor(kafka, { closed, watch, isStored }, given) {
     const { retry, ...options } = check(given, OPTIONS)
     if (!options.send) throw new TabmqOptionError('send', 'is required: a function that takes records to the server')
     const topic = topicOf(options.topic)
@@ -85,8 +98,30 @@ export class Upstream {
     this.#log = kafka.logger().namespace('Upstream')
     this.#admin = kafka.admin()
     this.#letters = new DeadLetters(kafka.admin(), kafka.producer())
-    this.#group = `upstream.${topic}`
+    this.#keeping = new Keeping(this.#admin)
+    this.#counter = new Counter({
+      kafka,
+      admin: this.#admin,
+      topic,
+      watch,
+      signal: this.#stopping.signal,
+      counted: () => this.#counted(),
+      failed: (error) => this.#troubled('The records were not counted', error),
+    })
+    this.#isStored = isStored
+    this.#group = groupFor(topic)
     this.#consumer = kafka.consumer({ groupId: this.#group, partitionAssigners: [onlyOne] })
+    this.#partitions = new Partitions({
+      admin: this.#admin,
+      consumer: this.#consumer,
+      keeping: this.#keeping,
+      hold: this.#hold,
+      topic,
+      log: this.#log,
+      signal: this.#stopping.signal,
+      changed: () => this.#go(),
+      failed: (error) => this.#troubled('It is not known yet where to go on', error),
+    })
     closed.addEventListener('abort', () => this.#end(), { signal: this.#stopping.signal })
     this.topic = topic
     this.deadLetterTopic = deadLetterTopic
@@ -109,147 +144,66 @@ export class Upstream {
   async #start() {
     const { topic, deadLetterTopic } = this.#options
     const { events } = this.#consumer
-    await this.#keep()
+    // Before anything is changed.
+    await commitsOf(this.#admin, topic)
+    await this.#keeping.records(topic)
     // Before the first letter, so that people can watch it.
-    await this.#letters.prepare(deadLetterTopic)
+    await this.#keeping.letters(deadLetterTopic)
     this.#clusterId = (await this.#admin.describeCluster()).clusterId
-    this.#consumer.on(events.GROUP_JOIN, ({ payload }) => this.#assigned(payload.memberAssignment[topic] ?? []))
-    this.#consumer.on(events.REBALANCING, () => this.#ready.clear())
+    this.#consumer.on(events.GROUP_JOIN, ({ payload }) => {
+      const partitions = payload.memberAssignment[topic] ?? []
+      this.#partitions.assigned(partitions)
+      this.#store.set({ isActive: partitions.length > 0 && !this.#stopping.signal.aborted })
+    })
+    this.#consumer.on(events.REBALANCING, () => this.#partitions.ready.clear())
     this.#consumer.on(events.CRASH, ({ payload: { error } }) => this.#store.set({ error }))
     await this.#consumer.subscribe({ topic, fromBeginning: true })
     if (this.#stopping.signal.aborted) return
     this.#unwake = onWake(() => this.#wake())
-    await this.#consumer.run({
-      autoCommit: false,
-      eachBatchAutoResolve: false,
-      eachBatch: (payload) => this.#read(payload),
-    })
+    this.#askOthers = shareTryNow(`${this.#clusterId} ${topic}`, () => this.#tryNow(), this.#stopping.signal)
+    // Not awaited: the browser may ask the user, who need not answer.
+    if (this.#options.persist) this.#notePersisted(persist)
+    await Promise.all([
+      this.#notePersisted(isPersisted),
+      this.#counter.start(),
+      this.#consumer.run({
+        autoCommit: false,
+        eachBatchAutoResolve: false,
+        eachBatch: (batch) => this.#partitions.read(batch),
+      }),
+    ])
   }
 
-  async #keep() {
-    await this.#admin.ensureTopics({ topics: [{ topic: this.topic, configEntries: KEEP }] })
-    this.#keptId = await topicIdOf(this.#admin, this.topic)
+  /** @param {() => Promise<boolean>} ask */
+  async #notePersisted(ask) {
+    if (this.#isStored && !this.getSnapshot().persisted && (await ask())) this.#store.set({ persisted: true })
   }
 
-  /**
-   * Begins a generation of the group. What this tab knows of a partition stays, unless another tab had it since.
-   * @param {number[]} partitions
-   */
-  #assigned(partitions) {
-    const earlier = this.#partitions
-    this.#partitions = new Map(
-      partitions.map((partition) => [partition, this.#open(partition, earlier.get(partition))]),
-    )
-    for (const [partition, gone] of earlier) if (!this.#partitions.has(partition)) gone.then((one) => this.#leave(one))
-    this.#store.set({ isActive: partitions.length > 0 })
-  }
-
-  /** @param {Undelivered | null | undefined} undelivered another tab may have it now */
-  #leave(undelivered) {
-    if (!undelivered) return
-    undelivered.leave()
-    this.#ready.delete(undelivered)
-  }
-
-  /** @param {number} partition @param {Promise<Undelivered | null>} [earlier] */
-  async #open(partition, earlier) {
-    const found = await this.#committed(partition)
-    if (!found) return null
-    const { committed, topicId } = found
-    let undelivered = await earlier
-    const isNewTopic = undelivered && undelivered.topicId !== topicId
-    if (isNewTopic || !undelivered?.isAt(committed) || undelivered.left.aborted) {
-      if (undelivered) this.#readAgain(partition)
-      this.#leave(undelivered)
-      // A late commit for the old topic may have reached the new one.
-      undelivered = new Undelivered(partition, isNewTopic ? NOTHING_COMMITTED : committed, topicId)
-    }
-    this.#begin(undelivered)
-    return undelivered
-  }
-
-  /** @param {number} partition */
-  #readAgain(partition) {
-    try {
-      this.#consumer.seek({ topic: this.topic, partition, offset: EARLIEST })
-    } catch {
-      // The consumer is not running, so it has no position.
-    }
-  }
-
-  /**
-   * True if the offsets of `undelivered` still count. If the topic was created again, its partition begins anew.
-   * @param {Undelivered} undelivered
-   */
-  async #isCurrent(undelivered) {
-    const { partition, topicId, left } = undelivered
-    if ((await topicIdOf(this.#admin, this.topic)) !== topicId && !left.aborted) {
-      this.#leave(undelivered)
-      const earlier = this.#partitions.get(partition)
-      if (earlier) this.#partitions.set(partition, this.#open(partition, earlier))
-    }
-    return !left.aborted
-  }
-
-  /** Begins to send, unless another generation has begun meanwhile. @param {Undelivered} undelivered */
-  async #begin(undelivered) {
-    if ((await this.#partitions.get(undelivered.partition)) !== undelivered) return
-    this.#ready.add(undelivered)
-    this.#save(undelivered)
-    this.#go()
-  }
-
-  /** Resolves with null if the outbox has ended. @param {number} partition */
-  async #committed(partition) {
-    while (!this.#stopping.signal.aborted) {
-      try {
-        const topicId = await topicIdOf(this.#admin, this.topic)
-        if (topicId !== this.#keptId) await this.#keep()
-        const [found] = await this.#admin.fetchOffsets({ groupId: this.#group, topics: [this.topic] })
-        const committed = found?.partitions.find((one) => one.partition === partition) ?? NOTHING_COMMITTED
-        return { committed, topicId }
-      } catch (error) {
-        this.#log.info(`The committed offset is not known yet: ${error.message}`, { partition, error })
-        await sleep(PAUSE_MS, this.#stopping.signal)
-      }
-    }
-    return null
-  }
-
-  /** Records that are not resolved are read again. @param {import('./index.js').EachBatchPayload} payload */
-  async #read({ batch: { partition, messages }, resolveOffset, isStale, pause }) {
-    const undelivered = await this.#partitions.get(partition)
-    try {
-      if (!undelivered || !(await this.#isCurrent(undelivered)) || isStale()) return
-    } catch (error) {
-      this.#log.info(`The topic is not known yet: ${error.message}`, { partition, error })
-      return sleep(PAUSE_MS, this.#stopping.signal)
-    }
-    for (const message of messages) {
-      undelivered.take(message)
-      resolveOffset(message.offset)
-      if (undelivered.isFull) break
-    }
-    if (undelivered.isFull) pause()
-    this.#go()
-  }
-
-  /** Sends what may be sent now, and sets the time to look again. */
-  #go() {
-    clearTimeout(this.#timer)
+  #counted() {
+    this.#hold.restore(this.#counter.holds)
     this.#tell()
-    if (this.#stopping.signal.aborted || isOffline()) return
-    const now = Date.now()
-    const waiting = [...this.#ready].flatMap((undelivered) =>
-      [...undelivered.lines].filter(({ isBusy }) => !isBusy).map((line) => ({ undelivered, line })),
+    this.#notePersisted(isPersisted)
+  }
+
+  /** Logs a failure that may pass. The state of a newer tabmq ends the outbox. @param {string} what @param {Error} error */
+  #troubled(what, error) {
+    if (!(error instanceof NewerStateError)) return this.#log.info(`${what}: ${error.message}`, { error })
+    this.#log.error(error.message, { error })
+    this.#partitions.assigned([])
+    this.#store.set({ error })
+    this.stop()
+  }
+
+  /** Sends what may be sent now. */
+  #go() {
+    this.#tell()
+    if (this.#stopping.signal.aborted || this.#hold.current) return
+    const due = [...this.#partitions.ready].flatMap((undelivered) =>
+      [...undelivered.lines].filter(({ isDue }) => isDue).map((line) => ({ undelivered, line })),
     )
-    waiting.sort((a, b) => a.line.at - b.line.at)
-    for (const { undelivered, line } of waiting) {
+    due.sort((a, b) => a.line.turn - b.line.turn)
+    for (const { undelivered, line } of due) {
       if (this.#sending.size >= this.#options.concurrency) return
-      if (line.at > now) {
-        this.#timer = setTimeout(() => this.#go(), line.at - now)
-        return
-      }
       line.isBusy = true
       const sending = this.#deliver(undelivered, line).finally(() => {
         line.isBusy = false
@@ -260,58 +214,94 @@ export class Upstream {
     }
   }
 
-  /** Tries again at once. */
+  /** Ends all pauses, in whichever tab sends, and also the wait that the server has asked for. */
+  tryNow = () => {
+    if (this.#stopping.signal.aborted) return
+    this.#askOthers()
+    // Not at once, because `send` may be the caller.
+    queueMicrotask(() => this.#tryNow())
+  }
+
+  #tryNow() {
+    this.#hold.lift()
+    this.#wake()
+  }
+
+  /** Ends the outbox's own pauses. */
   #wake() {
-    for (const { lines } of this.#ready) for (const line of lines) line.at = Math.min(line.at, Date.now())
+    this.#wakes++
+    for (const undelivered of this.#partitions.own.values()) undelivered.wake()
+    this.#go()
+  }
+
+  #holdChanged() {
+    for (const undelivered of this.#partitions.ready) this.#partitions.save(undelivered)
     this.#go()
   }
 
   #tell() {
-    const all = [...this.#ready]
-    const sum = (/** @type {'waiting' | 'failing'} */ what) => all.reduce((count, one) => count + one[what], 0)
-    const [waiting, failing] = [sum('waiting'), sum('failing')]
+    const { waiting, failing } = this.#counter.count(this.#partitions.own)
+    const retryAt = this.#hold.current?.until ?? null
     const known = this.getSnapshot()
-    if (waiting !== known.waiting || failing !== known.failing) this.#store.set({ waiting, failing })
+    if (waiting !== known.waiting || failing !== known.failing || retryAt !== known.retryAt)
+      this.#store.set({ waiting, failing, retryAt })
   }
 
   /** Sends the next records of a line. @param {Undelivered} undelivered @param {Line} line */
   async #deliver(undelivered, line) {
     const records = undelivered.next(line, this.#options.maxRecords)
-    const error = await this.#send(undelivered, records)
+    const [wakes, wasOffline] = [this.#wakes, isOffline()]
+    const failure = await this.#send(undelivered, records)
     if (undelivered.left.aborted) return
-    const known = this.getSnapshot()
-    if (!error) {
+    if (!failure) {
       undelivered.finish(line, records.length)
-      this.#store.set({ delivered: known.delivered + records.length, error: null })
+      this.#store.set({ delivered: this.getSnapshot().delivered + records.length, error: null })
     } else {
-      undelivered.failed(records)
-      this.#store.set({ error })
-      const { partition } = undelivered
-      const tries = undelivered.triesOf(records[0])
-      const facts = { topic: this.topic, partition, offset: records[0].offset, records: records.length, tries, error }
-      // One warning for a server that is down, not one for each try.
-      this.#log[known.error?.message === error.message ? 'info' : 'warn'](`Not sent: ${error.message}`, facts)
-      const isRefused = error instanceof RejectError
-      const isAlone = records.length === 1
-      if (
-        isAlone &&
-        (isRefused || tries > (this.#retry.retries ?? Infinity)) &&
-        (await this.#bury(facts, records[0]))
-      ) {
-        undelivered.finish(line, 1)
-        this.#store.set({ deadLetters: this.getSnapshot().deadLetters + 1 })
-      } else if (isAlone || !isRefused) line.at = Date.now() + this.#pause(tries)
+      const isMiss = (wasOffline || isOffline()) && !failure.isAnswer && !(failure.error instanceof RejectError)
+      if (isMiss) line.misses++
+      else undelivered.failed(records)
+      this.#hold.extend(failure.waitMs ?? 0)
+      const mustPause = await this.#failed(undelivered, line, records, failure.error)
+      // A request from before a wake says nothing about the network or the login since.
+      if (mustPause && wakes === this.#wakes && !this.#stopping.signal.aborted && !undelivered.left.aborted)
+        line.pause(this.#pause(undelivered.triesOf(records[0]) + line.misses), () => this.#go())
     }
-    this.#save(undelivered)
+    this.#partitions.save(undelivered)
   }
 
   /**
-   * Calls the program's function. Resolves with the reason if the server has not accepted the records.
-   * @param {Undelivered} undelivered @param {KafkaMessage[]} records @returns {Promise<Error | undefined>}
+   * Reports a failure, and gives a record up if it must. Resolves with true if the line is to pause.
+   * @param {Undelivered} undelivered @param {Line} line @param {KafkaMessage[]} records @param {Error} error
+   */
+  async #failed(undelivered, line, records, error) {
+    const { partition } = undelivered
+    const tries = undelivered.triesOf(records[0])
+    const facts = { topic: this.topic, partition, offset: records[0].offset, records: records.length, tries, error }
+    // One warning for a server that is down, not one for each try.
+    this.#log[this.getSnapshot().error?.message === error.message ? 'info' : 'warn'](
+      `Not sent: ${error.message}`,
+      facts,
+    )
+    this.#store.set({ error })
+    const isRefused = error instanceof RejectError
+    // One by one, to find the record that the server refuses.
+    if (records.length > 1) return !isRefused
+    const isHopeless = isRefused || tries > (this.#retry.retries ?? Infinity)
+    if (!isHopeless || !(await this.#bury(facts, records[0]))) return true
+    undelivered.finish(line, 1)
+    this.#store.set({ deadLetters: this.getSnapshot().deadLetters + 1 })
+    return false
+  }
+
+  /**
+   * Calls the program's function. Resolves with null if the server has accepted the records.
+   * @param {Undelivered} undelivered @param {KafkaMessage[]} records
+   * @returns {Promise<import('./outbox/answer.js').Failure | null>}
    */
   async #send(undelivered, records) {
     const { send, timeout } = this.#options
     const ending = new AbortController()
+    const { signal } = ending
     const end = () => ending.abort(new KafkaJSError('Another tab sends these records now, or they were deleted'))
     const timer = setTimeout(
       () => ending.abort(new KafkaJSTimeout(`The server did not answer within ${timeout} ms`)),
@@ -325,9 +315,9 @@ export class Upstream {
       tries: undelivered.triesOf(record),
     }))
     try {
-      return refusal(await asking(async () => send(given, { signal: ending.signal }), ending.signal))
+      return await asking(() => failureOf(() => send(given, { signal }), signal), signal)
     } catch (error) {
-      return error
+      return { error }
     } finally {
       clearTimeout(timer)
       undelivered.left.removeEventListener('abort', end)
@@ -349,6 +339,7 @@ export class Upstream {
     const { offset } = record
     try {
       const facts = { topic: this.topic, partition, group: this.#group, tries, error }
+      await this.#keeping.letters(this.deadLetterTopic)
       await this.#letters.write(this.deadLetterTopic, record, facts)
       this.#log.warn(`A record is a dead letter now: ${error.message}`, { partition, offset, tries, error })
       return true
@@ -358,44 +349,9 @@ export class Upstream {
     }
   }
 
-  /**
-   * Commits what was accepted, and deletes it; one commit of a partition at a time.
-   * @param {Undelivered} undelivered
-   */
-  #save(undelivered) {
-    if (this.#saving.has(undelivered)) return
-    const saving = this.#saveAll(undelivered).finally(() => this.#saving.delete(undelivered))
-    this.#saving.set(undelivered, saving)
-  }
-
-  /** @param {Undelivered} undelivered */
-  async #saveAll(undelivered) {
-    const { partition } = undelivered
-    for (let state = undelivered.unsaved; state && !undelivered.left.aborted; state = undelivered.unsaved) {
-      try {
-        const { offset, metadata } = state
-        // Both requests name the topic, and would also hit a new topic of that name.
-        if (!(await this.#isCurrent(undelivered))) break
-        await this.#consumer.commitOffsets([{ topic: this.topic, partition, offset, metadata: metadata ?? undefined }])
-        undelivered.saved(state)
-        if (Number(offset) > undelivered.deletedTo && (await this.#isCurrent(undelivered))) {
-          await this.#admin.deleteTopicRecords({ topic: this.topic, partitions: [{ partition, offset }] })
-          undelivered.deletedTo = Number(offset)
-        }
-      } catch (error) {
-        // For example while the group rebalances.
-        this.#log.debug(`Not committed: ${error.message}`, { partition, error })
-        if (this.#stopping.signal.aborted) return
-        await sleep(PAUSE_MS, this.#stopping.signal)
-      }
-    }
-    const isPaused = this.#consumer.paused().some(({ partitions }) => partitions.includes(partition))
-    if (isPaused && !undelivered.isFull) this.#consumer.resume([{ topic: this.topic, partitions: [partition] }])
-  }
-
   #end() {
     this.#stopping.abort()
-    clearTimeout(this.#timer)
+    for (const undelivered of this.#partitions.own.values()) undelivered.wake()
     this.#unwake()
     this.#store.set({ isActive: false })
   }
@@ -404,7 +360,7 @@ export class Upstream {
   async stop() {
     this.#end()
     await Promise.all(this.#sending)
-    await Promise.all(this.#saving.values())
+    await this.#partitions.saved()
     // In a closed cluster they are closed, and say so.
     await Promise.allSettled([this.#consumer.disconnect(), this.#admin.disconnect(), this.#letters.close()])
   }
@@ -412,16 +368,4 @@ export class Upstream {
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.stop()
   }
-}
-
-/**
- * Why a server has not accepted the records, if the program's function resolved with the response of `fetch`.
- * @param {any} answer of the program's function
- */
-function refusal(answer) {
-  // A response of type 'opaque' has status 0, and tells nothing.
-  if (answer?.ok !== false || !(answer.status > 0)) return undefined
-  const words = `The server answered ${answer.status} ${answer.statusText ?? ''}`.trim()
-  const isTemporary = answer.status >= 500 || TEMPORARY.includes(answer.status)
-  return isTemporary ? new KafkaJSError(words) : new RejectError(words)
 }

@@ -1,0 +1,120 @@
+// Decides whether the server has accepted records, by what the program's `send` resolves with or throws. In doubt it has
+// not: a record that is sent twice has an id, and one that is deleted is gone. docs/OUTBOX.md has the table.
+import { KafkaJSError, RejectError, messageOf } from '../errors.js'
+import { HttpResponse } from './response.js'
+import { waitOf } from './retry-after.js'
+
+/**
+ * The 4xx that say nothing against the records: Unauthorized, Proxy Authentication Required, Request Timeout, Misdirected
+ * Request, Too Early, Too Many Requests.
+ */
+const TEMPORARY = [401, 407, 408, 421, 425, 429]
+/** The 2xx with which captive portals, bot checks and the fallbacks of single-page apps serve their pages. */
+const WITH_PAGE = [200, 202, 203]
+const MULTI_STATUS = 207
+/** Express, Flask and PHP call a plain "OK" text/html, so the body decides. */
+const MARKUP = /^\s*<[a-z!?]|<(!doctype|html|head|body|meta|script|form)\b/i
+/** A body of at most so many bytes is no page. */
+const SHORT_BYTES = 32
+
+/**
+ * Why the records are not accepted.
+ * @typedef {Object} Failure
+ * @property {Error} error a RejectError if they never will be
+ * @property {boolean} [isAnswer] true if a server has answered
+ * @property {number} [waitMs] what the server has asked for
+ */
+
+/**
+ * Resolves with null if the server has accepted the records.
+ * @param {() => unknown} send @param {AbortSignal} signal @returns {Promise<Failure | null>}
+ */
+export async function failureOf(send, signal) {
+  try {
+    const answer = await send()
+    if (!Array.isArray(answer)) return await judge(answer, signal)
+    // One request for each record, with or without Promise.all.
+    const all = await Promise.all(answer.map((one) => failureOf(() => one, signal)))
+    const failures = all.flatMap((one) => one ?? []).sort((a, b) => weight(b) - weight(a))
+    return failures[0] ?? null
+  } catch (error) {
+    return thrown(error)
+  }
+}
+
+/** The longest wait counts, and a refusal only if nothing else has failed. @param {Failure} failure */
+const weight = ({ error, waitMs = 0 }) => (error instanceof RejectError ? -1 : waitMs)
+
+/** @param {unknown} answer @param {AbortSignal} signal @returns {Promise<Failure | null>} */
+async function judge(answer, signal) {
+  if (isError(answer)) return thrown(answer)
+  const response = HttpResponse.of(answer)
+  if (response) {
+    response.release()
+    const failure = await judgeResponse(response, signal)
+    if (failure) return failure
+  }
+  const { status, value, reason, ok, error } = Object(answer)
+  // A result of Promise.allSettled.
+  if (status === 'rejected' && 'reason' in Object(answer)) return thrown(reason)
+  if (status === 'fulfilled') return judge(value, signal)
+  if (isError(error)) return thrown(error)
+  if (answer !== false && ok !== false) return null
+  return { error: new KafkaJSError(`send resolved with ${answer === false ? 'false' : 'ok: false'}`) }
+}
+
+/** @param {HttpResponse} response @param {AbortSignal} signal @returns {Promise<Failure | null>} */
+async function judgeResponse(response, signal) {
+  const { status } = response
+  if (status === 0)
+    return {
+      error: new KafkaJSError("The answer can't be read (status 0): a network error, a redirect, or mode 'no-cors'"),
+    }
+  const waitMs = waitIn(response)
+  const failure = (/** @type {string} */ words, Kind = KafkaJSError) => ({
+    error: new Kind(words),
+    isAnswer: true,
+    waitMs,
+  })
+  const answered = wordsOf(response)
+  // After 301, 302 and 303 the request is a GET without the records, and a response does not tell which redirect it was.
+  if (response.isRedirected)
+    return failure(`The request was redirected, perhaps to a login, so the status ${status} is no acceptance`)
+  if (status === MULTI_STATUS) return failure(`${answered}: let send read which records it has accepted`)
+  if (status >= 200 && status < 300)
+    return (await isPage(response, signal))
+      ? failure(`${answered} with a page of HTML, perhaps of a login or a captive portal, which is no acceptance`)
+      : null
+  const isFinal = status >= 400 && status < 500 && !TEMPORARY.includes(status) && waitMs === undefined
+  return failure(answered, isFinal ? RejectError : KafkaJSError)
+}
+
+/** @param {HttpResponse} response @param {AbortSignal} signal */
+async function isPage(response, signal) {
+  const isHtml = /^\s*(text\/html|application\/xhtml\+xml)/i.test(response.header('content-type'))
+  if (!isHtml || !WITH_PAGE.includes(response.status)) return false
+  const beginning = await response.beginning(signal)
+  if (beginning !== null) return MARKUP.test(beginning)
+  return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
+}
+
+/** Whatever status it has, what is thrown is tried again, unless it is a RejectError. @param {unknown} value @returns {Failure} */
+function thrown(value) {
+  const response = HttpResponse.of(value)
+  response?.release()
+  const facts = response?.status ? { isAnswer: true, waitMs: waitIn(response) } : {}
+  if (isError(value)) return { error: value, ...facts }
+  if (value === undefined || value === null)
+    return { error: new KafkaJSError('A promise was rejected without a reason') }
+  return { error: new KafkaJSError(response ? wordsOf(response) : messageOf(value), { cause: value }), ...facts }
+}
+
+/** @param {HttpResponse} response */
+const waitIn = (response) => waitOf(response.header('retry-after'), response.header('date'))
+
+/** @param {HttpResponse} response */
+const wordsOf = ({ status, statusText }) => `The server answered ${status} ${statusText}`.trim()
+
+/** Also of another realm. @param {unknown} value @returns {value is Error} */
+const isError = (value) =>
+  value instanceof Error || /^\[object (Error|DOMException)]$/.test(Object.prototype.toString.call(value))

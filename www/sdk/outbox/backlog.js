@@ -1,0 +1,79 @@
+// The offsets of the records that a consumer will get from a partition. A difference of two offsets would also count the
+// markers of transactions, records of aborted ones, and records that compaction has removed.
+
+/**
+ * Offsets without a gap. `isCommitted` is false in a transaction that is open or aborted.
+ * @typedef {{ first: number, end: number, isCommitted: boolean }} Run
+ * @typedef {{ lastOffset: number, control: boolean, transactional: boolean, producerId: number,
+ *   messages: { offset: string, key: Uint8Array | null }[] }} Batch
+ */
+
+export class Backlog {
+  /** In the order of their offsets. @type {Run[]} */ #runs = []
+  /** The runs of each producer's open transaction. @type {Map<number, Run[]>} */ #open = new Map()
+  /** The number of records in committed runs. */ #count = 0
+  /** Records below it are forgotten. */ start = 0
+  /** The offset of the next batch to add. */ end = 0
+
+  /** @param {Batch} batch the one at `end`, which may begin below it */
+  add({ lastOffset, control, transactional, producerId, messages }) {
+    if (lastOffset < this.end) return
+    if (control) {
+      // The key is two numbers of 2 bytes: the version, and 1 for a commit.
+      if (messages[0]?.key?.[3] === 1) for (const run of this.#open.get(producerId) ?? []) this.#commit(run)
+      this.#open.delete(producerId)
+    } else {
+      const runs = runsOf(messages.map(({ offset }) => Number(offset)).filter((offset) => offset >= this.end))
+      if (transactional && !this.#open.has(producerId)) this.#open.set(producerId, [])
+      for (const run of runs) {
+        if (transactional) this.#open.get(producerId)?.push(run)
+        else this.#commit(run)
+        const last = this.#runs.at(-1)
+        if (run.isCommitted && last?.isCommitted && last.end === run.first) last.end = run.end
+        else this.#runs.push(run)
+      }
+    }
+    this.end = lastOffset + 1
+  }
+
+  /** @param {Run} run */
+  #commit(run) {
+    run.isCommitted = true
+    this.#count += run.end - run.first
+  }
+
+  /** The number of records from this offset on. @param {number} offset */
+  countFrom(offset) {
+    let count = this.#count
+    for (const { first, end, isCommitted } of this.#runs) {
+      if (first >= offset) break
+      if (isCommitted) count -= Math.min(end, offset) - first
+    }
+    return count
+  }
+
+  /** Forgets the records below this offset. @param {number} offset */
+  forget(offset) {
+    this.#count = this.countFrom(offset)
+    let gone = 0
+    for (const run of this.#runs) {
+      if (run.first >= offset) break
+      run.first = Math.min(run.end, offset)
+      if (run.first === run.end) gone++
+    }
+    this.#runs.splice(0, gone)
+    this.start = Math.max(this.start, offset)
+    this.end = Math.max(this.end, offset)
+  }
+}
+
+/** @param {number[]} offsets in order */
+function runsOf(offsets) {
+  /** @type {Run[]} */ const runs = []
+  for (const offset of offsets) {
+    const last = runs.at(-1)
+    if (last?.end === offset) last.end++
+    else runs.push({ first: offset, end: offset + 1, isCommitted: false })
+  }
+  return runs
+}

@@ -1,0 +1,123 @@
+// Counts the records that the server does not have yet, in every tab: those that the group's commits name, and those after
+// them in the log. A tab reads each record once at most for that.
+import { sleep } from '../asking.js'
+import { BatchReader, decodeBatches } from '../batches.js'
+import { topicIdOf } from '../topic-id.js'
+import { Backlog } from './backlog.js'
+import { NOTHING_COMMITTED, commitsOf, groupFor, noProgress, progressOf } from './progress.js'
+
+/** The pause after a count, the one after a failure, and the longest time without a count, in ms. */
+const [PAUSE_MS, RETRY_MS, IDLE_MS] = [50, 1000, 5000]
+/** The events of the topic that can change the count. */
+const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted']
+
+/**
+ * @typedef {import('./progress.js').Progress} Progress
+ * @typedef {Object} Parts
+ * @property {import('../kafka.js').Kafka} kafka
+ * @property {import('../admin.js').Admin} admin
+ * @property {string} topic
+ * @property {NonNullable<import('../kafka.js').Shared['watch']>} watch
+ * @property {AbortSignal} signal ends it
+ * @property {() => void} counted
+ * @property {(error: Error) => void} failed
+ */
+
+export class Counter {
+  #parts
+  #topicId = ''
+  #due = new AbortController()
+  /** By partition. @type {Map<number, { stored: Progress, logStart: number, backlog: Backlog }>} */
+  #partitions = new Map()
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  /** Counts until the signal ends it. Resolves after the first count, also if that fails. */
+  start() {
+    return new Promise((resolve) => void this.#run(() => resolve(undefined)))
+  }
+
+  /** What the commits say of Retry-After. */
+  get holds() {
+    return [...this.#partitions.values()].map(({ stored }) => stored.hold)
+  }
+
+  /**
+   * @param {Map<number, import('./undelivered.js').Undelivered>} own the partitions that this tab sends, which are ahead of
+   *   their commits
+   */
+  count(own) {
+    let [waiting, failing] = [0, 0]
+    for (const partition of new Set([...this.#partitions.keys(), ...own.keys()])) {
+      const counted = this.#partitions.get(partition)
+      const here = own.get(partition)
+      const isOwn = here && (!counted || here.topicId === this.#topicId)
+      const { upTo, tries } = isOwn ? here : (counted?.stored ?? noProgress())
+      for (const [offset, count] of tries) {
+        if (offset < (counted?.logStart ?? 0)) continue
+        waiting++
+        if (count > 0) failing++
+      }
+      waiting += counted?.backlog.countFrom(upTo) ?? 0
+    }
+    return { waiting, failing }
+  }
+
+  /** @param {() => void} tried */
+  async #run(tried) {
+    const { kafka, topic, watch, signal, counted, failed } = this.#parts
+    const reader = new BatchReader(kafka)
+    const unwatch = watch((event) => {
+      const isCommit = event.type === 'offsetsCommitted' && event.group === groupFor(topic)
+      if (isCommit || (event.topic === topic && CHANGES.includes(event.type))) this.#due.abort()
+    })
+    signal.addEventListener('abort', () => this.#due.abort())
+    while (!signal.aborted) {
+      this.#due = new AbortController()
+      let idleMs = IDLE_MS
+      try {
+        await this.#look(reader)
+      } catch (error) {
+        if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') this.#partitions.clear()
+        if (!signal.aborted) failed(error)
+        idleMs = RETRY_MS
+      }
+      if (!signal.aborted) counted()
+      tried()
+      await sleep(PAUSE_MS, signal)
+      await sleep(idleMs, this.#due.signal)
+    }
+    tried()
+    unwatch()
+    reader.close()
+  }
+
+  /** @param {BatchReader} reader */
+  async #look(reader) {
+    const { admin, topic, signal } = this.#parts
+    const topicId = await topicIdOf(admin, topic)
+    const commits = await commitsOf(admin, topic)
+    const ends = await admin.fetchTopicOffsets(topic)
+    if (topicId !== this.#topicId) this.#partitions.clear()
+    this.#topicId = topicId
+    for (const { partition, low, high } of ends) {
+      const [logStart, end] = [Number(low), Number(high)]
+      const found = progressOf(commits.get(partition) ?? NOTHING_COMMITTED, { topic, topicId })
+      const stored = found && found.upTo <= end ? found : noProgress()
+      const from = Math.max(stored.upTo, logStart)
+      const known = this.#partitions.get(partition)?.backlog
+      const backlog = known && known.start <= from ? known : new Backlog()
+      backlog.forget(from)
+      this.#partitions.set(partition, { stored, logStart, backlog })
+      while (backlog.end < end) {
+        const offset = backlog.end
+        const { bytes } = await reader.fetch({ topic, partition, offset, signal })
+        for (const batch of decodeBatches(bytes)) backlog.add(batch)
+        if (backlog.end === offset) break
+      }
+    }
+  }
+}

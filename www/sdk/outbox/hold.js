@@ -1,0 +1,60 @@
+// The time for which the server has asked not to be sent anything (Retry-After). It counts for all keys and all tabs.
+import { after } from './timer.js'
+
+/**
+ * As it is stored. `until`: its end by this machine's clock, in ms since the Unix epoch. `ms`: its length, which bounds the
+ * wait after the clock was set back.
+ * @typedef {{ until: number, ms: number }} Held
+ */
+
+export class Hold {
+  #changed
+  #ended
+  #cancel = () => {}
+  /** The end by `performance.now()`. */ #deadline = -Infinity
+  /** The `until` that `restore` has met last. */ #restored = 0
+  /** When the program last asked to try now, in ms since the Unix epoch. */ #liftedAt = 0
+  /** @type {Held | null} */ current = null
+
+  /** @param {() => void} changed @param {AbortSignal} ended after that, a hold is only noted for the next tab */
+  constructor(changed, ended) {
+    this.#changed = changed
+    this.#ended = ended
+    ended.addEventListener('abort', () => this.#cancel())
+  }
+
+  /** Holds for `ms` from now, unless it holds longer already. @param {number} ms */
+  extend(ms, held = { until: Date.now() + ms, ms }) {
+    const deadline = performance.now() + ms
+    if (ms <= 0 || deadline <= this.#deadline) return
+    this.#cancel()
+    this.#deadline = deadline
+    this.current = held
+    if (!this.#ended.aborted) this.#cancel = after(ms, () => this.#end())
+    this.#changed()
+  }
+
+  /** Takes over what the partitions' commits say. @param {(Held | null | undefined)[]} stored */
+  restore(stored) {
+    const [held] = stored.flatMap((one) => one ?? []).sort((a, b) => b.until - a.until)
+    if (!held || held.until === this.#restored) return
+    this.#restored = held.until
+    if (held.until === this.current?.until || held.until - held.ms <= this.#liftedAt) return
+    const left = held.until - Date.now()
+    if (left > held.ms) this.extend(held.ms)
+    else this.extend(left, held)
+  }
+
+  /** Ends the hold, and those that were stored before. */
+  lift() {
+    this.#liftedAt = Date.now()
+    if (this.current) this.#end()
+  }
+
+  #end() {
+    this.#cancel()
+    this.#deadline = -Infinity
+    this.current = null
+    this.#changed()
+  }
+}

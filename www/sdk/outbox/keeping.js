@@ -1,0 +1,47 @@
+// Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created again.
+import { ConfigResourceTypes } from '../constants.js'
+import { KEEP } from '../dead-letters.js'
+import { ownConfigs } from '../snapshot.js'
+import { topicIdOf } from '../topic-id.js'
+
+/** A letter has its record's timestamp, which is in the future after the clock was set back. */
+const FOR_LETTERS = [...KEEP, { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' }]
+
+export class Keeping {
+  #admin
+  /** The id that each topic had when this tab set its configs. @type {Map<string, string>} */ #ids = new Map()
+
+  /** @param {import('../admin.js').Admin} admin */
+  constructor(admin) {
+    this.#admin = admin
+  }
+
+  /** Resolves with the topic's id. @param {string} topic */
+  records(topic) {
+    return this.#keep(topic, async () => KEEP)
+  }
+
+  /** What the program has set on this topic itself stays. @param {string} topic */
+  letters(topic) {
+    return this.#keep(topic, async () => {
+      const own = await ownConfigs(this.#admin, ConfigResourceTypes.TOPIC, topic).catch(unlessUnknown)
+      return FOR_LETTERS.filter(({ name }) => own?.[name] === undefined)
+    })
+  }
+
+  /** @param {string} topic @param {() => Promise<typeof KEEP>} configs */
+  async #keep(topic, configs) {
+    const known = this.#ids.get(topic)
+    if (known && known === (await topicIdOf(this.#admin, topic).catch(unlessUnknown))) return known
+    await this.#admin.ensureTopics({ topics: [{ topic, configEntries: await configs() }] })
+    const id = await topicIdOf(this.#admin, topic)
+    this.#ids.set(topic, id)
+    return id
+  }
+}
+
+/** @param {{ type?: string }} error */
+function unlessUnknown(error) {
+  if (error.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  return undefined
+}

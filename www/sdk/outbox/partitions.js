@@ -1,0 +1,218 @@
+// The partitions of an outbox that this tab sends: finds out where to go on, reads their records, commits the progress,
+// and deletes what the server has accepted.
+import { sleep } from '../asking.js'
+import { topicIdOf } from '../topic-id.js'
+import { NOTHING_COMMITTED, commitsOf, noProgress, progressOf } from './progress.js'
+import { Undelivered } from './undelivered.js'
+
+/** The pause after an error of the brokers, in ms. */
+const PAUSE_MS = 1000
+/** Kafka's offset for the first record of a partition. */
+const EARLIEST = '-2'
+
+/**
+ * @typedef {{ topicId: string, commits: Map<number, import('./progress.js').Committed> }} Stored
+ * @typedef {Object} Parts
+ * @property {import('../admin.js').Admin} admin
+ * @property {import('../consumer.js').Consumer} consumer
+ * @property {import('./keeping.js').Keeping} keeping
+ * @property {import('./hold.js').Hold} hold
+ * @property {string} topic
+ * @property {import('../logger.js').Logger} log
+ * @property {AbortSignal} signal aborted when the outbox stops
+ * @property {() => void} changed is called when there may be records to send
+ * @property {(error: Error) => void} failed is called when it is not known where to go on; that is asked again
+ */
+
+export class Partitions {
+  #parts
+  /** The partitions that this tab has; null at the end. @type {Map<number, Promise<Undelivered | null>>} */ #all =
+    new Map()
+  /** Those of them that are open. @type {Map<number, Undelivered>} */ own = new Map()
+  /** Those that may be sent. Empty while the group rebalances. @type {Set<Undelivered>} */ ready = new Set()
+  /** Partitions whose state is being committed. @type {Map<Undelivered, Promise<void>>} */ #saving = new Map()
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  /** Resolves when the commits and deletions that have begun are done. */
+  async saved() {
+    await Promise.all(this.#saving.values())
+  }
+
+  /**
+   * Begins a generation of the group. What this tab knows of a partition stays, unless another tab had it since.
+   * @param {number[]} partitions
+   */
+  assigned(partitions) {
+    const earlier = this.#all
+    const stored = partitions.length > 0 ? this.#stored() : null
+    this.#all = new Map(
+      partitions.map((partition) => [partition, this.#open(partition, stored, earlier.get(partition))]),
+    )
+    for (const [partition, gone] of earlier) if (!this.#all.has(partition)) gone.then((one) => this.#leave(one))
+  }
+
+  /** @param {Undelivered | null | undefined} undelivered another tab may have it now */
+  #leave(undelivered) {
+    if (!undelivered) return
+    undelivered.leave()
+    this.ready.delete(undelivered)
+    if (this.own.get(undelivered.partition) === undelivered) this.own.delete(undelivered.partition)
+  }
+
+  /** @returns {Promise<Stored | null>} */
+  #stored() {
+    const { topic } = this.#parts
+    return this.#patiently(async () => {
+      const topicId = await this.#parts.keeping.records(topic)
+      const commits = await commitsOf(this.#parts.admin, topic)
+      this.#parts.hold.restore([...commits.values()].map((one) => progressOf(one, { topic, topicId })?.hold))
+      return { topicId, commits }
+    })
+  }
+
+  /** @param {number} partition @param {Promise<Stored | null> | null} stored @param {Promise<Undelivered | null>} [earlier] */
+  async #open(partition, stored, earlier) {
+    const found = await stored
+    if (!found) return null
+    const { topicId, commits } = found
+    const committed = commits.get(partition) ?? NOTHING_COMMITTED
+    let undelivered = await earlier
+    // A late commit for the old topic may have reached the new one.
+    const isNewTopic = undelivered && undelivered.topicId !== topicId
+    const progress = isNewTopic ? null : await this.#progress(partition, committed, topicId)
+    if (this.#parts.signal.aborted) return undelivered ?? null
+    if (!progress || !undelivered?.isAt(committed) || undelivered.left.aborted) {
+      if (undelivered || !progress) this.#readAgain(partition)
+      this.#leave(undelivered)
+      undelivered = new Undelivered(
+        partition,
+        topicId,
+        progress ? committed : NOTHING_COMMITTED,
+        progress ?? noProgress(),
+      )
+    }
+    this.#begin(undelivered)
+    return undelivered
+  }
+
+  /**
+   * Null if the commit is not about this log. By such a commit, new records would count as accepted.
+   * @param {number} partition @param {import('./progress.js').Committed} committed @param {string} topicId
+   */
+  async #progress(partition, committed, topicId) {
+    const { topic } = this.#parts
+    const progress = progressOf(committed, { topic, topicId })
+    if (!progress?.upTo) return progress
+    const ends = await this.#patiently(() => this.#parts.admin.listOffsets({ topic, partitions: [partition] }))
+    return progress.upTo <= Number(ends?.[0].offset) ? progress : null
+  }
+
+  /** @param {number} partition */
+  #readAgain(partition) {
+    try {
+      this.#parts.consumer.seek({ topic: this.#parts.topic, partition, offset: EARLIEST })
+    } catch {
+      // The consumer is not running, so it has no position.
+    }
+  }
+
+  /**
+   * True if the offsets of `undelivered` still count. If the topic was created again, its partition begins anew.
+   * @param {Undelivered} undelivered
+   */
+  async #isCurrent(undelivered) {
+    const { partition, topicId, left } = undelivered
+    if ((await topicIdOf(this.#parts.admin, this.#parts.topic)) !== topicId && !left.aborted) {
+      this.#leave(undelivered)
+      const earlier = this.#all.get(partition)
+      if (earlier) this.#all.set(partition, this.#open(partition, this.#stored(), earlier))
+    }
+    return !left.aborted
+  }
+
+  /** Begins to send, unless another generation has begun meanwhile. @param {Undelivered} undelivered */
+  async #begin(undelivered) {
+    if ((await this.#all.get(undelivered.partition)) !== undelivered) return
+    this.own.set(undelivered.partition, undelivered)
+    this.ready.add(undelivered)
+    this.save(undelivered)
+    this.#parts.changed()
+  }
+
+  /** Records that are not resolved are read again. @param {import('../index.js').EachBatchPayload} payload */
+  async read({ batch: { partition, messages }, resolveOffset, isStale, pause }) {
+    const undelivered = await this.#all.get(partition)
+    try {
+      if (!undelivered || !(await this.#isCurrent(undelivered)) || isStale()) return
+    } catch (error) {
+      this.#parts.log.info(`The topic is not known yet: ${error.message}`, { partition, error })
+      return sleep(PAUSE_MS, this.#parts.signal)
+    }
+    for (const message of messages) {
+      undelivered.take(message)
+      resolveOffset(message.offset)
+      if (undelivered.isFull) break
+    }
+    if (undelivered.isFull) pause()
+    this.#parts.changed()
+  }
+
+  /**
+   * Commits what was accepted, and deletes it; one commit of a partition at a time.
+   * @param {Undelivered} undelivered
+   */
+  save(undelivered) {
+    if (!this.#saving.has(undelivered)) this.#saving.set(undelivered, this.#saveAll(undelivered))
+  }
+
+  /** @param {Undelivered} undelivered */
+  async #saveAll(undelivered) {
+    const { partition } = undelivered
+    // So that `#saving` has this call before it ends.
+    await null
+    while (!undelivered.left.aborted) {
+      const commit = undelivered.unsaved(this.#parts.hold.current)
+      const { offset, metadata } = commit ?? undelivered.committed
+      // The tab before may have ended between its commit and the deletion.
+      if (!commit && Number(offset) <= undelivered.deletedTo) break
+      try {
+        // Both requests name the topic, and would also hit a new topic of that name.
+        if (commit && (await this.#isCurrent(undelivered))) {
+          await this.#parts.consumer.commitOffsets([{ topic: this.#parts.topic, partition, offset, metadata }])
+          undelivered.committed = commit
+        }
+        if (Number(offset) > undelivered.deletedTo && (await this.#isCurrent(undelivered))) {
+          await this.#parts.admin.deleteTopicRecords({ topic: this.#parts.topic, partitions: [{ partition, offset }] })
+          undelivered.deletedTo = Number(offset)
+        }
+      } catch (error) {
+        // For example while the group rebalances.
+        this.#parts.log.debug(`Not committed: ${error.message}`, { partition, error })
+        if (this.#parts.signal.aborted) break
+        await sleep(PAUSE_MS, this.#parts.signal)
+      }
+    }
+    this.#saving.delete(undelivered)
+    if (this.#parts.signal.aborted) return
+    const isPaused = this.#parts.consumer.paused().some(({ partitions }) => partitions.includes(partition))
+    if (isPaused && !undelivered.isFull)
+      this.#parts.consumer.resume([{ topic: this.#parts.topic, partitions: [partition] }])
+  }
+
+  /** Resolves with null if the outbox ends first. @template T @param {() => Promise<T>} ask */
+  async #patiently(ask) {
+    while (!this.#parts.signal.aborted) {
+      try {
+        return await ask()
+      } catch (error) {
+        this.#parts.failed(error)
+        await sleep(PAUSE_MS, this.#parts.signal)
+      }
+    }
+    return null
+  }
+}

@@ -1,0 +1,74 @@
+// How far the outbox is in a partition, and how that is stored.
+//
+// A record that fails waits, together with those of the same key after it. All others are sent on. So the accepted
+// records have gaps, which one committed offset can't describe. The outbox commits the offset of the first record that is
+// not accepted, and describes the rest in the commit's metadata:
+//
+//   {"version":1,"topicId":"…","upTo":40,"tries":{"0":3,"7":1},"hold":{"until":1798150839087,"ms":60000}}
+//
+//   topicId      the topic whose offsets these are. A restored or new topic of the same name has other offsets
+//   upTo, tries  relative to the committed offset: below 40, all records but 0 and 7 are accepted
+//   hold         only while the server's Retry-After lasts: see hold.js
+//
+// Metadata without a version has only `upTo` and `tries`, or is empty. Its readers take these two fields from any version,
+// so they must keep their meaning or get other names.
+import { fieldsOf } from '../commit-metadata.js'
+
+const VERSION = 1
+
+/**
+ * @typedef {{ offset: string, metadata: string | null }} Committed offset: '-1' if there is none
+ * @typedef {Object} Progress
+ * @property {number} upTo every record below this offset is accepted, or in `tries`
+ * @property {Map<number, number>} tries how often each of these was sent, by offset, in order
+ * @property {import('./hold.js').Held | null} hold
+ */
+
+/** @type {Committed} */ export const NOTHING_COMMITTED = { offset: '-1', metadata: null }
+
+/** @returns {Progress} */ export const noProgress = () => ({ upTo: 0, tries: new Map(), hold: null })
+
+/** @param {string} topic */ export const groupFor = (topic) => `upstream.${topic}`
+
+/** @param {unknown} value @returns {value is number} */
+const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
+
+/**
+ * The commits of the outbox, by partition. Throws if one has an unknown version.
+ * @param {import('../admin.js').Admin} admin @param {string} topic @returns {Promise<Map<number, Committed>>}
+ */
+export async function commitsOf(admin, topic) {
+  const groupId = groupFor(topic)
+  const partitions = (await admin.fetchOffsets({ groupId })).find((one) => one.topic === topic)?.partitions ?? []
+  for (const { metadata } of partitions) fieldsOf(metadata, VERSION, groupId)
+  return new Map(partitions.map(({ partition, offset, metadata }) => [partition, { offset, metadata }]))
+}
+
+/**
+ * Null if the commit is for another topic of this name. Where the metadata is damaged, no record from the committed offset
+ * on counts as accepted.
+ * @param {Committed} committed @param {{ topic: string, topicId: string }} place @returns {Progress | null}
+ */
+export function progressOf({ offset, metadata }, { topic, topicId }) {
+  const base = Number(offset)
+  if (base < 0) return noProgress()
+  const { upTo, tries, hold, ...fields } = fieldsOf(metadata, VERSION, groupFor(topic))
+  if ((fields.topicId ?? topicId) !== topicId) return null
+  const entries = tries && typeof tries === 'object' ? Object.entries(tries) : null
+  if (!isCount(upTo) || !entries?.every(([at, count]) => /^\d+$/.test(at) && Number(at) < upTo && isCount(count)))
+    return { ...noProgress(), upTo: base }
+  const { until, ms } = Object(hold)
+  return {
+    upTo: base + upTo,
+    tries: new Map(entries.map(([at, count]) => [base + Number(at), count])),
+    hold: isCount(until) && isCount(ms) ? { until, ms } : null,
+  }
+}
+
+/** @param {Progress} progress @param {string} topicId @returns {Committed} */
+export function commitOf({ upTo, tries, hold }, topicId) {
+  const base = tries.keys().next().value ?? upTo
+  const relative = Object.fromEntries([...tries].map(([offset, count]) => [offset - base, count]))
+  const fields = { version: VERSION, topicId, upTo: upTo - base, tries: relative, hold: hold ?? undefined }
+  return { offset: String(base), metadata: JSON.stringify(fields) }
+}

@@ -1,0 +1,147 @@
+// One shape for the HTTP responses of fetch, XMLHttpRequest, node:http, and the libraries on top of them. They are known by
+// their fields, because they may come from another realm or a polyfill.
+
+/** How much of a body is looked at, in characters. */
+const BEGINNING = 1024
+/** The time in which the program may begin to read a body, in ms. After that it would only block a connection. */
+const BODY_KEPT_MS = 1000
+
+/**
+ * The fields that are looked at. Each library has some of them.
+ * @typedef {Object} Given
+ * @property {unknown} [status]
+ * @property {unknown} [statusCode]
+ * @property {unknown} [statusText]
+ * @property {unknown} [statusMessage]
+ * @property {unknown} [ok]
+ * @property {unknown} [redirected]
+ * @property {unknown[]} [redirects]
+ * @property {unknown[]} [redirectUrls]
+ * @property {{ history?: unknown[] }} [context]
+ * @property {{ url?: unknown }} [config]
+ * @property {{ responseURL?: string, res?: { responseUrl?: string } }} [request]
+ * @property {Record<string, unknown> & { get?: (name: string) => unknown }} [headers]
+ * @property {(name: string) => string | null} [getResponseHeader]
+ * @property {unknown} [data]
+ * @property {unknown} [text]
+ * @property {unknown} [response]
+ * @property {unknown} [body]
+ * @property {boolean} [bodyUsed]
+ * @property {() => Given} [clone]
+ */
+
+export class HttpResponse {
+  #given
+
+  /**
+   * The response that a value is, or has as its `response`, as the errors of axios and ky do. Null for other values.
+   * @param {unknown} value
+   */
+  static of(value) {
+    const found = [Object(value).response, value].map(Object).find(isResponse)
+    return found ? new HttpResponse(found) : null
+  }
+
+  /** @param {Given} given */
+  constructor(given) {
+    this.#given = given
+    this.status = Number(statusOf(given))
+    this.statusText = String(given.statusText ?? given.statusMessage ?? '')
+  }
+
+  /** '' if it is missing. @param {string} name in lower case */
+  header(name) {
+    const { headers } = this.#given
+    if (typeof headers?.get === 'function') return String(headers.get(name) ?? '')
+    const found = Object.entries(headers ?? {}).find(([one]) => one.toLowerCase() === name)?.[1]
+    return String(found ?? this.#given.getResponseHeader?.(name) ?? '')
+  }
+
+  get isRedirected() {
+    const { redirected, redirects, redirectUrls, context, config, request } = this.#given
+    if (redirected === true || redirects?.length || redirectUrls?.length) return true
+    if ((context?.history?.length ?? 0) > 1) return true
+    // axios tells only the last address. Its `url` is the end of the first one.
+    const last = request?.responseURL ?? request?.res?.responseUrl
+    return Boolean(last) && typeof config?.url === 'string' && !pathOf(String(last)).endsWith(pathOf(config.url))
+  }
+
+  /**
+   * The beginning of the body; null if the program has read it.
+   * @param {AbortSignal} signal @returns {Promise<string | null>}
+   */
+  async beginning(signal) {
+    const given = this.#given
+    const text = [given.data, given.text, given.body, given.response].find((one) => typeof one === 'string')
+    if (text !== undefined) return text.slice(0, BEGINNING)
+    // A library has parsed it as JSON, or there is none.
+    if (given.body === null || [given.data, given.body].some(isParsed)) return ''
+    if (given.bodyUsed) return null
+    const stream = this.#stream
+    if (typeof stream.getReader === 'function' && given.clone && !stream.locked) {
+      const reader = /** @type {ReadableStream<Uint8Array>} */ (given.clone().body).getReader()
+      const cancel = () => void reader.cancel().catch(() => {})
+      signal.addEventListener('abort', cancel)
+      return firstText(() => reader.read()).finally(cancel)
+    }
+    if (stream.readableFlowing !== null) return null
+    const chunks = stream[Symbol.asyncIterator]()
+    return firstText(() => chunks.next()).finally(() => destroy(stream))
+  }
+
+  /** Frees the connection, unless the program reads the body soon. A browser has only six for a server. */
+  release() {
+    if (typeof this.#stream.cancel !== 'function' && this.#stream.readableFlowing !== null) return
+    const timer = setTimeout(() => {
+      const stream = this.#stream
+      if (stream.readableFlowing === null) destroy(stream)
+      else if (stream.locked === false) stream.cancel().catch(() => {})
+    }, BODY_KEPT_MS)
+    timer.unref?.()
+  }
+
+  /** A stream of the web or of Node, or neither. @returns {ReadableStream & import('node:stream').Readable} */
+  get #stream() {
+    return Object(this.#given.body ?? this.#given)
+  }
+}
+
+/** @param {Given} given */
+const statusOf = ({ status, statusCode }) => (typeof status === 'number' ? status : statusCode)
+
+/**
+ * The parsed body of a response may have a `status`, too, and 0 often means success there. So a bare number counts only if
+ * it is one of HTTP's errors, as in the problem details of RFC 9457.
+ * @param {Given} given
+ */
+function isResponse(given) {
+  const status = statusOf(given)
+  if (typeof status !== 'number') return false
+  if (given.headers || typeof given.statusText === 'string' || given.ok === false) return true
+  return (status >= 400 && status < 600) || (given.ok === true && status >= 200 && status < 300)
+}
+
+/** @param {unknown} body */
+const isParsed = (body) =>
+  typeof body === 'number' ||
+  body === true ||
+  Array.isArray(body) ||
+  (Object(body).constructor?.name === 'Object' && Boolean(body))
+
+/** @param {string} url */
+const pathOf = (url) => new URL(url, 'http://localhost').pathname.replace(/\/$/, '')
+
+/** @param {import('node:stream').Readable} stream */
+const destroy = (stream) => void stream.on('error', () => {}).destroy()
+
+/** @param {() => Promise<{ done?: boolean, value?: Uint8Array | string }>} next */
+async function firstText(next) {
+  const decoder = new TextDecoder()
+  let text = ''
+  while (text.length < BEGINNING) {
+    const { done, value = '' } = await next()
+    if (done) break
+    text += typeof value === 'string' ? value : decoder.decode(value.subarray(0, 4 * BEGINNING), { stream: true })
+  }
+  return text.slice(0, BEGINNING)
+}

@@ -1,0 +1,173 @@
+// The records of one partition of an outbox that the server has not accepted yet, and how often each was sent. The tab
+// that continues later, after a reload or instead of this one, begins with what this one has committed (progress.js).
+import { commitOf } from './progress.js'
+import { after } from './timer.js'
+
+/**
+ * Kafka accepts 4096 bytes of metadata. A record has at most 16 of them, unless it is more than ten million records behind.
+ */
+export const WAITING_MAX = 200
+
+/**
+ * @typedef {import('./progress.js').Committed} Committed
+ * @typedef {import('../index.js').KafkaMessage} KafkaMessage
+ */
+
+let turns = 0
+
+/** The waiting records of one key, in their order. */
+export class Line {
+  /** Null unless the line pauses. @type {(() => void) | null} */ #cancel = null
+  /** @type {KafkaMessage[]} */ records = []
+  isBusy = false
+  /** The line that is due for longest has the lowest turn, and comes first. */
+  turn = ++turns
+  /** Failures while the browser was offline. They make the pause longer, but are no tries. */
+  misses = 0
+
+  get isDue() {
+    return !this.isBusy && !this.#cancel
+  }
+
+  /** @param {number} ms @param {() => void} due */
+  pause(ms, due) {
+    this.#cancel = after(ms, () => {
+      this.wake()
+      due()
+    })
+  }
+
+  /** Ends the pause. */
+  wake() {
+    if (!this.#cancel) return
+    this.#cancel()
+    this.#cancel = null
+    this.turn = ++turns
+  }
+}
+
+export class Undelivered {
+  /** Offsets that an earlier tab had not delivered, and which this tab has not read yet. @type {number[]} */ #unread
+  /** No record from here on was sent yet, so a commit need not name them. */ #sentTo
+  /** By key; records without a key are in line, too. @type {Map<string | null, Line>} */ #lines = new Map()
+  #left = new AbortController()
+  /** The tries of each record that is not accepted, by offset, in order. */ tries
+  /** Every record below it was read, by this tab or an earlier one. */ upTo
+  /** What the group has committed for the partition. */ committed
+  /** Records below it were deleted. */
+  deletedTo = 0
+
+  /**
+   * @param {number} partition @param {string} topicId @param {Committed} committed
+   * @param {import('./progress.js').Progress} progress
+   */
+  constructor(partition, topicId, committed, { upTo, tries }) {
+    this.topicId = topicId
+    this.partition = partition
+    this.committed = committed
+    this.upTo = this.#sentTo = upTo
+    this.tries = new Map(tries)
+    this.#unread = [...tries.keys()]
+  }
+
+  /** Aborted when another tab has the partition, or its topic was deleted. */
+  get left() {
+    return this.#left.signal
+  }
+
+  leave() {
+    this.#left.abort()
+    this.wake()
+  }
+
+  /** Ends the pauses of all lines. */
+  wake() {
+    for (const line of this.lines) line.wake()
+  }
+
+  /** True if the group's commit is this object's own: nobody else had the partition since. @param {Committed} committed */
+  isAt(committed) {
+    return textOf(this.committed) === textOf(committed)
+  }
+
+  /** True if no new records are to be read. Those that an earlier tab has read are known already. */
+  get isFull() {
+    return this.#unread.length === 0 && this.tries.size >= WAITING_MAX
+  }
+
+  get lines() {
+    return this.#lines.values()
+  }
+
+  /** Takes a record from the log. Ignores it if it was taken before. @param {KafkaMessage} message */
+  take(message) {
+    const offset = Number(message.offset)
+    // Records that are missing were deleted.
+    while (this.#unread[0] < offset) this.tries.delete(/** @type {number} */ (this.#unread.shift()))
+    if (offset < this.upTo) {
+      if (this.#unread[0] !== offset) return
+      this.#unread.shift()
+    } else {
+      this.tries.set(offset, 0)
+      this.upTo = offset + 1
+    }
+    const key = message.key?.toString('latin1') ?? null
+    const line = this.#lines.get(key) ?? new Line()
+    this.#lines.set(key, line)
+    line.records.push(copyOf(message))
+  }
+
+  /** How often a record was sent without success. @param {KafkaMessage} message */
+  triesOf({ offset }) {
+    return this.tries.get(Number(offset)) ?? 0
+  }
+
+  /** Counts one more failure of these records. @param {KafkaMessage[]} records */
+  failed(records) {
+    for (const record of records) this.tries.set(Number(record.offset), this.triesOf(record) + 1)
+    this.#sent(records)
+  }
+
+  /** @param {KafkaMessage[]} records */
+  #sent(records) {
+    this.#sentTo = Math.max(this.#sentTo, Number(records.at(-1)?.offset) + 1)
+  }
+
+  /** The next records of a line to send together: one that has failed goes alone. @param {Line} line @param {number} max */
+  next({ records }, max) {
+    const failed = records.findIndex((record) => this.triesOf(record) > 0)
+    return records.slice(0, failed < 0 ? max : Math.max(1, Math.min(max, failed)))
+  }
+
+  /** The first records of a line are done. @param {Line} line @param {number} count */
+  finish(line, count) {
+    const key = line.records[0].key?.toString('latin1') ?? null
+    const done = line.records.splice(0, count)
+    for (const { offset } of done) this.tries.delete(Number(offset))
+    this.#sent(done)
+    if (line.records.length === 0) this.#lines.delete(key)
+    line.turn = ++turns
+    line.misses = 0
+  }
+
+  /** What to commit; null if the group has that already. @param {import('./hold.js').Held | null} hold */
+  unsaved(hold) {
+    if (this.#sentTo === 0) return null
+    const tries = new Map([...this.tries].filter(([offset]) => offset < this.#sentTo))
+    const commit = commitOf({ upTo: this.#sentTo, tries, hold }, this.topicId)
+    return this.isAt(commit) ? null : commit
+  }
+}
+
+/** A record that does not keep its whole batch in memory. @param {KafkaMessage} message @returns {KafkaMessage} */
+function copyOf(message) {
+  const headers = Object.entries(message.headers).map(([name, value]) => [
+    name,
+    Array.isArray(value) ? value.map((one) => one?.slice() ?? null) : (value?.slice() ?? null),
+  ])
+  const [key, value] = [message.key?.slice() ?? null, message.value?.slice() ?? null]
+  return /** @type {KafkaMessage} */ ({ ...message, key, value, headers: Object.fromEntries(headers) })
+}
+
+/** @param {Committed} committed */
+const textOf = ({ offset, metadata }) => `${offset} ${metadata || ''}`

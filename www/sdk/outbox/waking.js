@@ -1,0 +1,36 @@
+// When a page may reach its server again. Without such events (in Node), the outbox only has its own pauses.
+
+/** True if the browser believes that it has no network. Behind a VPN, or for a server on this machine, that is wrong. */
+export const isOffline = () => globalThis.navigator?.onLine === false
+
+/**
+ * Calls `wake` when the network is back, and when the user returns to the page.
+ * @param {() => void} wake @returns {() => void} removes the listeners
+ */
+export function onWake(wake) {
+  const ending = new AbortController()
+  const { signal } = ending
+  globalThis.addEventListener?.('online', wake, { signal })
+  globalThis.document?.addEventListener(
+    'visibilitychange',
+    () => {
+      if (document.visibilityState === 'visible') wake()
+    },
+    { signal },
+  )
+  return () => ending.abort()
+}
+
+/**
+ * Connects the outboxes of one topic in all tabs. The version of what they say is in the channel's name.
+ * @param {string} name of the cluster and the topic @param {() => void} tryNow is called when another one asks for it
+ * @param {AbortSignal} ended @returns {() => void} asks the others
+ */
+export function shareTryNow(name, tryNow, ended) {
+  // jsdom has none, and no other tabs.
+  if (!globalThis.BroadcastChannel) return () => {}
+  const channel = new BroadcastChannel(`tabmq outbox 1 ${name}`)
+  channel.onmessage = ({ data }) => data === 'tryNow' && tryNow()
+  ended.addEventListener('abort', () => channel.close())
+  return () => channel.postMessage('tryNow')
+}
