@@ -26,6 +26,8 @@ async function startShop(t) {
      * @type {(orders: Order[]) => number | 'hang' | 'lose'}
      */
     answer: () => 200,
+    /** Of each answer. */
+    headers: {},
     /** The values of a key that were stored, in this order. @param {string | null} key */
     of: (key) => [...shop.stored.values()].filter((order) => order.key === key).map(({ value }) => value),
   }
@@ -51,7 +53,7 @@ async function startShop(t) {
     if (answer === 'lose' || answer === 200)
       for (const order of orders) if (!shop.stored.has(order.id)) shop.stored.set(order.id, order)
     if (answer === 'lose') return request.socket.destroy()
-    response.writeHead(answer).end()
+    response.writeHead(answer, { location: '/pages/blank.html', ...shop.headers }).end()
   })
   await new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve(undefined)))
   defer(t, () => {
@@ -213,7 +215,7 @@ test('one tab sends at a time, and another one continues when it is closed', { t
 })
 
 test(
-  'nothing is tried without a network; when it is back, or the user returns to the tab, the outbox does not wait',
+  'no try is counted without a network; when it is back, or the user returns to the tab, the outbox does not wait',
   { timeout: 120_000 },
   async (t) => {
     const shop = await startShop(t)
@@ -226,8 +228,9 @@ test(
       'put',
       orders(3, () => 'ann'),
     )
-    await until('the records were read', async () => (await call(page, 'state')).waiting === 3)
-    assert.equal((await call(page, 'state')).failing, 0)
+    await until('a request has failed', async () => (await call(page, 'state')).error)
+    const { waiting, failing } = await call(page, 'state')
+    assert.deepEqual({ waiting, failing }, { waiting: 3, failing: 0 })
     shop.answer = () => 503
     await browser.context.setOffline(false)
     await until('the server has failed', async () => (await call(page, 'state')).failing === 3)
@@ -286,3 +289,71 @@ test(
     assert.equal((await call(tabs[1], 'state')).isActive, false)
   },
 )
+
+test('records wait after a redirect, and after an answer that the page may not read', async (t) => {
+  const shop = await startShop(t)
+  const page = await (await openChromium(t)).open(`${shop.url}/pages/blank.html`)
+  shop.answer = () => 302
+  const errors = await call(page, 'failures', [
+    ['/ingest', {}],
+    ['/ingest', { redirect: 'manual' }],
+    [`${shop.url.replace('127.0.0.1', 'localhost')}/ingest`, { mode: 'no-cors' }],
+    ['/pages/blank.html', { method: 'GET', body: null }],
+  ])
+  for (const [at, words] of [/redirected/, /status 0/, /status 0/, /page of HTML/].entries())
+    assert.match(errors[at], words)
+})
+
+test('a tab that does not send counts the records, and ends the wait of the one that does', async (t) => {
+  const shop = await startShop(t)
+  const browser = await openChromium(t)
+  const tabs = [await browser.open(`${shop.url}/pages/blank.html`), await browser.open(`${shop.url}/pages/blank.html`)]
+  Object.assign(shop, { answer: () => 429, headers: { 'retry-after': '3600' } })
+  await call(tabs[0], 'open', '0')
+  await call(
+    tabs[0],
+    'put',
+    orders(300, () => 'ann'),
+  )
+  await until('a try is committed', () => call(tabs[0], 'savedTries'))
+  await tabs[0].reload()
+  for (const [n, tab] of tabs.entries()) await call(tab, 'open', String(n))
+  const { isActive, waiting, retryAt } = await call(tabs[1], 'state')
+  assert.deepEqual([isActive, waiting, retryAt > Date.now(), shop.posts.length], [false, 300, true, 1])
+  shop.answer = () => 200
+  await tabs[1].evaluate(() => /** @type {any} */ (globalThis).outbox.tryNow())
+  await until('nothing waits', async () => (await call(tabs[1], 'state')).waiting === 0)
+  assert.equal(shop.stored.size, 300)
+})
+
+test('the outbox asks for persistent storage and tells whether it has it; a worker can only tell', async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const page = await browser.open(`${site.url}/pages/blank.html`)
+  const inWorker = () =>
+    page.evaluate(async () => {
+      const code = `import { createCluster } from '${location.origin}/sdk/index.js'
+        createCluster({ storage: 'memory' }).then((cluster) => cluster.persist()).catch(String).then(postMessage)`
+      const worker = new Worker(URL.createObjectURL(new Blob([code], { type: 'text/javascript' })), { type: 'module' })
+      return new Promise((resolve) => (worker.onmessage = ({ data }) => resolve(data))).finally(() =>
+        worker.terminate(),
+      )
+    })
+  // As in Firefox, whose user does not answer.
+  const asked = await page.evaluateHandle(() => {
+    const asked = []
+    navigator.storage.persist = () => new Promise((resolve) => asked.push(resolve))
+    return asked
+  })
+  await call(page, 'open', 'a', { topic: 'quiet', persist: false })
+  assert.equal(await asked.evaluate(({ length }) => length), 0)
+  await call(page, 'open', 'a')
+  assert.equal(await asked.evaluate(({ length }) => length), 1)
+  assert.deepEqual([(await call(page, 'state')).persisted, await inWorker()], [false, false])
+
+  const session = await browser.context.newCDPSession(page)
+  await session.send('Browser.grantPermissions', { origin: site.url, permissions: ['durableStorage'] })
+  await page.reload()
+  await call(page, 'open', 'a')
+  assert.deepEqual([(await call(page, 'state')).persisted, await inWorker()], [true, true])
+})

@@ -5,7 +5,7 @@ const here = /** @type {any} */ (globalThis)
 
 /** @param {string} tab @param {object} [options] of the outbox */
 export async function open(tab, options = {}) {
-  const cluster = await createCluster({ name: 'shop' })
+  const cluster = here.cluster ?? (await createCluster({ name: 'shop' }))
   const outbox = await cluster.upstream({
     topic: 'orders',
     timeout: 1000,
@@ -50,4 +50,21 @@ export async function deadLetters(count) {
     letters.push(JSON.parse(JSON.stringify(message)))
     if (letters.length === count) return letters
   }
+}
+
+/** The error of an outbox for each request. @param {[url: string, init: RequestInit][]} requests */
+export async function failures(requests) {
+  const cluster = await createCluster({ name: 'shop' })
+  const errors = requests.map(async ([url, init], at) => {
+    const topic = `orders${at}`
+    const outbox = await cluster.upstream({ topic, send: () => fetch(url, { method: 'POST', body: '[]', ...init }) })
+    await cluster
+      .kafka()
+      .producer()
+      .send({ topic, messages: [{ value: 'x' }] })
+    return new Promise((resolve) =>
+      outbox.subscribe(({ error, delivered }) => (error || delivered) && resolve(error?.message ?? 'delivered')),
+    )
+  })
+  return Promise.all(errors)
 }

@@ -152,11 +152,8 @@ export class Partitions {
       this.#parts.log.info(`The topic is not known yet: ${error.message}`, { partition, error })
       return sleep(PAUSE_MS, this.#parts.signal)
     }
-    for (const message of messages) {
-      undelivered.take(message)
-      resolveOffset(message.offset)
-      if (undelivered.isFull) break
-    }
+    undelivered.add(messages)
+    resolveOffset(messages[messages.length - 1].offset)
     if (undelivered.isFull) pause()
     this.#parts.changed()
   }
@@ -182,7 +179,9 @@ export class Partitions {
       try {
         // Both requests name the topic, and would also hit a new topic of that name.
         if (commit && (await this.#isCurrent(undelivered))) {
-          await this.#parts.consumer.commitOffsets([{ topic: this.#parts.topic, partition, offset, metadata }])
+          await this.#parts.consumer.commitOffsets([
+            { topic: this.#parts.topic, partition, offset, metadata: metadata ?? undefined },
+          ])
           undelivered.committed = commit
         }
         if (Number(offset) > undelivered.deletedTo && (await this.#isCurrent(undelivered))) {

@@ -72,10 +72,12 @@ export class HttpResponse {
    */
   async beginning(signal) {
     const given = this.#given
-    const text = [given.data, given.text, given.body, given.response].find((one) => typeof one === 'string')
+    // node-fetch has a getter that only warns.
+    const data = Object.hasOwn(given, 'data') ? given.data : undefined
+    const text = [data, given.text, given.body, given.response].find((one) => typeof one === 'string')
     if (text !== undefined) return text.slice(0, BEGINNING)
     // A library has parsed it as JSON, or there is none.
-    if (given.body === null || [given.data, given.body].some(isParsed)) return ''
+    if (given.body === null || [data, given.body].some(isParsed)) return ''
     if (given.bodyUsed) return null
     const stream = this.#stream
     if (typeof stream.getReader === 'function' && given.clone && !stream.locked) {

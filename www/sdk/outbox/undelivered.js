@@ -50,6 +50,7 @@ export class Undelivered {
   /** Offsets that an earlier tab had not delivered, and which this tab has not read yet. @type {number[]} */ #unread
   /** No record from here on was sent yet, so a commit need not name them. */ #sentTo
   /** By key; records without a key are in line, too. @type {Map<string | null, Line>} */ #lines = new Map()
+  /** Fetched records for which there is no room yet, the first one last. @type {KafkaMessage[]} */ #ahead = []
   #left = new AbortController()
   /** The tries of each record that is not accepted, by offset, in order. */ tries
   /** Every record below it was read, by this tab or an earlier one. */ upTo
@@ -99,8 +100,20 @@ export class Undelivered {
     return this.#lines.values()
   }
 
-  /** Takes a record from the log. Ignores it if it was taken before. @param {KafkaMessage} message */
-  take(message) {
+  /** Takes the records of a fetch. Ignores those that it has had before. @param {KafkaMessage[]} messages */
+  add(messages) {
+    const last = Number(this.#ahead[0]?.offset ?? -1)
+    const fresh = messages.filter(({ offset }) => Number(offset) > last)
+    this.#ahead = fresh.reverse().concat(this.#ahead)
+    this.#fill()
+  }
+
+  #fill() {
+    while (this.#ahead.length > 0 && !this.isFull) this.#take(/** @type {KafkaMessage} */ (this.#ahead.pop()))
+  }
+
+  /** @param {KafkaMessage} message */
+  #take(message) {
     const offset = Number(message.offset)
     // Records that are missing were deleted.
     while (this.#unread[0] < offset) this.tries.delete(/** @type {number} */ (this.#unread.shift()))
@@ -148,6 +161,7 @@ export class Undelivered {
     if (line.records.length === 0) this.#lines.delete(key)
     line.turn = ++turns
     line.misses = 0
+    this.#fill()
   }
 
   /** What to commit; null if the group has that already. @param {import('./hold.js').Held | null} hold */
