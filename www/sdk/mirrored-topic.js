@@ -6,15 +6,19 @@
 // has ended, and looks up the offsets after that.
 //
 // The group's name ends with the id of the source's topic, so a new topic of the same name does not get the offsets.
+//
+// Version 1 of this state is the offsets alone, as an admin can set them. Later ones have `{"version":2}` as metadata.
 import { askAllUntil } from './all-brokers.js'
 import { sleep, within } from './asking.js'
 import { BatchReader, decodeBatches } from './batches.js'
+import { fieldsOf } from './commit-metadata.js'
 import { CompressionTypes, ConfigResourceTypes } from './constants.js'
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSTimeout } from './errors.js'
 import { ownConfigs } from './snapshot.js'
 import { topicIdOf } from './topic-id.js'
 import { hasRecords } from './unread.js'
 
+const VERSION = 1
 /** The most batches, each of another partition, in one transaction. */
 const BATCHES_MAX = 16
 /** The size of the batches that are written, unless the target takes only smaller ones. */
@@ -127,6 +131,8 @@ export class MirroredTopic {
   async #begin() {
     const { target, topic, id } = this.#parts
     this.#topicIds.source = await topicIdOf(this.#source, topic)
+    // Before the topic is changed, and before a running copy is fenced.
+    await this.#committed()
     const partitions = await partitionsOf(this.#source, topic)
     const configs = Object.entries(await ownConfigs(this.#source, ConfigResourceTypes.TOPIC, topic))
     const isNew = await this.#target.createTopics({
@@ -156,10 +162,10 @@ export class MirroredTopic {
     // From here on, an older copy can't write.
     await (await this.#producer.transaction()).abort()
     this.#topicIds.target = await topicIdOf(this.#target, topic)
-    const [committed] = await this.#target.fetchOffsets({ groupId: this.#group, topics: [topic] })
+    const committed = await this.#committed()
     const filled = await this.#filledPartitions()
     for (const { partition, low, high } of await this.#source.fetchTopicOffsets(topic)) {
-      const known = Number(committed?.partitions.find((one) => one.partition === partition)?.offset ?? -1)
+      const known = Number(committed.find((one) => one.partition === partition)?.offset ?? -1)
       const place = `partition ${partition} of topic '${topic}'`
       if (known > Number(high))
         throw new KafkaJSNonRetriableError(
@@ -177,6 +183,14 @@ export class MirroredTopic {
     // From now on the target may also get records of others.
     this.#mustRenew = true
     await this.#commit([])
+  }
+
+  /** The offsets at which the copy goes on. Rejects if a newer tabmq has stored them. */
+  async #committed() {
+    const found = await this.#target.fetchOffsets({ groupId: this.#group })
+    const partitions = found.find(({ topic }) => topic === this.#parts.topic)?.partitions ?? []
+    for (const { metadata } of partitions) fieldsOf(metadata, VERSION, this.#group)
+    return partitions
   }
 
   /** The target's partitions with records. Even a new one may have a marker, of a transaction in a deleted topic. */
