@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { WebSocketServer } from 'ws'
 import { PATIENT, freePorts, gateway, kafkajs } from '../node/harness.mjs'
 import { defer, fromRoot, openChromium, startSite, until } from './harness.mjs'
 import { openPage, says, violations } from './playground.mjs'
@@ -89,4 +90,60 @@ test('a tab that has joined can attach the cluster, all tabs show it, and a refu
   await admin.disconnect()
   await owner.click('[data-do="detach"]')
   await joined.waitForSelector('[data-form="attach"]')
+})
+
+/** The errors of `attach` in a page. @param {import('node:test').TestContext} t @param {string[]} urls */
+async function refusals(t, urls) {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  return page.evaluate(async (urls) => {
+    const { createCluster } = await import('/sdk/index.js')
+    const cluster = await createCluster({ brokers: 2, storage: 'memory' })
+    const errors = []
+    for (const url of urls) errors.push(await cluster.attach(url).catch(({ name, message }) => `${name}: ${message}`))
+    return errors
+  }, urls)
+}
+
+test("a page learns that a broker's port is in use, and the command prints a new address", async (t) => {
+  const port = Number(await freePorts(2))
+  const taken = createServer().listen(port + 1, '127.0.0.1')
+  defer(t, () => taken.close())
+  const { url, printed } = await gateway(t, 'attach', '--port', String(port))
+  const first = url()
+  const [error] = await refusals(t, [first])
+  assert.match(error, new RegExp(`^TabmqListenError: 127.0.0.1:${port + 1} is in use`))
+  await until('there is another address', () => url() !== first)
+  assert.match(printed.out, /the page is gone: .* is in use/)
+})
+
+test('a page closes its WebSocket as a browser allows it, whatever the reason is', async (t) => {
+  /** @type {Record<string, string>} */
+  const hellos = { newer: '{"version":2}', garbage: 'null', long: '{"host":"127.0.0.1","port":1}' }
+  /** @type {Promise<[number, Buffer]>[]} */ const closes = []
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket, { url }) => {
+    closes.push(/** @type {Promise<[number, Buffer]>} */ (once(socket, 'close')))
+    socket.on('message', (text) => {
+      const { call } = JSON.parse(String(text))
+      socket.send(JSON.stringify({ type: 'refused', call, error: { message: '포트🙂'.repeat(100) } }))
+    })
+    socket.send(hellos[url.split('/')[2]])
+  })
+  defer(t, () => server.close())
+  await once(server, 'listening')
+  const at = `ws://127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (server.address()).port}/attach/`
+  const [newer, garbage, long, fragment] = await refusals(
+    t,
+    [...Object.keys(hellos), 'x#y'].map((path) => at + path),
+  )
+  assert.match(newer, /^KafkaJSConnectionError: this page has an older tabmq than the command: reload/)
+  assert.match(garbage, /^KafkaJSConnectionError: it sends what no tabmq sends/)
+  assert.match(long, /^TabmqListenError: .*포트/)
+  assert.match(fragment, /^KafkaJSConnectionError: .*fragment/)
+  const closed = await Promise.all(closes)
+  assert.deepEqual(
+    closed.map(([code]) => code),
+    [4008, 4008, 4008],
+  )
+  assert.match(String(closed[2][1]), /^127[^\ufffd]*…$/)
 })

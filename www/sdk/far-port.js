@@ -3,6 +3,9 @@
 import { deserialize, serialize } from '@ungap/structured-clone'
 import { relay } from './tunnel.js'
 
+/** The most connections of one page at the same time. */
+const CONNECTIONS_MAX = 10000
+
 export class FarPort {
   #tunnel
   #hangUp
@@ -25,8 +28,11 @@ export class FarPort {
   heard({ id, message }) {
     const ports = []
     if (id !== undefined) {
+      if (this.#tunnel.size >= CONNECTIONS_MAX)
+        return this.#tunnel.close(`a page can have ${CONNECTIONS_MAX} connections at most`)
+      const line = this.#tunnel.line(id)
       const { port1, port2 } = new MessageChannel()
-      relay(this.#tunnel.line(id), port1)
+      relay(line, port1)
       ports.push(port2)
     }
     this.onmessage?.({ data: deserialize(message), ports })

@@ -8,6 +8,9 @@
 //   5  the bytes; or the number, 4 bytes, big-endian
 //
 // Texts are JSON, for everything else that the two ends tell each other.
+//
+// The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one in
+// use in its first text, the hello. An end that names none speaks version 1.
 import { KafkaJSConnectionError, TabmqOptionError } from './errors.js'
 import { webSocket } from './platform.js'
 
@@ -20,8 +23,17 @@ export const AHEAD_BYTES = 256 * 1024
 /** The time in which the command must answer, in ms. */
 const ANSWER_WAIT_MS = 10000
 const WEBSOCKET_OPEN = 1
-/** A WebSocket closes with this code when one side refuses what the other one wants. */
+/** The command closes a WebSocket with this code when it refuses what the page wants. */
 export const REFUSED = 1008
+/** The page's code for that: a browser throws for all codes but 1000, and 3000 to 4999. */
+const REFUSED_BY_PAGE = 4008
+/** The code for a message of more than MESSAGE_BYTES_MAX. */
+const TOO_LARGE = 1009
+export const VERSION = 1
+export const SUBPROTOCOL = `tabmq.${VERSION}`
+export const COMMAND_ENDED = 'npx tabmq has ended'
+export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page: update tabmq, and start it again'
+const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
 
 /**
  * @typedef {{ onmessage: ((event: { data: any }) => void) | null, postMessage: (data: any) => void, close: () => void }} Line
@@ -30,18 +42,24 @@ export const REFUSED = 1008
 export class Tunnel {
   #socket
   #heard
+  #refusal
   /** By number. @type {Map<number, Line>} */ #lines = new Map()
   #last = 0
+  /** The reason that was given to `close`. */
+  closedFor = ''
 
   /**
    * @param {Pick<WebSocket, 'send' | 'close' | 'readyState'> & { onmessage: any, binaryType: any }} socket
    * @param {(message: any) => void} heard is called with the JSON of the other end
+   * @param {number} refusal the code for `close`
    */
-  constructor(socket, heard) {
+  constructor(socket, heard, refusal = REFUSED) {
+    this.#refusal = refusal
     this.#socket = socket
     this.#heard = heard
     socket.binaryType = 'arraybuffer'
     socket.onmessage = (/** @type {{ data: any }} */ { data }) => {
+      if (this.closedFor) return
       try {
         if (typeof data === 'string') this.#heard(JSON.parse(data))
         else this.#pass(data)
@@ -77,6 +95,7 @@ export class Tunnel {
 
   /** This end of a connection that the other end has opened. @param {number} id @returns {Line} */
   line(id) {
+    if (this.#lines.has(id)) throw new Error(`connection ${id} is open already`)
     /** @type {Line} */
     const line = {
       onmessage: null,
@@ -123,7 +142,8 @@ export class Tunnel {
 
   /** Closes the WebSocket. @param {string} reason */
   close(reason) {
-    this.#socket.close(REFUSED, shortened(reason))
+    this.closedFor ||= reason
+    this.#socket.close(this.#refusal, shortened(reason))
   }
 
   /** The WebSocket is closed, and so are all connections. */
@@ -173,24 +193,41 @@ export async function dial(command, url, heard, gone) {
   checkUrl(command, url)
   const Socket = await webSocket()
   return new Promise((resolve, reject) => {
-    const socket = new Socket(url)
     let isOpen = false
+    const socket = socketOf(Socket, command, url)
     const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
-    const tunnel = new Tunnel(socket, (message) => {
-      if (isOpen) return heard(message)
+    /** @param {{ version?: unknown }} message */
+    const greeted = (message) => {
+      const { version = 1 } = message
+      if (version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
       clearTimeout(timer)
       isOpen = true
       resolve({ tunnel, hello: message, hangUp: (reason) => socket.close(1000, shortened(reason)) })
-    })
+    }
+    const tunnel = new Tunnel(socket, (message) => (isOpen ? heard(message) : greeted(message)), REFUSED_BY_PAGE)
     socket.onerror = () => {}
-    socket.onclose = ({ reason }) => {
+    socket.onclose = (event) => {
       clearTimeout(timer)
       tunnel.ended()
-      if (isOpen) return gone(reason || 'npx tabmq has ended')
+      const tooLarge = event.code === TOO_LARGE ? `a message can have ${MESSAGE_BYTES_MAX} bytes at most` : ''
+      const reason = tunnel.closedFor || event.reason || tooLarge
+      if (isOpen) return gone(reason || COMMAND_ENDED)
       const why = reason || `nothing answers at ${new URL(url).host}; does the command still run?`
       reject(new KafkaJSConnectionError(`${why} (${COMMANDS[command]})`, { retriable: !reason }))
     }
   })
+}
+
+/**
+ * A browser throws here if a page from https wants ws: to another machine.
+ * @param {typeof WebSocket} Socket @param {keyof typeof COMMANDS} command @param {string} url
+ */
+function socketOf(Socket, command, url) {
+  try {
+    return new Socket(url, [SUBPROTOCOL])
+  } catch (cause) {
+    throw new KafkaJSConnectionError(`${cause.message} (${COMMANDS[command]})`, { retriable: false, cause })
+  }
 }
 
 /** @param {keyof typeof COMMANDS} command @param {any} url */

@@ -8,7 +8,7 @@ import { hostOf } from './hosts.js'
 import { Joined } from './joined.js'
 import { openModule } from './module.js'
 import { closingForMany } from './platform.js'
-import { dial } from './tunnel.js'
+import { COMMAND_ENDED, dial } from './tunnel.js'
 
 /** The time in which the other side must tell the state of the cluster, in ms. */
 const WELCOME_WAIT_MS = 10000
@@ -16,6 +16,7 @@ const WELCOME_WAIT_MS = 10000
 export class Visit {
   #feed
   /** Not there before the other side has answered. @type {Joined} */ #joined
+  #why = 'npx tabmq has ended, or has disconnected this page, which did not answer'
   #closing = closingForMany()
   /** @type {WebAssembly.Module} */ module
   host = ''
@@ -46,7 +47,10 @@ export class Visit {
       'ui',
       url,
       (message) => port.heard(message),
-      () => this.#joined?.end('gone'),
+      (reason) => {
+        if (reason !== COMMAND_ENDED) this.#why = `npx tabmq has disconnected this page: ${reason}`
+        this.#joined?.end('gone')
+      },
     )
     port = new FarPort(tunnel, () => hangUp('closed on the page'))
     tunnel.say({})
@@ -71,7 +75,7 @@ export class Visit {
   }
 
   #parted() {
-    const reason = 'npx tabmq has ended, or has disconnected this page, which did not answer'
+    const reason = this.#why
     this.#closing.abort(new KafkaJSNonRetriableError(`The cluster is gone: ${reason}`))
     for (const { id } of this.#feed.brokers())
       this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'stopped', quorumRole: '', reason } })

@@ -2,7 +2,7 @@
 // ports, and a page has the brokers. It says which ports to open (../attach.js), and gets the bytes of their
 // connections. So this process knows nothing of Kafka but the lengths of frames.
 import { addressOf } from '../addresses.js'
-import { Tunnel } from '../tunnel.js'
+import { Tunnel, VERSION } from '../tunnel.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
 import { Entrance, isLoopback, whyClosed } from './entrance.js'
 import { frames } from './frames.js'
@@ -100,9 +100,9 @@ function serve(socket, host, first) {
 
   /** @param {{ call: number, broker: number, port: number, patience: number }} message */
   async function open({ call, broker, port, patience }) {
-    const gate = gates.get(broker) ?? newGate(broker)
     try {
-      if (gates.size > GATES_MAX) throw new Error(`a page can have ${GATES_MAX} ports at most`)
+      const gate = gates.get(broker) ?? newGate(broker)
+      if (gate.isOpen) throw new Error(`the port of broker ${broker} is open already`)
       await gate.open(port, patience)
       tunnel.say({ type: 'opened', call, port: gate.port })
     } catch (error) {
@@ -112,6 +112,9 @@ function serve(socket, host, first) {
 
   /** @param {number} broker */
   function newGate(broker) {
+    // Brokers that were removed leave closed ports behind.
+    if (gates.size >= GATES_MAX) for (const [id, { isOpen }] of gates) if (!isOpen) gates.delete(id)
+    if (gates.size >= GATES_MAX) throw new Error(`a page can have ${GATES_MAX} ports at most`)
     const gate = new Gate(
       host,
       (client, reached) => {
@@ -146,5 +149,5 @@ Try it with kcat, in another terminal:
     tunnel.ended()
     for (const gate of gates.values()) gate.shut()
   })
-  tunnel.say({ type: 'hello', host, port: first })
+  tunnel.say({ type: 'hello', version: VERSION, host, port: first })
 }

@@ -1,12 +1,15 @@
 // The WebSocket through which pages join `npx tabmq`. A page needs the address, which ends with a secret token, and
 // must come from an origin that is allowed: any site can try to open a WebSocket to this machine.
+// The request must also name this machine as its host: a site can let its own name point here (DNS rebinding).
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { isIP } from 'node:net'
+import { hostname } from 'node:os'
 import { WebSocketServer } from 'ws'
 import { inUrl } from '../addresses.js'
 import { TabmqListenError } from '../errors.js'
-import { MESSAGE_BYTES_MAX, REFUSED, shortened } from '../tunnel.js'
+import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../tunnel.js'
 
 /** A page that has not answered for this time is gone, in ms. */
 const SILENCE_MS = 20000
@@ -16,6 +19,10 @@ const CLOSE_WAIT_MS = 1000
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 /** The most pages that are connected at the same time. */
 const PAGES_MAX = 100
+/** The most TCP connections, also those that load the page's files or have not said what they want. */
+const SOCKETS_MAX = 1000
+/** With these, the command listens on all addresses of the machine. */
+const EVERYWHERE = ['0.0.0.0', '::']
 
 /** @param {string} host */
 export const isLoopback = (host) => LOOPBACK.includes(host) || host === '::1'
@@ -28,6 +35,7 @@ export class Entrance {
   #onRefused
   #answer
   #token = ''
+  #pages = 0
   /** @type {import('node:http').Server} */ #http
   /** @type {WebSocketServer} */ #server
 
@@ -61,8 +69,20 @@ export class Entrance {
 
   /** @param {number} port 0 for a free one */
   async open(port) {
-    const http = (this.#http = createServer(this.#answer))
-    const options = { server: http, maxPayload: MESSAGE_BYTES_MAX, closeTimeout: CLOSE_WAIT_MS }
+    const http = (this.#http = createServer((request, response) => {
+      const sentence = this.#objectionToHost(request.headers.host)
+      if (sentence === null) return this.#answer(request, response)
+      response.writeHead(403, { 'content-type': 'text/plain; charset=utf-8' }).end(`tabmq: ${sentence}\n`)
+    }))
+    http.maxConnections = SOCKETS_MAX
+    const options = {
+      server: http,
+      maxPayload: MESSAGE_BYTES_MAX,
+      closeTimeout: CLOSE_WAIT_MS,
+      // Without one of its own, a browser would end the connection before it gets the reason.
+      handleProtocols: (/** @type {Set<string>} */ offered) =>
+        offered.has(SUBPROTOCOL) ? SUBPROTOCOL : [...offered][0],
+    }
     const server = new WebSocketServer(options)
     this.#server = server
     http.listen(port, this.#host)
@@ -72,7 +92,7 @@ export class Entrance {
     server.on('connection', (socket, request) => {
       // `close` follows.
       socket.on('error', () => {})
-      const sentence = this.#objection(request)
+      const sentence = this.#objectionToHost(request.headers.host) ?? this.#objection(request, socket.protocol)
       if (sentence === null) return this.#admit(socket)
       this.#onRefused(sentence)
       socket.close(REFUSED, shortened(sentence))
@@ -91,7 +111,7 @@ export class Entrance {
   /** The address for a page. */
   get url() {
     const { port } = /** @type {import('node:net').AddressInfo} */ (this.#server.address())
-    const host = this.#host === '0.0.0.0' || this.#host === '::' ? '127.0.0.1' : inUrl(this.#host)
+    const host = EVERYWHERE.includes(this.#host) ? '127.0.0.1' : inUrl(this.#host)
     return `ws://${host}:${port}/${this.#command}/${this.#token}`
   }
 
@@ -100,8 +120,28 @@ export class Entrance {
     return `http://${new URL(this.url).host}/?${parameter}=${this.#token}`
   }
 
-  /** Why a page may not join; null if it may. @param {import('node:http').IncomingMessage} request */
-  #objection({ headers: { host, origin }, url = '' }) {
+  /** Why a request with this Host header is refused; null if it is not. */
+  #objectionToHost(host = '') {
+    const name = nameIn(host)
+    const own = [
+      inUrl(this.#host),
+      ...this.#origins.map((origin) => (URL.canParse(origin) ? new URL(origin).host : '')),
+    ]
+    if (EVERYWHERE.includes(this.#host)) {
+      // No site can make an IP address point elsewhere.
+      if (isIP(name.replace(/^\[|]$/g, ''))) return null
+      own.push(hostname(), `${hostname()}.local`)
+    }
+    const isLocal = LOOPBACK.includes(name) || name.endsWith('.localhost') || (isIP(name) && name.startsWith('127.'))
+    if (isLocal || (name && own.map(nameIn).includes(name))) return null
+    return `this host name is not admitted: use the printed address, or start it with --host ${name || 'NAME'}`
+  }
+
+  /**
+   * Why a page may not join; null if it may.
+   * @param {import('node:http').IncomingMessage} request @param {string} protocol '' for a page that names no version
+   */
+  #objection({ headers: { host, origin }, url = '' }, protocol) {
     // Programs that are no browsers have no origin, and a page that comes from here has this one.
     if (origin !== undefined && origin !== `http://${host}` && !this.#isAllowed(origin))
       return this.#command === 'ui'
@@ -110,7 +150,8 @@ export class Entrance {
     const [given, wanted] = [url, `/${this.#command}/${this.#token}`].map((path) => Buffer.from(path))
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
       return 'this address has been used or is too old: enter the last one that was printed'
-    return this.#server.clients.size > PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
+    if (protocol && protocol !== SUBPROTOCOL) return COMMAND_IS_OLDER
+    return this.#pages >= PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
   }
 
   /** @param {string} origin */
@@ -127,9 +168,19 @@ export class Entrance {
       socket.ping()
     }, SILENCE_MS / 2)
     socket.on('pong', () => (isThere = true))
-    socket.on('close', () => clearInterval(beats))
+    this.#pages++
+    socket.on('close', () => {
+      this.#pages--
+      clearInterval(beats)
+    })
     this.#onPage(socket)
   }
+}
+
+/** The host name in its usual form, without the port; '' if it is none. @param {string} host as in the header */
+function nameIn(host) {
+  const isHost = /^[\w.:[\]-]+$/.test(host) && URL.canParse(`http://${host}`)
+  return isHost ? new URL(`http://${host}`).hostname.replace(/\.$/, '') : ''
 }
 
 /** Why a page's WebSocket was closed. @param {number} code @param {string} reason */

@@ -3,7 +3,7 @@
 import { addressOf, placeAt } from '../addresses.js'
 import { connectKafka } from '../index.js'
 import { PORT_MAX } from '../listening.js'
-import { AHEAD_BYTES, Tunnel } from '../tunnel.js'
+import { AHEAD_BYTES, Tunnel, VERSION } from '../tunnel.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
 import { Entrance, isLoopback } from './entrance.js'
 import { site } from './site.js'
@@ -134,7 +134,11 @@ class Pipes {
     })
     socket.on('close', () => tunnel.ended())
     // The brokers of --to may be down by now.
-    tunnel.say({ type: 'hello', brokers: [...new Set([...this.#cluster.servers, ...this.#reach.named])] })
+    tunnel.say({
+      type: 'hello',
+      version: VERSION,
+      brokers: [...new Set([...this.#cluster.servers, ...this.#reach.named])],
+    })
   }
 
   /**

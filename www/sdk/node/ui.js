@@ -1,7 +1,7 @@
 // `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process (../visit.js).
 import { randomUUID } from 'node:crypto'
 import { FarPort } from '../far-port.js'
-import { Tunnel } from '../tunnel.js'
+import { Tunnel, VERSION } from '../tunnel.js'
 import { Entrance } from './entrance.js'
 import { site } from './site.js'
 
@@ -37,5 +37,5 @@ function serve(socket, admit) {
     admit(id, /** @type {any} */ (port), new Promise((resolve) => socket.on('close', () => resolve())))
   })
   socket.on('close', () => tunnel.ended())
-  tunnel.say({ tab: id })
+  tunnel.say({ version: VERSION, tab: id })
 }
