@@ -365,9 +365,10 @@ export interface Cluster extends AsyncDisposable {
 export interface UpstreamOptions {
   topic: string
   /**
-   * Takes records of one key to the server. The records are delivered when it resolves, unless it resolves with a
-   * response of `fetch` that has another status than 2xx. Throw a `RejectError` for records that the server will never
-   * accept: they become dead letters. After any other error, the records are sent again.
+   * Takes records of one key to the server. If it resolves with an HTTP response, the records are delivered when that is
+   * a 2xx, not redirected, and no page of HTML. Other results count as delivered, except `false` and errors. OUTBOX.md has
+   * the table. Throw a `RejectError` for records that the server will never accept: they become dead letters. After any
+   * other error, the records are sent again.
    *
    * `signal` is aborted after `timeout`. Pass it on to `fetch`.
    */
@@ -391,6 +392,8 @@ export interface UpstreamOptions {
   concurrency?: number
   /** The time for one call of `send`, in ms; default 30000. */
   timeout?: number
+  /** Asks the browser not to clear this site's storage by itself; default true. Firefox asks the user. */
+  persist?: boolean
   /** Stops the outbox when it is aborted. */
   signal?: AbortSignal
 }
@@ -404,16 +407,22 @@ export interface UpstreamRecord extends KafkaMessage {
   tries: number
 }
 export interface UpstreamState {
-  /** True in the tab that sends. The other fields tell what this tab has done. */
+  /** True in the tab that sends. */
   isActive: boolean
-  /** Records that were read from the topic, but not delivered yet; at most about 200 of a partition. */
+  /** The records that the server does not have yet, in every tab. */
   waiting: number
   /** Those of them that were sent without success. */
   failing: number
+  /** By this tab, since it has called `upstream`. */
   delivered: number
+  /** By this tab, since it has called `upstream`. */
   deadLetters: number
-  /** Why the last call of `send` failed; null after a success. */
+  /** Why this tab's last call of `send` failed; null after a success. */
   error: Error | null
+  /** Until when the server has asked to wait (Retry-After), in ms since the Unix epoch; otherwise null. */
+  retryAt: number | null
+  /** True if the browser will not clear the records by itself. */
+  persisted: boolean
 }
 /** It is a store for React's `useSyncExternalStore` and for Svelte. */
 export interface Upstream extends AsyncDisposable {
@@ -423,6 +432,8 @@ export interface Upstream extends AsyncDisposable {
   readonly getSnapshot: () => UpstreamState
   /** Calls the listener soon after each change, and once at the beginning. Returns a function that removes it. */
   readonly subscribe: (listener: (state: UpstreamState) => void) => () => void
+  /** Sends what waits at once, whichever tab sends, also before `retryAt`: for a button, or after a login. */
+  readonly tryNow: () => void
   /** Waits for running calls of `send`, and lets another tab continue. The records stay in the topic. */
   stop(): Promise<void>
 }

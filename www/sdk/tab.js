@@ -34,7 +34,7 @@ export async function createCluster(given = {}) {
     ownership.close()
     throw error
   }
-  return new ClusterTab(options.name, feed, ownership)
+  return new ClusterTab(options.name, feed, ownership, options.storage === 'indexeddb')
 }
 
 /** Joins a cluster that runs in Node. @param {string | URL} url the address from `ui` */
@@ -70,9 +70,11 @@ export class ClusterTab {
   /** The reader of `fetchBatches`. @type {BatchReader | null} */ #reader = null
   /** Made at the first `reset`. @type {Reset | null} */ #reset = null
   #lent = 0
+  #isStored
 
   /** @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership */
-  constructor(name, feed, ownership) {
+  constructor(name, feed, ownership, isStored = false) {
+    this.#isStored = isStored
     this.#feed = feed
     this.#ownership = ownership
     this.name = name
@@ -277,7 +279,8 @@ export class ClusterTab {
   /** Takes the records of a topic to a server. @param {import('./index.js').UpstreamOptions} options */
   async upstream(options) {
     this.closed.throwIfAborted()
-    return new Upstream(this.kafka({ clientId: 'tabmq-upstream' }), this.closed, options).start()
+    const cluster = { closed: this.closed, watch: this.#feed.watch.bind(this.#feed), isStored: this.#isStored }
+    return new Upstream(this.kafka({ clientId: 'tabmq-upstream' }), cluster, options).start()
   }
 
   /**

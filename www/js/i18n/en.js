@@ -607,6 +607,8 @@ export default {
 
   'error.commandSilent': 'nothing answers at {address}; does the command still run?',
   'error.commandOrigin': 'start it with --origin {origin} to admit this page',
+  'error.commandOlder': 'the command is of an older tabmq than this page: update tabmq, and start it again',
+  'error.pageOlder': 'this page has an older tabmq than the command: reload the page, or update its tabmq',
   'error.commandToken': 'this address has been used or is too old: enter the last one that was printed',
   'error.late': 'Not sent in time.',
   'error.unreached': 'No broker could be reached in time.',

@@ -567,6 +567,8 @@ export default {
 
   'error.commandSilent': '{address}에서 응답이 없습니다. 명령이 아직 실행 중인가요?',
   'error.commandOrigin': '이 페이지를 허용하려면 --origin {origin} 옵션으로 시작하세요',
+  'error.commandOlder': '명령의 tabmq 버전이 이 페이지보다 오래되었습니다. tabmq를 업데이트한 뒤 다시 시작하세요',
+  'error.pageOlder': '이 페이지의 tabmq 버전이 명령보다 오래되었습니다. 페이지를 새로 고치거나 tabmq를 업데이트하세요',
   'error.commandToken': '이미 사용했거나 오래된 주소입니다. 마지막으로 출력된 주소를 입력하세요',
   'error.late': '제때 보내지 못했습니다.',
   'error.unreached': '제때 연결할 수 있는 브로커가 없었습니다.',
