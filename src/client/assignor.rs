@@ -63,9 +63,10 @@ impl Assignor {
         }
     }
 
-    /// The eager assignor of this name.
+    /// The assignor of this name.
     pub fn by_name(name: &str) -> Option<Assignor> {
-        let all = [Assignor::Range, Assignor::RoundRobin, Assignor::KafkaJsRoundRobin];
+        let all =
+            [Assignor::Range, Assignor::RoundRobin, Assignor::KafkaJsRoundRobin, Assignor::CooperativeSticky];
         all.into_iter().find(|assignor| assignor.name() == name)
     }
 

@@ -377,6 +377,12 @@ impl ProducerHost {
         })
     }
 
+    /// See `Producer::unknown_topics`.
+    #[wasm_bindgen(js_name = unknownTopics)]
+    pub fn unknown_topics(&self) -> Vec<String> {
+        self.engine.machine.borrow().unknown_topics().map(ToString::to_string).collect()
+    }
+
     /// See `Producer::refuse_topic`. `code`: Kafka's error code.
     #[wasm_bindgen(js_name = refuseTopic)]
     pub fn refuse_topic(&self, topic: &str, code: i16, message: &str) {
@@ -524,7 +530,11 @@ impl ConsumerHost {
             read_committed: field(config, "readCommitted")?,
             create_topics: field(config, "createTopics")?,
         };
-        let engine = Engine::new(Consumer::new(options), connect, move |told| {
+        let mut consumer = Consumer::new(options);
+        if let Some(instance_id) = field(config, "groupInstanceId")? {
+            consumer = consumer.with_instance_id(instance_id);
+        }
+        let engine = Engine::new(consumer, connect, move |told| {
             if let Told::Event(event) = told {
                 let (kind, payload) = event_object(&event);
                 // An error in a listener is not the consumer's.

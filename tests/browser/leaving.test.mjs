@@ -26,6 +26,19 @@ for (const [name, open] of Object.entries(BROWSERS)) {
   )
 }
 
+test('a static member keeps its partitions over reloads, in both group protocols', { timeout: 180_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await BROWSERS.Chromium(t)
+  for (const groupProtocol of ['classic', 'consumer']) {
+    const found = []
+    for (const isFirst of [true, false, false]) {
+      const work = { module: 'leaving', call: 'staticMember', options: { groupProtocol, isFirst } }
+      found.push((await runPage(browser, site.url, work)).partitions)
+    }
+    assert.deepEqual(found, Array(3).fill(found[0]), groupProtocol)
+  }
+})
+
 test('a worker that was terminated leaves its group when its client is ended', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)

@@ -13,27 +13,13 @@ function refused(gate, values, option) {
       `${option}: ${typeof value} ${inspect(value)}`,
     )
 }
-const NONE = [
-  'abc',
-  '1.5',
-  '0x10',
-  1.5,
-  NaN,
-  Infinity,
-  true,
-  {},
-  [],
-  [5],
-  Object.create(null),
-  () => 1,
-  2 ** 53,
-  2n ** 64n,
-]
+const FRACTIONS = [1.5, '1.5']
+const NONE = ['abc', '0x10', NaN, Infinity, true, {}, [], [5], Object.create(null), () => 1, 2 ** 53, 2n ** 64n]
 
 test('an offset is its digits, however it comes, and nothing else is one', () => {
   for (const value of ['17', 17, 17n, { low: 17, high: 0, toString: () => '17' }]) assert.equal(offsetOf(value), 17)
   assert.equal(offsetOf('-2', 'offset', { special: true }), -2)
-  refused((value) => offsetOf(value), [...NONE, undefined, null, '', -1, '9007199254740993'], 'offset')
+  refused((value) => offsetOf(value), [...NONE, ...FRACTIONS, undefined, null, '', -1, '9007199254740993'], 'offset')
   refused((value) => offsetOf(value, 'to', { special: true }), [-3], 'to')
 })
 
@@ -41,11 +27,12 @@ test('a timestamp that is left out is now, and nonsense is refused', () => {
   for (const value of [undefined, null, '']) assert.ok(Number.isNaN(timeOf(value)))
   for (const value of ['1700000000000', 1700000000000, 1700000000000n, new Date(1700000000000)])
     assert.equal(timeOf(value), 1700000000000)
-  refused(timeOf, [...NONE, -1, 'last tuesday', '2024-01-01', new Date('x')], 'timestamp')
+  for (const value of FRACTIONS) assert.equal(timeOf(value), 1)
+  refused(timeOf, [...NONE, -1, -0.5, '-0.5', 'last tuesday', '2024-01-01', new Date('x')], 'timestamp')
 })
 
 test('partitions and counts are whole numbers within their bounds', () => {
   assert.equal(partitionOf(0), 0)
-  refused((value) => partitionOf(value), [...NONE, undefined, null, '', '3', -1, 2 ** 31], 'partition')
+  refused((value) => partitionOf(value), [...NONE, ...FRACTIONS, undefined, null, '', '3', -1, 2 ** 31], 'partition')
   refused((value) => wholeOf(value, 'port', 1, 65535), [0, 65536, '9092'], 'port')
 })

@@ -280,10 +280,10 @@ export class Admin {
     }))
   }
 
-  /** @type {Api['fetchTopicOffsetsByTimestamp']} */
+  /** -1 is the end, -2 the start. @type {Api['fetchTopicOffsetsByTimestamp']} */
   async fetchTopicOffsetsByTimestamp(topic, timestamp) {
-    const time = timeOf(timestamp)
-    if (Number.isNaN(time)) return this.#call('listOffsets', { topic, timestamp: -1 })
+    const time = timestamp === -1 || timestamp === -2 ? timestamp : timeOf(timestamp)
+    if (!(time >= 0)) return this.#call('listOffsets', { topic, timestamp: time || -1 })
     const found = await this.#call('listOffsets', { topic, timestamp: time })
     if (found.every(({ offset }) => offset !== '-1')) return found
     // As in kafkajs, a partition without a record that new gets its end offset.
@@ -444,7 +444,11 @@ export class Admin {
 
   /** @type {Api['alterConfigs']} */
   async alterConfigs(given) {
-    const { resources, validateOnly } = check(given, { resources: list, validateOnly: by(flag, false) })
+    const { resources, validateOnly } = check(given, {
+      resources: list,
+      validateOnly: by(flag, false),
+      timeout: anything,
+    })
     /** @type {Parameters<Api['alterConfigs']>[0]['resources']} */
     const changes = resources
     await this.#call('alterConfigs', {

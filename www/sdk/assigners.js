@@ -4,13 +4,17 @@ import { TabmqOptionError } from './errors.js'
 import { partitionOf } from './options.js'
 import { Value } from './value.js'
 
-/**
- * The Rust consumer's own assigners, by their names on the wire. `RoundRobinAssigner` is kafkajs's name for
- * `roundrobin`.
- */
-const OWN = Object.freeze(['range', 'roundrobin', 'RoundRobinAssigner'])
+/** The default assigners, by their names on the wire. `RoundRobinAssigner` is kafkajs's name for `roundrobin`. */
+const EAGER = Object.freeze(['range', 'roundrobin', 'RoundRobinAssigner'])
 
-export const PartitionAssigners = Object.freeze({ range: 'range', roundRobin: 'roundrobin' })
+export const PartitionAssigners = Object.freeze({
+  range: 'range',
+  roundRobin: 'roundrobin',
+  cooperativeSticky: 'cooperative-sticky',
+})
+
+/** The Rust consumer's own assigners. */
+const OWN = Object.freeze([...EAGER, PartitionAssigners.cooperativeSticky])
 
 /** @typedef {{ memberId: string, memberAssignment: Uint8Array }} Assignment */
 /**
@@ -39,7 +43,7 @@ export class Assigners {
   /** In order of preference. @type {(string | Assigner)[]} */ #list
 
   /** @param {any[] | undefined} given @param {{ groupId: string, logger: import('./logger.js').Logger }} parts */
-  constructor(given = [...OWN], parts) {
+  constructor(given = [...EAGER], parts) {
     this.#list = given.map((one) => {
       if (OWN.includes(one)) return one
       if (typeof one !== 'function')
@@ -169,8 +173,10 @@ class Reader {
   }
 }
 
-/** kafkajs's encodings of a member's subscription and of its assignment. */
+/** kafkajs's encodings of a member's subscription and of its assignment, and other names for two assigners. */
 export const AssignerProtocol = Object.freeze({
+  RANGE: PartitionAssigners.range,
+  ROUND_ROBIN: PartitionAssigners.roundRobin,
   MemberMetadata: Object.freeze({
     /** @param {{ version: number, topics: string[], userData?: Uint8Array }} metadata */
     encode: ({ version, topics, userData }) => {

@@ -49,6 +49,7 @@ const FENCED = ['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']
  * @property {import('./assigners.js').Assigners} assigners
  * @property {(topics: string[]) => Promise<any[]>} topicMetadata
  * @property {import('./failures.js').Failures} failures
+ * @property {import('./handlers.js').Handlers} handlers
  * @property {(topic: string, partition: number, next: number) => void} reached called with the first offset that is not
  *   finished, after each batch
  * @property {(error: Error) => void} crashed called when the consumer can't continue
@@ -105,6 +106,7 @@ export class ConsumerRun {
       client,
       {
         groupId: consumer.groupId,
+        groupInstanceId: consumer.groupInstanceId,
         incremental: consumer.groupProtocol === 'consumer',
         remoteAssignor: consumer.remoteAssignor,
         assignors: parts.assigners.offered([...parts.topics.keys()]),
@@ -113,7 +115,7 @@ export class ConsumerRun {
         maxPollRecords: consumer.maxPollRecords,
         heartbeatIntervalMs: consumer.heartbeatInterval,
         autoCommitMs: options.autoCommit && consumer.groupId ? (options.autoCommitInterval ?? AUTO_COMMIT_MS) : null,
-        minBytes: consumer.minBytes,
+        minBytes: Math.max(1, consumer.minBytes),
         maxBytes: consumer.maxBytes,
         maxBytesPerPartition: consumer.maxBytesPerPartition,
         maxWaitMs: consumer.maxWaitTimeInMs,
@@ -238,12 +240,13 @@ export class ConsumerRun {
   /** Gives the handler the records that are not finished. @param {InHand} batch */
   async #handle(batch) {
     const { eachMessage, eachBatch } = this.#parts.options
-    if (eachMessage) await this.#eachMessage(batch, eachMessage)
+    const { handlers } = this.#parts
+    if (eachMessage) await this.#eachMessage(batch, handlers.marked(eachMessage))
     while (eachBatch && !this.#isOver(batch)) {
       const isFailing = batch.next <= (this.#oneByOne.get(placeOf(batch)) ?? -1)
       batch.limit(isFailing ? 1 : Infinity)
       if (batch.count === 0) return
-      await this.#eachBatch(batch, eachBatch)
+      await this.#eachBatch(batch, handlers.marked(eachBatch))
       // What the program has not finished is read again.
       if (batch.next <= batch.last) return
     }
@@ -340,7 +343,7 @@ export class ConsumerRun {
     batch.tell(true)
     // `heartbeat` threw this error: another member has the partition now.
     if (batch.isRevoked && error?.type === 'REBALANCE_IN_PROGRESS') return false
-    const { log, consumer, options, failures } = this.#parts
+    const { log, events, consumer, options, failures } = this.#parts
     const { topic, partition, next } = batch
     if (FENCED.includes(error?.type)) {
       // The record is not at fault. After a heartbeat the consumer joins again.
@@ -371,8 +374,12 @@ export class ConsumerRun {
     tries.backoff.next()
     // `fetch` without a network throws a TypeError, and a send that times out an error with `retriable: false`. Neither
     // is a reason to give a record up at once.
-    const isHopeless = failures.givesUp ? error instanceof RejectError : !isRecoverable(error)
+    const isTypeError = error?.name === 'TypeError'
+    const isHopeless = failures.givesUp ? error instanceof RejectError : !isRecoverable(error) && !isTypeError
     if (!isHopeless && !isExhausted) {
+      // It may be a bug of the program just as well.
+      if (isTypeError && !failures.givesUp && !this.isStopping)
+        events.emit(EVENTS.CRASH, { error, groupId: this.#groupId, restart: true })
       await sleep(pause, this.#stop.signal)
       return false
     }
@@ -408,6 +415,8 @@ export class ConsumerRun {
       case 'assigned':
         this.#membership = { memberId: payload.memberId, groupGenerationId: payload.generationId }
         this.#assignment = Object.fromEntries(payload.memberAssignment)
+        // First, because a listener may stop the consumer.
+        this.#joining?.resolve()
         if (this.#groupId)
           events.emit(EVENTS.GROUP_JOIN, {
             groupId: this.#groupId,
@@ -415,7 +424,6 @@ export class ConsumerRun {
             ...payload,
             memberAssignment: this.#assignment,
           })
-        this.#joining?.resolve()
         break
       case 'assign':
         this.#assign(payload)
@@ -479,6 +487,7 @@ export class ConsumerRun {
 
   /** For `for await`: a record is finished when the loop asks for the next one. */
   async *iterate() {
+    const { inBody } = this.#parts.options
     while (!this.isStopping) {
       const [batch] = await this.#poll(1)
       if (!batch) continue
@@ -494,10 +503,13 @@ export class ConsumerRun {
             if (await this.#giveUp(batch, error, 1)) continue
             break
           }
+          inBody?.(true)
           yield { topic: batch.topic, partition: batch.partition, message: given, ...rest }
+          inBody?.(false)
           await this.#finished(batch, message.offset)
         }
       } finally {
+        inBody?.(false)
         this.#release(batch)
       }
     }
@@ -608,14 +620,20 @@ export class ConsumerRun {
     this.#unwatch()
     this.#unhide()
     this.#joining?.reject(early)
-    const { eachMessage, eachBatch } = this.#parts.options
-    // After `break` the body of a `for await` does not continue, so there is nothing to wait for.
-    if (!eachMessage && !eachBatch) for (const batch of [...this.#inHand]) this.#release(batch)
+    if (!this.#parts.handlers.isLoopStopping) this.abandonLoop()
     await asking(() => this.#host.close()).catch((error) =>
       this.#parts.log.debug(`Closing: ${error.message}`, { error }),
     )
     this.#unlisten()
     await this.#parts.failures.close()
+  }
+
+  /** Gives back the batch of a `for await`. Its body may never ask for the next record, so a stop can't wait for it. */
+  abandonLoop() {
+    const { inBody } = this.#parts.options
+    if (!inBody) return
+    inBody(false)
+    for (const batch of [...this.#inHand]) this.#release(batch)
   }
 
   /** Resolves when no handler is processing a batch. */

@@ -11,6 +11,7 @@ import { decoder } from './decoding.js'
 import { KafkaJSNonRetriableError, TabmqOptionError } from './errors.js'
 import { Failures } from './failures.js'
 import { groupOf } from './groups.js'
+import { Handlers } from './handlers.js'
 import {
   DAY_MS,
   abortSignal,
@@ -20,6 +21,7 @@ import {
   checkGroupId,
   flag,
   func,
+  givenPartitionOf,
   offsetOf,
   oneOf,
   partitionOf,
@@ -32,11 +34,15 @@ import { READER_OF } from './transaction.js'
 
 /** @template T @typedef {import('./options.js').Rule<T>} Rule */
 
+/** The default of heartbeatInterval, in ms, unless the session is too short for it. */
+const HEARTBEAT_MS = 1000
+
 const OPTIONS = {
   groupId: /** @type {Rule<string | undefined>} */ ({
     check: (v) => v === undefined || (typeof v === 'string' && v.length > 0),
     want: 'a text: the name of the group',
   }),
+  groupInstanceId: anything,
   topic: anything,
   from: anything,
   partitionAssigners: /** @type {Rule<any[] | undefined>} */ ({
@@ -49,8 +55,8 @@ const OPTIONS = {
   rebalanceTimeout: by(whole(1, DAY_MS), 60000),
   maxPollInterval: by(whole(1, DAY_MS), undefined),
   maxPollRecords: by(whole(1, 1 << 30), undefined),
-  heartbeatInterval: by(whole(1, DAY_MS), 1000),
-  minBytes: by(whole(1, 1 << 30), 1),
+  heartbeatInterval: by(whole(1, DAY_MS), undefined),
+  minBytes: by(whole(0, 1 << 30), 1),
   maxBytes: by(whole(1, 1 << 30), 10 << 20),
   maxBytesPerPartition: by(whole(1, 1 << 30), 1 << 20),
   maxWaitTimeInMs: by(whole(0, 600000), 500),
@@ -72,15 +78,15 @@ const RUN = {
   eachBatch: by(func, undefined),
   autoCommit: by(flag, true),
   autoCommitInterval: by(whole(1, DAY_MS), undefined),
-  autoCommitThreshold: by(whole(1, Number.MAX_SAFE_INTEGER), undefined),
+  autoCommitThreshold: by(whole(0, Number.MAX_SAFE_INTEGER), undefined),
   partitionsConsumedConcurrently: by(whole(1, 1000), 1),
   eachBatchAutoResolve: by(flag, true),
 }
 
 /**
  * @typedef {import('./index.js').Consumer} Api what each call takes and gives is declared there
- * @typedef {import('./options.js').OptionsOf<typeof RUN>} RunOptions of `run`, checked; neither eachMessage nor
- *   eachBatch for an iterator
+ * @typedef {import('./options.js').OptionsOf<typeof RUN> & { inBody?: (hasRecord: boolean) => void }} RunOptions of
+ *   `run`, checked. A loop has `inBody` instead of eachMessage or eachBatch
  * @typedef {import('./options.js').OptionsOf<typeof OPTIONS>} ConsumerOptions checked
  */
 
@@ -99,6 +105,8 @@ export class Consumer {
    */
   #reached = new Map()
   /** @type {Runs<ConsumerRun, RunOptions>} */ #runs
+  #hasRun = false
+  #handlers
   #log
   #assigners
   events = EVENTS
@@ -107,14 +115,19 @@ export class Consumer {
   constructor(shared, given) {
     const options = check(given ?? {}, OPTIONS)
     options.retry = retryOptions({ ...shared.retry, ...options.retry })
-    if (options.heartbeatInterval >= options.sessionTimeout) {
-      throw new TabmqOptionError('heartbeatInterval', `must be lower than sessionTimeout (${options.sessionTimeout})`)
-    }
-    const { groupId, topic, from } = options
+    const { groupId, groupInstanceId, topic, from, sessionTimeout } = options
+    options.heartbeatInterval ??= sessionTimeout > HEARTBEAT_MS ? HEARTBEAT_MS : Math.ceil(sessionTimeout / 3)
+    if (options.heartbeatInterval >= sessionTimeout)
+      throw new TabmqOptionError('heartbeatInterval', `must be lower than sessionTimeout (${sessionTimeout})`)
     if (groupId === undefined && topic === undefined)
       throw new TabmqOptionError('groupId', 'is required, or topic, to read without a group')
     if (groupId !== undefined && (topic ?? from) !== undefined)
       throw new TabmqOptionError('topic', 'is for reading without a group: leave out groupId, or call subscribe')
+    if (groupInstanceId !== undefined) {
+      // Kafka has one rule for both names.
+      topicOf(groupInstanceId, 'groupInstanceId')
+      if (groupId === undefined) throw new TabmqOptionError('groupInstanceId', 'needs a groupId')
+    }
     checkFrom(from)
     if (options.deadLetterTopic !== undefined) {
       topicOf(options.deadLetterTopic, 'deadLetterTopic')
@@ -137,6 +150,11 @@ export class Consumer {
       log: this.#log,
       events: this.#events,
     })
+    this.#handlers = new Handlers({
+      closed: shared.closed,
+      stop: () => this.#runs.stop(),
+      abandonLoop: () => this.#runs.current?.abandonLoop(),
+    })
   }
 
   /** Does nothing: connections open when they are needed. Programs for kafkajs call this first. */
@@ -151,7 +169,7 @@ export class Consumer {
       topics: anything,
       fromBeginning: by(flag, false),
     })
-    if (this.#runs.current) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
+    if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names or regular expressions')
@@ -191,6 +209,9 @@ export class Consumer {
     if (!options.eachMessage === !options.eachBatch)
       throw new TabmqOptionError('eachMessage', 'or eachBatch is required, but not both')
     this.#options.signal?.throwIfAborted()
+    // A handler may stop its consumer and run it again.
+    if (this.#runs.current && !this.#runs.isRunning)
+      return this.#handlers.settle(() => this.#runs.afterStop(() => this.run(given)))
     if (this.#runs.current)
       return this.#log.warn('run was called, but the consumer is running already', { groupId: this.#options.groupId })
     this.#reached.clear()
@@ -201,6 +222,7 @@ export class Consumer {
   #make(options, crashed) {
     const { groupId, topic, from } = this.#options
     checkGroupId(groupId)
+    this.#hasRun = true
     const failures = new Failures(this.#shared, this.#options, { log: this.#log, events: this.#events })
     for (const name of this.#topics.keys()) failures.check(name)
     const { client, connect, closed, onRebalance, brokersStay } = this.#shared
@@ -221,6 +243,7 @@ export class Consumer {
         if (groupId === undefined) this.#reached.set(partition, [topic, partition, next])
       },
       failures,
+      handlers: this.#handlers,
       log: this.#log,
       events: this.#events,
       assigners: this.#assigners,
@@ -247,12 +270,12 @@ export class Consumer {
 
   /** @type {Api['pause']} */
   pause(topics) {
-    this.#running().pause(places(topics))
+    this.#pausable()?.pause(places(topics))
   }
 
   /** @type {Api['resume']} */
   resume(topics) {
-    this.#running().resume(places(topics))
+    this.#pausable()?.resume(places(topics))
   }
 
   paused() {
@@ -264,8 +287,9 @@ export class Consumer {
    * @type {Api['seek']}
    */
   seek(given) {
-    const { topic, partition, offset } = check(given, { topic: anything, partition: anything, offset: anything })
-    const place = [topicOf(topic), partitionOf(partition), offsetOf(offset, 'offset', { special: true })]
+    // Programs pass on what an admin has returned, with fields such as `metadata` and `high`.
+    const { topic, partition, offset } = given ?? {}
+    const place = [topicOf(topic), givenPartitionOf(partition), offsetOf(offset, 'offset', { special: true })]
     this.#running().seek(.../** @type {[string, number, number]} */ (place))
   }
 
@@ -298,31 +322,41 @@ export class Consumer {
     return this.#running().readerOf(places)
   }
 
+  /** A timer of the program may pause or resume after a stop or a crash. A pause ends with its run, so nothing is to do. */
+  #pausable() {
+    return this.#hasRun ? this.#runs.current : this.#running()
+  }
+
   #running() {
     if (!this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is not running: call run first')
     return this.#runs.current
   }
 
   /**
-   * Waits up to `requestTimeout` until handlers have finished their current records, and then leaves the group. Don't
-   * await it in a handler, because it waits for the handler.
+   * Waits up to `requestTimeout` until handlers have finished their current records, and then leaves the group. For a
+   * handler that awaits it, it resolves at once.
    */
-  async stop() {
-    await this.#runs.stop()
+  stop() {
+    return this.#handlers.settle(() => this.#runs.stop())
   }
 
-  async disconnect() {
-    await this.#runs.disconnect()
+  disconnect() {
+    return this.#handlers.settle(() => this.#runs.disconnect())
   }
 
   /**
    * `for await (const { topic, partition, message } of consumer)`: a record is finished when the loop asks for the next
    * one. After break, return or throw, the current record and those after it are delivered again.
    */
-  async *[Symbol.asyncIterator]() {
+  [Symbol.asyncIterator]() {
+    return this.#handlers.loop((inBody) => this.#iterate(inBody))
+  }
+
+  /** @param {(hasRecord: boolean) => void} inBody */
+  async *#iterate(inBody) {
     if (this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is running already')
     this.#reached.clear()
-    yield* this.#runs.iterate(check({}, RUN))
+    yield* this.#runs.iterate({ ...check({}, RUN), inBody })
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {

@@ -1,12 +1,15 @@
 // Removes group members whose tab or worker has ended. A client that is disconnected leaves its groups, but a tab that
 // is closed or reloaded has no time for that, and its members would keep their partitions until their sessions time
 // out. So the tab that owns the cluster sends LeaveGroup for them, as Kafka's removeMembersFromConsumerGroup does.
-// For a member of a share group it sends the last heartbeat. Static members stay in their groups.
+// For a member of a share group it sends the last heartbeat. Static members stay in their groups. In the new protocol
+// (KIP-848) they get a last heartbeat, too, because until then the group refuses their successors.
 import { AdminHost } from './tabmq.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 import { hostOf, tabOf } from './hosts.js'
 
 const REQUEST_TIMEOUT_MS = 30000
+/** The epoch of a static member that has sent its last heartbeat. */
+const AWAY = -2
 
 /** @typedef {{ id: string, host: string, isStatic: boolean }} Member */
 
@@ -45,13 +48,47 @@ export class Departed {
   async #check(groups) {
     const found = groups.map((group) => ({ group, members: this.#candidates(group) }))
     const asked = found.filter(({ members }) => members.length > 0)
+    for (const group of groups) {
+      const { kind, members } = this.#feed.model.groups.get(group) ?? {}
+      if (kind === 'consumer' && members?.some(({ isStatic }) => isStatic)) this.#release(group)
+    }
     if (asked.length === 0) return
     const living = await this.#living()
-    const isGone = (/** @type {Member} */ { host }) => {
-      const tab = tabOf(host)
-      return tab !== null && (this.#hosts.has(host) || this.#hosts.has(hostOf(tab)) || !living.has(tab))
+    for (const { group, members } of asked)
+      this.#remove(
+        group,
+        members.filter(({ host }) => this.#isGone(host, living)),
+      )
+  }
+
+  /** @param {string} host @param {Set<string>} living */
+  #isGone(host, living) {
+    const tab = tabOf(host)
+    return tab !== null && (this.#hosts.has(host) || this.#hosts.has(hostOf(tab)) || !living.has(tab))
+  }
+
+  /**
+   * Frees the instance ids of members that are gone. It asks the coordinator, because no event reports that a member has
+   * taken another one's place.
+   * @param {string} group
+   */
+  async #release(group) {
+    try {
+      const admin = (this.#admin ??= this.#open())
+      /** @type {[import('./index.js').GroupDescription]} */
+      const [{ members }] = await admin.call({ call: 'describeGroup', group })
+      const living = await this.#living()
+      const gone = members.filter(
+        (one) => one.groupInstanceId && one.memberEpoch !== AWAY && this.#isGone(one.clientHost, living),
+      )
+      await Promise.all(
+        gone.map(({ memberId: member, groupInstanceId: instance }) =>
+          admin.call({ call: 'releaseStaticMember', group, member, instance }),
+        ),
+      )
+    } catch {
+      // As in `#remove`, or the member has its successor already.
     }
-    for (const { group, members } of asked) this.#remove(group, members.filter(isGone))
   }
 
   /**

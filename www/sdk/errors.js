@@ -179,6 +179,8 @@ function wordsOf({ message, type, topic, partition }) {
 const GROUP_REFUSALS = {
   GROUP_ID_NOT_FOUND: "is of another kind: a share group and a consumer group can't have the same name",
   INCONSISTENT_GROUP_PROTOCOL: "is a share group, or its members have none of this consumer's assigners",
+  FENCED_INSTANCE_ID: 'has given the partitions of this consumer to a newer one with the same groupInstanceId',
+  UNRELEASED_INSTANCE_ID: 'has another consumer with this groupInstanceId: stop that one, or choose another id',
 }
 
 /** Converts the failure with which a group refuses a member. @param {any} failure @param {string} [groupId] */

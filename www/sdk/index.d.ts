@@ -355,7 +355,8 @@ export interface Cluster extends AsyncDisposable {
    * Closes the cluster in this tab and keeps its data. If other tabs have joined, one of them takes over the brokers.
    *
    * In Node, a cluster that is not closed ends with the process. Only pending calls, running consumers and `listen`
-   * keep the process alive.
+   * keep the process alive. For a consumer's handler that awaits it, it resolves at once, and the cluster closes when
+   * that record is committed.
    */
   close(): Promise<void>
   /** Closes the cluster in all tabs, and deletes its data. */
@@ -714,7 +715,7 @@ export interface Message {
   value: Bytes
   headers?: Record<string, Bytes | Bytes[] | undefined>
   partition?: number
-  /** Ms since the Unix epoch. null and '' mean now. */
+  /** Ms since the Unix epoch; a fraction is dropped. null and '' mean now. */
   timestamp?: string | number | null
 }
 /** One of `CompressionTypes`. */
@@ -763,7 +764,7 @@ export interface ProducerOptions {
   maxInFlightRequests?: number
   /**
    * True (default): sending to a topic that does not exist creates it. False: the send fails with
-   * UNKNOWN_TOPIC_OR_PARTITION if the topic is still unknown after 5 s.
+   * UNKNOWN_TOPIC_OR_PARTITION if the topic is still missing after a second.
    */
   allowAutoTopicCreation?: boolean
   /**
@@ -857,6 +858,12 @@ export interface ConsumerOptions<T = Value> {
   /** The consumer group. Leave it out to read `topic` without a group. */
   groupId?: string
   /**
+   * Makes the consumer a static member (`group.instance.id`, KIP-345). After it stops, or its page is reloaded, the group
+   * keeps its partitions until its session ends. The next consumer with this id gets them without a rebalance. 1 to 249
+   * letters, digits, dots, dashes or underscores. Not in kafkajs.
+   */
+  groupInstanceId?: string
+  /**
    * For reading without a group, for example in a live view: this consumer reads all partitions of the topic and
    * commits no offsets. `run` resolves when the start offsets are known.
    */
@@ -882,7 +889,8 @@ export interface ConsumerOptions<T = Value> {
     | { partition: number; offset: string | number }[]
   /**
    * How the group's leader assigns the partitions, in order of preference: 'range', 'roundrobin', 'RoundRobinAssigner'
-   * (kafkajs's name for 'roundrobin'), or a custom assigner. Default: these three, in this order.
+   * (kafkajs's name for 'roundrobin'), or a custom assigner. Default: these three, in this order. With
+   * 'cooperative-sticky' alone, a rebalance stops only the partitions that move (KIP-429).
    */
   partitionAssigners?: (string | PartitionAssigner)[]
   /**
@@ -906,6 +914,7 @@ export interface ConsumerOptions<T = Value> {
   maxPollInterval?: number
   /** Maximum number of records that a handler gets at once. Default: all fetched records of a partition. */
   maxPollRecords?: number
+  /** In ms. Default: 1000, or a third of a `sessionTimeout` that is no longer than that. */
   heartbeatInterval?: number
   minBytes?: number
   maxBytes?: number
@@ -1097,7 +1106,8 @@ export interface Consumer<T = Value> extends AsyncDisposable, AsyncIterable<Each
   describeGroup(): Promise<GroupDescription>
   /**
    * Waits up to requestTimeout for handlers to finish their current records, then leaves the group. You can call `run`
-   * again. Don't await it in a handler, because it waits for the handler.
+   * again. A handler or a loop may await it: then it resolves at once, and the consumer stops
+   * when that record is finished.
    */
   stop(): Promise<void>
   /** Like `stop`. You can connect, subscribe and run the consumer again. */
@@ -1381,6 +1391,7 @@ export interface Admin extends AsyncDisposable {
     topic: string
     partitions: { partition: number; offset: string | number }[]
   }): Promise<void>
+  /** The first offset of each partition at this time or later. -1 is the end, -2 the start. */
   fetchTopicOffsetsByTimestamp(topic: string, timestamp?: number): Promise<{ partition: number; offset: string }[]>
   fetchOffsets(options: {
     groupId: string
@@ -1543,6 +1554,10 @@ export const ConfigSource: {
 export const ConfigResourceTypes: { UNKNOWN: 0; TOPIC: 2; BROKER: 4; BROKER_LOGGER: 8; GROUP: 32 }
 /** Encodes and decodes members' metadata and assignments for custom assigners. */
 export const AssignerProtocol: {
+  /** The same as `PartitionAssigners.range`. */
+  RANGE: 'range'
+  /** The same as `PartitionAssigners.roundRobin`. */
+  ROUND_ROBIN: 'roundrobin'
   MemberMetadata: {
     encode(metadata: { version: number; topics: string[]; userData?: Uint8Array }): Value
     decode(bytes: Uint8Array): { version: number; topics: string[]; userData: Value }
@@ -1552,7 +1567,7 @@ export const AssignerProtocol: {
     decode(bytes: Uint8Array): { version: number; assignment: Record<string, number[]>; userData: Value } | null
   }
 }
-export const PartitionAssigners: { range: 'range'; roundRobin: 'roundrobin' }
+export const PartitionAssigners: { range: 'range'; roundRobin: 'roundrobin'; cooperativeSticky: 'cooperative-sticky' }
 /**
  * With a key, DefaultPartitioner and RoundRobinPartitioner use its murmur2 hash, like the Java client. Without a key,
  * DefaultPartitioner fills a batch before it changes the partition; RoundRobinPartitioner uses the partitions in turn.
@@ -1649,3 +1664,9 @@ export class TabmqListenError extends KafkaJSNonRetriableError {
  * closed, and this error is the reason of `closed` and of later calls.
  */
 export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {}
+/** Converts an error to a plain object, which `postMessage` passes on with all its fields. */
+export function flattened(error: unknown): { name: string; message: string }
+/** Restores an error of the package, with its class, from the result of `flattened`. */
+export function restored(plain: { name: string; message: string }): KafkaJSError
+/** Returns an error as it is, and makes one of the package's errors of any other reason of a rejection. */
+export function typed(failure: unknown): Error

@@ -20,6 +20,9 @@ export {
   TabmqSnapshotError,
   TabmqStartError,
   TabmqStorageDeletedError,
+  flattened,
+  restored,
+  typed,
 } from './errors.js'
 export { AssignerProtocol, PartitionAssigners } from './assigners.js'
 export { CompressionTypes, ConfigResourceTypes, ConfigSource } from './constants.js'

@@ -32,7 +32,7 @@ const OPTIONS = {
   requestTimeout: by(whole(100, DAY_MS), 30000),
   logLevel: /** @type {import('./options.js').Rule<number>} */ ({
     default: logLevel.WARN,
-    check: (v) => Object.values(logLevel).includes(v),
+    check: (v) => Number.isInteger(v) && v >= 0,
     want: 'one of logLevel',
   }),
   logCreator: by(func, undefined),

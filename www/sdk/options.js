@@ -52,6 +52,10 @@ export function wholeOf(value, option, min, max) {
 /** @param {any} value @param {string} [option] */
 export const partitionOf = (value, option = 'partition') => wholeOf(value, option, 0, INT_MAX)
 
+/** A partition, also as its digits, which a form gives. @param {unknown} value */
+export const givenPartitionOf = (value) =>
+  partitionOf(typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value)
+
 /** @param {any} value @param {string} [option] */
 export const brokerOf = (value, option = 'id') => wholeOf(value, option, 0, INT_MAX)
 
@@ -76,14 +80,20 @@ export function offsetOf(value, option = 'offset', { special = false } = {}) {
 
 /**
  * A time in ms since the Unix epoch, from kafkajs's text, a number or a Date. NaN, which means now, if the value is
- * left out.
+ * left out. A fraction of a millisecond, as `performance.now()` has, is dropped.
  * @param {any} value @param {string} [option]
  */
 export function timeOf(value, option = 'timestamp') {
   if (value === undefined || value === null || value === '') return NaN
-  const time = value instanceof Date ? value.getTime() : longOf(value)
+  const time = value instanceof Date ? value.getTime() : longOf(withoutFraction(value))
   if (time >= 0) return time
-  throw new TabmqOptionError(option, `must be whole milliseconds since the Unix epoch, not ${shown(value)}`)
+  throw new TabmqOptionError(option, `must be milliseconds since the Unix epoch, not ${shown(value)}`)
+}
+
+/** @param {unknown} value */
+function withoutFraction(value) {
+  if (typeof value === 'number') return Math.floor(value)
+  return typeof value === 'string' ? value.replace(/^(\d+)\.\d+$/, '$1') : value
 }
 
 /**

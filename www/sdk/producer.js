@@ -1,8 +1,8 @@
 // A producer in kafkajs's shape.
-import { Admin } from './admin.js'
 import { asking } from './asking.js'
 import { ClientEvents, eventNames } from './client-events.js'
 import { CompressionTypes } from './constants.js'
+import { Creations } from './creations.js'
 import { KafkaJSError, KafkaJSNonRetriableError, TabmqOptionError } from './errors.js'
 import { DAY_MS, abortSignal, anything, by, check, flag, func, list, whole } from './options.js'
 import { Partitioners, isMarker } from './partitioners.js'
@@ -39,9 +39,6 @@ const codecs = Object.values(CompressionTypes)
 /** How long records may wait for their acknowledgement until the log says so, in ms. Many tests give up after 5 s. */
 const QUIET_MS = 3000
 
-/** The errors of CreateTopics that another attempt would get, too. */
-const REFUSALS = ['INVALID_REPLICATION_FACTOR', 'INVALID_PARTITIONS', 'INVALID_TOPIC_EXCEPTION', 'POLICY_VIOLATION']
-
 /** The options of both `send` and `sendBatch`. */
 const HOW = {
   acks: /** @type {Rule<-1 | 0 | 1>} */ ({
@@ -77,6 +74,7 @@ export class Producer {
   /** The last transaction that was begun. @type {Transaction | null} */ #transaction = null
   #isDisconnected = false
   /** Set while records may be waiting: see `#watch`. @type {ReturnType<typeof setTimeout> | null} */ #watching = null
+  #creations
   #choose
   #events
   #log
@@ -87,6 +85,7 @@ export class Producer {
     const options = check(given, OPTIONS)
     this.#shared = shared
     this.#options = options
+    this.#creations = new Creations(shared, options.allowAutoTopicCreation, () => this.#all())
     this.#choose = isMarker(options.createPartitioner) ? null : options.createPartitioner()
     this.#log = shared.log.namespace('Producer')
     this.#events = new ClientEvents(EVENTS, this.#log)
@@ -164,6 +163,7 @@ export class Producer {
     return asking(async () => {
       const sends = open()
       this.#watch()
+      this.#creations.watch()
       const topics = this.#choose
         ? await Promise.all(topicMessages.map((one) => this.#chosen(sends, one)))
         : topicMessages
@@ -185,7 +185,6 @@ export class Producer {
       if (!delay) return
       const { topic, partition, ms, error } = delay
       if (ms < QUIET_MS) return this.#watch(false, QUIET_MS - ms)
-      if (partition === null && error === 'UNKNOWN_TOPIC_OR_PARTITION') this.#checkCreation(topic)
       if (!hasSaid) {
         const place = partition === null ? topic : `${topic}-${partition}`
         this.#log.warn(
@@ -198,25 +197,6 @@ export class Producer {
     this.#watching = timer
     // In Node a timer would keep the process alive.
     if (typeof timer === 'object') timer.unref()
-  }
-
-  /**
-   * Metadata does not say why a topic was not created, but a dry run of CreateTopics does. If the controller refuses the
-   * topic, the sends that wait for it fail with that reason.
-   * @param {string} topic
-   */
-  async #checkCreation(topic) {
-    const admin = new Admin(this.#shared, { timeout: QUIET_MS })
-    try {
-      await admin.createTopics({ topics: [{ topic }], validateOnly: true })
-    } catch ({ type, code, message }) {
-      // Brokers that are fenced may be back in a moment.
-      if (!REFUSALS.includes(type) || /fenced/.test(message)) return
-      for (const sends of this.#all())
-        sends.refuseTopic(topic, code, `The topic '${topic}' can't be created: ${message}`)
-    } finally {
-      admin.disconnect().catch(() => {})
-    }
   }
 
   /**

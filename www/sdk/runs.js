@@ -26,6 +26,10 @@ export class Runs {
   /** @type {Run | null} */ current = null
   /** @type {Promise<void> | null} */ #stopping = null
   /** @type {ReturnType<typeof setTimeout> | undefined} The next start after a crash. */ #restart
+  /** The number of calls of `stop`. Each cancels the starts that wait. */
+  #stops = 0
+  /** True while listeners hear of a disconnect. */
+  #isTelling = false
   #aborted = () => {
     this.disconnect().catch((error) => this.#parts.log.debug(error.message, { error }))
   }
@@ -33,6 +37,18 @@ export class Runs {
   /** @param {Parts<Run, Options>} parts */
   constructor(parts) {
     this.#parts = parts
+  }
+
+  /** True from `begin` until `stop` is called. */
+  get isRunning() {
+    return this.current !== null && this.#stopping === null
+  }
+
+  /** Begins something when the current stop has ended, unless `stop` is called again. @param {() => Promise<void>} begin */
+  async afterStop(begin) {
+    const stops = this.#stops
+    await this.#stopping
+    if (this.#stops === stops) await begin()
   }
 
   /** Resolves with the run when it has its first assignment. @param {Options} options @param {boolean} [isRestart] */
@@ -89,10 +105,14 @@ export class Runs {
     const forLoop = !options.eachMessage && !options.eachBatch
     const recoverable =
       error.name === 'KafkaJSNumberOfRetriesExceeded' || (error.retriable === true && isRecoverable(error))
-    await this.disconnect()
-    const restart = !forLoop && recoverable && (await mayRestart(retry.restartOnFailure, error, log))
-    events.emit(EVENTS.CRASH, { error, groupId, restart })
-    if (!restart) return
+    const disconnected = this.disconnect()
+    const stops = this.#stops
+    await disconnected
+    const wanted = !forLoop && recoverable && (await mayRestart(retry.restartOnFailure, error, log))
+    // The program may stop the consumer meanwhile, and so may a listener of the crash.
+    const restarts = () => wanted && this.#stops === stops
+    events.emit(EVENTS.CRASH, { error, groupId, restart: restarts() })
+    if (!restarts()) return
     const pause = error.retryTime ?? retry.initialRetryTime
     log.warn(`The consumer starts again in ${pause} ms`, { groupId })
     this.#restart = setTimeout(() => {
@@ -102,6 +122,7 @@ export class Runs {
   }
 
   async stop() {
+    this.#stops++
     clearTimeout(this.#restart)
     this.#parts.signal?.removeEventListener('abort', this.#aborted)
     this.#stopping ??= this.#stop().finally(() => {
@@ -119,8 +140,13 @@ export class Runs {
   }
 
   async disconnect() {
+    // A listener of DISCONNECT that disconnects would be called for ever.
+    const isEcho = this.#isTelling
     await this.stop()
+    if (isEcho) return
+    this.#isTelling = true
     this.#parts.events.emit(EVENTS.DISCONNECT)
+    this.#isTelling = false
   }
 }
 

@@ -15,6 +15,8 @@ export class Sends {
    */
   #open = new Map()
   #count = 0
+  /** The number of calls of `partitions` without a result yet. */
+  #lookUps = 0
   /** True if the last results came for several sends at once. */
   #together = false
   /** The reason why this producer can't send any more. @type {string | null} */ #ended = null
@@ -64,7 +66,18 @@ export class Sends {
 
   /** @param {string} topic @returns {Promise<import('./index.js').PartitionMetadata[]>} */
   partitions(topic) {
-    return this.#host.partitions(topic)
+    this.#lookUps++
+    return this.#host.partitions(topic).finally(() => this.#lookUps--)
+  }
+
+  /** True while a send has no result. */
+  get isPending() {
+    return this.#open.size + this.#lookUps > 0
+  }
+
+  /** The topics that sends wait for, and that do not exist. */
+  unknownTopics() {
+    return this.isPending && this.#ended === null ? this.#host.unknownTopics() : []
   }
 
   /** Lets the sends fail that wait for a topic. @param {string} topic @param {number} code Kafka's @param {string} message */

@@ -305,6 +305,7 @@ impl Commits {
             .with_group_id(turn.coordinator.group_id())
             .with_generation_id_or_member_epoch(member.wire_generation())
             .with_member_id(member.wire_id())
+            .with_group_instance_id(member.instance_id.clone())
             .with_topics(topics.collect());
         let mut timeout = self.request_timeout;
         if let (Some(_), Some((.., deadline))) = (call, self.calls.front()) {
@@ -439,7 +440,8 @@ mod tests {
             commits.assign(now, Generation(1), std::slice::from_ref(&tp), |_| false);
             commits.revoke(true);
             commits.processed(&tp, 5, 0);
-            let member = Member { id: "me".to_owned(), generation: Some(Generation(generation)) };
+            let member =
+                Member { id: "me".to_owned(), generation: Some(Generation(generation)), instance_id: None };
             let mut out = Out::default();
             commits.call(now, &member, CallId(1), vec![(tp.topic.clone(), 0, 5, None)], &mut out);
             let turn = &mut Turn { now, net: &mut net, coordinator: &mut coordinator };

@@ -10,7 +10,7 @@ mod api;
 mod commits;
 mod deliveries;
 
-use crate::protocol::{ApiKey, Response};
+use crate::protocol::{ApiKey, Response, StrBytes};
 use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant, earliest};
 use crate::types::{Generation, TopicName, TopicPartition};
@@ -158,6 +158,16 @@ impl Consumer {
         }
     }
 
+    /// Makes a new consumer a static member of its group (`group.instance.id`, KIP-345). When it closes, the group keeps its
+    /// partitions until its session ends, for the next consumer with this id.
+    #[must_use]
+    pub fn with_instance_id(mut self, instance_id: String) -> Self {
+        if let Some(group) = &mut self.group {
+            group.membership.make_static(StrBytes::from_string(instance_id));
+        }
+        self
+    }
+
     /// The processed offsets that are not committed yet, as the next offset of each partition.
     pub fn uncommitted(&self) -> Vec<(TopicName, i32, i64)> {
         self.commits.uncommitted().collect()
@@ -175,8 +185,11 @@ impl Consumer {
     }
 
     fn call(&mut self, now: Instant, id: CallId, call: ConsumerCall) {
-        // Handlers may finish their batches while the consumer closes.
-        let finishes = matches!(call, ConsumerCall::Progress { .. } | ConsumerCall::Processed { .. });
+        // Handlers may finish and commit their batches while the consumer closes.
+        let finishes = matches!(
+            call,
+            ConsumerCall::Progress { .. } | ConsumerCall::Processed { .. } | ConsumerCall::Commit(_)
+        );
         if self.closed || (self.closing.is_some() && !finishes) {
             let error = ClientError::new(FailureKind::Closed, "The consumer is closed.");
             return self.out.reply(id, Err(error));
@@ -474,7 +487,7 @@ impl Consumer {
         if !unfinished {
             membership.leave(&mut Turn { now, net: &mut self.net, coordinator });
         }
-        false
+        membership.is_out()
     }
 
     fn next_deadline(&self) -> Option<Instant> {

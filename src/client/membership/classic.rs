@@ -11,6 +11,9 @@
 //!
 //! An eager member gives up all partitions before it joins. A cooperative member (KIP-429) keeps them. If its next assignment
 //! lacks some, it gives up those and joins once more, so that the leader can assign them to others.
+//!
+//! A static member (KIP-345) never sends LeaveGroup. The next member with its instance id gets its partitions without a
+//! rebalance, and fences it.
 
 use std::collections::VecDeque;
 
@@ -68,6 +71,10 @@ pub struct Classic {
     heard_at: Option<Instant>,
     leaving: Option<Tag>,
     left: bool,
+    /// True if this static member has come back as the leader, and the group's assignment stays in force (KIP-814).
+    skips_assignment: bool,
+    /// Then: the partitions of the topics that only this member is subscribed to.
+    sole: Assignment,
     last_counts: LastCounts,
     events: VecDeque<Event>,
 }
@@ -91,6 +98,10 @@ enum Phase {
 impl Membership for Classic {
     fn member(&self) -> &Member {
         &self.member
+    }
+
+    fn make_static(&mut self, instance_id: StrBytes) {
+        self.member.instance_id = Some(instance_id);
     }
 
     fn subscribe(&mut self, now: Instant, topics: Vec<TopicName>) {
@@ -142,10 +153,12 @@ impl Membership for Classic {
             ErrorCode::IllegalGeneration | ErrorCode::RebalanceInProgress
                 if joins && self.is_cooperative() => {}
             // The member is no longer in this generation. The partitions' new members will read the records again.
-            ErrorCode::IllegalGeneration | ErrorCode::FencedInstanceId => {
-                self.lost(now, ErrorCode::IllegalGeneration);
+            ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId => self.lost(now, error),
+            // If it joined again, the two members with this instance id would fence each other for ever.
+            ErrorCode::FencedInstanceId => {
+                self.lost(now, error);
+                self.refused(error);
             }
-            ErrorCode::UnknownMemberId => self.lost(now, error),
             ErrorCode::RebalanceInProgress => self.rejoin(now),
             _ => {}
         }
@@ -169,7 +182,9 @@ impl Membership for Classic {
     }
 
     fn leave(&mut self, turn: &mut Turn<'_>) {
-        if self.leaving.is_none() && !self.member.id.is_empty() {
+        if self.member.instance_id.is_some() {
+            self.left = true;
+        } else if self.leaving.is_none() && !self.member.id.is_empty() {
             self.leaving = self.send_leave(turn);
         }
     }
@@ -214,6 +229,8 @@ impl Classic {
             heard_at: None,
             leaving: None,
             left: false,
+            skips_assignment: false,
+            sole: Assignment::new(),
             last_counts: LastCounts::default(),
             events: VecDeque::new(),
         }
@@ -253,6 +270,11 @@ impl Classic {
         self.events.push_back(Event::Lost { partitions, error });
     }
 
+    fn refused(&mut self, error: ErrorCode) {
+        self.phase = Phase::Out;
+        self.events.push_back(Event::Refused(error));
+    }
+
     fn check_session(&mut self, turn: &mut Turn<'_>, host: HostState) {
         let session = self.options.session_timeout;
         let stable = matches!(self.phase, Phase::Stable);
@@ -265,7 +287,9 @@ impl Classic {
             // The host's handler takes too long, so this member leaves and others take over. As in Java's client
             // (KIP-62), it joins again only when the handler is done: a member that joined at once would hold
             // partitions that it does not read.
-            self.send_leave(turn);
+            if self.member.instance_id.is_none() {
+                self.send_leave(turn);
+            }
             self.lost(turn.now, ErrorCode::UnknownMemberId);
         }
     }
@@ -299,6 +323,7 @@ impl Classic {
             .with_session_timeout_ms(self.options.session_timeout.as_millis() as i32)
             .with_rebalance_timeout_ms(self.options.rebalance_timeout.as_millis() as i32)
             .with_member_id(self.member.wire_id())
+            .with_group_instance_id(self.member.instance_id.clone())
             .with_protocol_type(StrBytes::from_static_str(PROTOCOL_TYPE))
             .with_protocols(protocols.collect());
         let timeout = self.options.rebalance_timeout + REBALANCE_GRACE;
@@ -316,6 +341,7 @@ impl Classic {
                 self.leader_id = body.leader.to_string();
                 self.assignor = body.protocol_name.map(|name| name.to_string()).unwrap_or_default();
                 self.heard_at = Some(turn.now);
+                self.skips_assignment = body.skip_assignment;
                 if leads {
                     let division = Division::new(body.members);
                     for topic in division.topics() {
@@ -353,14 +379,11 @@ impl Classic {
                 self.lost(turn.now, error)
             }
             ErrorCode::IllegalGeneration => self.member.generation = None,
-            ErrorCode::UnknownMemberId => self.member = Member::default(),
+            ErrorCode::UnknownMemberId => (self.member.id, self.member.generation) = (String::new(), None),
             // SyncGroup's answer when the next rebalance has begun.
             ErrorCode::RebalanceInProgress => {}
             error if error.is_retriable() => {}
-            error => {
-                self.phase = Phase::Out;
-                self.events.push_back(Event::Refused(error));
-            }
+            error => self.refused(error),
         }
     }
 
@@ -370,6 +393,10 @@ impl Classic {
         let generation = self.member.generation.unwrap_or_default();
         let chosen = self.options.assignors.iter().find(|strategy| strategy.name() == self.assignor);
         let assignments = match chosen {
+            _ if self.skips_assignment => {
+                self.sole = division.sole(&self.member.id, &counts);
+                Some(Vec::new())
+            }
             Some(Strategy::Own(assignor)) => Some(division.assign(*assignor, &counts)),
             Some(Strategy::Host { .. }) => {
                 let members = std::mem::take(&mut division.metadata);
@@ -399,6 +426,7 @@ impl Classic {
             .with_group_id(turn.coordinator.group_id())
             .with_generation_id(self.member.wire_generation())
             .with_member_id(self.member.wire_id())
+            .with_group_instance_id(self.member.instance_id.clone())
             .with_protocol_type(Some(StrBytes::from_static_str(PROTOCOL_TYPE)))
             .with_protocol_name(Some(StrBytes::from_string(self.assignor.clone())))
             .with_assignments(assignments.collect());
@@ -419,6 +447,13 @@ impl Classic {
         };
         for topic in partitions.keys() {
             turn.net.want_topic(turn.now, topic);
+        }
+        // The coordinator does not notice that a static member has come back with other topics, or that they have grown.
+        if self.skips_assignment
+            && (partitions.keys().any(|topic| !self.topics.contains(topic))
+                || !without(&self.sole, &partitions).is_empty())
+        {
+            return self.wait_until(turn.now, turn.now);
         }
         self.assignment = partitions.clone();
         let revoked = without(&self.kept, &partitions);
@@ -454,7 +489,8 @@ impl Classic {
         let body = HeartbeatRequest::default()
             .with_group_id(turn.coordinator.group_id())
             .with_generation_id(self.member.wire_generation())
-            .with_member_id(self.member.wire_id());
+            .with_member_id(self.member.wire_id())
+            .with_group_instance_id(self.member.instance_id.clone());
         let timeout = self.options.session_timeout.min(self.options.request_timeout);
         self.heartbeat = turn.ask(Lane::Group, body, HEARTBEAT_VERSION_MAX, timeout);
         self.heartbeat_at = Some(turn.now + self.options.heartbeat_interval);

@@ -8,7 +8,7 @@ use crate::protocol::messages::join_group_response::JoinGroupResponseMember;
 use crate::sorted::SortedMap;
 use crate::types::{Generation, TopicName};
 
-use super::super::assignor::Assignor;
+use super::super::assignor::{Assignment, Assignor};
 use super::super::net::Net;
 
 /// The number of partitions of each topic.
@@ -43,6 +43,13 @@ impl Division {
     pub fn counts(&self, net: &Net) -> Option<Counts> {
         let count = |topic: &TopicName| Some((topic.clone(), net.topic(topic)?.partitions.len() as i32));
         self.topics().map(count).collect()
+    }
+
+    /// All partitions of the topics to which only this member is subscribed.
+    pub fn sole(&self, member: &str, counts: &Counts) -> Assignment {
+        let others = || self.subscriptions.iter().filter(|(id, _)| id.as_str() != member);
+        let sole = counts.iter().filter(|(topic, _)| others().all(|(_, topics)| !topics.contains(topic)));
+        sole.map(|(topic, count)| (topic.clone(), (0..*count).collect())).collect()
     }
 
     /// Each member's assignment, encoded.

@@ -49,6 +49,8 @@ pub struct Member {
     pub id: String,
     /// `None` while it is not in the group.
     pub generation: Option<Generation>,
+    /// `group.instance.id` of a static member (KIP-345).
+    pub instance_id: Option<StrBytes>,
 }
 
 impl Member {
@@ -118,6 +120,8 @@ pub enum Event {
 pub trait Membership: dyn_clone::DynClone {
     /// Who the member is.
     fn member(&self) -> &Member;
+    /// Makes it a static member (KIP-345), before it joins.
+    fn make_static(&mut self, instance_id: StrBytes);
     /// Joins the group, or tells it that the member subscribes to other topics.
     fn subscribe(&mut self, now: Instant, topics: Vec<TopicName>);
     /// Does what is due.
@@ -134,7 +138,7 @@ pub trait Membership: dyn_clone::DynClone {
     fn heartbeat_now(&mut self, now: Instant);
     /// True while a rebalance waits until the host has finished.
     fn waits_for_host(&self) -> bool;
-    /// Leaves the group.
+    /// Leaves the group. A static member keeps its partitions until its session ends.
     fn leave(&mut self, turn: &mut Turn<'_>);
     /// True if the member has left, or never joined.
     fn is_out(&self) -> bool;

@@ -59,3 +59,25 @@ export async function endedWorker() {
   await cluster.close()
   return { partitions }
 }
+
+/** A static member joins a group in which another one, which is not running, has half of the partitions. */
+export async function staticMember({ groupProtocol, isFirst }) {
+  const cluster = await createCluster({ name: `static-${groupProtocol}` })
+  const kafka = cluster.kafka()
+  await kafka.admin().createTopics({ topics: [{ topic: 'orders', numPartitions: 4 }] })
+  const assigned = {}
+  const join = async (groupInstanceId) => {
+    const consumer = kafka.consumer({ groupId: 'tills', groupProtocol, groupInstanceId, ...PATIENT })
+    consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+      assigned[groupInstanceId] = payload.memberAssignment.orders
+    })
+    await consumer.subscribe({ topics: ['orders'] })
+    await consumer.run({ eachMessage: async () => {} })
+  }
+  await join('reloaded')
+  if (isFirst) {
+    await join('other')
+    await reach('each has two partitions', () => assigned.reloaded?.length === 2 && assigned.other?.length === 2)
+  }
+  return { partitions: assigned.reloaded }
+}
