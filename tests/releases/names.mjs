@@ -1,0 +1,155 @@
+// Collects the public names of a built checkout. As a command it adds the new ones to names.txt:
+//
+//   node tests/releases/names.mjs [CHECKOUT]
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { rustNames } from './rust-names.mjs'
+import { typeNames } from './type-names.mjs'
+
+const LIST = fileURLToPath(new URL('names.txt', import.meta.url))
+const ROOT = fileURLToPath(new URL('../../', import.meta.url))
+
+/**
+ * `own`: the names that must be listed. `reachable`: other names that work, such as a field through a type's alias.
+ * @typedef {{ own: string[], reachable: string[] }} Names
+ */
+
+/** The lines of names.txt: its comments, and the names. */
+function lines() {
+  const all = readFileSync(LIST, 'utf8').split('\n').filter(Boolean)
+  return { head: all.filter((line) => line.startsWith('#')), names: all.filter((line) => !line.startsWith('#')) }
+}
+
+/** Compares a checkout with names.txt. */
+export async function compare(root = ROOT) {
+  const parts = [
+    await typeNames(root),
+    rustNames(root),
+    { own: [...sourceNames(root), ...(await builtNames(root))], reachable: [] },
+  ]
+  const present = new Set(parts.flatMap(({ own, reachable }) => [...own, ...reachable]))
+  const { names } = lines()
+  const listed = new Set(names.map((name) => name.replace(/ \(only in \w+\)$/, '')))
+  return {
+    gone: names.filter((name) => listed.has(name) && !present.has(name)),
+    unlisted: [...new Set(parts.flatMap(({ own }) => own))].filter((name) => !listed.has(name)),
+  }
+}
+
+/** Configs, flags, page addresses, elements and make targets. @param {string} root */
+function sourceNames(root) {
+  /** The first group of each match in a file or folder. @param {string} path @param {RegExp} pattern */
+  const find = (path, pattern) =>
+    filesOf(join(root, path)).flatMap((file) =>
+      [...readFileSync(file, 'utf8').matchAll(pattern)].map(([, name]) => name),
+    )
+  const row = /\bRow(?:::new|::unset)?\(\s*"([a-z0-9.]+)"/g
+  const flags = Object.entries({
+    cli: 'tabmq',
+    attach: 'tabmq attach',
+    pipe: 'tabmq pipe',
+    arguments: 'tabmq attach|pipe',
+  })
+  const kinds = {
+    config: [...find('src/config', row), ...find('src/config.rs', row)],
+    flag: flags.flatMap(([file, command]) => [
+      ...find(`www/sdk/node/${file}.js`, /([\w-]+)'?: \{ type: '(?:string|boolean)'/g).map(
+        (name) => `${command} --${name}`,
+      ),
+      ...find(`www/sdk/node/${file}.js`, /short: '(\w)'/g).map((name) => `${command} -${name}`),
+    ]),
+    page: [
+      ...find('www/js/shell/routes.js', /name: '(\w+)',\s+tag:/g).map((name) => `#/${name}`),
+      ...filesOf(join(root, 'www/lessons')).map((file) => `#/lessons/${basename(file, '.json')}`),
+      ...find('www/js', /\boption\('(\w+)'\)/g).map((name) => `?${name}`),
+      ...find('www/js', /(?:\bquery\??\.(?:get|has)\(|numberIn\(query, |PARAMETER = )'(\w+)'/g).map(
+        (name) => `#/*?${name}`,
+      ),
+    ],
+    element: [
+      ...find('www/sdk/elements.js', /^ {2}'(tabmq-[\w-]+)':/gm),
+      ...find('www/sdk/elements.js', /observedAttributes = \[([^\]]*)\]/g).flatMap((list) =>
+        list.match(/[\w-]+/g).map((name) => `tabmq-* ${name}`),
+      ),
+    ],
+    make: find('Makefile', /^([a-z][\w-]*):/gm),
+  }
+  return Object.entries(kinds).flatMap(([kind, names]) => names.map((name) => `${kind} ${name}`))
+}
+
+/** @param {string} path of a file or a folder */
+function filesOf(path) {
+  if (!existsSync(path)) return []
+  if (/\.\w+$|Makefile$/.test(path)) return [path]
+  return readdirSync(path).flatMap((name) => filesOf(join(path, name)))
+}
+
+/** What the built package exports, and what its objects have and take. @param {string} root */
+async function builtNames(root) {
+  const folder = join(root, 'dist/sdk')
+  const { exports, bin = {} } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const names = [
+    ...Object.keys(exports).map((path) => `entry tabmq${path.slice(1)}`),
+    ...Object.keys(bin).map((name) => `entry npx ${name}`),
+  ]
+  for (const file of ['index.js', 'inline.js', 'node.js', 'node.cjs'].filter((one) => existsSync(join(folder, one)))) {
+    const module = await import(pathToFileURL(join(folder, file)).href)
+    const sdk = module.default ?? module
+    for (const [name, value] of Object.entries(sdk)) {
+      names.push(`export ${file} ${name}`)
+      if (typeof value === 'object') names.push(...Object.keys(value).map((key) => `constant ${name}.${key}`))
+    }
+    if (file === 'node.js') names.push(...(await liveNames(sdk)))
+  }
+  return names
+}
+
+/** @param {typeof import('../../dist/sdk/node.js')} sdk */
+async function liveNames({ createCluster }) {
+  const cluster = await createCluster()
+  try {
+    const kafka = cluster.kafka()
+    const [admin, producer] = [kafka.admin(), kafka.producer()]
+    const [consumer, shareConsumer] = [kafka.consumer({ groupId: 'g' }), kafka.shareConsumer({ groupId: 'g' })]
+    const objects = { cluster, kafka, admin, producer, consumer, shareConsumer }
+    const names = Object.entries(objects).flatMap(([name, object]) => [
+      ...[...Object.keys(object), ...Object.getOwnPropertyNames(Object.getPrototypeOf(object))]
+        .filter((member) => member !== 'constructor')
+        .map((member) => `member ${name}.${member}`),
+      ...Object.values(Reflect.get(object, 'events') ?? {}).map((event) => `event ${name} ${event}`),
+    ])
+    const calls = {
+      cluster: ['kafka', 'upstream', 'fetchBatches'],
+      kafka: ['admin', 'producer', 'consumer', 'shareConsumer', 'table'],
+      producer: ['send', 'sendBatch'],
+      consumer: ['subscribe', 'run'],
+      shareConsumer: ['subscribe', 'run'],
+    }
+    names.push(...(await optionsOf('createCluster', createCluster)))
+    for (const [name, methods] of Object.entries(calls))
+      for (const method of methods)
+        names.push(...(await optionsOf(`${name}.${method}`, (given) => objects[name][method](given))))
+    return names
+  } finally {
+    await cluster.close()
+  }
+}
+
+/** A call names its options when it refuses another one. @param {string} name @param {(given: object) => unknown} call */
+async function optionsOf(name, call) {
+  try {
+    await call({ noSuchOption: true })
+  } catch ({ message }) {
+    const [, options] = message.split('there are ')
+    if (options) return options.split(', ').map((option) => `option ${name} ${option}`)
+  }
+  throw new Error(`${name} does not name its options`)
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const { unlisted } = await compare(resolve(process.argv[2] ?? ROOT))
+  const { head, names } = lines()
+  writeFileSync(LIST, [...head, ...[...names, ...unlisted].sort(), ''].join('\n'))
+  console.log(`${unlisted.length} new names are in ${LIST}`)
+}
