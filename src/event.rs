@@ -425,6 +425,11 @@ pub struct HeldRecords {
 pub struct StateKey(&'static str, String, PartitionIndex, String);
 
 impl ClusterEvent {
+    /// True if the event reports a current state, so that only the latest one of its kind matters.
+    pub fn is_frequent(&self) -> bool {
+        self.state_key().is_some()
+    }
+
     /// The state that a frequent event reports. `None` for a discrete event. Only this function decides which events
     /// are frequent.
     pub fn state_key(&self) -> Option<StateKey> {

@@ -5,6 +5,11 @@ use std::sync::Arc;
 
 pub use uuid::Uuid;
 
+/// The topic of the Raft log, which has the cluster's metadata.
+pub const METADATA_TOPIC: &str = "__cluster_metadata";
+/// The name of the topic with groups and their offsets.
+pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
+
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*

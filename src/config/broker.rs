@@ -100,6 +100,8 @@ typed! {
     group_min_session_timeout ms "group.min.session.timeout.ms";
     /// The time between two checks for partitions not led by their preferred replica, in seconds.
     leader_imbalance_check_interval_seconds number "leader.imbalance.check.interval.seconds";
+    /// The percentage of a broker's preferred partitions that others may lead.
+    leader_imbalance_per_broker_percentage number "leader.imbalance.per.broker.percentage";
     /// The time between two checks for logs to compact.
     log_cleaner_backoff ms "log.cleaner.backoff.ms";
     /// Maximum memory for the keys of one compaction, in bytes.

@@ -130,6 +130,9 @@ pub(super) const BROKER: &[Row] = &[
     Row::new("leader.imbalance.check.interval.seconds", long_from(1), "300",
         "The time between two checks for partitions that are not led by their preferred replica, in seconds.")
         .lab("10"),
+    // Kafka 4 has no such config, and works as with 0.
+    Row::new("leader.imbalance.per.broker.percentage", int_from(0), "0",
+        "A broker gets its leaderships back only if others lead more than this percentage of the partitions that prefer it."),
     Row::unset("leader.replication.throttled.rate", long_from(0),
         "The bytes per second of throttled replicas that a leader sends; it has no effect here, where replication \
          is not throttled.").dynamic(),

@@ -54,11 +54,11 @@ pub struct Creation {
 }
 
 /// The name of the quorum's log. It does not appear in the brokers' metadata, and no topic may have this name.
-pub const METADATA_TOPIC: &str = "__cluster_metadata";
+pub const METADATA_TOPIC: &str = crate::types::METADATA_TOPIC;
 
 /// Groups and their committed offsets.
 pub const OFFSETS_TOPIC: &InternalTopic = &InternalTopic {
-    name: "__consumer_offsets",
+    name: crate::types::OFFSETS_TOPIC,
     keys: KeyType::Group,
     partitions: "offsets.topic.num.partitions",
     replication_factor: "offsets.topic.replication.factor",

@@ -5,6 +5,7 @@ use crate::protocol::messages::elect_leaders_response::{PartitionResult, Replica
 use crate::protocol::messages::{self, ElectLeadersRequest, ElectLeadersResponse};
 use crate::protocol::{ApiKey, ErrorCode, StrBytes, newest_version};
 use crate::protocol::{Refuse, Serve};
+use crate::sorted::SortedMap;
 use crate::types::{BrokerId, PartitionIndex, TopicName};
 
 use super::change::{Change, Election};
@@ -94,11 +95,20 @@ impl Controller {
         Ok(())
     }
 
-    /// Elects the preferred leader of every partition that has another leader, where possible.
+    /// Elects the preferred leader of every partition that has another leader, where possible, unless that broker's
+    /// imbalance is within `leader.imbalance.per.broker.percentage`.
     pub(super) fn balance_leaders(&mut self, decision: &mut Decision) {
+        let allowed = self.config.leader_imbalance_per_broker_percentage();
+        let mut excess: SortedMap<BrokerId, i64> = SortedMap::new();
+        for (.., state) in self.image.partitions() {
+            let Some(first) = state.replicas.first() else { continue };
+            *excess.entry(*first).or_default() += 100 * i64::from(!led_by_preferred(state)) - allowed;
+        }
         let acceptable = |id: BrokerId| self.image.is_active(id);
         let concerned = |state: &PartitionState| {
-            let may = |first: &BrokerId| state.isr.contains(first) && acceptable(*first);
+            let may = |first: &BrokerId| {
+                excess.get(first) > Some(&0) && state.isr.contains(first) && acceptable(*first)
+            };
             state.replicas.first().is_some_and(may) && state.leader.is_some() && !led_by_preferred(state)
         };
         let changes: Vec<MetadataRecord> =

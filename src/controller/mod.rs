@@ -27,6 +27,7 @@ use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant, earliest};
 use crate::types::{BrokerId, Offset, PartitionIndex, TopicName};
 
+pub use crate::types::check_topic_name;
 use brokers::Session;
 pub use features::{ELR_FEATURE, FEATURES, Feature, GROUP_VERSION, KRAFT_FEATURE, SHARE_VERSION};
 pub use image::{BrokerRegistration, Changes, MetadataImage, Topic};

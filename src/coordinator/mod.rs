@@ -21,7 +21,7 @@ fn whole_match(pattern: &str) -> Result<regex_lite::Regex, regex_lite::Error> {
     regex_lite::Regex::new(&format!("^(?:{pattern})$"))
 }
 
-pub use group::{ClientInfo, GroupCoordinator, KnownTopic};
-pub use runtime::{Coordinator, Log, OpenTxn, PendingWrite, partition_for};
+pub use group::{ClientInfo, GroupCoordinator, KnownTopic, schema};
+pub use runtime::{Coordinator, Log, OpenTxn, PendingWrite, WriteId, partition_for};
 pub use share::{ShareCoordinator, ShareKey, ShareState, StateBatch};
 pub use transaction::{MarkerOrder, TransactionCoordinator};

@@ -15,7 +15,7 @@ use std::ops::Deref;
 use crate::log::io::{Chunk, Claim, IoError, IoId, IoOp, IoResult, Recovered, SegmentRow};
 use crate::quorum::{QUORUM_STATE_KEY, QuorumState};
 use crate::rng::Rng;
-use crate::storage::memory::MemoryStorage;
+pub use crate::storage::memory::MemoryStorage;
 use crate::storage::space::{PARTS, Remedy, Space};
 use crate::storage::{Inventory, Storage};
 use crate::types::{LogId, Offset};

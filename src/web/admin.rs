@@ -126,6 +126,11 @@ impl FromJs for AdminCall {
             "removeShareMember" => {
                 AdminCall::RemoveShareMember { group: field(args, "group")?, member: field(args, "member")? }
             }
+            "releaseStaticMember" => AdminCall::ReleaseStaticMember {
+                group: field(args, "group")?,
+                member: field(args, "member")?,
+                instance: field(args, "instance")?,
+            },
             "close" => AdminCall::Close,
             _ => return Err(Misfit::new(format!("there is no call `{call}`"))),
         })

@@ -17,6 +17,7 @@ pub use admin::AdminHost;
 pub use batch_view::{decode_batches, inspect_batch};
 pub use client::{ConsumerHost, ProducerHost, partition_of};
 pub use host::BrokerHost;
+pub use indexed_db as storage;
 pub use indexed_db::keeps_what_workers_leave;
 pub use share::ShareConsumerHost;
 pub use topic_files::{CopierHost, FilesReader, PartitionExport};

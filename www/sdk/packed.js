@@ -1,7 +1,7 @@
 // Packs records for the Rust clients, and unpacks records from them: all bytes in one array, all numbers in another.
 // src/web/packed.rs has the other side, and describes the layout.
 import { TabmqOptionError } from './errors.js'
-import { partitionOf, timeOf } from './options.js'
+import { givenPartitionOf, timeOf } from './options.js'
 import { Value } from './value.js'
 
 const utf8 = new TextEncoder()
@@ -79,7 +79,10 @@ export class Calls {
     const { key, value, headers, timestamp } = message
     if (value === undefined) throw new TabmqOptionError('value', 'must be a text, bytes or null')
     const partition = message.partition ?? choose?.(message)
-    this.#numbers.push(partition === undefined || partition === null ? NaN : partitionOf(partition), timeOf(timestamp))
+    this.#numbers.push(
+      partition === undefined || partition === null ? NaN : givenPartitionOf(partition),
+      timeOf(timestamp),
+    )
     this.#piece('key', key)
     this.#piece('value', value)
     const flat = headers ? flatten(headers) : NONE

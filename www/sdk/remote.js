@@ -10,6 +10,7 @@ import {
   TabmqOptionError,
 } from './errors.js'
 import { exportTopic, importTopic } from './files.js'
+import { Handlers } from './handlers.js'
 import { Kafka } from './kafka.js'
 import { lend } from './lent.js'
 import { openModule } from './module.js'
@@ -40,10 +41,11 @@ export async function connectKafka(given) {
   } else if (brokers !== undefined) checkBrokers(brokers)
   const route = own ?? (url === undefined ? tcp(brokers, ssl) : new Pipe(String(url)))
   const closing = closingForMany()
-  const close = async () => {
-    closing.abort(new KafkaJSNonRetriableError('The connection to the cluster was closed'))
-    route.close()
-  }
+  const close = () =>
+    Handlers.close(closing.signal, () => {
+      closing.abort(new KafkaJSNonRetriableError('The connection to the cluster was closed'))
+      route.close()
+    })
   try {
     return await asking(async () => {
       const servers = brokers ?? (await /** @type {Pipe} */ (route).servers())

@@ -75,8 +75,8 @@ export class Reset {
   async #deleteGroup(group) {
     const until = performance.now() + WAIT_MS
     for (;;) {
-      const members = (this.#model.groups.get(group)?.members ?? []).map(({ id }) => id)
-      // The model may still have a member that has left.
+      // The model does not learn the id with which a static member has come back.
+      const members = (await this.#admin.describeGroups([group])).groups[0].members.map(({ memberId }) => memberId)
       if (members.length > 0)
         await this.#admin.removeMembers(group, members, 'the cluster is reset').catch(unless('UNKNOWN_MEMBER_ID'))
       try {
@@ -84,7 +84,7 @@ export class Reset {
         return
       } catch (error) {
         if (error.type === 'GROUP_ID_NOT_FOUND') return
-        // A member has joined meanwhile, or the model does not have it yet.
+        // A member has joined meanwhile.
         if (error.type !== 'NON_EMPTY_GROUP' || performance.now() > until) throw error
       }
       await sleep(PAUSE_MS, this.#end.closed)

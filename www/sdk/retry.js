@@ -3,6 +3,12 @@ import { by, check, func, whole, DAY_MS } from './options.js'
 
 const UNRECOVERABLE = ['RangeError', 'ReferenceError', 'SyntaxError', 'TypeError']
 
+/** @type {import('./options.js').Rule<number>} */
+const count = {
+  check: (v) => v === Infinity || (Number.isInteger(v) && v >= 0),
+  want: 'a whole number from 0, or Infinity',
+}
+
 export const ratio = {
   check: (/** @type {any} */ v) => typeof v === 'number' && v >= 0 && v <= 1000,
   want: 'a number from 0 to 1000',
@@ -15,7 +21,7 @@ export const ratio = {
  */
 export function retryOptions(given = {}) {
   return check(given, {
-    retries: by(whole(0, Number.MAX_SAFE_INTEGER), 5),
+    retries: by(count, 5),
     initialRetryTime: by(whole(0, DAY_MS), 300),
     maxRetryTime: by(whole(0, DAY_MS), 30000),
     factor: by(ratio, 0.2),

@@ -6,10 +6,12 @@ import { HOST_PREFIX, PORT } from './connections.js'
 import { KafkaJSNonRetriableError, TabmqOptionError } from './errors.js'
 import { Feed } from './feed.js'
 import { exportTopic, importTopic } from './files.js'
+import { Handlers } from './handlers.js'
 import { workerOn } from './hosts.js'
 import { Kafka } from './kafka.js'
 import { lend } from './lent.js'
 import { PORT_MAX } from './listening.js'
+import { withMemberPairs } from './member-pairs.js'
 import { abortSignal, brokerOf, by, check, checkOptions, text, whole } from './options.js'
 import { Ownership } from './ownership.js'
 import { persist, serveUi, storageEstimate, storageRule } from './platform.js'
@@ -181,7 +183,7 @@ export class ClusterTab {
   /** Calls `listener` with each event; returns a function that removes it. @type {Api['on']} */
   on(name, listener) {
     if (name !== 'event') throw new TabmqOptionError('name', `there is no event '${name}', only 'event'`)
-    return this.#feed.on(listener)
+    return this.#feed.on((event) => listener(withMemberPairs(event)))
   }
 
   /** The `host:port` of each broker, for a client's bootstrap list. */
@@ -335,8 +337,8 @@ export class ClusterTab {
   }
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
-  async close() {
-    this.#ownership.close()
+  close() {
+    return Handlers.close(this.closed, () => this.#ownership.close())
   }
 
   /** Closes the cluster in all tabs, and deletes its data. */

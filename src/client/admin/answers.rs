@@ -172,6 +172,9 @@ pub(super) fn conclude(
             Response::ShareGroupHeartbeat(body) if body.error_code != ErrorCode::UnknownMemberId.code() => {
                 check(body.error_code, body.error_message.as_ref(), None)?;
             }
+            Response::ConsumerGroupHeartbeat(body) => {
+                check(body.error_code, body.error_message.as_ref(), None)?
+            }
             Response::DescribeCluster(body) => {
                 check(body.error_code, body.error_message.as_ref(), None)?;
                 let brokers = body.brokers.iter().map(|broker| BrokerDescription {

@@ -195,6 +195,16 @@ pub enum AdminCall {
         /// The member's id.
         member: String,
     },
+    /// Send the last heartbeat of a static member of a consumer group (KIP-848), so that another member may take its
+    /// instance id and its partitions.
+    ReleaseStaticMember {
+        /// The group.
+        group: String,
+        /// The member's id.
+        member: String,
+        /// Its `group.instance.id`.
+        instance: String,
+    },
     /// Describe the quorum's voters and observers.
     DescribeQuorum,
     /// Make a broker a voter.

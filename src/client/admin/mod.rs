@@ -356,6 +356,7 @@ fn target(call: &AdminCall) -> Target {
         | AdminCall::SetShareOffsets { group, .. }
         | AdminCall::DeleteShareOffsets { group, .. }
         | AdminCall::RemoveShareMember { group, .. }
+        | AdminCall::ReleaseStaticMember { group, .. }
         | AdminCall::RemoveMembers { group, .. } => Target::Coordinator(KeyType::Group, group.clone()),
         AdminCall::ListGroups | AdminCall::ListTransactions(_) => Target::Every,
         AdminCall::DescribeTransaction(id) | AdminCall::ForceTerminateTransaction(id) => {

@@ -48,6 +48,8 @@ use super::calls::AdminCall;
 
 /// The epoch of the heartbeat with which a member leaves.
 const LEAVES: i32 = -1;
+/// The epoch of the heartbeat with which a static member leaves, and keeps its partitions.
+const AWAY: i32 = -2;
 
 /// The newest API version whose fields a call needs.
 pub(super) fn version_max(call: &AdminCall) -> i16 {
@@ -365,6 +367,14 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
             .with_member_id(text(member))
             .with_member_epoch(LEAVES)
             .into(),
+        AdminCall::ReleaseStaticMember { group, member, instance } => {
+            messages::ConsumerGroupHeartbeatRequest::default()
+                .with_group_id(messages::GroupId(text(group)))
+                .with_member_id(text(member))
+                .with_instance_id(Some(text(instance)))
+                .with_member_epoch(AWAY)
+                .into()
+        }
         AdminCall::DescribeQuorum => {
             let partition = describe_quorum_request::PartitionData::default();
             let topic = describe_quorum_request::TopicData::default()

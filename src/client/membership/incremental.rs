@@ -38,6 +38,10 @@ const HEARTBEAT_VERSION_MAX: i16 = 1;
 const UNASSIGNED_PAUSE: Duration = Duration::from_millis(500);
 /// The member epoch with which a member leaves.
 const LEAVES: i32 = -1;
+/// The member epoch with which a static member leaves. It keeps its partitions until its session ends.
+const AWAY: i32 = -2;
+/// How long a static member waits until its predecessor has left. After a reload, that takes a moment.
+const RELEASE_WAIT: Duration = Duration::from_secs(5);
 
 /// See the file's head.
 #[derive(Debug, Clone)]
@@ -63,6 +67,8 @@ pub struct Incremental {
     tells_partitions: bool,
     leaving: Option<Tag>,
     left: bool,
+    /// When a static member stops waiting for its instance id.
+    released_by: Option<Instant>,
     events: VecDeque<Event>,
 }
 
@@ -84,6 +90,10 @@ enum Phase {
 impl Membership for Incremental {
     fn member(&self) -> &Member {
         &self.member
+    }
+
+    fn make_static(&mut self, instance_id: StrBytes) {
+        self.member.instance_id = Some(instance_id);
     }
 
     fn subscribe(&mut self, now: Instant, topics: Vec<TopicName>) {
@@ -138,6 +148,11 @@ impl Membership for Incremental {
             Some(error) if error.is_retriable() => self.try_again(turn, error),
             _ if leaves => self.left = true,
             None => self.on_heartbeat(turn, body),
+            Some(ErrorCode::UnreleasedInstanceId)
+                if turn.now < *self.released_by.get_or_insert(turn.now + RELEASE_WAIT) =>
+            {
+                self.heartbeat_at = Some(turn.now + RETRY);
+            }
             // Joining creates a missing group, so there is one of another kind.
             Some(ErrorCode::GroupIdNotFound) if self.member.generation.is_none() => {
                 self.refused(ErrorCode::GroupIdNotFound);
@@ -206,7 +221,7 @@ impl Incremental {
             assignor,
             topics: Vec::new(),
             phase: Phase::Out,
-            member: Member { id, generation: None },
+            member: Member { id, ..Member::default() },
             assigned: Assignment::new(),
             unnamed: None,
             heartbeat: None,
@@ -215,6 +230,7 @@ impl Incremental {
             tells_partitions: false,
             leaving: None,
             left: false,
+            released_by: None,
             events: VecDeque::new(),
         }
     }
@@ -245,7 +261,12 @@ impl Incremental {
         let mut body = ConsumerGroupHeartbeatRequest::default()
             .with_group_id(turn.coordinator.group_id())
             .with_member_id(self.member.wire_id())
-            .with_member_epoch(epoch);
+            .with_instance_id(self.member.instance_id.clone())
+            .with_member_epoch(if epoch == LEAVES && self.member.instance_id.is_some() {
+                AWAY
+            } else {
+                epoch
+            });
         if epoch != LEAVES {
             let tells_all = std::mem::take(&mut self.tells_all) || epoch == 0;
             if tells_all {
@@ -271,6 +292,7 @@ impl Incremental {
         self.interval = Duration::from_millis(body.heartbeat_interval_ms.max(1) as u64);
         self.heartbeat_at = self.heartbeat_at.map(|at| at.min(turn.now + self.interval));
         self.events.push_back(Event::Heartbeat);
+        self.released_by = None;
         let generation = Some(Generation(body.member_epoch));
         let is_new = self.member.generation != generation;
         self.member.generation = generation;

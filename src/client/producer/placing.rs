@@ -43,6 +43,13 @@ impl Producer {
         self.tried.count = self.waiting.len();
     }
 
+    /// The topics that calls wait for, and that do not exist. A topic may come several times.
+    pub fn unknown_topics(&self) -> impl Iterator<Item = &TopicName> {
+        let awaited = self.tried.topics.iter().chain(self.counts.values().map(|(topic, _)| topic));
+        let unknown = Some(ErrorCode::UnknownTopicOrPartition);
+        awaited.filter(move |topic| self.net.topic(topic).is_some_and(|meta| meta.error == unknown))
+    }
+
     /// Fails the calls that wait for a topic which can't be created. Their records for that topic are never sent.
     pub fn refuse_topic(&mut self, topic: &TopicName, error: ErrorCode, message: &str) {
         for call in self.sends.values_mut() {
@@ -52,6 +59,13 @@ impl Producer {
                 call.error = Some(ClientError::protocol(error, Some(message)).at(topic.as_str(), None));
             }
         }
+        self.counts.retain(|id, (name, _)| {
+            if name == topic {
+                self.out
+                    .reply(*id, Err(ClientError::protocol(error, Some(message)).at(topic.as_str(), None)));
+            }
+            name != topic
+        });
         self.net.do_not_create(topic);
         // The next turn looks at all waiting calls again, and ends those without records.
         self.tried = Tried::default();

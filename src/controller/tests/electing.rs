@@ -104,3 +104,22 @@ fn leadership_is_given_back_however_few_of_a_brokers_partitions_are_led_elsewher
     bench.commit(&decision);
     assert_eq!(only_change(&decision), elected(1));
 }
+
+#[test]
+fn a_broker_gets_leaderships_back_only_above_the_allowed_imbalance() {
+    let mut bench = Bench::new(3);
+    for name in ["a", "b"] {
+        bench.create_on(name, &[1, 2]);
+    }
+    bench.lose(1);
+    bench.heartbeat(1, false);
+    bench.alter_isr("a", &[2, 1]);
+    bench.alter_isr("b", &[2, 1]);
+    assert_eq!(bench.elect(PREFERRED, Some("a")).0, [0]);
+    for (percentage, elections) in [("50", 0), ("49", 1)] {
+        bench.controller.config.set("leader.imbalance.per.broker.percentage", percentage).unwrap();
+        let mut decision = Decision::default();
+        bench.controller.balance_leaders(&mut decision);
+        assert_eq!(decision.records.len(), elections, "half of its partitions, with {percentage} %");
+    }
+}
