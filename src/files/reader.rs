@@ -82,7 +82,13 @@ struct TxnPart {
 impl TopicReader {
     /// Reads one file. After an error, the reader cannot be used any more.
     pub fn read(&mut self, path: &str, bytes: &Bytes) -> Result<(), FileError> {
-        let wrong = |(at, fault)| FileError::new(path, at, fault);
+        self.read_part(path, 0, bytes)
+    }
+
+    /// Reads a .log file in parts, so that a host can do other work in between. `from`: the part's position in the file.
+    /// The parts come in order, and all but the last end with a whole batch.
+    pub fn read_part(&mut self, path: &str, from: usize, bytes: &Bytes) -> Result<(), FileError> {
+        let wrong = |(at, fault): (usize, Fault)| FileError::new(path, from + at, fault);
         let name = FilePath::parse(path).map_err(|fault| wrong((0, fault)))?;
         let topic = self.topic.get_or_insert_with(|| name.topic.clone());
         if *topic != name.topic {
@@ -95,12 +101,14 @@ impl TopicReader {
         let given = path.to_owned();
         let twice = match name.kind {
             FileKind::Log(base) => {
-                let bytes = bytes.slice(..log_end(bytes));
-                let batches = read_log(base, &bytes).map_err(wrong)?;
-                let sizes = batches.iter().map(|batch| batch.at).skip(1).chain([bytes.len()]);
-                let largest = batches.iter().zip(sizes).map(|(batch, end)| end - batch.at).max();
-                self.batch_bytes_max = self.batch_bytes_max.max(largest.unwrap_or(0));
-                files.logs.insert(base, (given, batches)).is_some()
+                let twice = from == 0 && files.logs.contains_key(&base);
+                if !twice {
+                    let (_, places) = files.logs.entry(base).or_insert((given, Vec::new()));
+                    let largest =
+                        read_log(base, from, &bytes.slice(..log_end(bytes)), places).map_err(wrong)?;
+                    self.batch_bytes_max = self.batch_bytes_max.max(largest);
+                }
+                twice
             }
             FileKind::OffsetIndex(base) => {
                 let entries = parse_offsets(base, bytes).map_err(wrong)?;
@@ -152,10 +160,15 @@ pub fn log_end(bytes: &[u8]) -> usize {
     if is_padded { at } else { bytes.len() }
 }
 
-/// The batches of a log file with their positions. Checks each batch and its records.
-fn read_log(base: Offset, bytes: &Bytes) -> Result<Vec<BatchPlace>, (usize, Fault)> {
-    let mut places: Vec<BatchPlace> = Vec::new();
-    let mut at = 0;
+/// Checks each batch of a log file from the position `from` on, with its records, and adds it to `places`. Returns the size of
+/// the largest.
+fn read_log(
+    base: Offset,
+    from: usize,
+    bytes: &Bytes,
+    places: &mut Vec<BatchPlace>,
+) -> Result<usize, (usize, Fault)> {
+    let (mut at, mut largest) = (0, 0);
     while at < bytes.len() {
         let rest = bytes.slice(at..);
         let left = rest.len();
@@ -191,7 +204,7 @@ fn read_log(base: Offset, bytes: &Bytes) -> Result<Vec<BatchPlace>, (usize, Faul
             return Err((at, Fault::EpochWentBack(before.epoch)));
         }
         places.push(BatchPlace {
-            at,
+            at: from + at,
             base: header.base_offset,
             last: header.last_offset(),
             epoch: header.partition_leader_epoch,
@@ -200,8 +213,9 @@ fn read_log(base: Offset, bytes: &Bytes) -> Result<Vec<BatchPlace>, (usize, Faul
             txn: producer.map(|producer| TxnPart { producer, marker }),
         });
         at += size;
+        largest = largest.max(size);
     }
-    Ok(places)
+    Ok(largest)
 }
 
 impl Files {
@@ -242,23 +256,21 @@ impl Files {
 
     /// See `PartitionFacts::left_out`.
     fn left_out(&self) -> SortedSet<Offset> {
-        let mut left_out = SortedSet::new();
-        let mut open: SortedMap<ProducerId, Vec<Offset>> = SortedMap::new();
+        // Collected in the order of the log, in which a sorted set takes them without moving any.
+        let mut parts: Vec<Option<Offset>> = Vec::new();
+        let mut open: SortedMap<ProducerId, Vec<usize>> = SortedMap::new();
         for batch in self.logs.values().flat_map(|(_, batches)| batches) {
-            match batch.txn {
-                None => {}
-                Some(TxnPart { producer, marker: None }) => {
-                    open.entry(producer).or_default().push(batch.base)
-                }
-                Some(TxnPart { producer, marker: Some(marker) }) => {
+            let Some(TxnPart { producer, marker }) = batch.txn else { continue };
+            match marker {
+                None => open.entry(producer).or_default().push(parts.len()),
+                Some(marker) => {
                     let records = open.remove(&producer).unwrap_or_default();
-                    left_out.extend(records.into_iter().filter(|_| !marker.commit));
-                    left_out.insert(batch.base);
+                    records.into_iter().filter(|_| marker.commit).for_each(|index| parts[index] = None);
                 }
             }
+            parts.push(Some(batch.base));
         }
-        left_out.extend(open.into_iter().flat_map(|(_, records)| records));
-        left_out
+        parts.into_iter().flatten().collect()
     }
 
     fn check_batch(
@@ -278,8 +290,9 @@ impl Files {
             }
         }
         // Records below the first known epoch were deleted, together with their epoch.
-        let noted = self.epochs.iter().flat_map(|(_, epochs)| epochs);
-        match noted.take_while(|epoch| epoch.start <= batch.base).last() {
+        let noted = self.epochs.as_ref().map_or(&[][..], |(_, epochs)| epochs);
+        let begun = noted.partition_point(|epoch| epoch.start <= batch.base);
+        match begun.checked_sub(1).and_then(|last| noted.get(last)) {
             Some(noted) if batch.epoch >= LeaderEpoch(0) && noted.epoch != batch.epoch => {
                 wrong(Fault::EpochDiffers { batch: batch.epoch, checkpoint: noted.epoch })
             }

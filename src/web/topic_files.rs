@@ -172,10 +172,10 @@ impl FilesReader {
         FilesReader { reader: RefCell::default() }
     }
 
-    /// Reads one file. Throws `{ file, at, message }`.
-    pub fn read(&self, path: &str, bytes: &Uint8Array) -> Result<(), JsValue> {
+    /// Reads one file, or the part of a .log file that begins at `from`. Throws `{ file, at, message }`.
+    pub fn read(&self, path: &str, bytes: &Uint8Array, from: usize) -> Result<(), JsValue> {
         let bytes = Bytes::from(bytes.to_vec());
-        self.reader.borrow_mut().read(path, &bytes).map_err(|error| file_error(&error))
+        self.reader.borrow_mut().read_part(path, from, &bytes).map_err(|error| file_error(&error))
     }
 
     /// Returns `{ topic, batchBytesMax, partitions: [{ logs, start, records, leftOut }] }`. Throws `{ file, at, message }`.

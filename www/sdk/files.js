@@ -2,10 +2,12 @@
 import { FilesReader } from './tabmq.js'
 import { TabmqFileError, TabmqOptionError, topicExists } from './errors.js'
 import { asking } from './asking.js'
+import { breaks } from './breaks.js'
 import { ImportedTransactions } from './imported-transactions.js'
 import { Kafka } from './kafka.js'
 import { needsModule } from './module.js'
 import { DAY_MS, abortSignal, by, check, flag, func, list, whole } from './options.js'
+import { baseOf, countBelow, extentOf, partsOf } from './segments.js'
 
 const TOPIC_CONFIG = 2
 /** Partitions written at a time: each has a file in the wasm's memory. */
@@ -14,7 +16,14 @@ const WRITERS = 4
 const BATCH_BYTES_DEFAULT = 1048588
 /** Kafka's default of segment.bytes. */
 const SEGMENT_BYTES_DEFAULT = 1 << 30
-const COMMON = { timeout: by(whole(100, DAY_MS), 30000), signal: abortSignal, onProgress: func }
+/** The smallest default of segment.bytes, that of the profile `lab`. A segment takes no larger batch. */
+const SEGMENT_BYTES_LEAST = 4 << 20
+/** Kafka's default of message.timestamp.after.max.ms. */
+const AHEAD_MS_DEFAULT = 3_600_000
+/** The largest value of a config in ms. */
+export const FOREVER = '9223372036854775807'
+const TIMEOUT_MS = 30000
+const COMMON = { timeout: by(whole(100, DAY_MS), TIMEOUT_MS), signal: abortSignal, onProgress: func }
 const IMPORT = {
   ...COMMON,
   replicationFactor: by(whole(-1, 32767), -1),
@@ -65,26 +74,51 @@ export async function exportTopic(cluster, topic, given) {
 export async function importTopic(cluster, topic, files, given) {
   const options = check(given, IMPORT)
   checkName(topic)
+  /** @type {{ name: string, value: string }[]} */
+  const configEntries = options.configEntries
+  const own = Object.fromEntries(configEntries.map(({ name, value }) => [name, value]))
   const facts = await checkFiles(files, options)
-  return withClients(cluster, options, async (admin, copier, kafka) => {
-    const { signal, timeout, replicationFactor, configEntries, committedOnly, onProgress } = options
-    const configs = new Map([['retention.ms', '-1']])
-    if (facts.batchBytesMax > BATCH_BYTES_DEFAULT) configs.set('max.message.bytes', String(facts.batchBytesMax))
-    for (const { name, value } of configEntries) configs.set(name, value)
+  return writeTopic(cluster, topic, files, facts, { ...options, configs: { ...neededConfigs(facts), ...own } })
+}
+
+/** The configs with which a topic takes the records of its files, and keeps them. @param {Facts} facts */
+export function neededConfigs({ batchBytesMax, partitions }) {
+  /** @type {Record<string, string>} */
+  const configs = { 'retention.ms': '-1' }
+  if (batchBytesMax > BATCH_BYTES_DEFAULT) configs['max.message.bytes'] = String(batchBytesMax)
+  if (batchBytesMax > SEGMENT_BYTES_LEAST) configs['segment.bytes'] = String(batchBytesMax)
+  if (partitions.some(({ newest }) => newest > Date.now() + AHEAD_MS_DEFAULT))
+    configs['message.timestamp.after.max.ms'] = FOREVER
+  return configs
+}
+
+/**
+ * Creates a topic from checked files. After a failure it deletes the topic again, unless the caller asks to hear when the
+ * topic is `created`.
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {Record<string, Uint8Array>} files
+ * @param {Facts} facts
+ * @param {{ configs: Record<string, string>, replicationFactor: number, committedOnly: boolean, timeout?: number,
+ *   signal?: AbortSignal, onProgress?: (progress: object) => void, created?: () => void }} options
+ */
+export function writeTopic(cluster, topic, files, facts, options) {
+  const { signal, timeout = TIMEOUT_MS, replicationFactor, configs, committedOnly, onProgress, created } = options
+  return withClients(cluster, { timeout }, async (admin, copier, kafka) => {
+    signal?.throwIfAborted()
+    // Without the signal: a request that is no longer awaited would still create the topic.
     const isNew = await admin.createTopics({
       topics: [
         {
           topic,
           numPartitions: facts.partitions.length,
           replicationFactor,
-          configEntries: [...configs].map(([name, value]) => ({ name, value })),
+          configEntries: Object.entries(configs).map(([name, value]) => ({ name, value })),
         },
       ],
-      // The copier waits for leaders; a failure from here on deletes the topic again.
+      // The copier waits for leaders.
       waitForLeaders: false,
-      signal,
     })
     if (!isNew) throw topicExists(topic)
+    created?.()
     const of = sum(facts.partitions.flatMap(({ logs }) => logs.map((path) => files[path].length)))
     let bytes = 0
     const wrote = (/** @type {number} */ more) => onProgress?.({ phase: 'writing', bytes: (bytes += more), of })
@@ -92,8 +126,10 @@ export async function importTopic(cluster, topic, files, given) {
     const write = async (/** @type {number} */ partition) => {
       const { logs, leftOut } = facts.partitions[partition]
       if (leftOut.length > 0 && !committedOnly) return writeTransactions(partition)
-      for (const path of logs) {
-        if (!(await asking(() => copier.append(topic, partition, files[path], leftOut), signal))) offsetsKept = false
+      const firsts = logs.map((path) => countBelow(leftOut, baseOf(path)))
+      for (const [index, path] of logs.entries()) {
+        const without = leftOut.subarray(firsts[index], firsts[index + 1])
+        if (!(await asking(() => copier.append(topic, partition, files[path], without), signal))) offsetsKept = false
         wrote(files[path].length)
       }
     }
@@ -111,7 +147,7 @@ export async function importTopic(cluster, topic, files, given) {
       await inTurn(facts.partitions.map((_, partition) => () => write(partition)))
     } catch (error) {
       // An incomplete topic would block the next attempt.
-      await admin.deleteTopics({ topics: [topic] }).catch(() => {})
+      if (!created) await admin.deleteTopics({ topics: [topic] }).catch(() => {})
       throw error
     }
     return {
@@ -153,16 +189,16 @@ async function withClients(cluster, { timeout }, work) {
 /**
  * The contents of a topic's .log files, one entry for each partition. leftOut: the first offsets of the batches that
  * `committedOnly` leaves out, because they are markers or belong to aborted or open transactions.
- * @typedef {{ partitions: { start: number, records: number, logs: string[], leftOut: Float64Array }[],
- *   batchBytesMax: number }} Facts
+ * @typedef {{ partitions: ({ start: number, records: number, logs: string[], leftOut: Float64Array } &
+ *   import('./segments.js').Extent)[], batchBytesMax: number }} Facts
  */
 /**
  * Checks all files before anything is created, and returns what they contain.
  * @param {Record<string, Uint8Array>} files
- * @param {{ signal?: AbortSignal, onProgress?: (progress: any) => void }} options
+ * @param {{ signal?: AbortSignal, onProgress?: (progress: any) => void, isDense?: boolean }} options `isDense`: see `extentOf`
  * @returns {Promise<Facts>}
  */
-export async function checkFiles(files, { signal, onProgress }) {
+export async function checkFiles(files, { signal, onProgress, isDense }) {
   if (files === null || typeof files !== 'object' || Array.isArray(files))
     throw new TabmqOptionError('files', 'must be an object of bytes by path')
   const entries = Object.entries(files)
@@ -170,19 +206,24 @@ export async function checkFiles(files, { signal, onProgress }) {
   if (wrong) throw new TabmqOptionError('files', `'${wrong[0]}' must be a Uint8Array`)
   const reader = new FilesReader()
   const of = sum(entries.map(([, bytes]) => bytes.length))
+  const pause = breaks(signal)
   let done = 0
   try {
-    for (const [path, bytes] of entries) {
-      signal?.throwIfAborted()
-      reader.read(path, bytes)
+    // The reader takes files fastest in the order of their offsets.
+    for (const [path, bytes] of entries.sort(([a], [b]) => (a < b ? -1 : 1))) {
+      for (const [from, to] of path.endsWith('.log') ? partsOf(bytes) : [[0, bytes.length]]) {
+        await pause()
+        reader.read(path, bytes.subarray(from, to), from)
+      }
       done += bytes.length
       onProgress?.({ phase: 'checking', bytes: done, of })
-      // Reading a file can take long. This lets the page respond in between.
-      await new Promise((resolve) => setTimeout(resolve))
     }
-    return reader.finish()
+    /** @type {Facts} */
+    const facts = reader.finish()
+    for (const partition of facts.partitions) Object.assign(partition, extentOf(files, partition.logs, isDense))
+    return facts
   } catch (error) {
-    throw error?.file === undefined ? error : new TabmqFileError(error)
+    throw error?.at === undefined ? error : new TabmqFileError(error)
   } finally {
     reader.free()
   }

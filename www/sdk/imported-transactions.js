@@ -3,9 +3,8 @@
 import { asking } from './asking.js'
 import { decodeBatches } from './batches.js'
 import { Kafka } from './kafka.js'
+import { batchesOf } from './segments.js'
 
-/** The position of a batch's length, and the bytes up to that field's end. */
-const [LENGTH_AT, HEAD_BYTES] = [8, 12]
 const NOTHING_LEFT_OUT = new Float64Array()
 
 /** @typedef {import('./tabmq.js').CopierHost} Copier */
@@ -93,21 +92,19 @@ export class ImportedTransactions {
  * @param {Uint8Array} log @returns {Generator<Part>}
  */
 function* partsOf(log) {
-  const view = new DataView(log.buffer, log.byteOffset, log.byteLength)
   /** @type {Part | undefined} */ let row
-  for (let from = 0, to; from < log.length; from = to) {
-    to = from + HEAD_BYTES + view.getInt32(from + LENGTH_AT)
-    const [batch] = decodeBatches(log.subarray(from, to))
-    // A preallocated file ends with zeros.
-    if (!batch) break
-    const producer = batch.transactional ? batch.producerId : undefined
-    if (row && (batch.control || row.producer !== producer)) {
+  for (const { from, to, producer, isControl, records } of batchesOf(log)) {
+    if (row && (isControl || row.producer !== producer)) {
       yield row
       row = undefined
     }
-    if (!batch.control) row = { from: row?.from ?? from, to, producer }
-    // The last byte of a marker's key is 1 for a commit. Compaction may have removed the record.
-    else if (batch.messages.length > 0) yield { from, to, producer, commits: batch.messages[0].key.at(-1) === 1 }
+    if (!isControl) row = { from: row?.from ?? from, to, producer }
+    // Compaction may have removed the record of a marker.
+    else if (records > 0) {
+      const [{ messages }] = decodeBatches(log.subarray(from, to))
+      // The last byte of its key is 1 for a commit.
+      yield { from, to, producer, commits: messages[0].key.at(-1) === 1 }
+    }
   }
   if (row) yield row
 }

@@ -10,6 +10,8 @@ const text = new TextDecoder()
 export async function fill(cluster, topic, { configEntries = [], kill = false } = {}) {
   const kafka = cluster.kafka()
   const admin = kafka.admin()
+  // The records are years old, and retention would delete them during a slow test.
+  configEntries = [{ name: 'retention.ms', value: '-1' }, ...configEntries]
   await admin.createTopics({ topics: [{ topic, numPartitions: 3, replicationFactor: 3, configEntries }] })
   const producer = kafka.producer()
   let sent = 0

@@ -5,7 +5,7 @@ import { dropZone } from '../../kit/drop.js'
 import { Job } from '../../kit/job.js'
 import { app } from '../../app.js'
 import { bytes, explain, t } from '../../i18n/index.js'
-import { pack, unpack } from '../../../sdk/archive.js'
+import { checkSize, pack, pathsIn, unpackInSteps } from '../../../sdk/archive.js'
 import { TabmqSnapshotError } from '../../../sdk/index.js'
 import { download } from '../../download.js'
 
@@ -132,14 +132,15 @@ class Keep extends View {
     this.archive = null
     this.topicError = ''
     const { name } = file
-    const zip = new Uint8Array(await file.arrayBuffer())
     let files
     try {
-      files = unpack(name, zip)
+      checkSize(name, file.size)
+      const zip = new Uint8Array(await file.arrayBuffer())
+      if (pathsIn(name, zip).some((path) => path.split('/').at(-1) === MANIFEST)) return this.#import(name, zip)
+      files = await unpackInSteps(name, zip)
     } catch (error) {
       return this.job.say(`${t('share.refused')} ${explain(error)}`, 'bad')
     }
-    if (Object.hasOwn(files, MANIFEST)) return this.#import(name, zip)
     if (!Object.keys(files).some((path) => path.endsWith('.log')))
       return this.job.say(`${t('share.refused')} ${t('share.neither', { name, manifest: MANIFEST })}`, 'bad')
     this.archive = { name, files, topic: name.replace(/\.[^.]*$/, '').replace(/[^A-Za-z0-9._-]/g, '-') }
@@ -148,6 +149,7 @@ class Keep extends View {
 
   /** @param {string} name @param {Uint8Array} zip */
   #import(name, zip) {
+    let leftOver = ''
     return this.job.run(
       t('share.importing', { name }),
       async (tools) => {
@@ -156,11 +158,12 @@ class Keep extends View {
           const done = t('share.imported', { name, topics, records, groups })
           return renumbered.length ? `${done} ${t('share.renumbered', { topics: renumbered.join(', ') })}` : done
         } catch (error) {
+          if (error.why === 'leftOver') leftOver = inWords(error, name)
           if (tools.signal.aborted) throw error
-          throw new Error(`${t('share.refused')} ${inWords(error, name)}`, { cause: error })
+          throw new Error(leftOver ? error.detail : `${t('share.refused')} ${inWords(error, name)}`, { cause: error })
         }
       },
-      { partly: () => t('share.nothingLeft') },
+      { partly: () => leftOver || t('share.nothingLeft') },
     )
   }
 

@@ -1,0 +1,196 @@
+// The .zip format (PKWARE's APPNOTE.TXT). fflate checks no checksum, and cannot write more than 65,535 files.
+//
+//   local header, name, data     for each file; a descriptor with its sizes may follow
+//   central header, name         for each file: the directory
+//   zip64 end record, locator    with 65,535 files or more
+//   end record                   the size and position of the directory
+//
+// Numbers are little-endian. A number that is all ones stands for a larger one in a zip64 record.
+import { inflate } from './inflate.js'
+
+const [LOCAL, CENTRAL, END, END_64, LOCATOR] = [0x04034b50, 0x02014b50, 0x06054b50, 0x06064b50, 0x07064b50]
+const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES, END_64_BYTES, LOCATOR_BYTES] = [30, 46, 22, 56, 20]
+const DESCRIPTOR_BYTES_MAX = 24
+const [ONES_16, ONES_32] = [0xffff, 0xffffffff]
+const [STORED, DEFLATED] = [0, 8]
+const [ENCRYPTED, UTF_8] = [1, 1 << 11]
+/** The versions of the format that a reader needs. */
+const [PLAIN, ZIP_64] = [20, 45]
+/** The id of the extra field with a file's large numbers. */
+const EXTRA_64 = 1
+
+/** What is wrong with a .zip, from the byte `at` on. */
+export class ZipError extends Error {
+  /** @param {number} at @param {string} message */
+  constructor(at, message) {
+    super(message)
+    this.at = at
+  }
+}
+
+/**
+ * A file in a .zip. `at`: its local header; `from` to `to`: its data; `size`: unpacked.
+ * @typedef {{ name: string, flags: number, method: number, crc: number, size: number, at: number, from: number,
+ *   to: number }} Entry
+ */
+
+/** The size of the .zip of these files, in bytes. @param {[name: Uint8Array, data: Uint8Array][]} files */
+export function zipSize(files) {
+  const ends = END_BYTES + (files.length >= ONES_16 ? END_64_BYTES + LOCATOR_BYTES : 0)
+  return files.reduce((size, [name, data]) => size + LOCAL_BYTES + CENTRAL_BYTES + 2 * name.length + data.length, ends)
+}
+
+/** Stores the files uncompressed. @param {[name: Uint8Array, data: Uint8Array][]} files less than 4 GiB together */
+export function zip(files) {
+  const bytes = new Uint8Array(zipSize(files))
+  const view = new DataView(bytes.buffer)
+  let at = 0
+  const short = (/** @type {number[]} */ ...numbers) =>
+    numbers.forEach((one) => view.setUint16((at += 2) - 2, one, true))
+  const long = (/** @type {number[]} */ ...numbers) =>
+    numbers.forEach((one) => view.setUint32((at += 4) - 4, one, true))
+  const put = (/** @type {Uint8Array} */ more) => bytes.set(more, (at += more.length) - more.length)
+  const now = dosTime(new Date())
+  const headers = files.map(([name, data]) => {
+    const local = at
+    long(LOCAL)
+    short(PLAIN, UTF_8, STORED)
+    long(now, crc32(data), data.length, data.length)
+    short(name.length, 0)
+    put(name)
+    put(data)
+    return local
+  })
+  const directory = at
+  headers.forEach((local, index) => {
+    long(CENTRAL)
+    short(PLAIN)
+    put(bytes.subarray(local + 4, local + LOCAL_BYTES))
+    short(0, 0, 0)
+    long(0, local)
+    put(files[index][0])
+  })
+  const [count, end] = [files.length, at]
+  if (count >= ONES_16) {
+    long(END_64, END_64_BYTES - 12, 0)
+    short(ZIP_64, ZIP_64)
+    long(0, 0, count, 0, count, 0, end - directory, 0, directory, 0)
+    long(LOCATOR, 0, end, 0, 1)
+  }
+  long(END, 0)
+  short(Math.min(count, ONES_16), Math.min(count, ONES_16))
+  long(end - directory, directory)
+  return bytes
+}
+
+/** @param {Date} time */
+function dosTime(time) {
+  const day = (Math.max(0, time.getFullYear() - 1980) << 9) | ((time.getMonth() + 1) << 5) | time.getDate()
+  return (day << 16) | (time.getHours() << 11) | (time.getMinutes() << 5) | (time.getSeconds() >> 1)
+}
+
+/** Reads the numbers of a .zip. @param {Uint8Array} bytes */
+function numbersOf(bytes) {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  // A number outside the file is NaN, which fails each check.
+  const short = (/** @type {number} */ at) => (at >= 0 && at + 2 <= bytes.length ? view.getUint16(at, true) : NaN)
+  const long = (/** @type {number} */ at) => short(at) + short(at + 2) * 2 ** 16
+  return { short, long, huge: (/** @type {number} */ at) => long(at) + long(at + 4) * 2 ** 32 }
+}
+
+/** Where the directory is, and how many entries it has. @param {Uint8Array} bytes */
+function directoryOf(bytes) {
+  const { short, long, huge } = numbersOf(bytes)
+  const last = bytes.length - END_BYTES
+  // A comment may follow the end record.
+  for (let end = last; end >= Math.max(0, last - ONES_16); end--) {
+    if (long(end) !== END || end + short(end + 20) > last) continue
+    const end64 = long(end - LOCATOR_BYTES) === LOCATOR ? huge(end - 12) : NaN
+    const [to, count, size, from] =
+      long(end64) === END_64
+        ? [end64, huge(end64 + 32), huge(end64 + 40), huge(end64 + 48)]
+        : [end, short(end + 10), long(end + 12), long(end + 16)]
+    // Not so for the end of a .zip that is the value of a record.
+    if (from + size === to) return { from, to, count }
+  }
+  throw new ZipError(bytes.length, 'not a .zip, or cut short here')
+}
+
+/**
+ * The entries in the order of the directory. After the last one it checks that they fill the file, and share no byte.
+ * @param {Uint8Array} bytes @returns {Generator<Entry>}
+ */
+export function* entriesOf(bytes) {
+  const { short, long, huge } = numbersOf(bytes)
+  const decoder = new TextDecoder()
+  const textAt = (/** @type {number} */ at, /** @type {number} */ size) => decoder.decode(bytes.subarray(at, at + size))
+  const directory = directoryOf(bytes)
+  const damaged = (/** @type {number} */ at) => new ZipError(at, 'the directory of the .zip is damaged')
+  /** @type {Entry[]} */
+  const entries = []
+  for (let header = directory.from, next; header < directory.to; header = next) {
+    const extras = header + CENTRAL_BYTES + short(header + 28)
+    const comment = extras + short(header + 30)
+    next = comment + short(header + 32)
+    if (long(header) !== CENTRAL || !(next <= directory.to)) throw damaged(header)
+    let large = extras
+    while (large < comment && short(large) !== EXTRA_64) large += 4 + short(large + 2)
+    const [size, packed, at] = [24, 20, 42].map((field) =>
+      long(header + field) === ONES_32 && large < comment ? huge((large += 8) - 4) : long(header + field),
+    )
+    const name = textAt(header + CENTRAL_BYTES, short(header + 28))
+    if (long(at) !== LOCAL || textAt(at + LOCAL_BYTES, short(at + 26)) !== name) throw damaged(header)
+    const from = at + LOCAL_BYTES + short(at + 26) + short(at + 28)
+    const [flags, method, crc] = [short(header + 8), short(header + 10), long(header + 16)]
+    const entry = { name, flags, method, crc, size, at, from, to: from + packed }
+    entries.push(entry)
+    yield entry
+  }
+  // Writers without zip64, such as the first releases of tabmq, let the count overflow.
+  if (entries.length % 2 ** 16 !== directory.count % 2 ** 16) throw damaged(directory.to)
+  let end = 0
+  for (const { at, to } of [...entries.sort((a, b) => a.at - b.at), { at: directory.from, to: 0 }]) {
+    if (!(at >= end)) throw new ZipError(at, 'files of the .zip overlap')
+    if (at > end + DESCRIPTOR_BYTES_MAX) throw new ZipError(end, 'the directory of the .zip lacks the file here')
+    end = to
+  }
+}
+
+/** The checked contents of a file. Those of a stored file are not copied. @param {Uint8Array} bytes @param {Entry} entry */
+export function contentsOf(bytes, { name, flags, method, crc, size, from, to }) {
+  const wrong = (/** @type {string} */ what) => new ZipError(from, `${name} ${what}`)
+  if (flags & ENCRYPTED) throw wrong('is encrypted')
+  if (method !== STORED && method !== DEFLATED)
+    throw wrong(`is compressed with method ${method}: only Deflate can be read`)
+  const data = bytes.subarray(from, to)
+  let contents
+  try {
+    contents = method === STORED ? data : inflate(data, size)
+  } catch (error) {
+    throw wrong(`is damaged: ${error.message}`)
+  }
+  if (contents?.length !== size) throw wrong(`is damaged: it does not have the ${size} bytes that the directory says`)
+  if (crc32(contents) !== crc) throw wrong('is damaged: its checksum is wrong')
+  return contents
+}
+
+/** The remainders of a byte that 0, 1, 2 and 3 zero bytes follow. @type {Int32Array | undefined} */
+let remainders
+
+/** @param {Uint8Array} bytes */
+function crc32(bytes) {
+  const table = (remainders ??= Int32Array.from({ length: 4 << 8 }, (_, index) => {
+    let rest = index & 255
+    for (let bit = 0; bit < 8 * (1 + (index >> 8)); bit++) rest = (rest >>> 1) ^ (rest & 1 ? 0xedb88320 : 0)
+    return rest
+  }))
+  let [crc, at] = [-1, 0]
+  for (; at + 4 <= bytes.length; at += 4)
+    crc =
+      table[768 + ((crc ^ bytes[at]) & 255)] ^
+      table[512 + (((crc >>> 8) ^ bytes[at + 1]) & 255)] ^
+      table[256 + (((crc >>> 16) ^ bytes[at + 2]) & 255)] ^
+      table[(crc >>> 24) ^ bytes[at + 3]]
+  for (; at < bytes.length; at++) crc = table[(crc ^ bytes[at]) & 255] ^ (crc >>> 8)
+  return ~crc >>> 0
+}
