@@ -1,10 +1,14 @@
-// Parses CSV with a header, slice by slice, with Papa's streaming parser. A slice may end anywhere, even within the
-// header or a quoted line break. Cells stay texts.
+// Parses CSV with a header, slice by slice. A slice may end anywhere, even within the header or a quoted line break. Cells
+// stay texts. Papa gets only whole rows whose quotes are right: on others its work grows with the square of their length.
 import Papa from 'papaparse'
-import { ParseError, ROW_CHARS_MAX } from './parse-error.js'
+import { ParseError, ROW_CHARS_MAX, countOf } from './parse-error.js'
 
 /** The number of characters from which the delimiter and the line breaks are detected. */
 const SAMPLE_CHARS = 64 * 1024
+/** A spreadsheet has at most 16,384. */
+const COLUMNS_MAX = 100_000
+/** Longer runs of blanks are cut in the sample. With a wrong delimiter Papa reads a run again for each quote before it. */
+const [BLANKS, BLANKS_MAX] = [/[^\S\n]+/g, 512]
 
 /**
  * @typedef {{ delimiter: string, linebreak: string, hint: boolean }} CsvFormat hint: the first line is Excel's `sep=;`
@@ -13,7 +17,10 @@ const SAMPLE_CHARS = 64 * 1024
 /** @param {string} sample the file's beginning @returns {CsvFormat} */
 export function csvFormatOf(sample) {
   const hint = /^sep=(.)\r?\n/i.exec(sample)
-  const { delimiter, linebreak } = Papa.parse(sample, { preview: 20, skipEmptyLines: 'greedy' }).meta
+  const { delimiter, linebreak } = Papa.parse(
+    sample.replace(BLANKS, (run) => run.slice(0, BLANKS_MAX)),
+    { preview: 20, skipEmptyLines: 'greedy' },
+  ).meta
   return { delimiter: hint?.[1] ?? delimiter, linebreak: linebreak === '\r' ? '\r' : '\n', hint: hint !== null }
 }
 
@@ -54,58 +61,68 @@ export class CsvRows {
   /** @type {Header | null} */ #header = null
   /** The line number of the next row. */ #line = 1
   /** @type {CsvRow[]} */ #rows = []
-  /** @type {Error | null} */ #failure = null
-  #fed = 0
-  /** Papa reads from a Node stream. These are its listeners. @type {Record<string, (text?: string) => void>} */
-  #ears = {}
+  /** The beginning of the row that has not ended, and the number of its cells. */
+  #open = ''
+  #cells = 1
+  /** Where in a cell the text has ended. `closed`: behind a quote that may end it. @type {'start' | 'plain' | 'quoted' | 'closed' | 'padded'} */
+  #place = 'start'
   /** Columns that were renamed, because another column has the same name. @type {string[]} */ renamed = []
 
   /** @param {CsvFormat} format */
   constructor(format) {
     this.#format = format
-    const stream = {
-      readable: true,
-      read() {},
-      on: (/** @type {string} */ event, /** @type {(text?: string) => void} */ ear) => {
-        this.#ears[event] = ear
-      },
-      removeListener() {},
-    }
-    Papa.parse(stream, {
-      delimiter: format.delimiter,
-      newline: format.linebreak,
-      chunk: (found) => this.#take(found),
-      error: (error) => {
-        this.#failure = error
-      },
-    })
   }
 
   /** @param {string} text @param {boolean} last */
   take(text, last) {
-    this.#fed += text.length
-    this.#ears.data(text)
-    if (last && !this.#failure) this.#ears.end()
-    if (this.#failure) throw this.#failure
+    const { delimiter, linebreak: newline } = this.#format
+    if (last) text += newline
+    const { end, fault } = this.#scan(text)
+    if (end > 0) {
+      // Papa would remove a byte order mark from the first row.
+      const { data } = Papa.parse(newline + this.#open + text.slice(0, end), { delimiter, newline })
+      this.#open = ''
+      for (const cells of data.slice(1, -1)) this.#row(cells)
+    }
+    this.#open += text.slice(end)
+    if (fault) throw new ParseError(fault, this.#line, fault === 'columns' ? { max: COLUMNS_MAX } : {})
+    if (last && this.#open) throw new ParseError('openQuote', this.#line)
     return this.#rows.splice(0)
   }
 
-  /** @param {import('papaparse').Found} found */
-  #take({ data, errors, meta }) {
-    // A row that continues in the next slice may look wrong until then. It is not in `data` yet.
-    data.forEach((cells, row) => {
-      const wrong = errors.find((one) => one.row === row)
-      if (wrong) throw new ParseError(wrong.code === 'MissingQuotes' ? 'openQuote' : 'strayQuote', this.#line)
-      this.#row(cells)
-    })
-    if (this.#fed - meta.cursor > ROW_CHARS_MAX) throw new ParseError('tooLong', this.#line)
+  /**
+   * Finds the end of the last whole row, and what is wrong with the row after it.
+   * @param {string} text @returns {{ end: number, fault?: string }}
+   */
+  #scan(text) {
+    const { delimiter, linebreak } = this.#format
+    let [end, full] = [0, ROW_CHARS_MAX - this.#open.length]
+    for (let at = 0; at < text.length; at++) {
+      const character = text[at]
+      const place = this.#place
+      if (character === linebreak && place !== 'quoted') {
+        ;[end, full, this.#cells, this.#place] = [at + 1, at + 1 + ROW_CHARS_MAX, 1, 'start']
+        continue
+      }
+      // The \r of a line break does not count.
+      if (at > full || (at === full && character !== '\r')) return { end, fault: 'tooLong' }
+      if (place === 'quoted') this.#place = character === '"' ? 'closed' : place
+      else if (character === delimiter) {
+        if (++this.#cells > COLUMNS_MAX) return { end, fault: 'columns' }
+        this.#place = 'start'
+      } else if (character === '"' && (place === 'start' || place === 'closed')) this.#place = 'quoted'
+      else if (place === 'start' || place === 'plain') this.#place = 'plain'
+      else if (character.trim() === '') this.#place = 'padded'
+      else return { end, fault: 'strayQuote' }
+    }
+    return { end }
   }
 
   /** @param {string[]} cells */
   #row(cells) {
     const line = this.#line
     const { linebreak, hint } = this.#format
-    for (const cell of cells) this.#line += cell.split(linebreak).length - 1
+    for (const cell of cells) this.#line += countOf(linebreak, cell)
     this.#line++
     // Windows ends lines with \r\n. Files that were edited there may have both kinds of line breaks.
     const end = cells.length - 1
@@ -128,13 +145,16 @@ export class CsvRows {
   #headerOf(cells, line) {
     while (cells.length > 1 && cells[cells.length - 1].trim() === '') cells.pop()
     const taken = new Set(cells)
-    const seen = new Set()
+    /** The last number that each name has got. @type {Map<string, number>} */
+    const numbers = new Map()
     const names = cells.map((name) => {
-      let own = name
-      for (let count = 1; seen.has(own) || (own !== name && taken.has(own)); count++) own = `${name}_${count}`
-      if (own !== name) this.renamed.push(own)
-      seen.add(own)
-      return own
+      let number = numbers.get(name)
+      numbers.set(name, 0)
+      if (number === undefined) return name
+      while (taken.has(`${name}_${++number}`));
+      numbers.set(name, number)
+      this.renamed.push(`${name}_${number}`)
+      return `${name}_${number}`
     })
     return { names, keys: names.map((name) => `${JSON.stringify(name)}:`), line }
   }

@@ -1,6 +1,7 @@
 // Compares numbers by their digits, because a double can't tell 73314510714175489 from the next number.
 
-const NUMBER = /^\s*([+-]?)(\d+\.?\d*|\.\d+)(?:e([+-]?\d+))?\s*$/i
+// Each digit can match in one way only. Otherwise a long number that a letter follows would take for ever.
+const NUMBER = /^\s*([+-]?)(\d+(?:\.\d*)?|\.\d+)(?:e([+-]?\d+))?\s*$/i
 
 /** A number that a double can't represent exactly. */
 export class Decimal {
@@ -49,6 +50,6 @@ function takenApart(text) {
   return {
     sign: minus === '-' ? -1 : 1,
     point: whole.length - (all.length - digits.length) + Number(exponent),
-    digits: digits.replace(/0+$/, ''),
+    digits: digits.replace(/(?<!0)0+$/, ''),
   }
 }

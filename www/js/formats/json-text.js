@@ -33,6 +33,18 @@ export function* partsOf(text) {
   }
 }
 
+/** True if objects and lists are nested more than `max` deep. @param {number} max @param {string} text need not be valid */
+export function isDeeperThan(max, text) {
+  if (text.length <= max) return false
+  for (let at = 0, depth = 0; at < text.length; at++) {
+    const character = text[at]
+    if (character === '"') at = stringEnd(text, at) - 1
+    else if (character === '}' || character === ']') depth--
+    else if ((character === '{' || character === '[') && ++depth > max) return true
+  }
+  return false
+}
+
 /** Puts a text on one line. A text that already is on one line is not changed. @param {string} text */
 export function oneLine(text) {
   return /[\r\n]/.test(text) ? [...partsOf(text)].join('') : text

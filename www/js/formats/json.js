@@ -1,8 +1,11 @@
 // Parses JSON: a list of objects, or one object per line. A record's value is the object's own text.
-import { oneLine, textAt } from './json-text.js'
-import { ParseError, ROW_CHARS_MAX } from './parse-error.js'
+import { isDeeperThan, oneLine, textAt } from './json-text.js'
+import { ParseError, ROW_CHARS_MAX, countOf } from './parse-error.js'
 
-const newlines = (/** @type {string} */ text) => text.split('\n').length - 1
+/** Of the objects and lists in a row. */
+const DEPTH_MAX = 10_000
+
+const newlines = (/** @type {string} */ text) => countOf('\n', text)
 
 /** An object that becomes a record. */
 class JsonRow {
@@ -30,6 +33,8 @@ class JsonRow {
  * @param {string} otherwise what is wrong with a value that is no object @param {any} [params]
  */
 function rowOf(text, line, otherwise, params) {
+  if (text.trim().length > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
+  if (isDeeperThan(DEPTH_MAX, text)) throw new ParseError('tooDeep', line, { max: DEPTH_MAX })
   let parsed
   try {
     parsed = JSON.parse(text)
@@ -163,7 +168,8 @@ export class Json {
   take(text, last) {
     if (this.#rows) return this.#rows.take(text, last)
     this.#head += text
-    const first = this.#head.trimStart()[0]
+    const first = text.trimStart()[0]
+    if (first === undefined && this.#head.length > ROW_CHARS_MAX) throw new ParseError('tooLong', 1)
     if (first === undefined) return []
     this.#rows = first === '[' ? new JsonList() : new JsonLines()
     return this.#rows.take(this.#head, last)

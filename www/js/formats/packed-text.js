@@ -1,5 +1,6 @@
 // A text in a link: deflated, in base64url.
-import { deflateSync, inflateSync } from 'fflate'
+import { deflateSync } from 'fflate'
+import { inflate } from '../../sdk/archive.js'
 
 /** @param {string} text */
 export function pack(text) {
@@ -9,14 +10,17 @@ export function pack(text) {
 }
 
 /**
- * Returns null if the link is damaged.
- * @param {string} packed @param {number} bytesMax a longer text is cut off, so that a short link can't fill the memory
+ * @param {string} packed @param {number} bytesMax of the text, so that a short link can't fill the memory
+ * @returns {{ text: string, fault?: 'damaged' | 'large' }}
  */
 export function unpack(packed, bytesMax) {
   try {
-    const bytes = Uint8Array.from(atob(packed.replace(/-/g, '+').replace(/_/g, '/')), (letter) => letter.charCodeAt(0))
-    return new TextDecoder('utf-8', { fatal: true }).decode(inflateSync(bytes, { out: new Uint8Array(bytesMax) }))
+    const data = Uint8Array.from(atob(packed.replace(/-/g, '+').replace(/_/g, '/')), (letter) => letter.charCodeAt(0))
+    const bytes = inflate(data, bytesMax)
+    if (!bytes) return { text: '', fault: 'large' }
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    return text ? { text } : { text, fault: 'damaged' }
   } catch {
-    return null
+    return { text: '', fault: 'damaged' }
   }
 }

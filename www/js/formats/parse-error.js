@@ -18,3 +18,10 @@ export class ParseError extends Error {
  * never closed would consume the whole file.
  */
 export const ROW_CHARS_MAX = 16 << 20
+
+/** How often a text has a character. @param {string} character @param {string} text */
+export function countOf(character, text) {
+  let count = 0
+  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++
+  return count
+}

@@ -1,11 +1,20 @@
-// The user's settings for the page, which are kept in this browser: language, theme, and whether shortcuts are on.
-import { LANGUAGES, setLanguage } from '../i18n/index.js'
+// What the page keeps in localStorage, under `tabmq.<name>`: the user's settings (language, theme, shortcuts), code, lessons
+// and progress. A value that a newer page has stored is neither used nor replaced.
+import { LANGUAGES, setLanguage, t } from '../i18n/index.js'
 import { option } from '../app.js'
 
 export const THEMES = ['auto', 'light', 'dark']
 
-/** What localStorage has refused. It is lost on a reload. @type {Map<string, string>} */
+/**
+ * `all`: that of the names and their meanings, in `tabmq.version`. The others: the field `version` of the JSON under that
+ * name, and under `<name>.<id>`. A missing version is 1.
+ * @type {Record<string, number>}
+ */
+export const VERSIONS = { all: 1, lesson: 1, draft: 1 }
+
+/** What is not in localStorage, because it has refused or has a newer value. Lost on a reload. @type {Map<string, string>} */
 const refused = new Map()
+let hasToldOfNewer = false
 
 /**
  * A stored setting, or null.
@@ -13,7 +22,7 @@ const refused = new Map()
  */
 export function stored(name) {
   try {
-    return refused.get(name) ?? localStorage.getItem(`tabmq.${name}`)
+    return refused.get(name) ?? (isNewer(name) ? null : localStorage.getItem(`tabmq.${name}`))
   } catch {
     return null
   }
@@ -21,11 +30,35 @@ export function stored(name) {
 
 /** @param {string} name @param {string} value */
 export function store(name, value) {
+  refused.set(name, value)
   try {
+    if (isNewer(name)) return
+    localStorage.setItem('tabmq.version', String(VERSIONS.all))
     localStorage.setItem(`tabmq.${name}`, value)
     refused.delete(name)
   } catch {
-    refused.set(name, value)
+    // The value lasts as long as the page.
+  }
+}
+
+/** Tells the user, once. @param {string} name */
+function isNewer(name) {
+  const known = VERSIONS[name.split('.')[0]]
+  const found =
+    Number(localStorage.getItem('tabmq.version')) > VERSIONS.all ||
+    (known > 0 && versionOf(localStorage.getItem(`tabmq.${name}`)) > known)
+  // Later, because the first settings are read before the page has its language.
+  if (found && !hasToldOfNewer) import('./toasts.js').then(({ toast }) => toast(t('settings.newer'), 'bad'))
+  hasToldOfNewer ||= found
+  return found
+}
+
+/** @param {string | null} json */
+function versionOf(json) {
+  try {
+    return Number(JSON.parse(json ?? '').version)
+  } catch {
+    return NaN
   }
 }
 

@@ -3,29 +3,28 @@ import { download } from '../download.js'
 import { pack, unpack } from '../formats/packed-text.js'
 import { t } from '../i18n/index.js'
 import { Mistake } from './engine.js'
+import { JSON_MAX, withinLimits } from './limits.js'
 
 /** Longer links do not survive chats and mails. */
 export const LINK_MAX = 8000
-/** The most bytes of a script or a lesson. */
-const JSON_MAX = 4_000_000
 /** The longest run, in ms. */
 const TIME_MAX = 300_000
 
 /** @param {unknown} json */
 export const packed = (json) => pack(JSON.stringify(json))
 
-/** The JSON text in a link. @param {string} text */
-export function unpacked(text) {
-  const json = unpack(text, JSON_MAX)
-  if (!json) throw new Mistake({ place: '', what: t('lab.link.damaged') })
-  return json
+/** The JSON text in a link. @param {string} link */
+export function unpacked(link) {
+  const { text, fault } = unpack(link, JSON_MAX)
+  if (fault) throw new Mistake({ place: '', what: t(`lab.link.${fault}`, { size: { bytes: JSON_MAX } }) })
+  return withinLimits(text)
 }
 
 /** The JSON text in a file. @param {File} file */
 export async function textOf(file) {
   if (file.size > JSON_MAX)
     throw new Mistake({ place: file.name, what: t('lab.file.large', { size: { bytes: JSON_MAX } }) })
-  return file.text()
+  return withinLimits(await file.text())
 }
 
 /** @param {string} name @param {unknown} json */

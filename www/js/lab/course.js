@@ -1,6 +1,6 @@
 // The lessons in their order (www/lessons/), and how far the reader has come.
 import { lang, t } from '../i18n/index.js'
-import { store, stored } from '../kit/settings.js'
+import { VERSIONS, store, stored } from '../kit/settings.js'
 import { Mistake } from './engine.js'
 
 export const CHAPTERS = {
@@ -44,7 +44,7 @@ export const noProgress = () => ({ predictions: [], goals: [], verdicts: [] })
 export function progressOf(id) {
   try {
     const { predictions, goals, verdicts } = JSON.parse(stored(`lesson.${id}`) ?? '')
-    return { predictions: [...predictions], goals: [...goals], verdicts: [...verdicts] }
+    return [predictions, goals, verdicts].every(Array.isArray) ? { predictions, goals, verdicts } : noProgress()
   } catch {
     return noProgress()
   }
@@ -52,5 +52,5 @@ export function progressOf(id) {
 
 /** @param {string} id @param {Progress} progress */
 export function keepProgress(id, progress) {
-  if (LESSONS.includes(id)) store(`lesson.${id}`, JSON.stringify(progress))
+  if (LESSONS.includes(id)) store(`lesson.${id}`, JSON.stringify({ version: VERSIONS.lesson, ...progress }))
 }

@@ -191,6 +191,10 @@ function headersOf(text) {
 function asObject(list) {
   /** @type {Map<string, string[]>} */
   const headers = new Map()
-  for (const [name, value] of list) headers.set(name, [...(headers.get(name) ?? []), value])
+  for (const [name, value] of list) {
+    const values = headers.get(name) ?? []
+    headers.set(name, values)
+    values.push(value)
+  }
   return Object.fromEntries([...headers].map(([name, values]) => [name, values.length > 1 ? values : values[0]]))
 }

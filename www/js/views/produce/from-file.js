@@ -11,11 +11,14 @@ import { bytes, explain, lang, number, t } from '../../i18n/index.js'
 import { EncodingError } from '../../formats/encoding.js'
 import { ParseError } from '../../formats/parse-error.js'
 import { rowsOf } from '../../formats/rows.js'
-import { unpack } from '../../../sdk/archive.js'
+import { checkSize, unpackInSteps } from '../../../sdk/archive.js'
 import { ensureTopic } from '../../work/generators.js'
 import { commandsOf } from '../../commands/index.js'
 
-const BATCH = 500
+/** The most rows of one send, and the characters after which it takes no more. */
+const [BATCH, BATCH_CHARS] = [500, 4 << 20]
+/** The most columns that are offered as keys, and the most renamed ones that are named. */
+const [COLUMNS_OFFERED, RENAMED_SHOWN] = [1000, 20]
 /** The samples: files of vega-datasets, copied next to the page (scripts/copy-libraries.sh). */
 const SAMPLES = [
   { file: 'flights-20k.json', name: 'flights.json', rows: 20000, key: 'origin' },
@@ -132,7 +135,9 @@ class FromFile extends View {
     this.archive = null
     if (!/\.zip$/i.test(given.name)) return this.#check(given, '')
     try {
-      this.archive = { name: given.name, files: unpack(given.name, new Uint8Array(await given.arrayBuffer())) }
+      checkSize(given.name, given.size)
+      const files = await unpackInSteps(given.name, new Uint8Array(await given.arrayBuffer()))
+      this.archive = { name: given.name, files }
       this.importForm.set('topic', topicOf(given.name))
       this.job.say(t('produce.archive', { name: given.name, count: Object.keys(this.archive.files).length }))
     } catch (error) {
@@ -157,7 +162,8 @@ class FromFile extends View {
       let renamed = []
       try {
         for await (const part of rowsOf(file, { signal, encoding })) {
-          for (const row of part.rows) for (const column of row.columns) columns.add(column)
+          for (const row of part.rows)
+            for (const column of row.columns) if (columns.size < COLUMNS_OFFERED) columns.add(column)
           rows += part.rows.length
           ;({ kind, renamed } = part)
           progress(
@@ -179,7 +185,8 @@ class FromFile extends View {
       this.form.set('topic', topicOf(name))
       this.form.set('key', key || this.file.columns[0])
       const count = t('produce.rows', { name, count: rows })
-      return renamed.length ? `${count} ${t('produce.renamed', { columns: renamed.join(', ') })}` : count
+      const shown = renamed.slice(0, RENAMED_SHOWN).join(', ') + (renamed.length > RENAMED_SHOWN ? ', …' : '')
+      return renamed.length ? `${count} ${t('produce.renamed', { columns: shown })}` : count
     })
   }
 
@@ -204,11 +211,8 @@ class FromFile extends View {
         await ensureTopic(topic)
         app.store.selectedTopic = topic
         for await (const { rows } of rowsOf(file, { signal, encoding })) {
-          for (let from = 0; from < rows.length; from += BATCH) {
+          for (const messages of batchesOf(rows, key)) {
             signal.throwIfAborted()
-            const messages = rows
-              .slice(from, from + BATCH)
-              .map((row) => ({ key: key ? row.textOf(key) : null, value: row.value }))
             await this.producer.send({ topic, acks: -1, messages })
             acked += messages.length
             progress(acked, of)
@@ -245,6 +249,23 @@ class FromFile extends View {
   }
 }
 customElements.define('tabmq-from-file', FromFile)
+
+/**
+ * Each record of a CSV file repeats the header, so a few short rows may be large records.
+ * @param {import('../../formats/rows.js').Row[]} rows @param {string} key the column; '' for none
+ */
+function* batchesOf(rows, key) {
+  let [messages, chars] = [/** @type {{ key: string | null, value: string }[]} */ ([]), 0]
+  for (const row of rows) {
+    const { value } = row
+    messages.push({ key: key ? row.textOf(key) : null, value })
+    chars += value.length
+    if (messages.length < BATCH && chars < BATCH_CHARS) continue
+    yield messages
+    ;[messages, chars] = [[], 0]
+  }
+  if (messages.length > 0) yield messages
+}
 
 const topicOf = (/** @type {string} */ name) => name.replace(/\.[^.]*$/, '').replace(/[^A-Za-z0-9._-]/g, '-')
 

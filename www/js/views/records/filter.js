@@ -15,7 +15,7 @@
 // A value that is compared with a number is read as a number if it is one, with all its digits. A value that is
 // compared with a text is read as text. A path to a missing value gives null.
 import { Decimal, compareNumbers, numberOf } from '../../formats/decimal.js'
-import { textAt } from '../../formats/json-text.js'
+import { isDeeperThan, textAt } from '../../formats/json-text.js'
 import { loosely } from './bytes.js'
 
 /**
@@ -28,8 +28,9 @@ import { loosely } from './bytes.js'
 
 export const FIELDS = ['key', 'value', 'header', 'offset', 'partition', 'timestamp', 'size']
 const OPERATORS = ['=', '==', '!=', '<', '<=', '>', '>=', 'contains', 'startsWith', 'endsWith']
-/** The maximum depth of nested brackets. */
-const DEPTH_MAX = 50
+/** The maximum depth of nested brackets, and the most steps of a path. */
+export const DEPTH_MAX = 50
+export const CHARS_MAX = 65_536
 
 /** `records.wrong.<code>` is the error's text in the catalogue. */
 export class FilterError extends Error {
@@ -49,8 +50,10 @@ function tokens(source) {
   /** @type {Token[]} */ const found = []
   const pattern =
     /\s*(?:([A-Za-z_][\w-]*)|(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")|(==|!=|<=|>=|&&|\|\||[=<>!()[\].,]))/y
+  if (source.length > CHARS_MAX) throw new FilterError('tooLong', CHARS_MAX + 1)
+  const end = source.trimEnd().length
   let at = 0
-  while (source.slice(at).trim() !== '') {
+  while (at < end) {
     pattern.lastIndex = at
     const match = pattern.exec(source)
     const column = at + (/^\s*/.exec(source.slice(at))?.[0].length ?? 0) + 1
@@ -86,22 +89,16 @@ export function compile(source) {
   /** @returns {Test} */
   const or = () => {
     if (++depth > DEPTH_MAX) fail('tooDeep')
-    let left = and()
-    while (accept('or', '||')) {
-      const [first, second] = [left, and()]
-      left = (row) => first(row) || second(row)
-    }
+    const tests = [and()]
+    while (accept('or', '||')) tests.push(and())
     depth--
-    return left
+    return tests.length === 1 ? tests[0] : (row) => tests.some((test) => test(row))
   }
   /** @returns {Test} */
   const and = () => {
-    let left = not()
-    while (accept('and', '&&')) {
-      const [first, second] = [left, not()]
-      left = (row) => first(row) && second(row)
-    }
-    return left
+    const tests = [not()]
+    while (accept('and', '&&')) tests.push(not())
+    return tests.length === 1 ? tests[0] : (row) => tests.every((test) => test(row))
   }
   /** @returns {Test} */
   const not = () => {
@@ -162,9 +159,9 @@ export function compile(source) {
     const path = steps()
     switch (token.text) {
       case 'key':
-        return { of: (row) => (path.length ? into(row.key, path) : row.key && loosely(row.key)) }
+        return { of: (row) => (path.length ? into(row.key, path) : row.key && decoded(row.key).text) }
       case 'value':
-        return { of: (row) => (path.length ? into(row.value, path) : row.value && loosely(row.value)) }
+        return { of: (row) => (path.length ? into(row.value, path) : row.value && decoded(row.value).text) }
       case 'header': {
         if (path.length === 0) throw new FilterError('noHeaderName', token.column, 'header')
         return {
@@ -184,6 +181,7 @@ export function compile(source) {
   const steps = () => {
     /** @type {string[]} */ const path = []
     for (;;) {
+      if (path.length === DEPTH_MAX && is('.', '[')) fail('tooDeep')
       if (accept('.')) {
         if (here().kind !== 'word') fail('noName')
         path.push(all[at++].text)
@@ -202,36 +200,45 @@ export function compile(source) {
   return whole
 }
 
-/** A key or value as JSON. The last one is kept, because a filter may need several fields of one record. */
-const last = {
-  bytes: /** @type {Uint8Array | null} */ (null),
-  text: '',
-  json: /** @type {any} */ (null),
-  isExact: true,
-}
+/**
+ * A key or value as text. `json`: from the first path on. `exact`: the texts at paths, for values that `json` has changed.
+ * @typedef {{ bytes: Uint8Array, text: string, json?: unknown, isExact?: boolean, exact: Map<string, string | null> }} Decoded
+ */
+/** The last key and value, because a filter may need each many times. @type {Decoded[]} */
+let latest = []
 /** True if the text may have a number that a double would change: one with many digits or a large exponent. */
 const LONG_NUMBER = /\d[\d.]{15}|\de[+-]?\d{3}/i
+/** `JSON.stringify` overflows the stack at some thousand levels. */
+const STRINGIFY_DEPTH_MAX = 500
+
+/** @param {Uint8Array} bytes @returns {Decoded} */
+function decoded(bytes) {
+  const known = latest.find((one) => one.bytes === bytes)
+  if (!known) latest = [{ bytes, text: loosely(bytes), exact: new Map() }, ...latest.slice(0, 1)]
+  return known ?? latest[0]
+}
 
 /** The value at a path in a key or value. @param {Uint8Array | null} bytes @param {string[]} path */
 function into(bytes, path) {
   if (bytes === null) return null
-  if (bytes !== last.bytes) {
-    last.bytes = bytes
-    last.text = loosely(bytes)
-    last.isExact = !LONG_NUMBER.test(last.text)
+  const found = decoded(bytes)
+  if (found.json === undefined) {
+    found.isExact = !LONG_NUMBER.test(found.text) && !isDeeperThan(STRINGIFY_DEPTH_MAX, found.text)
     try {
-      last.json = JSON.parse(last.text)
+      found.json = JSON.parse(found.text)
     } catch {
-      last.json = null
+      found.json = null
     }
   }
-  let value = last.json
+  let value = found.json
   for (const step of path) {
     if (value === null || typeof value !== 'object' || !Object.hasOwn(value, step)) return null
-    value = value[step]
+    value = Reflect.get(value, step)
   }
-  if (last.isExact || (typeof value !== 'number' && typeof value !== 'object') || value === null) return value
-  const text = textAt(last.text, path)
+  if (found.isExact || (typeof value !== 'number' && typeof value !== 'object') || value === null) return value
+  const place = JSON.stringify(path)
+  const text = found.exact.get(place) ?? textAt(found.text, path)
+  found.exact.set(place, text)
   return typeof value === 'number' && text !== null ? numberOf(text) : text
 }
 

@@ -13,7 +13,7 @@ import { dateTime, explain, number, t, time } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
 import { leading } from '../topics/facts.js'
 import { RecordCache } from './cache.js'
-import { FIELDS, FilterError, compile } from './filter.js'
+import { CHARS_MAX, DEPTH_MAX, FIELDS, FilterError, compile } from './filter.js'
 import { loosely } from './bytes.js'
 import { MATCHES_MAX, Tail, brief, edgeOf, rangesOf, search } from './scan.js'
 import { unreadable } from './unreadable.js'
@@ -654,7 +654,12 @@ function wrongFilter(source) {
     if (error instanceof FilterError)
       return t('records.atColumn', {
         column: error.column,
-        why: t(`records.wrong.${error.code}`, { found: error.found, fields: FIELDS.join(', ') }),
+        why: t(`records.wrong.${error.code}`, {
+          found: error.found,
+          fields: FIELDS.join(', '),
+          depth: DEPTH_MAX,
+          chars: CHARS_MAX,
+        }),
       })
     throw error
   }

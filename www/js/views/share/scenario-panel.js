@@ -6,7 +6,7 @@ import { copy } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import { addressOf, freeName, known, remember } from '../../state/clusters.js'
-import { ScenarioError, TEXT_MAX, decode, encode } from './scenario.js'
+import { JSON_MAX, ScenarioError, TEXT_MAX, decode, encode } from './scenario.js'
 import { present, putOn, steps } from './stage.js'
 
 const PARAMETER = 'scenario'
@@ -210,5 +210,6 @@ customElements.define('tabmq-scenario', ScenarioPanel)
 function inWords(error) {
   if (!(error instanceof ScenarioError)) return explain(error)
   const { why, place, detail } = /** @type {any} */ (error)
-  return t(`share.scenario.${why}`, { place, detail, max: TEXT_MAX })
+  if (why === 'wrong' && detail) return t('share.scenario.range', { place, ...detail })
+  return t(`share.scenario.${why}`, { place, detail, max: TEXT_MAX, size: { bytes: JSON_MAX } })
 }

@@ -15,8 +15,10 @@ export const VERSION = 1
 /** Maximum length of the text in a link. Some programs cut longer addresses. */
 export const TEXT_MAX = 2000
 /** Maximum size of the unpacked JSON. */
-const JSON_MAX = 1 << 18
+export const JSON_MAX = 1 << 18
+/** The most entries of a list. */
 const LIST_MAX = 100
+const TOPICS_MAX = 1000
 
 /**
  * @typedef {{ topic: string, partitions: number, replicas: number, configs: Record<string, string> }} Topic
@@ -33,11 +35,26 @@ const LINK = { from: 0, to: 0, cut: false, delayMs: 0, lossRatio: 0 }
  */
 const LISTS = { topics: TOPIC, generators: GENERATOR, members: MEMBER, links: LINK }
 
+/** The lowest and highest numbers of a generator, as in its form. @type {Record<string, [number, number]>} */
+const RANGES = {
+  rate: [1, 1_000_000],
+  count: [0, 1_000_000_000],
+  keys: [0, 1_000_000],
+  size: [1, 900_000],
+  producers: [1, 16],
+  acks: [-1, 1],
+  linger: [0, 60_000],
+  batchSize: [1, 16 << 20],
+  compression: [0, 4],
+}
+/** Of all generators together, which keep their keys in memory. */
+const KEYS_MAX = 5_000_000
+
 const LIST_NAMES = /** @type {(keyof typeof LISTS)[]} */ (Object.keys(LISTS))
 
 /** An error in a link: the reason `why`, and the place. */
 export class ScenarioError extends Error {
-  /** @param {'version'|'text'|'json'|'long'|'wrong'|'missing'} why @param {string} [place] @param {any} [detail] */
+  /** @param {'version'|'text'|'json'|'long'|'large'|'many'|'wrong'|'missing'} why @param {string} [place] @param {any} [detail] */
   constructor(why, place = '', detail = '') {
     super(`${why} ${place} ${detail}`)
     Object.assign(this, { why, place, detail })
@@ -60,6 +77,8 @@ export function encode(scenario) {
   if (scenario.down.length) brief.down = scenario.down
   const text = `${VERSION}.${pack(JSON.stringify(brief))}`
   if (text.length > TEXT_MAX) throw new ScenarioError('long', '', text.length)
+  // A link that nobody could open is refused here.
+  decode(text)
   return text
 }
 
@@ -71,8 +90,8 @@ export function decode(text) {
   const [, version, packed] = /^(\d+)\.([A-Za-z0-9_-]+)$/.exec(text) ?? []
   if (!version) throw new ScenarioError('text')
   if (Number(version) !== VERSION) throw new ScenarioError('version', '', version)
-  const json = unpack(packed, JSON_MAX)
-  if (json === null) throw new ScenarioError('text')
+  const { text: json, fault } = unpack(packed, JSON_MAX)
+  if (fault) throw new ScenarioError(fault === 'large' ? 'large' : 'text')
   let found
   try {
     found = JSON.parse(json)
@@ -94,7 +113,7 @@ function read(found) {
   const lists = { topics: [], generators: [], members: [], links: [] }
   for (const name of LIST_NAMES) {
     const defaults = LISTS[name]
-    lists[name] = listOf(found[name], name).map((given, index) => {
+    lists[name] = listOf(found[name], name, name === 'topics' ? TOPICS_MAX : LIST_MAX).map((given, index) => {
       const at = `${name}[${index}]`
       if (!isObject(given)) throw new ScenarioError('wrong', at)
       for (const field of Object.keys(given)) if (!Object.hasOwn(defaults, field)) unknown.push(`${at}.${field}`)
@@ -116,9 +135,13 @@ function read(found) {
     for (const [name, value] of Object.entries(configs))
       if (typeof value !== 'string') throw new ScenarioError('wrong', `topics[${index}].configs.${name}`)
   })
-  scenario.generators.forEach(({ topic }, index) => {
-    if (!topic) throw new ScenarioError('missing', `generators[${index}].topic`)
+  scenario.generators.forEach((generator, index) => {
+    if (!generator.topic) throw new ScenarioError('missing', `generators[${index}].topic`)
+    for (const [field, range] of Object.entries(RANGES))
+      whole(generator[field], `generators[${index}].${field}`, ...range)
   })
+  if (scenario.generators.reduce((sum, { keys }) => sum + keys, 0) > KEYS_MAX)
+    throw new ScenarioError('many', 'generators[].keys', KEYS_MAX)
   scenario.members.forEach(({ group, topics }, index) => {
     if (!group) throw new ScenarioError('missing', `members[${index}].group`)
     if (topics.length === 0 || topics.some((/** @type {unknown} */ topic) => typeof topic !== 'string'))
@@ -145,14 +168,15 @@ const alike = (value, other) =>
       : typeof value === typeof other && (typeof value !== 'number' || Number.isFinite(value))
 
 /** @param {any} value @param {string} place */
-function listOf(value, place) {
+function listOf(value, place, max = LIST_MAX) {
   if (value === undefined) return []
-  if (!Array.isArray(value) || value.length > LIST_MAX) throw new ScenarioError('wrong', place)
+  if (!Array.isArray(value)) throw new ScenarioError('wrong', place)
+  if (value.length > max) throw new ScenarioError('many', place, max)
   return value
 }
 
 /** @param {any} value @param {string} place @param {number} min @param {number} max @returns {number} */
 function whole(value, place, min, max) {
-  if (!Number.isInteger(value) || value < min || value > max) throw new ScenarioError('wrong', place)
+  if (!Number.isInteger(value) || value < min || value > max) throw new ScenarioError('wrong', place, { min, max })
   return value
 }
