@@ -1,0 +1,133 @@
+// Lets the page of a built release write each kind of file and link that it has, as its user would:
+//
+//   node tests/releases/make-files.mjs COMMIT DIST      writes tests/releases/COMMIT/files/
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import { pack } from '../../www/js/formats/packed-text.js'
+import { fromRoot, openChromium, startSite } from '../browser/harness.mjs'
+import { saved, visit } from '../browser/lab.mjs'
+import { ready, says } from '../browser/playground.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+/** What runs in the page when it makes its link. Each other field has its default. */
+const SCENARIO = {
+  brokers: 3,
+  generators: [{ topic: 'load', rate: 5, distribution: 'zipf' }],
+  members: [{ group: 'readers', topics: ['load'], clientId: 'ann', perSecond: 0.5 }],
+  links: [{ from: 1, to: 2, delayMs: 10 }],
+}
+
+/** Runs in the page. Its topics have several segments, deleted records, gaps from compaction, and transactions. */
+async function fill() {
+  const { admin, kafka, cluster } = Reflect.get(globalThis, 'tabmq')
+  const create = (topic, numPartitions, configs = {}) => {
+    const configEntries = Object.entries({ 'retention.ms': '-1', ...configs }).map(([name, value]) => ({ name, value }))
+    return admin.createTopics({ topics: [{ topic, numPartitions, replicationFactor: 3, configEntries }] })
+  }
+  const producer = kafka.producer()
+  await create('orders', 2, { 'segment.bytes': '1024' })
+  for (let n = 0; n < 12; n++) {
+    const message = { key: `k${n}`, value: `order ${n} `.padEnd(300, '.'), headers: { n: String(n) } }
+    const messages = [{ ...message, partition: n % 2, timestamp: String(1_700_000_000_000 + n) }]
+    await producer.send({ topic: 'orders', compression: n === 5 ? 1 : 0, messages })
+  }
+  await create('clicks', 1)
+  await producer.send({ topic: 'clicks', messages: ['a', 'b', 'c', 'd'].map((value) => ({ value })) })
+  await admin.deleteTopicRecords({ topic: 'clicks', partitions: [{ partition: 0, offset: '1' }] })
+  await create('prices', 1, { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' })
+  for (const [n, key] of [...'abbcd'].entries())
+    await producer.send({ topic: 'prices', messages: [{ key, value: `${key}${n} `.padEnd(600, '.') }] })
+  while (Object.keys(await cluster.exportTopic('prices')).filter((path) => path.endsWith('.log')).length > 4);
+  const commit = (topic, ...offsets) =>
+    admin.setOffsets({
+      groupId: 'billing',
+      topic,
+      partitions: offsets.map((offset, partition) => ({ partition, offset })),
+    })
+  await commit('orders', '2', '6')
+  await commit('clicks', '3')
+  await commit('prices', '3')
+  if (!admin.setShareOffsets) return
+  await create('payments', 1)
+  const till = kafka.producer({ transactionalId: 'till' })
+  for (const [value, outcome] of Object.entries({ 10: 'commit', 13: 'abort', 20: 'commit' })) {
+    const transaction = await till.transaction()
+    await transaction.send({ topic: 'payments', messages: [{ value }] })
+    await transaction[outcome]()
+  }
+  await commit('payments', '4')
+  const configEntries = [{ name: 'share.auto.offset.reset', value: 'earliest' }]
+  await admin.alterConfigs({ resources: [{ type: 32, name: 'workers', configEntries }] })
+  await admin.setShareOffsets({ groupId: 'workers', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+}
+
+/** @param {Page} page */
+async function ofCluster(page) {
+  await page.evaluate(fill)
+  const snapshot = await readFile(await saved(page, '[data-do=export]'))
+  await page.selectOption('[name=export-what]', 'orders')
+  const topic = await readFile(await saved(page, '[data-do=export]'))
+  await visit(page, `#/share?scenario=1.${pack(JSON.stringify(SCENARIO))}`)
+  await page.click('[data-do=apply]')
+  await page.waitForSelector('[data-note=scenario].good')
+  await page.click('[data-do=link]')
+  const { hash } = new URL(await page.inputValue('#scenario-link'))
+  await Promise.all([page.waitForURL(/name=scenario-2/), page.click('[data-do=apply-new]')])
+  await ready(page)
+  return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': hash }
+}
+
+/** @param {Page} page */
+async function ofLab(page) {
+  await visit(page, '#/lab?t=2000')
+  await page.waitForSelector('[data-now="2000"]')
+  await page.click('[data-do=link]')
+  const files = {
+    'script.link': new URL(page.url()).hash,
+    'script.json': await readFile(await saved(page, 'tabmq-lab [data-do=export]')),
+  }
+  await visit(page, '#/lessons/acks-1')
+  await page.locator('.lesson fieldset input').nth(1).check()
+  await visit(page, '#/lessons/acks-1?step=4')
+  await page.waitForSelector('.lesson-verdict')
+  await visit(page, '#/lessons/edit?from=acks-1')
+  await page.fill('[name=title]', 'Mine')
+  const lesson = await readFile(await saved(page, '[data-do=save]'))
+  await page.click('[data-do=try]')
+  await says(page, 'h1', /^Mine$/)
+  return { ...files, 'lesson.json': lesson, 'lesson.link': new URL(page.url()).hash.replace(/&t=\d+/, '') }
+}
+
+/** @param {Page} page */
+async function ofSettings(page) {
+  await page.keyboard.press('t')
+  await visit(page, '#/code')
+  await page.fill('.cm-content', 'console.log("mine")')
+  await page.selectOption('[name=lang]', 'ko')
+  const values = await page.evaluate(() => Object.entries(localStorage).sort())
+  return { 'local-storage.json': `${JSON.stringify(Object.fromEntries(values), null, 2)}\n` }
+}
+
+/** @param {import('node:test').TestContext} t @param {string} dist @returns {Promise<Record<string, Buffer | string>>} */
+export async function filesOf(t, dist) {
+  const site = await startSite(t, { '/': dist })
+  const browser = await openChromium(t, { options: { permissions: ['clipboard-write'] } })
+  const page = await browser.open(`${site.url}/?demo=off&lang=en&storage=memory#/share`)
+  await ready(page)
+  const files = await ofCluster(page)
+  return { ...files, ...(existsSync(join(dist, 'lab')) && (await ofLab(page))), ...(await ofSettings(page)) }
+}
+
+if (import.meta.url === pathToFileURL(process.argv[1]).href) {
+  const [commit, dist] = process.argv.slice(2)
+  test(`the page of ${commit} writes its files`, { timeout: 300_000 }, async (t) => {
+    const folder = fromRoot(`tests/releases/${commit}/files`)
+    await mkdir(folder, { recursive: true })
+    for (const [name, contents] of Object.entries(await filesOf(t, resolve(dist))))
+      await writeFile(join(folder, name), contents)
+  })
+}
