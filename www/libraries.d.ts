@@ -7,19 +7,14 @@ declare module 'papaparse' {
     skipEmptyLines?: 'greedy'
     delimiter?: string
     newline?: string
-    chunk?: (found: Found) => void
-    error?: (error: Error) => void
   }
   interface Found {
     data: string[][]
-    errors: { code: string; row?: number }[]
-    meta: { cursor: number; delimiter: string; linebreak: string }
+    meta: { delimiter: string; linebreak: string }
   }
-  /** `input`: a text, or a stream of Node's kind. */
-  function parse(input: string | object, config: Config): Found
+  function parse(input: string, config: Config): Found
   /** Rows as CSV; the tests use it. */
   function unparse(rows: unknown[][], config?: object): string
   const Papa: { parse: typeof parse; unparse: typeof unparse }
   export default Papa
-  export type { Found }
 }

@@ -69,7 +69,7 @@ impl FromJs for AdminCall {
             "fetchOffsets" => {
                 AdminCall::FetchOffsets { group: field(args, "group")?, topics: field(args, "topics")? }
             }
-            "setOffsets" => AdminCall::SetOffsets {
+            "setOffsets" => AdminCall::CommitOffsets {
                 group: field(args, "group")?,
                 topic: field(args, "topic")?,
                 partitions: field(args, "partitions")?,

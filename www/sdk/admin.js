@@ -332,7 +332,9 @@ export class Admin {
 
   /** Offsets may be -1 (the end) and -2 (the start). @type {Api['setOffsets']} */
   async setOffsets({ groupId, topic, partitions }) {
-    await this.#call('setOffsets', { group: groupId, topic, partitions: await this.#offsets(topic, partitions) })
+    const offsets = await this.#offsets(topic, partitions)
+    const commits = offsets.map((offset, at) => [...offset, partitions[at].metadata ?? undefined])
+    await this.#call('setOffsets', { group: groupId, topic, partitions: commits })
   }
 
   /**

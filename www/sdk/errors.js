@@ -118,6 +118,10 @@ const SNAPSHOT = {
   twice: () => 'this topic appears twice',
   stray: () => 'belongs to no topic of the manifest',
   noFiles: () => 'the files of this topic are missing',
+  differs: () => 'the manifest and the files of this topic differ, so a part is missing or was changed',
+  large: () => 'larger than the limit',
+  leftOver: (/** @type {string[]} */ names) =>
+    `the restore failed, and these topics and groups could not be removed again: ${names.join(', ')}`,
   topicsExist: (/** @type {string[]} */ names) =>
     `these topics exist already: ${names.join(', ')}. Delete them, or call reset() first`,
   groupsHaveMembers: (/** @type {string[]} */ names) => `these groups have members: ${names.join(', ')}`,
@@ -125,7 +129,7 @@ const SNAPSHOT = {
 
 /**
  * A snapshot can't be restored: the file is wrong, at `file` and `place` in the .zip, or topics and groups (`names`)
- * are in the way. `why` is the same for all errors of one kind. Nothing was created.
+ * are in the way. `why` is the same for all errors of one kind. Nothing was created, unless it is `leftOver`.
  */
 export class TabmqSnapshotError extends KafkaJSNonRetriableError {
   /**

@@ -327,6 +327,9 @@ export interface Cluster extends AsyncDisposable {
    * were. Rejects with KafkaJSProtocolError (for example TOPIC_ALREADY_EXISTS) or with the errors of exportTopic. An
    * incomplete topic is then deleted. Deleted records that the first batch still has can be read again.
    *
+   * A missing segment is refused where the files show it: by `leader-epoch-checkpoint`, or by a gap after a record without
+   * a key, which compaction does not leave. To import only some segments, leave out the checkpoint.
+   *
    * Each transaction is committed or aborted again, partition by partition; one that is open in the files is aborted.
    * This has costs, which `committedOnly` avoids:
    * - It takes as long as new transactions would, and needs Kafka 4.0 or later.
@@ -337,12 +340,13 @@ export interface Cluster extends AsyncDisposable {
   importTopic(topic: string, files: TopicFiles, options?: ImportOptions): Promise<ImportSummary>
   /**
    * Saves the cluster in one .zip file, the same that the page exports: all topics with their configs and committed
-   * records, and all groups with their configs and how far they have read. Not in it: open transactions, and which
+   * records, and all groups with their configs and how far they have read, with the metadata of their
+   * commits. Not in it: the brokers' configs, open transactions, and which
    * records a share group has finished after its first unfinished one; the group gets them again.
    *
    * While clients write, the file is not of one moment, and may have only a part of a transaction. Offsets are saved
-   * before records, so a restored group may repeat records, but skips none. Rejects with the errors of exportTopic, and
-   * with KafkaJSError if a topic is deleted meanwhile.
+   * before records, so a restored group may repeat records, but skips none. Rejects with the errors of exportTopic,
+   * with KafkaJSError if a topic is deleted meanwhile, and with TabmqSnapshotError above 2 GB or 500,000 files.
    */
   snapshot(options?: SnapshotOptions): Promise<Uint8Array<ArrayBuffer>>
   /**
@@ -1403,7 +1407,7 @@ export interface Admin extends AsyncDisposable {
   setOffsets(options: {
     groupId: string
     topic: string
-    partitions: { partition: number; offset: string }[]
+    partitions: { partition: number; offset: string; metadata?: string | null }[]
   }): Promise<void>
   resetOffsets(options: { groupId: string; topic: string; earliest?: boolean }): Promise<void>
   /**
@@ -1638,7 +1642,8 @@ export class TabmqOptionError extends KafkaJSNonRetriableError {
 export class TabmqClusterInUseError extends KafkaJSNonRetriableError {}
 /**
  * A snapshot can't be restored: the file is wrong, at `place` of `file` in the .zip; or topics or groups (`names`) are
- * in the way. `why` is the same for all errors of one kind. Nothing was created.
+ * in the way. `why` is the same for all errors of one kind. Nothing was created, unless `why` is 'leftOver': then the
+ * restore failed for the reason `detail`, and `names` could not be removed again.
  */
 export class TabmqSnapshotError extends KafkaJSNonRetriableError {
   readonly why: string

@@ -114,6 +114,15 @@ pub enum AdminCall {
         /// Partition and offset.
         partitions: Vec<(i32, i64)>,
     },
+    /// As `SetOffsets`, with the metadata of each commit.
+    CommitOffsets {
+        /// The group.
+        group: String,
+        /// The topic.
+        topic: String,
+        /// Partition, offset and metadata.
+        partitions: Vec<(i32, i64, Option<String>)>,
+    },
     /// Read the offsets of a share group, and how many records are left after each.
     FetchShareOffsets(String),
     /// Let a share group without members continue at other offsets.

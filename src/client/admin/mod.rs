@@ -352,6 +352,7 @@ fn target(call: &AdminCall) -> Target {
         }
         AdminCall::FetchOffsets { group, .. }
         | AdminCall::SetOffsets { group, .. }
+        | AdminCall::CommitOffsets { group, .. }
         | AdminCall::FetchShareOffsets(group)
         | AdminCall::SetShareOffsets { group, .. }
         | AdminCall::DeleteShareOffsets { group, .. }

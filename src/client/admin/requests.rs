@@ -55,7 +55,7 @@ const AWAY: i32 = -2;
 pub(super) fn version_max(call: &AdminCall) -> i16 {
     match call {
         AdminCall::FetchOffsets { .. } => 7,
-        AdminCall::SetOffsets { .. } => 9,
+        AdminCall::SetOffsets { .. } | AdminCall::CommitOffsets { .. } => 9,
         AdminCall::FetchTopicMetadata(_) => 12,
         _ => i16::MAX,
     }
@@ -208,12 +208,17 @@ pub(super) fn request(call: &AdminCall, partitions: Option<&[i32]>) -> Request {
                 .into()
         }
         AdminCall::SetOffsets { group, topic, partitions } => {
-            let offsets = partitions.iter().map(|(partition, offset)| {
+            let partitions = partitions.iter().map(|&(partition, offset)| (partition, offset, None));
+            let (group, topic, partitions) = (group.clone(), topic.clone(), partitions.collect());
+            request(&AdminCall::CommitOffsets { group, topic, partitions }, None)
+        }
+        AdminCall::CommitOffsets { group, topic, partitions } => {
+            let offsets = partitions.iter().map(|(partition, offset, metadata)| {
                 OffsetCommitRequestPartition::default()
                     .with_partition_index(*partition)
                     .with_committed_offset(*offset)
                     .with_committed_leader_epoch(-1)
-                    .with_committed_metadata(Some(text("")))
+                    .with_committed_metadata(Some(text(metadata.as_deref().unwrap_or_default())))
             });
             let topic = OffsetCommitRequestTopic::default()
                 .with_name(wire_topic(topic))
