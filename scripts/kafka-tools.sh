@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs a program of tests/kafka-tools with Kafka's classes: kafka-tools.sh [Tools.java [ARGUMENT...]]. Tools.java, which runs Kafka's
 # command line tools, describes its input and output; Broker.java runs a broker. The first run downloads the jars.
+# KAFKA_VERSION chooses another release of Kafka; Broker.java runs with each from 3.0 on.
 # Without Java (JDK 17 or later), Maven or network it prints only SKIPPED, and succeeds.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -11,11 +12,13 @@ skip() { echo "Kafka's tools are not to be had: $*" >&2; echo SKIPPED; exit 0; }
 command -v java >/dev/null || skip "no java"
 java --list-modules 2>/dev/null | grep -q '^jdk.compiler' || skip "this java is no JDK"
 # Another list of jars gets another folder.
-jars=$CACHE/kafka-$(cksum <pom.xml | cut -d ' ' -f 1)
+version=${KAFKA_VERSION:-4.4.0}
+jars=$CACHE/kafka-$version-$(cksum <pom.xml | cut -d ' ' -f 1)
 if [ ! -e "$jars/ready" ]; then
   command -v mvn >/dev/null || skip "no mvn"
   log=$(mktemp)
-  timeout 150 mvn --batch-mode --quiet dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$jars" >"$log" 2>&1 ||
+  timeout 150 mvn --batch-mode --quiet dependency:copy-dependencies -Dkafka.version="$version" -DincludeScope=runtime \
+    -DoutputDirectory="$jars" >"$log" 2>&1 ||
     skip "$(grep -m 1 ERROR "$log" || echo 'Maven took too long')"
   touch "$jars/ready"
 fi

@@ -4,9 +4,12 @@
 use crate::time::{Duration, Instant};
 
 use super::CallId;
+use super::net::Net;
 
-/// How long the last commit or acknowledgements and leaving the group may take.
+/// How long the last commit or acknowledgements and leaving the group may take, unless the link is slow.
 const LEAVE_WAIT: Duration = Duration::from_secs(5);
+/// The same in round trips: a request in flight, the commit or acknowledgements, leaving, and one to spare.
+const LEAVE_ROUND_TRIPS: u32 = 4;
 
 /// See the file's head.
 #[derive(Debug, Clone)]
@@ -17,17 +20,19 @@ pub struct Closing {
     handlers_until: Instant,
     /// The longest wait for what comes after the handlers.
     leave_until: Instant,
+    leave_wait: Duration,
 }
 
 impl Closing {
     /// Handlers have `handlers_wait` to finish.
-    pub fn new(now: Instant, call: CallId, handlers_wait: Duration) -> Self {
-        Self { call, handlers_until: now + handlers_wait, leave_until: now + LEAVE_WAIT }
+    pub fn new(now: Instant, call: CallId, handlers_wait: Duration, net: &Net) -> Self {
+        let leave_wait = LEAVE_WAIT.max(LEAVE_ROUND_TRIPS * net.round_trip());
+        Self { call, handlers_until: now + handlers_wait, leave_until: now + leave_wait, leave_wait }
     }
 
     /// Handlers still work. Leaving the group has its own time after they have finished, or have had their time.
     pub fn handlers_work(&mut self, now: Instant) {
-        self.leave_until = now.min(self.handlers_until) + LEAVE_WAIT;
+        self.leave_until = now.min(self.handlers_until) + self.leave_wait;
     }
 
     /// True when the handlers have had their time.

@@ -2,12 +2,12 @@
 //! none.
 
 use crate::protocol::messages::{self, FindCoordinatorRequest};
-use crate::protocol::{Request, Response, StrBytes};
+use crate::protocol::{ApiKey, Request, Response, StrBytes};
 use crate::time::{Duration, Instant};
 use crate::types::BrokerId;
 
 use super::NetError;
-use super::net::{Lane, Net, RETRY, Tag};
+use super::net::{Backoff, Lane, Net, Pace, Tag, TransactionProtocol};
 
 /// Up to this version FindCoordinator names a single key.
 const FIND_VERSION_MAX: i16 = 3;
@@ -33,7 +33,9 @@ pub struct Coordinator {
     broker: Option<BrokerId>,
     finding: Option<Tag>,
     find_at: Option<Instant>,
-    failures: u32,
+    /// It outlasts a successful `find`: until a dead broker is fenced, the others name it.
+    backoff: Backoff,
+    salt: u64,
 }
 
 /// The time and the way to a coordinator, for a part of a client.
@@ -55,8 +57,13 @@ impl Turn<'_> {
         version_max: i16,
         timeout: Duration,
     ) -> Option<Tag> {
-        let broker = self.coordinator.broker?;
-        Some(self.net.send(self.now, broker, lane, body.into(), version_max, timeout))
+        let (broker, body) = (self.coordinator.broker?, body.into());
+        // The answer decides the protocol of the producer's transactions.
+        if body.key() == ApiKey::InitProducerId && self.net.transaction_protocol() != TransactionProtocol::V2
+        {
+            self.net.refresh_features(self.now, broker);
+        }
+        Some(self.net.send(self.now, broker, lane, body, version_max, timeout))
     }
 }
 
@@ -64,7 +71,8 @@ impl Coordinator {
     /// The coordinator of this group or transactional id, not known yet.
     pub fn new(key_type: KeyType, key: String, request_timeout: Duration) -> Self {
         let key = StrBytes::from_string(key);
-        Self { key_type, key, request_timeout, broker: None, finding: None, find_at: None, failures: 0 }
+        let backoff = Backoff::default();
+        Self { key_type, key, request_timeout, broker: None, finding: None, find_at: None, backoff, salt: 0 }
     }
 
     /// The group's id.
@@ -98,18 +106,12 @@ impl Coordinator {
         if self.finding.take_if(|finding| *finding == tag).is_none() {
             return;
         }
+        self.salt = net.salt();
         match result {
             Ok(Response::FindCoordinator(body)) if body.error_code == 0 => {
                 self.found(net, BrokerId(body.node_id.0), &body.host, body.port as u16);
             }
-            _ => {
-                let wait = match self.failures.min(6) {
-                    0 => TOPIC_MADE,
-                    failures => RETRY * failures,
-                };
-                self.failures += 1;
-                self.find_at = Some(now + wait);
-            }
+            _ => self.find_at = Some(self.backoff.failed(now, Pace::LOOKUP, self.salt).max(now + TOPIC_MADE)),
         }
     }
 
@@ -118,13 +120,12 @@ impl Coordinator {
         net.learn_broker(id, host.to_owned(), port);
         self.broker = Some(id);
         self.find_at = None;
-        self.failures = 0;
     }
 
     /// Forgets which broker it is, because that one gave no answer, or answered that it is none.
     pub fn lost(&mut self, now: Instant) {
         self.broker = None;
-        self.find_at = Some(now + RETRY);
+        self.find_at = Some(self.backoff.retry_at(now, Pace::LOOKUP, self.salt));
     }
 
     /// When `find` is due.

@@ -16,12 +16,13 @@ mod net;
 mod partitioner;
 mod producer;
 mod share;
+mod transactional;
 
 use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::ErrorCode;
+use crate::protocol::{ApiKey, ErrorCode};
 use crate::time::{Duration, Instant};
 
 pub use admin::{
@@ -118,7 +119,7 @@ pub enum FailureKind {
     Closed,
     /// The call is invalid.
     Invalid,
-    /// The broker and this client have no common version of an API.
+    /// The broker is too old for the call. The message says what it needs.
     Unsupported,
 }
 
@@ -147,6 +148,11 @@ impl ClientError {
         Self::new(FailureKind::Protocol(error), message.map_or(name, ToOwned::to_owned))
     }
 
+    /// A broker's error to a request of this API. UNSUPPORTED_VERSION says what the cluster needs.
+    fn refusal(error: ErrorCode, api: ApiKey) -> Self {
+        Self::protocol(error, (error == ErrorCode::UnsupportedVersion).then(|| net::lack(api)).as_deref())
+    }
+
     fn at(mut self, topic: &str, partition: Option<i32>) -> Self {
         self.topic = Some(topic.to_owned());
         self.partition = partition;
@@ -172,9 +178,7 @@ impl From<&NetError> for ClientError {
             NetError::Undecodable => {
                 Self::new(FailureKind::Connection, "The broker's answer could not be read.")
             }
-            NetError::Unsupported(key) => {
-                Self::new(FailureKind::Unsupported, format!("The broker does not serve {key:?} as needed."))
-            }
+            NetError::Unsupported(api) => Self::new(FailureKind::Unsupported, net::lack(*api)),
         }
     }
 }

@@ -13,19 +13,19 @@ use tabmq::types::{BrokerId, TopicName};
 use crate::load::{Reader, run_all};
 use crate::rig::*;
 
-const PARTITIONS: i32 = 3;
+pub const PARTITIONS: i32 = 3;
 
 fn options(id: &str) -> ProducerOptions {
     options_for(id, ms(5000))
 }
 
-fn options_for(id: &str, timeout: Duration) -> ProducerOptions {
+pub fn options_for(id: &str, timeout: Duration) -> ProducerOptions {
     let transactional = Some(TransactionalOptions { id: id.to_owned(), timeout });
     ProducerOptions { transactional, delivery_timeout: ms(20_000), ..producer_options() }
 }
 
 /// One record with this value for each partition.
-fn to_all(value: &str) -> ProducerCall {
+pub fn to_all(value: &str) -> ProducerCall {
     let records = (0..PARTITIONS)
         .map(|partition| ProducerRecord { partition: Some(partition), ..record("key", value) })
         .collect();
@@ -34,16 +34,16 @@ fn to_all(value: &str) -> ProducerCall {
 
 /// How a transaction ended, as its producer knows.
 #[derive(Debug, Clone, Copy, PartialEq)]
-enum Outcome {
+pub enum Outcome {
     Committed,
     Aborted,
     Unknown,
 }
 
 /// Sends a value to all partitions in a transaction of its own.
-fn transact(
+pub fn transact(
     rig: &mut Rig,
-    producer: &Handle<Producer>,
+    producer: &Handle<impl Client<Call = ProducerCall>>,
     value: &str,
     commit: bool,
 ) -> Result<Outcome, ClientError> {
@@ -58,7 +58,7 @@ fn transact(
 }
 
 /// Each value is in all partitions or in none, as its transaction ended, and no transaction is left open.
-fn check(rig: &mut Rig, outcomes: &BTreeMap<String, Outcome>, seed: u64) {
+pub fn check(rig: &mut Rig, outcomes: &BTreeMap<String, Outcome>, seed: u64) {
     rig.heal(PARTITIONS as usize);
     rig.run_for(ms(10_000));
     let mut seen = Vec::new();
@@ -228,7 +228,7 @@ fn a_record_that_never_got_into_a_batch_fails_the_commit() {
 }
 
 /// A call of a transaction, which may have to wait for metadata or fail. Records that it sends to `TOPIC` have `value`.
-fn any_call(rng: &mut Rng, value: &str) -> ProducerCall {
+pub fn any_call(rng: &mut Rng, value: &str) -> ProducerCall {
     let one = |partition| vec![ProducerRecord { partition, ..record("key", value) }];
     match rng.below(8) {
         0 => send_to(&format!("new-{value}"), one(None), -1, None),

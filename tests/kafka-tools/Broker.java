@@ -1,10 +1,14 @@
-// Runs Apache Kafka with one broker, which is its own controller: Broker.java PORT FOLDER [NAME=VALUE...]. The controller has the next
-// port. The data is in the folder, and stays there when the process ends.
+// Runs Apache Kafka with one broker, which is its own controller: Broker.java PORT FOLDER [NAME=VALUE | --feature=NAME=LEVEL...].
+// The controller has the next port. The data is in the folder, and stays there when the process ends.
 
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 public class Broker {
+    private static final String CLUSTER_ID = "rodWbDbpQa2UPgQwXTuyXw";
     private static final String CONFIG = """
         process.roles=broker,controller
         node.id=1
@@ -28,9 +32,25 @@ public class Broker {
     public static void main(String[] args) throws Exception {
         int port = Integer.parseInt(args[0]);
         String file = Path.of(args[1], "server.properties").toString();
-        String more = String.join("\n", java.util.List.of(args).subList(2, args.length));
+        var format = new ArrayList<>(List.of("format", "--ignore-formatted", "--cluster-id", CLUSTER_ID, "--config", file));
+        String more = "";
+        for (String arg : List.of(args).subList(2, args.length)) {
+            if (arg.startsWith("--")) format.add(arg);
+            else more += arg + "\n";
+        }
         Files.writeString(Path.of(file), CONFIG.formatted(port, port + 1, args[1]) + more);
-        String[] format = {"format", "--ignore-formatted", "--cluster-id", "rodWbDbpQa2UPgQwXTuyXw", "--config", file};
-        if (kafka.tools.StorageTool.execute(format, System.err) == 0) kafka.Kafka.main(new String[] {file});
+        if (format(format) == 0) kafka.Kafka.main(new String[] {file});
+    }
+
+    /** Runs the storage tool, and returns its exit code. */
+    private static int format(List<String> args) throws Exception {
+        try {
+            var execute = kafka.tools.StorageTool.class.getMethod("execute", String[].class, PrintStream.class);
+            return (int) execute.invoke(null, args.toArray(String[]::new), System.err);
+        } catch (NoSuchMethodException e) {
+            // Older releases have only `main`, which ends its process.
+            args.addAll(0, List.of("java", "-cp", System.getProperty("java.class.path"), "kafka.tools.StorageTool"));
+            return new ProcessBuilder(args).inheritIO().start().waitFor();
+        }
     }
 }

@@ -13,29 +13,34 @@ export const SCRIPT = fileURLToPath(new URL('../../scripts/kafka-tools.sh', impo
 
 /**
  * Resolves with the address of the first broker, or with null if Kafka is not to be had here.
- * @param {import('node:test').TestContext} t @param {{ brokers?: number, configs?: string[] }} [options] configs: `name=value`
+ * @param {import('node:test').TestContext} t
+ * @param {{ brokers?: number, configs?: string[], features?: string[], version?: string }} [options] configs and features:
+ *   `name=value`
  */
-export async function startKafka(t, { brokers = 1, configs = [] } = {}) {
+export async function startKafka(t, { brokers = 1, configs = [], features = [], version } = {}) {
   const first = Number(await freePorts(2 * brokers))
   const ports = Array.from({ length: brokers }, (_, at) => first + 2 * at)
   const voters = `controller.quorum.voters=${ports.map((port, at) => `${at + 1}@127.0.0.1:${port + 1}`)}`
   const [address] = await Promise.all(
     ports.map((port, at) =>
-      startBroker(t, port, [
+      startBroker(t, port, version, [
         `node.id=${at + 1}`,
         voters,
         `advertised.listeners=CLIENTS://127.0.0.1:${port}`,
         ...configs,
+        ...features.map((feature) => `--feature=${feature}`),
       ]),
     ),
   )
   return address
 }
 
-/** @param {import('node:test').TestContext} t @param {number} port @param {string[]} configs */
-async function startBroker(t, port, configs) {
+/** @param {import('node:test').TestContext} t @param {number} port @param {string | undefined} version @param {string[]} configs */
+async function startBroker(t, port, version, configs) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-kafka-'))
-  const child = spawn(SCRIPT, ['Broker.java', String(port), folder, ...configs])
+  const child = spawn(SCRIPT, ['Broker.java', String(port), folder, ...configs], {
+    env: { ...process.env, KAFKA_VERSION: version },
+  })
   const closed = once(child, 'close')
   defer(t, async () => {
     child.kill('SIGKILL')

@@ -11,13 +11,15 @@ import {
 } from './errors.js'
 import { exportTopic, importTopic } from './files.js'
 import { Handlers } from './handlers.js'
+import { FirstContact } from './first-contact.js'
 import { Kafka } from './kafka.js'
 import { lend } from './lent.js'
 import { openModule } from './module.js'
+import { DAY_MS } from './options.js'
 import { Pipe } from './pipe.js'
 import { closingForMany, tcp } from './platform.js'
 
-/** The time in which a broker must answer for the first time, in ms. */
+/** The time in which a broker must answer for the first time, in ms, unless `requestTimeout` is set higher. */
 const ANSWER_WAIT_MS = 10000
 
 /**
@@ -50,7 +52,10 @@ export async function connectKafka(given) {
     return await asking(async () => {
       const servers = brokers ?? (await /** @type {Pipe} */ (route).servers())
       const module = await openModule(wasmUrl)
-      const { kafka, end } = await reach(route, servers, closing.signal, options, !own)
+      const { kafka, end } = await reach(route, servers, closing.signal, options, {
+        mustAnswer: !own,
+        usesTls: Boolean(ssl),
+      })
       return Object.assign(kafka, clusterCalls(end, module, options), {
         close,
         [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]: close,
@@ -72,8 +77,9 @@ function checkBrokers(brokers) {
 /**
  * Resolves with the clients' factory when a broker has answered.
  * @param {Route} route @param {string[]} servers @param {AbortSignal} closed @param {any} options
+ * @param {{ mustAnswer: boolean, usesTls: boolean }} how
  */
-async function reach(route, servers, closed, options, mustAnswer = true) {
+async function reach(route, servers, closed, options, { mustAnswer, usesTls }) {
   /** Why addresses can't be reached, as logged. @type {Map<string, string>} */ const troubles = new Map()
   let isReached = false
   const givingUp = new AbortController()
@@ -95,16 +101,23 @@ async function reach(route, servers, closed, options, mustAnswer = true) {
   }
   const kafka = new Kafka(end, options)
   if (!mustAnswer) return { kafka, end }
-  const admin = kafka.admin({ timeout: ANSWER_WAIT_MS, signal: givingUp.signal })
+  const contact = new FirstContact()
+  const watched = {
+    ...end,
+    connect: (/** @type {[string, number]} */ ...place) => contact.watch(end.connect(...place)),
+  }
+  const firstWait = Math.max(ANSWER_WAIT_MS, options.requestTimeout ?? 0)
+  const admin = new Kafka(watched, options).admin({ timeout: Math.min(3 * firstWait, DAY_MS), signal: givingUp.signal })
+  const late = new KafkaJSRequestTimeoutError(`No answer within ${firstWait} ms`)
+  const timer = setTimeout(() => contact.isPromising || givingUp.abort(late), firstWait)
   try {
     await admin.describeCluster()
   } catch (error) {
     if (!(error instanceof KafkaJSRequestTimeoutError || error instanceof KafkaJSConnectionError)) throw error
-    const why =
-      trouble() ||
-      `no Kafka broker answers at ${servers.join(', ')}. It may want TLS, or a password (SASL), which tabmq does not support.`
+    const why = trouble() || contact.reason(servers.join(', '), usesTls)
     throw new KafkaJSConnectionError(`The cluster can't be reached: ${why}`, { cause: error })
   } finally {
+    clearTimeout(timer)
     admin.disconnect().catch(() => {})
   }
   troubles.clear()

@@ -184,7 +184,7 @@ pub(super) fn conclude(
                 });
                 return Ok(AdminReply::Cluster {
                     brokers: brokers.collect(),
-                    controller: net.controller().map(|id| id.0),
+                    controller: net.controller().map(|id| id.0).or(known(body.controller_id.0)),
                     cluster_id: body.cluster_id.to_string(),
                 });
             }

@@ -11,7 +11,7 @@ use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant, earliest};
 use crate::types::{BrokerId, TopicName};
 
-use super::net::{Lane, Net, RETRY, Tag};
+use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, lack};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
     not_before,
@@ -39,7 +39,7 @@ enum Target {
 struct Task {
     call: AdminCall,
     called_at: Instant,
-    failures: u32,
+    backoff: Backoff,
     /// True if an earlier attempt may have taken effect.
     unknown: bool,
     deadline: Instant,
@@ -48,6 +48,8 @@ struct Task {
     waiting: SortedMap<Tag, Step>,
     gathered: Vec<Response>,
     coordinator: Option<BrokerId>,
+    /// The broker for the next attempt, after another one has refused a call that is not its own.
+    redirect: Option<BrokerId>,
     last_error: Option<ClientError>,
 }
 
@@ -149,13 +151,14 @@ impl Admin {
         let task = Task {
             call,
             called_at: now,
-            failures: 0,
+            backoff: Backoff::default(),
             unknown: false,
             deadline: now + self.timeout,
             try_at: Some(now),
             waiting: SortedMap::new(),
             gathered: Vec::new(),
             coordinator: None,
+            redirect: None,
             last_error: None,
         };
         self.tasks.insert(id, task);
@@ -173,7 +176,7 @@ impl Admin {
         task.try_at = Some(now + RETRY);
         let timeout = task.deadline.since(now).min(self.request_timeout);
         let mut sends: Vec<(BrokerId, Request)> = Vec::new();
-        match target(&task.call) {
+        match task.redirect.map_or_else(|| target(&task.call), Target::Broker) {
             Target::Any => {
                 let tag =
                     self.net.send_to_any(now, request(&task.call, None), version_max(&task.call), timeout);
@@ -301,8 +304,12 @@ impl Admin {
     }
 
     /// Repeats the call if the error is retriable and there is time left.
-    fn failed(&mut self, now: Instant, id: CallId, mut task: Task, error: ClientError) {
-        if !error.retriable() || given_at_once(&task, now, &error) {
+    fn failed(&mut self, now: Instant, id: CallId, mut task: Task, mut error: ClientError) {
+        task.redirect = self.redirect(&task, &error);
+        if (!error.retriable() && task.redirect.is_none()) || given_at_once(&task, now, &error) {
+            if error.kind == FailureKind::Protocol(ErrorCode::UnsupportedVersion) {
+                error.message = lack(request(&task.call, None).key());
+            }
             self.forget_topic_of(&task.call);
             return self.out.reply(id, Err(error));
         }
@@ -310,10 +317,21 @@ impl Admin {
         task.last_error = Some(error);
         task.coordinator = None;
         task.waiting.clear();
-        task.failures += 1;
-        task.try_at = Some(now + RETRY * task.failures.min(6));
+        task.try_at = Some(task.backoff.retry_at(now, Pace::REQUEST, self.net.salt()));
         self.net.refresh(now);
         self.tasks.insert(id, task);
+    }
+
+    /// Kafka's brokers pass on no change of another broker's configs, and with ZooKeeper no call for the controller.
+    fn redirect(&self, task: &Task, error: &ClientError) -> Option<BrokerId> {
+        let broker = match (&task.call, error.kind) {
+            (_, FailureKind::Protocol(ErrorCode::NotController)) => self.net.controller()?,
+            (AdminCall::AlterConfigs { resources, .. }, FailureKind::Protocol(ErrorCode::InvalidRequest)) => {
+                resources.iter().find_map(|(kind, name, _)| broker_named(*kind, name))?
+            }
+            _ => return None,
+        };
+        (task.redirect.is_none() && self.net.brokers().contains_key(&broker)).then_some(broker)
     }
 }
 
@@ -342,6 +360,11 @@ fn given_at_once(task: &Task, now: Instant, error: &ClientError) -> bool {
             | AdminCall::AlterPartitionReassignments(_)
     );
     unknown && (by_controller || now.since(task.called_at) >= UNKNOWN_TOPIC_GRACE)
+}
+
+/// The broker that a resource of configs names.
+fn broker_named(kind: i8, name: &str) -> Option<BrokerId> {
+    name.parse().ok().filter(|_| kind == 4).map(BrokerId)
 }
 
 fn target(call: &AdminCall) -> Target {
@@ -373,9 +396,8 @@ fn target(call: &AdminCall) -> Target {
             Target::Coordinator(KeyType::Group, groups.first().cloned().unwrap_or_default())
         }
         AdminCall::DescribeConfigs(resources) => {
-            let broker =
-                resources.iter().find(|(kind, _)| *kind == 4).and_then(|(_, name)| name.parse().ok());
-            broker.map_or(Target::Any, |id| Target::Broker(BrokerId(id)))
+            let broker = resources.iter().find_map(|(kind, name)| broker_named(*kind, name));
+            broker.map_or(Target::Any, Target::Broker)
         }
         _ => Target::Any,
     }

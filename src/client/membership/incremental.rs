@@ -142,6 +142,7 @@ impl Membership for Incremental {
         let body = match result {
             Ok(Response::ConsumerGroupHeartbeat(body)) => body,
             Ok(Response::ShareGroupHeartbeat(body)) => of_consumer_group(body),
+            Err(NetError::Unsupported(_)) => return self.refused(ErrorCode::UnsupportedVersion),
             _ => return self.try_again(turn, ErrorCode::NotCoordinator),
         };
         match ErrorCode::try_from_code(body.error_code) {

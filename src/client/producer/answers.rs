@@ -4,14 +4,11 @@ use crate::mutation::{Mutation, mutated};
 use crate::protocol::messages::ProduceResponse;
 use crate::protocol::records::{BatchBuilder, BatchOptions};
 use crate::protocol::{ErrorCode, Response};
-use crate::time::{Duration, Instant};
+use crate::time::Instant;
 
-use super::super::net::{RETRY, Tag};
+use super::super::net::{Backoff, Pace, RETRY, Tag};
 use super::super::{CallId, ClientError, FailureKind, NetError};
 use super::{Batch, Place, Producer, ProducerReply, Queue, SendResult, Tried};
-
-/// `retry.backoff.ms`. An election takes a second or two, and a longer pause between attempts would add to that.
-const RETRY_MAX: Duration = Duration::from_millis(100);
 
 /// How a failed attempt ended that is to be repeated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -158,8 +155,11 @@ impl Producer {
                         && error == ErrorCode::NotLeaderOrFollower);
             }
         }
-        let backoff = (RETRY * 2u32.pow((front.attempts - 1).min(5))).min(RETRY_MAX);
-        queue.retry_at = Some(now + backoff);
+        queue.retry_at = Some(match attempt {
+            // Connections have their own backoff.
+            Attempt::NotSent => now + RETRY * front.attempts.min(2),
+            _ => queue.backoff.retry_at(now, Pace::REQUEST, self.net.salt()),
+        });
     }
 
     fn pop_front(&mut self, place: &Place) -> Option<Batch> {
@@ -170,6 +170,9 @@ impl Producer {
 
     fn batch_done(&mut self, place: &Place, batch: Batch, appended: Appended) {
         self.release(&batch);
+        if let Some(queue) = self.queues.get_mut(place) {
+            queue.backoff = Backoff::default();
+        }
         for (id, first) in &batch.parts {
             if let Some(call) = self.sends.get_mut(id) {
                 call.open_parts -= 1;
@@ -191,6 +194,9 @@ impl Producer {
         self.release(&batch);
         if let Some(transactions) = &mut self.transactions {
             transactions.fail(&error);
+            if batch.unknown {
+                transactions.may_still_get(place);
+            }
         }
         for (id, _) in &batch.parts {
             if let Some(call) = self.sends.get_mut(id) {
@@ -198,6 +204,17 @@ impl Producer {
                 call.error.get_or_insert_with(|| error.clone().at(place.0.as_str(), Some(place.1)));
             }
             self.finish_if_done(*id);
+        }
+    }
+
+    /// Fails the batches of these partitions that are not in flight.
+    pub(super) fn fail_unsent(&mut self, places: Vec<Place>, error: &ClientError) {
+        for place in places {
+            let Some(queue) = self.queues.get_mut(&place) else { continue };
+            let in_flight = usize::from(queue.in_flight.is_some());
+            for batch in queue.batches.split_off(in_flight.min(queue.batches.len())) {
+                self.batch_failed(&place, batch, error.clone());
+            }
         }
     }
 
@@ -235,13 +252,13 @@ impl Producer {
             while let Some(queue) = self.queues.get_mut(&place) {
                 let Some(at) = queue.batches.iter().position(|batch| batch.deadline <= now) else { break };
                 let in_flight = at == 0 && queue.in_flight.is_some();
-                let Some(batch) = queue.batches.remove(at) else { break };
+                let Some(mut batch) = queue.batches.remove(at) else { break };
                 // The sequence now lacks this batch, or the batch is in the log and the producer does not know it.
                 self.reset |= batch.producer.is_some();
-                let unknown = in_flight || batch.unknown;
+                batch.unknown |= in_flight;
                 let error = match batch.last_error.or(self.net.partition_error(&place.0, place.1)) {
                     Some(error) => ClientError::protocol(error, None),
-                    None if unknown => {
+                    None if batch.unknown => {
                         ClientError::new(FailureKind::Timeout, "Not acked in time; it may be in the log.")
                     }
                     None => self.not_sent(),

@@ -1,11 +1,12 @@
 //! The producer id and epoch, with which brokers recognize duplicates (KIP-98), and how a producer gets new ones.
 
-use crate::protocol::Response;
 use crate::protocol::messages::InitProducerIdRequest;
+use crate::protocol::{ApiKey, ErrorCode, Response};
 use crate::time::{Duration, Instant};
 use crate::types::{ProducerEpoch, ProducerId};
 
-use super::super::net::RETRY;
+use super::super::net::Pace;
+use super::super::transactional::error_of;
 use super::super::{ClientError, FailureKind, NetError};
 use super::{Place, Producer};
 
@@ -49,7 +50,15 @@ impl Producer {
                     self.restart_sequence(&place);
                 }
             }
-            _ => self.init_at = now + RETRY,
+            result => {
+                self.init_at = self.init_backoff.retry_at(now, Pace::REQUEST, self.net.salt());
+                if let Some(error @ (ErrorCode::UnsupportedVersion | ErrorCode::ClusterAuthorizationFailed)) =
+                    error_of(&result)
+                {
+                    let places = self.queues.keys().cloned().collect();
+                    self.fail_unsent(places, &ClientError::refusal(error, ApiKey::InitProducerId));
+                }
+            }
         }
     }
 

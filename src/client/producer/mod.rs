@@ -24,7 +24,7 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::time::{Duration, Instant, earliest};
 use crate::types::{BrokerId, Compression, ProducerEpoch, ProducerId, TopicName};
 
-use super::net::{Net, PartitionMeta, Tag};
+use super::net::{Backoff, Net, PartitionMeta, Tag};
 use super::partitioner::{Partitioner, Spread};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, Outbox, not_before,
@@ -194,8 +194,10 @@ struct Queue {
     /// The request in flight with the first batch.
     in_flight: Option<Tag>,
     retry_at: Option<Instant>,
-    /// The leader that got the last request.
-    asked: Option<BrokerId>,
+    /// The pauses after the failures of one leader.
+    backoff: Backoff,
+    /// The leader that got the last request, and its epoch.
+    asked: Option<(BrokerId, i32)>,
     next_sequence: i32,
 }
 
@@ -240,6 +242,7 @@ pub struct Producer {
     identity: Option<(ProducerId, ProducerEpoch)>,
     init: Option<Tag>,
     init_at: Instant,
+    init_backoff: Backoff,
     /// True if the producer id must not get new sequence numbers.
     reset: bool,
     transactions: Option<Transactions>,
@@ -319,6 +322,7 @@ impl Producer {
             identity: None,
             init: None,
             init_at: Instant::default(),
+            init_backoff: Backoff::default(),
             reset: false,
         }
     }

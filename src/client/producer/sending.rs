@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use crate::protocol::ApiKey;
 use crate::protocol::batch::sequence_after;
 use crate::protocol::messages::ProduceRequest;
 use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
@@ -9,7 +10,7 @@ use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant};
 use crate::types::{BrokerId, TopicName};
 
-use super::super::net::Lane;
+use super::super::net::{Backoff, Lane};
 use super::super::wire_topic;
 use super::transaction::Transactions;
 use super::{Place, Producer, Queue};
@@ -32,7 +33,8 @@ impl Producer {
             let Some(front) = queue.batches.front() else { continue };
             let leader = self.net.leader(&place.0, place.1);
             // A new leader gets the batch at once, without the pause after the previous leader's failure.
-            let patient = queue.retry_at.is_some_and(|at| at > now) && leader == queue.asked;
+            let term = leader.map(|leader| (leader, self.net.leader_epoch(&place.0, place.1)));
+            let patient = queue.retry_at.is_some_and(|at| at > now) && term == queue.asked;
             if patient {
                 self.net.refresh_soon(now);
             }
@@ -48,6 +50,7 @@ impl Producer {
                 continue;
             }
             match leader {
+                Some(_) if self.transactions.as_ref().is_some_and(|txns| txns.lacks(place)) => {}
                 Some(leader) => ready.entry((leader, front.acks)).or_default().push(place.clone()),
                 None => {
                     if self.net.topic(&place.0).is_none_or(|topic| topic.error.is_some()) {
@@ -122,8 +125,10 @@ impl Producer {
             TopicProduceData::default().with_name(wire_topic(topic.as_str())).with_partition_data(data)
         });
         let patience = patience.min(self.options.client.request_timeout);
+        let mut version_max = PRODUCE_VERSION_MAX;
         if let Some(transactions) = &mut self.transactions {
             transactions.sends();
+            version_max = transactions.protocol().version_max(ApiKey::Produce);
         }
         let body = ProduceRequest::default()
             .with_transactional_id(self.transactions.as_ref().map(Transactions::id))
@@ -132,11 +137,14 @@ impl Producer {
             .with_topic_data(topics.collect());
         // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
         let timeout = patience + Duration::from_millis(500);
-        let tag = self.net.send(now, leader, Lane::Produce, body.into(), PRODUCE_VERSION_MAX, timeout);
+        let tag = self.net.send(now, leader, Lane::Produce, body.into(), version_max, timeout);
         for place in &places {
             if let Some(queue) = self.queues.get_mut(place) {
                 queue.in_flight = Some(tag);
-                queue.asked = Some(leader);
+                let term = Some((leader, self.net.leader_epoch(&place.0, place.1)));
+                if std::mem::replace(&mut queue.asked, term) != term {
+                    queue.backoff = Backoff::default();
+                }
             }
         }
         self.requests.insert(tag, places);

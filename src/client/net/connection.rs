@@ -1,0 +1,162 @@
+//! One connection to a broker. It is ready when the broker has sent its API versions. Until then requests wait, and later
+//! while the broker throttles the client (KIP-219) or keeps refusing requests of the same API (KIP-580).
+//!
+//! A request that was sent times out after a time of silence. So a large response may take as long as its bytes keep coming.
+
+use std::collections::VecDeque;
+
+use crate::protocol::frame::{FRAME_BYTES_MAX_DEFAULT, FrameReader};
+use crate::protocol::{ApiKey, ErrorCode, Request, Response};
+use crate::sorted::SortedMap;
+use crate::time::{Duration, Instant, earliest};
+
+use super::backoff::{Backoff, Pace};
+use super::timeouts::Timeouts;
+use super::versions::Versions;
+use super::{Address, Lane, Tag};
+
+/// The largest response, in bytes: a fetch brings many batches.
+const RESPONSE_BYTES_MAX: usize = 8 * FRAME_BYTES_MAX_DEFAULT;
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub(super) struct Connection {
+    pub address: Address,
+    pub lane: Lane,
+    pub reader: FrameReader,
+    /// `None` until the connection is ready.
+    pub versions: Option<Versions>,
+    pub queued: VecDeque<Queued>,
+    pub in_flight: VecDeque<InFlight>,
+    /// When the last bytes came, or the connection was begun.
+    pub heard_at: Instant,
+    throttled_until: Instant,
+    /// The APIs whose last request was refused.
+    pub refusals: SortedMap<ApiKey, Backoff>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Queued {
+    pub tag: Tag,
+    pub body: Request,
+    pub version_max: i16,
+    pub since: Instant,
+    pub timeout: Duration,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct InFlight {
+    /// `None` for ApiVersions.
+    pub tag: Option<Tag>,
+    pub correlation_id: i32,
+    pub api: ApiKey,
+    pub version: i16,
+    pub since: Instant,
+    pub timeout: Duration,
+}
+
+impl Connection {
+    pub fn new(now: Instant, address: Address, lane: Lane) -> Self {
+        Self {
+            address,
+            lane,
+            reader: FrameReader::new(RESPONSE_BYTES_MAX),
+            versions: None,
+            queued: VecDeque::new(),
+            in_flight: VecDeque::new(),
+            heard_at: now,
+            throttled_until: Instant::default(),
+            refusals: SortedMap::new(),
+        }
+    }
+
+    /// From when a request of this API may be sent; `None` until the connection is ready.
+    pub fn free_at(&self, api: ApiKey) -> Option<Instant> {
+        let refused_until = self.refusals.get(&api).map(Backoff::until).unwrap_or_default();
+        self.versions.as_ref().map(|_| self.throttled_until.max(refused_until))
+    }
+
+    /// When a waiting request is sent, or fails because the connection is not ready.
+    fn due_at(&self, queued: &Queued, timeouts: &Timeouts) -> Instant {
+        let api = queued.tag.api;
+        self.free_at(api).unwrap_or_else(|| queued.since + timeouts.allowed(api, queued.timeout))
+    }
+
+    /// Takes the waiting requests that are due, in order.
+    pub fn take_due(&mut self, now: Instant, timeouts: &Timeouts) -> VecDeque<Queued> {
+        let mut due = VecDeque::new();
+        if self.queued.iter().any(|queued| self.due_at(queued, timeouts) <= now) {
+            for queued in std::mem::take(&mut self.queued) {
+                let is_due = self.due_at(&queued, timeouts) <= now;
+                if is_due { &mut due } else { &mut self.queued }.push_back(queued);
+            }
+        }
+        due
+    }
+
+    /// The API of the request that times out first, and when. A broker does not read while it throttles.
+    pub fn first_timeout(&self, timeouts: &Timeouts) -> Option<(Instant, ApiKey)> {
+        let silent_since = self.heard_at.max(self.throttled_until);
+        if self.versions.is_none() {
+            return Some((silent_since + timeouts.request, ApiKey::ApiVersions));
+        }
+        let deadline = |one: &InFlight| one.since.max(silent_since) + timeouts.allowed(one.api, one.timeout);
+        self.in_flight.iter().map(|flight| (deadline(flight), flight.api)).min()
+    }
+
+    pub fn next_deadline(&self, timeouts: &Timeouts) -> Option<Instant> {
+        let queued = self.queued.iter().map(|queued| self.due_at(queued, timeouts)).min();
+        earliest(queued, self.first_timeout(timeouts).map(|(at, _)| at))
+    }
+
+    /// Notes how long a response wants the next requests to wait.
+    pub fn heed(&mut self, now: Instant, response: &mut Response, salt: u64) {
+        if let Some(ms) = response.throttle_time_ms().filter(|ms| **ms > 0) {
+            self.throttled_until = self.throttled_until.max(now + Duration::from_millis(*ms as u64));
+        }
+        if is_refusal(response) {
+            self.refusals.entry(response.key()).or_default().failed(now, Pace::REQUEST, salt);
+        } else {
+            self.refusals.remove(&response.key());
+        }
+    }
+}
+
+/// True if a consumer's request has achieved nothing, and will be repeated.
+fn is_refusal(response: &Response) -> bool {
+    let mut codes = Vec::new();
+    let whole = match response {
+        Response::Fetch(body) => {
+            codes.extend(body.responses.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            body.error_code
+        }
+        Response::ShareFetch(body) => {
+            codes.extend(body.responses.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            body.error_code
+        }
+        Response::ListOffsets(body) => {
+            codes.extend(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            0
+        }
+        Response::OffsetCommit(body) => {
+            codes.extend(body.topics.iter().flat_map(|one| &one.partitions).map(|one| one.error_code));
+            0
+        }
+        // One refused partition makes the consumer ask for all again.
+        Response::OffsetFetch(body) => {
+            let mut partitions = body.topics.iter().flat_map(|one| &one.partitions);
+            partitions.find(|one| one.error_code != 0).map_or(body.error_code, |one| one.error_code)
+        }
+        Response::JoinGroup(body) => body.error_code,
+        Response::ConsumerGroupHeartbeat(body) => body.error_code,
+        Response::ShareGroupHeartbeat(body) => body.error_code,
+        _ => 0,
+    };
+    let is_repeated = |code: &i16| {
+        ErrorCode::try_from_code(*code).is_some_and(|error| {
+            error.is_retriable()
+                || matches!(error, ErrorCode::TopicAuthorizationFailed | ErrorCode::GroupAuthorizationFailed)
+        })
+    };
+    is_repeated(&whole) || (!codes.is_empty() && codes.iter().all(is_repeated))
+}

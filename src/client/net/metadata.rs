@@ -1,0 +1,293 @@
+//! What a client knows of the cluster's brokers and topics, and when it asks again.
+
+use crate::mutation::{Mutation, mutated};
+use crate::protocol::messages::metadata_request::MetadataRequestTopic;
+use crate::protocol::messages::{self, MetadataRequest, MetadataResponse};
+use crate::protocol::{ErrorCode, StrBytes};
+use crate::sorted::SortedMap;
+use crate::time::{Duration, Instant, earliest};
+use crate::types::{BrokerId, TopicName, TopicPartition, Uuid};
+
+use super::{Address, Net, Pace, RETRY};
+
+/// `metadata.max.age.ms`: the age at which metadata is refreshed, to find new partitions and brokers.
+const METADATA_AGE_MAX: Duration = Duration::from_secs(10);
+/// The pause before metadata is requested again because something was missing in it.
+const INCOMPLETE_RETRY: Duration = Duration::from_millis(500);
+/// After this long, another broker is asked. See `timeouts` for slow links.
+const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A partition in the cluster's metadata.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PartitionMeta {
+    /// The partition's error, such as LEADER_NOT_AVAILABLE.
+    pub error: Option<ErrorCode>,
+    /// The partition's leader.
+    pub leader: Option<BrokerId>,
+    /// The leader epoch; `None` if the broker did not send one.
+    pub leader_epoch: Option<i32>,
+    /// The brokers that have a replica.
+    pub replicas: Vec<BrokerId>,
+    /// The in-sync replicas.
+    pub isr: Vec<BrokerId>,
+    /// Replicas on brokers that are down, or whose storage failed.
+    pub offline: Vec<BrokerId>,
+}
+
+/// A topic in the cluster's metadata.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TopicMeta {
+    /// The topic's error.
+    pub error: Option<ErrorCode>,
+    /// The topic id; nil if the broker did not send one.
+    pub id: Uuid,
+    /// True for an internal topic.
+    pub internal: bool,
+    /// The partitions by number.
+    pub partitions: SortedMap<i32, PartitionMeta>,
+}
+
+impl Net {
+    /// Adds a topic to those whose metadata is kept.
+    pub fn want_topic(&mut self, now: Instant, topic: &TopicName) {
+        if self.topics.get(topic).is_none_or(|known| known.error.is_some()) {
+            self.is_missing(topic);
+        }
+        if self.wanted.insert(topic.clone()) || !self.topics.contains_key(topic) {
+            self.refresh(now);
+        }
+    }
+
+    /// Notes that a call waits for a topic that does not exist. The next request for metadata may create it.
+    pub fn is_missing(&mut self, topic: &TopicName) {
+        if !self.missing.contains(topic) {
+            self.missing.insert(topic.clone());
+        }
+    }
+
+    /// No request for metadata creates this topic, until another call needs it.
+    pub fn do_not_create(&mut self, topic: &TopicName) {
+        self.missing.remove(topic);
+    }
+
+    /// Forbids requests for metadata to create unknown topics.
+    pub fn forbid_creation(&mut self) {
+        self.allow_create = false;
+    }
+
+    /// Forgets a topic's metadata.
+    pub fn forget_topic(&mut self, topic: &TopicName) {
+        self.wanted.remove(topic);
+        self.missing.remove(topic);
+        self.topics.remove(topic);
+        self.newest_epochs.retain(|tp, _| tp.topic != *topic);
+    }
+
+    /// Requests metadata, unless a request is in flight. Later requests of a series wait longer.
+    pub fn refresh(&mut self, now: Instant) {
+        if self.refreshing.is_none() && !self.closed {
+            let at = now.max(self.asking.until());
+            self.refresh_at = earliest(self.refresh_at, Some(at));
+        }
+    }
+
+    /// Requests metadata after a pause, because something was missing in the last response.
+    pub fn refresh_soon(&mut self, now: Instant) {
+        if self.refreshing.is_none() && !self.closed {
+            let at = (now + RETRY).max(self.asking.until());
+            self.refresh_at = earliest(self.refresh_at, Some(at));
+        }
+    }
+
+    /// Grows with each metadata response. While it stays the same, no topic appears, and no topic changes its error or
+    /// its number of partitions.
+    pub fn metadata_version(&self) -> u64 {
+        self.metadata_version
+    }
+
+    /// A topic's metadata.
+    pub fn topic(&self, topic: &TopicName) -> Option<&TopicMeta> {
+        self.topics.get(topic)
+    }
+
+    /// A partition's leader, if its address is known.
+    pub fn leader(&self, topic: &TopicName, partition: i32) -> Option<BrokerId> {
+        let leader = self.topics.get(topic)?.partitions.get(&partition)?.leader?;
+        self.brokers.contains_key(&leader).then_some(leader)
+    }
+
+    /// The partition's leader epoch; -1 if it is unknown. Requests carry it, so that a deposed leader, which may lack
+    /// records that were already read, refuses them (KIP-320).
+    pub fn leader_epoch(&self, topic: &TopicName, partition: i32) -> i32 {
+        let meta = self.topics.get(topic).and_then(|topic| topic.partitions.get(&partition));
+        let meta = meta.filter(|_| !mutated(Mutation::FetchWithoutLeaderEpoch));
+        meta.and_then(|meta| meta.leader_epoch).unwrap_or(-1)
+    }
+
+    /// Notes that records up to leader epoch `epoch` were read. Older leaders may lack these records (KIP-320), so the
+    /// partition has no leader until the metadata names one that is at least as new.
+    pub fn leader_epoch_is(&mut self, now: Instant, tp: &TopicPartition, epoch: i32) {
+        let (_, newest) = self.newest_epochs.entry(tp.clone()).or_default();
+        *newest = epoch.max(*newest);
+        let meta = self.topics.get_mut(&tp.topic);
+        let meta = meta.and_then(|topic| topic.partitions.get_mut(&tp.partition.0));
+        if let Some(meta) = meta.filter(|meta| meta.leader_epoch.is_some_and(|known| known < epoch)) {
+            meta.leader = None;
+            meta.leader_epoch = Some(epoch);
+            self.refresh(now);
+        }
+    }
+
+    /// The error in a partition's metadata.
+    pub fn partition_error(&self, topic: &TopicName, partition: i32) -> Option<ErrorCode> {
+        self.topics.get(topic)?.partitions.get(&partition)?.error
+    }
+
+    /// The broker that takes requests for the controller.
+    pub fn controller(&self) -> Option<BrokerId> {
+        self.controller.filter(|id| self.brokers.contains_key(id))
+    }
+
+    /// All known brokers.
+    pub fn brokers(&self) -> &SortedMap<BrokerId, Address> {
+        &self.brokers
+    }
+
+    /// Adds a broker that a response named, such as a coordinator.
+    pub fn learn_broker(&mut self, id: BrokerId, host: String, port: u16) {
+        self.brokers.insert(id, (host, port));
+    }
+
+    /// Applies a metadata response.
+    pub fn learn(&mut self, now: Instant, body: MetadataResponse) {
+        self.metadata_version += 1;
+        let earlier = std::mem::take(&mut self.brokers);
+        for broker in &body.brokers {
+            let (id, address) = (BrokerId(broker.node_id.0), (broker.host.to_string(), broker.port as u16));
+            if !earlier.contains_key(&id) {
+                // The broker is back.
+                self.lost.remove(&address);
+            }
+            self.brokers.insert(id, address);
+        }
+        self.controller = (body.controller_id.0 >= 0).then_some(BrokerId(body.controller_id.0));
+        for topic in body.topics {
+            let Some(name) = topic.name.as_ref().map(|name| TopicName::from(name.as_str())) else { continue };
+            let ids = |ids: &[messages::BrokerId]| ids.iter().map(|id| BrokerId(id.0)).collect();
+            let partitions = topic.partitions.iter().map(|partition| {
+                let meta = PartitionMeta {
+                    error: ErrorCode::try_from_code(partition.error_code),
+                    leader: (partition.leader_id.0 >= 0).then_some(BrokerId(partition.leader_id.0)),
+                    leader_epoch: (partition.leader_epoch >= 0).then_some(partition.leader_epoch),
+                    replicas: ids(&partition.replica_nodes),
+                    isr: ids(&partition.isr_nodes),
+                    offline: ids(&partition.offline_replicas),
+                };
+                (partition.partition_index, meta)
+            });
+            // A broker that lags behind may name an earlier leader. The one with the higher epoch is kept (KIP-320).
+            let known = self.topics.get(&name).filter(|known| known.id == topic.topic_id);
+            let latest = |(partition, meta): (i32, PartitionMeta)| {
+                let known = known.and_then(|known| known.partitions.get(&partition));
+                let later = known.filter(|known| known.leader_epoch > meta.leader_epoch);
+                (partition, later.cloned().unwrap_or(meta))
+            };
+            let partitions = partitions.map(latest);
+            let mut meta = TopicMeta {
+                error: ErrorCode::try_from_code(topic.error_code),
+                id: topic.topic_id,
+                internal: topic.is_internal,
+                partitions: partitions.collect(),
+            };
+            if meta.error.is_none() {
+                self.missing.remove(&name);
+            }
+            self.drop_old_leaders(&name, &mut meta);
+            self.topics.insert(name, meta);
+        }
+        let incomplete = |name: &TopicName| {
+            self.topics.get(name).is_none_or(|topic| {
+                topic.error.is_some_and(|error| error.is_retriable())
+                    || topic.partitions.values().any(|partition| partition.leader.is_none())
+            })
+        };
+        let age = match self.asked_in_part || self.wanted.iter().any(incomplete) || self.brokers.is_empty() {
+            true => INCOMPLETE_RETRY,
+            false => METADATA_AGE_MAX,
+        };
+        self.refresh_at = earliest(self.refresh_at, Some(now + age));
+    }
+
+    /// Removes the leaders that are older than one seen before. Without a topic id, a lower epoch may be that of a new topic.
+    fn drop_old_leaders(&mut self, name: &TopicName, topic: &mut TopicMeta) {
+        for (partition, meta) in &mut topic.partitions {
+            let Some(epoch) = meta.leader_epoch.filter(|_| !topic.id.is_nil()) else { continue };
+            let (id, newest) =
+                self.newest_epochs.entry(TopicPartition::new(name.clone(), *partition)).or_default();
+            if epoch < *newest && (id.is_nil() || *id == topic.id) {
+                (meta.leader, meta.leader_epoch) = (None, Some(*newest));
+            } else if std::mem::replace(newest, epoch) != epoch {
+                // What the brokers have refused may work after the election.
+                self.connections.values_mut().for_each(|connection| connection.refusals.clear());
+            }
+            *id = topic.id;
+        }
+    }
+
+    /// Requests metadata if that is due.
+    pub(super) fn refresh_if_due(&mut self, now: Instant) {
+        if self.refreshing.is_some() || self.refresh_at.take_if(|at| *at <= now).is_none() {
+            return;
+        }
+        self.asking.failed(now, Pace::LOOKUP, self.salt);
+        // A request that may create topics names only the missing ones, or it would bring back deleted topics. The
+        // request after it names all topics.
+        let creates = self.allow_create && !self.missing.is_empty() && !self.asked_in_part;
+        let asked = if creates { &self.missing } else { &self.wanted };
+        self.asked_in_part = asked.len() < self.wanted.len();
+        let topics = asked.iter().map(|topic| {
+            let name = messages::TopicName(StrBytes::from_string(topic.to_string()));
+            MetadataRequestTopic::default().with_name(Some(name))
+        });
+        let body = MetadataRequest::default()
+            .with_topics(Some(topics.collect()))
+            .with_allow_auto_topic_creation(creates);
+        let timeout = self.timeouts.request.min(METADATA_TIMEOUT);
+        let tag = self.send_to_any(now, body.into(), 12, timeout);
+        self.refreshing = Some(tag);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::messages::metadata_response::{
+        MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+    };
+
+    /// True if partition 0 has a leader after metadata with this topic id and leader epoch. `None` leaves the partition out.
+    fn is_led(net: &mut Net, id: u128, epoch: Option<i32>) -> bool {
+        let partition = epoch.map(|epoch| MetadataResponsePartition::default().with_leader_epoch(epoch));
+        let topic = MetadataResponseTopic::default()
+            .with_name(Some(crate::client::wire_topic("t")))
+            .with_topic_id(Uuid::from_u128(id))
+            .with_partitions(partition.into_iter().collect());
+        let body = MetadataResponse::default().with_brokers(vec![MetadataResponseBroker::default()]);
+        net.learn(Instant(0), body.with_topics(vec![topic]));
+        net.leader(&"t".into(), 0).is_some()
+    }
+
+    #[test]
+    fn an_old_leader_is_not_used_even_if_the_partition_was_unknown_in_between() {
+        let net = &mut Net::new(String::new(), Vec::new(), RETRY);
+        net.leader_epoch_is(Instant(0), &TopicPartition::new("t", 0), 2);
+        assert!(!is_led(net, 7, Some(1)), "the group's commit is of a later epoch");
+        // The topic is unknown, or only the partition.
+        for id in [0, 7] {
+            assert!(is_led(net, 7, Some(3)));
+            assert!(!is_led(net, id, None));
+            assert!(!is_led(net, 7, Some(2)));
+        }
+        assert!(is_led(net, 8, Some(0)), "a new topic with the same name");
+    }
+}

@@ -1,0 +1,166 @@
+//! What a broker serves, what a request needs, and the Kafka release that brings it.
+
+use crate::protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
+use crate::protocol::{ApiKey, Request, StrBytes, supported_versions};
+use crate::sorted::SortedMap;
+
+/// The first version of ApiVersions whose response has the cluster's features (KIP-584).
+pub(super) const FEATURES_VERSION: i16 = 3;
+/// The resource types of configs.
+const CLIENT_METRICS: i8 = 16;
+const GROUP: i8 = 32;
+
+/// How a producer's transactions work. A broker tells the two apart by the version of each request.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum TransactionProtocol {
+    /// KIP-98: the producer adds each partition and group to the transaction before it writes there. Transactions share
+    /// an epoch. Every broker serves this.
+    #[default]
+    Classic,
+    /// KIP-890, if `transaction.version` is 2 or more: brokers add them, and each transaction has its own epoch.
+    V2,
+}
+
+impl TransactionProtocol {
+    /// The newest version of Produce, TxnOffsetCommit or EndTxn to use.
+    pub fn version_max(self, api: ApiKey) -> i16 {
+        let v2 = if api == ApiKey::Produce { 12 } else { 5 };
+        v2 - i16::from(self == Self::Classic)
+    }
+}
+
+/// The cluster's finalized features, according to the broker that is furthest.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Features {
+    epoch: i64,
+    pub transactions: TransactionProtocol,
+}
+
+impl Features {
+    pub fn learn(&mut self, body: &ApiVersionsResponse) {
+        let end = ApiKey::EndTxn;
+        if Versions::from(body).newest(end, i16::MAX) < Some(TransactionProtocol::V2.version_max(end)) {
+            *self = Self::default();
+        } else if body.finalized_features_epoch >= self.epoch {
+            let mut features = body.finalized_features.iter();
+            let is_v2 =
+                features.any(|one| one.name.as_str() == "transaction.version" && one.max_version_level >= 2);
+            self.epoch = body.finalized_features_epoch;
+            self.transactions = if is_v2 { TransactionProtocol::V2 } else { TransactionProtocol::Classic };
+        }
+    }
+}
+
+/// The first and the last version of each API that a broker serves.
+#[derive(Debug, Clone)]
+pub(super) struct Versions(SortedMap<i16, (i16, i16)>);
+
+impl From<&ApiVersionsResponse> for Versions {
+    fn from(body: &ApiVersionsResponse) -> Self {
+        Self(body.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect())
+    }
+}
+
+impl Versions {
+    /// The version in which to send a request. `None` if the broker has none that says all that the request says.
+    pub fn choose(&self, body: &Request, version_max: i16) -> Option<i16> {
+        let version = self.newest(body.key(), version_max)?;
+        // The API of configs has no version for those of groups. They came with this version of another API.
+        let has_groups = || self.newest(ApiKey::ConsumerGroupHeartbeat, i16::MAX) >= Some(1);
+        (version >= version_min(body, version_max) && (!names_group_config(body) || has_groups()))
+            .then_some(version)
+    }
+
+    fn newest(&self, api: ApiKey, version_max: i16) -> Option<i16> {
+        let ((low, high), (min, max)) = (*self.0.get(&(api as i16))?, supported_versions(api));
+        let best = high.min(max).min(version_max);
+        (best >= low.max(min)).then_some(best)
+    }
+}
+
+/// The first request of a connection.
+pub(super) fn api_versions() -> Request {
+    ApiVersionsRequest::default()
+        .with_client_software_name(StrBytes::from_static_str("tabmq"))
+        .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")))
+        .into()
+}
+
+/// An older version than this would drop a part of the request, or mean something else.
+fn version_min(body: &Request, version_max: i16) -> i16 {
+    // Without the rest of the classic protocol, an older version would begin a transaction that nobody can end.
+    let in_transaction = || match TransactionProtocol::V2.version_max(body.key()) {
+        v2 if version_max >= v2 => v2,
+        _ => 0,
+    };
+    match body {
+        Request::Produce(body) if body.transactional_id.is_some() => in_transaction(),
+        Request::TxnOffsetCommit(_) => in_transaction().max(3),
+        Request::EndTxn(_) => in_transaction(),
+        Request::InitProducerId(body) if body.producer_epoch >= 0 => 3,
+        Request::ListOffsets(body) => {
+            let partitions = body.topics.iter().flat_map(|topic| &topic.partitions);
+            let needed = partitions.map(|partition| match partition.timestamp {
+                -3 => 7,
+                -4 => 8,
+                -5 => 9,
+                -6 => 11,
+                _ => 2 * i16::from(body.isolation_level),
+            });
+            needed.max().unwrap_or(0)
+        }
+        Request::ListTransactions(body) if body.transactional_id_pattern.is_some() => 2,
+        Request::ListTransactions(body) if body.duration_filter >= 0 => 1,
+        Request::ListConfigResources(body) if body.resource_types != [CLIENT_METRICS] => 1,
+        Request::ShareFetch(body) if body.is_renew_ack => 2,
+        Request::ShareAcknowledge(body) if body.is_renew_ack => 2,
+        Request::ElectLeaders(body) if body.election_type != 0 => 1,
+        Request::DeleteTopics(_) => 6,
+        Request::LeaveGroup(_) => 3,
+        _ => 0,
+    }
+}
+
+fn names_group_config(body: &Request) -> bool {
+    match body {
+        Request::DescribeConfigs(body) => body.resources.iter().any(|one| one.resource_type == GROUP),
+        Request::IncrementalAlterConfigs(body) => body.resources.iter().any(|one| one.resource_type == GROUP),
+        _ => false,
+    }
+}
+
+/// Says what a cluster needs whose broker has refused a request of this API as unsupported.
+pub fn lack(api: ApiKey) -> String {
+    use ApiKey::*;
+    let needs = match api {
+        ConsumerGroupHeartbeat => {
+            "groupProtocol 'consumer' needs Kafka 4.0 or later, with the feature group.version 1"
+        }
+        ShareGroupHeartbeat
+        | DescribeShareGroupOffsets
+        | AlterShareGroupOffsets
+        | DeleteShareGroupOffsets => "share groups need Kafka 4.1 or later, with the feature share.version 1",
+        ShareFetch | ShareAcknowledge => {
+            "share groups need Kafka 4.1 or later, and renewing a lock Kafka 4.2"
+        }
+        DescribeConfigs | IncrementalAlterConfigs => {
+            "configs of groups need Kafka 4.0 or later, and those of share groups Kafka 4.1"
+        }
+        ListConfigResources => "listing resources with configs needs Kafka 4.1 or later",
+        ListTransactions => {
+            "the filter by duration needs Kafka 3.8 or later, and the one by pattern Kafka 4.1"
+        }
+        ListOffsets => "the timestamp -4 needs Kafka 3.5 or later, -5 Kafka 3.9, and -6 Kafka 4.2",
+        AddRaftVoter | RemoveRaftVoter => {
+            "changing voters needs Kafka 3.9 or later, with the feature kraft.version 1"
+        }
+        UnregisterBroker => "unregistering a broker needs Kafka 3.3 or later, in KRaft mode",
+        DescribeQuorum => "only a cluster in KRaft mode has a quorum",
+        // Kafka 3.0 offers these in KRaft mode, but does not serve all of them.
+        ElectLeaders | AlterPartitionReassignments | ListPartitionReassignments => {
+            "it needs Kafka 3.0 or later, and in KRaft mode Kafka 3.1"
+        }
+        _ => "it needs Kafka 3.0 or later",
+    };
+    format!("The broker does not serve {api:?} as needed: {needs}.")
+}

@@ -1,0 +1,89 @@
+//! What a producer must remember with the classic protocol (KIP-98), where brokers before Kafka 3.6 check little.
+//!
+//! The coordinator ends a transaction only in the partitions and groups that were added to it. A write anywhere else
+//! stays open for good, and so does one that arrives after the end. Consumers of committed records stop there. So:
+//!
+//! - Nothing is written to a participant before the coordinator has confirmed that it is added.
+//! - After a failure, or a request without a response, the next transaction has a new epoch. That restarts the sequence
+//!   numbers, and the coordinator refuses the stray request.
+//! - If a write may still arrive, EndTxn is not enough, because its markers have the write's epoch. The producer *holds*
+//!   the participant: it adds it again, which proves that a transaction is open and still its own. Then InitProducerId
+//!   makes the coordinator abort that transaction with the next epoch, and the participant refuses the write. No
+//!   producer ever gets that epoch, so the request can name it as the producer's own.
+
+use crate::protocol::messages::GroupId;
+use crate::sorted::SortedSet;
+
+use super::Place;
+
+/// Where a transaction writes.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Participant {
+    Partition(Place),
+    Group(GroupId),
+}
+
+impl Participant {
+    pub fn partition(&self) -> Option<&Place> {
+        if let Self::Partition(place) = self { Some(place) } else { None }
+    }
+}
+
+/// The state of one epoch.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Classic {
+    /// The participants of the open transaction.
+    added: SortedSet<Participant>,
+    /// True while batches wait until their partitions are added.
+    pub is_adding: bool,
+    /// True if a request has got no response.
+    pub has_stray_request: bool,
+    /// The participants that may still get a write, and are not held yet.
+    late: SortedSet<Participant>,
+    is_held: bool,
+}
+
+impl Classic {
+    pub fn lacks(&self, participant: &Participant) -> bool {
+        !self.added.contains(participant)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.added.is_empty()
+    }
+
+    pub fn add(&mut self, participants: Vec<Participant>) {
+        self.added.extend(participants);
+    }
+
+    pub fn may_still_get(&mut self, participant: Participant) {
+        self.has_stray_request = true;
+        self.late.insert(participant);
+    }
+
+    pub fn next_to_hold(&self) -> Option<Participant> {
+        self.late.first().cloned()
+    }
+
+    /// The coordinator has added the participant again. `has_all`: to the transaction that has the others, too.
+    pub fn held(&mut self, participant: &Participant, has_all: bool) {
+        self.is_held = true;
+        self.late.retain(|late| !has_all && late != participant);
+    }
+
+    /// The participant can't be held, for example because its topic is deleted.
+    pub fn give_up(&mut self, participant: &Participant) {
+        self.late.remove(participant);
+    }
+
+    /// True if the next InitProducerId will abort a transaction.
+    pub fn is_held(&self) -> bool {
+        self.is_held
+    }
+
+    /// The transaction's outcome is decided. True if the next one needs a new epoch.
+    pub fn end(&mut self) -> bool {
+        self.added.clear();
+        self.has_stray_request
+    }
+}

@@ -1,0 +1,269 @@
+//! Transactions of a producer (KIP-98, KIP-890): what it sends between `Begin` and `End` becomes visible as a whole, or not
+//! at all. Offsets that it sends for a consumer group are committed with the records.
+//!
+//! ```text
+//! New ──► Ready ──► Open ──► Ready ...
+//!                     └────► Renewing ──► Ready ...
+//! ```
+//!
+//! `New`: the transaction coordinator has not given a producer id yet. `Renewing`: the outcome is decided, and the producer
+//! gets a new epoch (KIP-360), because the cluster wants another protocol or `classic` needs one. This file has the calls,
+//! and `steps` the requests.
+
+mod classic;
+mod steps;
+
+use std::collections::VecDeque;
+
+use crate::protocol::messages::TransactionalId;
+use crate::protocol::{ErrorCode, StrBytes};
+use crate::time::{Duration, Instant, earliest};
+use crate::types::TopicName;
+
+use super::super::coordinator::{Coordinator, KeyType};
+use super::super::net::{Backoff, Tag, TransactionProtocol};
+use super::super::{CallId, ClientError, FailureKind};
+use super::{Place, Producer, Tried};
+use classic::{Classic, Participant};
+
+/// The settings of a transactional producer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TransactionalOptions {
+    /// `transactional.id`: a new producer with the same id fences the last one, and aborts its open transaction.
+    pub id: String,
+    /// `transaction.timeout.ms`: the coordinator aborts a transaction that takes longer.
+    pub timeout: Duration,
+}
+
+/// Offsets to commit for a group: topic, partition, next offset to read.
+pub type GroupOffsets = Vec<(TopicName, i32, i64)>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    New,
+    Ready,
+    Open,
+    Renewing,
+}
+
+/// Offsets that are to be sent to the transaction.
+#[derive(Debug, Clone)]
+struct SendingOffsets {
+    call: CallId,
+    deadline: Instant,
+    coordinator: Coordinator,
+    member: Option<(String, i32)>,
+    offsets: GroupOffsets,
+}
+
+/// The request in flight.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Asked {
+    Init,
+    /// Adds partitions, or one group.
+    Add(Vec<Participant>),
+    /// Adds a participant again, for the abort that fences its late writes.
+    Hold(Participant),
+    Offsets,
+    End,
+}
+
+/// The state of a producer's transactions.
+#[derive(Debug, Clone)]
+pub(super) struct Transactions {
+    options: TransactionalOptions,
+    coordinator: Coordinator,
+    phase: Phase,
+    /// `None` with the protocol V2.
+    classic: Option<Classic>,
+    asked: Option<(Tag, Asked)>,
+    retry_at: Option<Instant>,
+    backoff: Backoff,
+    /// The last error of a broker, for a call whose deadline passes.
+    last_error: Option<ErrorCode>,
+    beginning: Option<(CallId, Instant)>,
+    offsets: VecDeque<SendingOffsets>,
+    ending: Option<(CallId, bool, Instant)>,
+    /// True if the coordinator may know of the open transaction.
+    has_content: bool,
+    /// True once EndTxn was sent. It may take effect at any moment, even after the call has timed out.
+    is_sealed: bool,
+    /// Why the open transaction can only be aborted.
+    failed: Option<ClientError>,
+    /// Set when a newer producer has the transactional id: this one is of no more use.
+    fenced: Option<ClientError>,
+}
+
+impl Transactions {
+    pub(super) fn new(options: TransactionalOptions, request_timeout: Duration) -> Self {
+        let coordinator = Coordinator::new(KeyType::Transaction, options.id.clone(), request_timeout);
+        Self {
+            options,
+            coordinator,
+            phase: Phase::New,
+            classic: None,
+            asked: None,
+            retry_at: None,
+            backoff: Backoff::default(),
+            last_error: None,
+            beginning: None,
+            offsets: VecDeque::new(),
+            ending: None,
+            has_content: false,
+            is_sealed: false,
+            failed: None,
+            fenced: None,
+        }
+    }
+
+    pub(super) fn id(&self) -> TransactionalId {
+        TransactionalId(StrBytes::from_string(self.options.id.clone()))
+    }
+
+    pub(super) fn protocol(&self) -> TransactionProtocol {
+        if self.classic.is_some() { TransactionProtocol::Classic } else { TransactionProtocol::V2 }
+    }
+
+    /// True while the partition's batches must wait until it is added to the transaction.
+    pub(super) fn lacks(&self, place: &Place) -> bool {
+        self.classic.as_ref().is_some_and(|classic| classic.lacks(&Participant::Partition(place.clone())))
+    }
+
+    /// A batch has failed that may still be on its way to the partition.
+    pub(super) fn may_still_get(&mut self, place: &Place) {
+        if let Some(classic) = &mut self.classic {
+            classic.may_still_get(Participant::Partition(place.clone()));
+        }
+    }
+
+    /// Why nothing can be sent now.
+    pub(super) fn refuses(&self) -> Option<ClientError> {
+        if let Some(error) = self.fenced.as_ref().or(self.failed.as_ref()) {
+            return Some(error.clone());
+        }
+        let open = self.phase == Phase::Open && self.ending.is_none() && !self.is_sealed;
+        (!open).then(|| ClientError::new(FailureKind::Invalid, "There is no open transaction."))
+    }
+
+    /// Records are sent in the open transaction.
+    pub(super) fn sends(&mut self) {
+        self.has_content = true;
+    }
+
+    /// A batch of the open transaction has failed.
+    pub(super) fn fail(&mut self, error: &ClientError) {
+        let fences = matches!(
+            error.kind,
+            FailureKind::Protocol(
+                ErrorCode::InvalidProducerEpoch
+                    | ErrorCode::ProducerFenced
+                    | ErrorCode::InvalidProducerIdMapping
+            )
+        );
+        let place = if fences { &mut self.fenced } else { &mut self.failed };
+        place.get_or_insert_with(|| error.clone());
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Instant> {
+        let calls = [self.beginning.map(|(_, at)| at), self.ending.map(|(_, _, at)| at)];
+        let offsets = self
+            .offsets
+            .front()
+            .map(|first| earliest(first.coordinator.next_deadline(), Some(first.deadline)));
+        let is_added = self.classic.as_ref().is_none_or(|classic| !classic.is_adding);
+        let is_idle = offsets.is_none() && calls == [None, None] && is_added && self.phase != Phase::Renewing;
+        if is_idle || self.fenced.is_some() {
+            return None;
+        }
+        let retry = self.retry_at.filter(|_| self.asked.is_none());
+        let find = self.coordinator.next_deadline();
+        calls.into_iter().chain([offsets.flatten(), retry, find]).fold(None, earliest)
+    }
+}
+
+impl Producer {
+    /// `ProducerCall::Begin`
+    pub(super) fn begin_transaction(&mut self, now: Instant, call: CallId) {
+        let deadline = now + self.options.delivery_timeout;
+        let Some(txns) = &mut self.transactions else {
+            return self.out.reply(call, Err(not_transactional()));
+        };
+        let busy = txns.phase == Phase::Open || txns.beginning.is_some();
+        match txns.fenced.clone() {
+            Some(error) => self.out.reply(call, Err(error)),
+            None if busy => {
+                let error = ClientError::new(FailureKind::Invalid, "The last transaction is still open.");
+                self.out.reply(call, Err(error));
+            }
+            None => txns.beginning = Some((call, deadline)),
+        }
+    }
+
+    /// `ProducerCall::SendOffsets`
+    pub(super) fn send_offsets(
+        &mut self,
+        now: Instant,
+        call: CallId,
+        group: String,
+        member: Option<(String, i32)>,
+        offsets: GroupOffsets,
+    ) {
+        let deadline = now + self.options.delivery_timeout;
+        let Some(txns) = &mut self.transactions else {
+            return self.out.reply(call, Err(not_transactional()));
+        };
+        if let Some(error) = txns.refuses() {
+            return self.out.reply(call, Err(error));
+        }
+        txns.has_content |= txns.classic.is_none();
+        let coordinator = Coordinator::new(KeyType::Group, group, self.options.client.request_timeout);
+        txns.offsets.push_back(SendingOffsets { call, deadline, coordinator, member, offsets });
+    }
+
+    /// `ProducerCall::End`
+    pub(super) fn end_transaction(&mut self, now: Instant, call: CallId, commit: bool) {
+        let deadline = now + self.options.delivery_timeout;
+        let Some(txns) = &mut self.transactions else {
+            return self.out.reply(call, Err(not_transactional()));
+        };
+        let error = match () {
+            () if txns.fenced.is_some() => txns.fenced.clone(),
+            () if txns.phase != Phase::Open || txns.ending.is_some() => {
+                Some(ClientError::new(FailureKind::Invalid, "There is no open transaction."))
+            }
+            () if commit => txns.failed.clone(),
+            () => None,
+        };
+        match error {
+            Some(error) => self.out.reply(call, Err(error)),
+            None => {
+                txns.ending = Some((call, commit, deadline));
+                if !commit {
+                    self.drop_unsent();
+                }
+            }
+        }
+    }
+
+    /// The transaction is being aborted: fails everything that is not in flight.
+    fn drop_unsent(&mut self) {
+        let aborted = aborted();
+        self.tried = Tried::default();
+        for id in std::mem::take(&mut self.waiting) {
+            if let Some(call) = self.sends.get_mut(&id) {
+                call.unplaced.clear();
+                call.error.get_or_insert_with(|| aborted.clone());
+            }
+            self.finish_if_done(id);
+        }
+        self.fail_unsent(self.queues.keys().cloned().collect(), &aborted);
+    }
+}
+
+fn not_transactional() -> ClientError {
+    ClientError::new(FailureKind::Invalid, "The producer has no transactional id.")
+}
+
+fn aborted() -> ClientError {
+    ClientError::new(FailureKind::Closed, "The transaction was aborted.")
+}

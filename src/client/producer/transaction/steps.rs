@@ -1,0 +1,368 @@
+//! The requests of a transaction, one at a time, and what their responses mean.
+
+use crate::protocol::messages::txn_offset_commit_request::{
+    TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
+};
+use crate::protocol::messages::{self, AddOffsetsToTxnRequest, TxnOffsetCommitRequest};
+use crate::protocol::{ErrorCode, Request, Response, StrBytes};
+use crate::sorted::SortedMap;
+use crate::time::Instant;
+use crate::types::{ProducerEpoch, ProducerId, TopicName};
+
+use super::super::super::coordinator::Turn;
+use super::super::super::net::{Backoff, Lane, Pace, RETRY, Tag, TransactionProtocol};
+use super::super::super::transactional::{Writer, error_of, version_max};
+use super::super::super::{CallId, ClientError, FailureKind, NetError, wire_topic};
+use super::super::{Place, Producer, ProducerReply};
+use super::{Asked, Classic, GroupOffsets, Participant, Phase, Transactions, aborted};
+
+impl Producer {
+    /// Does the next step of a transaction.
+    pub(in super::super) fn turn_transaction(&mut self, now: Instant) {
+        self.expire_transaction(now);
+        self.fail_in_vain();
+        let Some(txns) = self.transactions.as_mut().filter(|txns| txns.fenced.is_none()) else { return };
+        if txns.asked.is_some() || txns.retry_at.is_some_and(|at| at > now) {
+            return;
+        }
+        txns.retry_at = None;
+        let Some(asked) = self.next_step() else { return };
+        let Some(txns) = &mut self.transactions else { return };
+        let (producer_id, epoch) = self.identity.map_or((-1, -1), |(id, epoch)| (id.0, epoch.0));
+        let body = txns.request(&asked, Writer { transactional_id: Some(txns.id()), producer_id, epoch });
+        let version_max = version_max(txns.protocol(), body.key());
+        let (lane, coordinator) = match txns.offsets.front_mut() {
+            Some(sending) if asked == Asked::Offsets => (Lane::Group, &mut sending.coordinator),
+            _ => (Lane::Meta, &mut txns.coordinator),
+        };
+        coordinator.find(now, &mut self.net);
+        let mut turn = Turn { now, net: &mut self.net, coordinator };
+        if let Some(tag) = turn.ask(lane, body, version_max, self.options.client.request_timeout) {
+            txns.has_content |= matches!(asked, Asked::Add(_));
+            txns.is_sealed |= asked == Asked::End;
+            txns.asked = Some((tag, asked));
+        }
+    }
+
+    /// The request that is due. Steps that need none are done at once.
+    fn next_step(&mut self) -> Option<Asked> {
+        let partitions = self.partitions_to_add();
+        let led = partitions.into_iter().filter(|(topic, index)| self.net.leader(topic, *index).is_some());
+        let partitions: Vec<Participant> = led.map(Participant::Partition).collect();
+        let txns = self.transactions.as_mut()?;
+        if let Some(classic) = &mut txns.classic {
+            classic.is_adding = !partitions.is_empty();
+        }
+        let late = txns.classic.as_ref().and_then(Classic::next_to_hold);
+        match txns.phase {
+            Phase::New => txns.beginning.map(|_| Asked::Init),
+            Phase::Renewing => Some(late.map_or(Asked::Init, Asked::Hold)),
+            Phase::Ready => {
+                let (call, _) = txns.beginning.take()?;
+                txns.phase = Phase::Open;
+                self.out.reply(call, Ok(ProducerReply::Begun));
+                None
+            }
+            Phase::Open if !partitions.is_empty() => Some(Asked::Add(partitions)),
+            Phase::Open if !txns.offsets.is_empty() => {
+                let group = txns.group()?;
+                let lacks = txns.classic.as_ref().is_some_and(|classic| classic.lacks(&group));
+                Some(if lacks { Asked::Add(vec![group]) } else { Asked::Offsets })
+            }
+            Phase::Open => {
+                let (call, commit, _) =
+                    txns.ending.filter(|_| self.sends.is_empty() && self.requests.is_empty())?;
+                if commit && let Some(error) = txns.failed.clone() {
+                    txns.ending = None;
+                    self.out.reply(call, Err(error));
+                    return None;
+                }
+                if !txns.has_content {
+                    self.transaction_ended();
+                    return None;
+                }
+                // After an EndTxn without an answer, only another one tells how the transaction has ended.
+                let late = late.filter(|_| !commit && !txns.is_sealed);
+                if late.is_some() {
+                    txns.failed.get_or_insert_with(aborted);
+                }
+                Some(late.map_or(Asked::End, Asked::Hold))
+            }
+        }
+    }
+
+    /// The partitions whose batches wait until they are added to the transaction.
+    fn partitions_to_add(&self) -> Vec<Place> {
+        let Some(txns) = &self.transactions else { return Vec::new() };
+        let waiting =
+            self.queues.iter().filter(|(place, queue)| !queue.batches.is_empty() && txns.lacks(place));
+        waiting.map(|(place, _)| place.clone()).collect()
+    }
+
+    /// Fails what waits in vain, because the transaction has failed or the producer is fenced.
+    fn fail_in_vain(&mut self) {
+        let Some(txns) = &mut self.transactions else { return };
+        let Some(error) = txns.fenced.clone().or_else(|| txns.failed.clone()) else { return };
+        if txns.fenced.is_some() {
+            let begun = txns.beginning.take().map(|(call, _)| call);
+            let offsets = txns.offsets.drain(..).map(|sending| sending.call);
+            let calls: Vec<CallId> = begun.into_iter().chain(offsets).collect();
+            calls.into_iter().for_each(|call| self.out.reply(call, Err(error.clone())));
+            self.answer_end(Some(error.clone()));
+        }
+        self.fail_unsent(self.partitions_to_add(), &error);
+    }
+
+    /// Answers `End`. An error does not count if the transaction has ended as the call wanted.
+    fn answer_end(&mut self, error: Option<ClientError>) {
+        let Some(txns) = &mut self.transactions else { return };
+        if let Some((call, ..)) = txns.ending.take() {
+            let error = error.filter(|_| txns.phase == Phase::Open);
+            self.out.reply(call, error.map_or(Ok(ProducerReply::Ended), Err));
+        }
+    }
+
+    /// Fails the calls whose deadline has passed.
+    fn expire_transaction(&mut self, now: Instant) {
+        let Some(txns) = &mut self.transactions else { return };
+        let late = match txns.last_error {
+            Some(error) => ClientError::protocol(error, None),
+            None => {
+                ClientError::new(FailureKind::Timeout, "The transaction coordinator did not answer in time.")
+            }
+        };
+        if let Some((call, _)) = txns.beginning.take_if(|(_, at)| *at <= now) {
+            self.out.reply(call, Err(late.clone()));
+        }
+        while let Some(call) =
+            txns.offsets.front().filter(|first| first.deadline <= now).map(|first| first.call)
+        {
+            txns.forget(|asked| *asked == Asked::Offsets);
+            txns.offsets.pop_front();
+            txns.failed.get_or_insert_with(|| late.clone());
+            self.out.reply(call, Err(late.clone()));
+        }
+        // An open transaction stays open: `End` may be called again.
+        if txns.ending.is_some_and(|(.., at)| at <= now) {
+            let is_open = txns.phase == Phase::Open;
+            txns.forget(|asked| is_open && matches!(asked, Asked::End | Asked::Hold(_)));
+            self.answer_end(Some(late));
+        }
+    }
+
+    /// Takes a response if it is for the transactions. Otherwise returns it.
+    pub(in super::super) fn on_transaction(
+        &mut self,
+        now: Instant,
+        tag: Tag,
+        result: Result<Response, NetError>,
+    ) -> Option<Result<Response, NetError>> {
+        let Some(txns) = &mut self.transactions else { return Some(result) };
+        let of_offsets = txns.offsets.front_mut().map(|sending| &mut sending.coordinator);
+        let finding = match of_offsets.filter(|coordinator| coordinator.finds(tag)) {
+            None if txns.coordinator.finds(tag) => Some(&mut txns.coordinator),
+            found => found,
+        };
+        if let Some(coordinator) = finding {
+            coordinator.on_response(now, &mut self.net, tag, result);
+            return None;
+        }
+        let Some((_, asked)) = txns.asked.take_if(|(asked, _)| *asked == tag) else { return Some(result) };
+        if result.as_ref().is_err_and(|error| *error != NetError::Unreachable) {
+            txns.may_still_arrive(&asked);
+        }
+        // No request to add something has succeeded, so the coordinator may have nothing to abort.
+        let is_empty = asked == Asked::End && txns.classic.as_ref().is_some_and(Classic::is_empty);
+        match error_of(&result).filter(|error| !(is_empty && *error == ErrorCode::InvalidTxnState)) {
+            None => self.transaction_answered(asked, result),
+            Some(error) => self.transaction_refused(now, asked, error, ClientError::refusal(error, tag.api)),
+        }
+        None
+    }
+
+    fn transaction_answered(&mut self, asked: Asked, result: Result<Response, NetError>) {
+        let Some(txns) = &mut self.transactions else { return };
+        txns.backoff = Backoff::default();
+        match (asked, result, &mut txns.classic) {
+            (Asked::Init, Ok(Response::InitProducerId(body)), classic) => {
+                let is_classic = self.net.transaction_protocol() == TransactionProtocol::Classic;
+                (*classic, txns.phase) = (is_classic.then(Classic::default), Phase::Ready);
+                self.begin_epoch(body.producer_id.0, body.producer_epoch);
+                self.answer_end(None);
+            }
+            (Asked::Add(participants), _, Some(classic)) => classic.add(participants),
+            (Asked::Hold(participant), _, Some(classic)) => {
+                classic.held(&participant, txns.phase == Phase::Open);
+                self.transaction_ended();
+            }
+            (Asked::Offsets, ..) => {
+                if let Some(sending) = txns.offsets.pop_front() {
+                    self.out.reply(sending.call, Ok(ProducerReply::OffsetsSent));
+                }
+            }
+            (Asked::End, Ok(Response::EndTxn(body)), classic) => {
+                if classic.is_none() && body.producer_epoch >= 0 {
+                    self.begin_epoch(body.producer_id.0, body.producer_epoch);
+                }
+                self.transaction_ended();
+            }
+            _ => {}
+        }
+    }
+
+    fn begin_epoch(&mut self, id: i64, epoch: i16) {
+        self.identity = Some((ProducerId(id), ProducerEpoch(epoch)));
+        self.queues.values_mut().for_each(|queue| queue.next_sequence = 0);
+        self.reset = false;
+    }
+
+    /// The outcome is decided. A new epoch is asked for at once: later, the request could abort the transaction of a
+    /// newer producer with this id.
+    fn transaction_ended(&mut self) {
+        let Some(txns) = self.transactions.as_mut().filter(|txns| txns.phase == Phase::Open) else { return };
+        let is_spoiled = txns.classic.as_mut().is_some_and(|classic| classic.end() || txns.failed.is_some());
+        let renews = txns.has_content && (is_spoiled || txns.protocol() != self.net.transaction_protocol());
+        (txns.has_content, txns.is_sealed, txns.failed, txns.last_error) = (false, false, None, None);
+        txns.phase = if renews { Phase::Renewing } else { Phase::Ready };
+        if !renews {
+            self.answer_end(None);
+        }
+    }
+
+    fn transaction_refused(&mut self, now: Instant, asked: Asked, error: ErrorCode, failure: ClientError) {
+        let Some(txns) = &mut self.transactions else { return };
+        txns.last_error = Some(error);
+        let coordinator = match asked {
+            Asked::Offsets => txns.offsets.front_mut().map(|sending| &mut sending.coordinator),
+            _ => Some(&mut txns.coordinator),
+        };
+        let moved = matches!(
+            error,
+            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::NetworkException
+        );
+        if let Some(coordinator) = coordinator.filter(|_| moved) {
+            coordinator.lost(now);
+        }
+        let is_unknown = error == ErrorCode::UnknownTopicOrPartition;
+        if is_unknown {
+            self.net.refresh(now);
+        }
+        let of_offsets =
+            asked == Asked::Offsets || txns.group().is_some_and(|one| asked == Asked::Add(vec![one]));
+        // An abort must not wait for offsets that may never be accepted, or for a topic that is gone.
+        let needless = (of_offsets && matches!(txns.ending, Some((_, false, _))))
+            || (is_unknown && matches!(asked, Asked::Hold(_)));
+        if !needless && error.is_retriable() {
+            // The search for a coordinator has its own backoff.
+            let at =
+                if moved { now + RETRY } else { txns.backoff.retry_at(now, Pace::REQUEST, self.net.salt()) };
+            txns.retry_at = Some(at);
+            return;
+        }
+        match asked {
+            Asked::End if error == ErrorCode::TransactionAbortable => {
+                txns.fail(&failure);
+                self.answer_end(Some(failure));
+            }
+            // The coordinator has ended the transaction differently: it took too long, or another producer has the id.
+            Asked::End => txns.fenced = Some(failure),
+            Asked::Init if txns.phase == Phase::Renewing => txns.fenced = Some(failure),
+            Asked::Init | Asked::Hold(_) => {
+                // Unless the producer is fenced, another attempt may do better, for example with another timeout.
+                let failed = txns.failed.clone();
+                txns.fail(&failure);
+                txns.failed = failed;
+                if let (Asked::Hold(participant), Some(classic)) = (&asked, &mut txns.classic) {
+                    classic.give_up(participant);
+                } else if let Some((call, _)) = txns.beginning.take() {
+                    self.out.reply(call, Err(failure));
+                }
+            }
+            Asked::Add(_) | Asked::Offsets => {
+                txns.fail(&failure);
+                if let Some(sending) = txns.offsets.pop_front_if(|_| of_offsets) {
+                    self.out.reply(sending.call, Err(failure));
+                }
+            }
+        }
+    }
+}
+
+impl Transactions {
+    /// The group of the next offsets.
+    fn group(&self) -> Option<Participant> {
+        Some(Participant::Group(self.offsets.front()?.coordinator.group_id()))
+    }
+
+    /// Stops waiting for the response to such a request.
+    fn forget(&mut self, is_such: impl FnOnce(&Asked) -> bool) {
+        if let Some((_, asked)) = self.asked.take_if(|(_, asked)| is_such(asked)) {
+            self.may_still_arrive(&asked);
+        }
+    }
+
+    /// A request has no response, but a broker may still serve it.
+    fn may_still_arrive(&mut self, asked: &Asked) {
+        let group = self.group().filter(|_| *asked == Asked::Offsets);
+        if let Some(classic) = &mut self.classic {
+            classic.has_stray_request = true;
+            group.into_iter().for_each(|group| classic.may_still_get(group));
+        }
+    }
+
+    fn request(&self, asked: &Asked, writer: Writer) -> Request {
+        let participants = match asked {
+            Asked::Add(participants) => participants.as_slice(),
+            Asked::Hold(participant) => std::slice::from_ref(participant),
+            Asked::Init => {
+                let is_held = self.classic.as_ref().is_some_and(Classic::is_held);
+                let epoch = writer.epoch.saturating_add(is_held.into());
+                let timeout_ms = i32::try_from(self.options.timeout.as_millis()).unwrap_or(i32::MAX);
+                return Writer { epoch, ..writer }.init(timeout_ms);
+            }
+            Asked::End => return writer.end(matches!(self.ending, Some((_, true, _)))),
+            Asked::Offsets => {
+                let mut body = TxnOffsetCommitRequest::default()
+                    .with_transactional_id(self.id())
+                    .with_producer_id(messages::ProducerId(writer.producer_id))
+                    .with_producer_epoch(writer.epoch);
+                if let Some(sending) = self.offsets.front() {
+                    let (member_id, generation) = sending.member.clone().unwrap_or((String::new(), -1));
+                    body = body
+                        .with_group_id(sending.coordinator.group_id())
+                        .with_member_id(StrBytes::from_string(member_id))
+                        .with_generation_id_or_member_epoch(generation)
+                        .with_topics(topics_of(&sending.offsets));
+                }
+                return body.into();
+            }
+        };
+        match participants {
+            [Participant::Group(group)] => AddOffsetsToTxnRequest::default()
+                .with_transactional_id(self.id())
+                .with_producer_id(messages::ProducerId(writer.producer_id))
+                .with_producer_epoch(writer.epoch)
+                .with_group_id(group.clone())
+                .into(),
+            _ => writer.add_partitions(participants.iter().filter_map(Participant::partition)),
+        }
+    }
+}
+
+fn topics_of(offsets: &GroupOffsets) -> Vec<TxnOffsetCommitRequestTopic> {
+    let mut topics: SortedMap<&TopicName, Vec<TxnOffsetCommitRequestPartition>> = SortedMap::new();
+    for (topic, partition, offset) in offsets {
+        topics.entry(topic).or_default().push(
+            TxnOffsetCommitRequestPartition::default()
+                .with_partition_index(*partition)
+                .with_committed_offset(*offset)
+                .with_committed_metadata(Some(StrBytes::default())),
+        );
+    }
+    let topic = |(name, partitions): (&TopicName, _)| {
+        TxnOffsetCommitRequestTopic::default()
+            .with_name(wire_topic(name.as_str()))
+            .with_partitions(partitions)
+    };
+    topics.into_iter().map(topic).collect()
+}

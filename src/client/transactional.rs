@@ -1,0 +1,92 @@
+//! The requests for producer ids and transactions that the producer and the copier share.
+
+use crate::protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
+use crate::protocol::messages::{
+    AddPartitionsToTxnRequest, EndTxnRequest, InitProducerIdRequest, ProducerId, TransactionalId,
+};
+use crate::protocol::{ApiKey, ErrorCode, Request, Response};
+use crate::types::TopicName;
+
+use super::net::TransactionProtocol;
+use super::{NetError, wire_topic};
+
+/// Who sends a request. Id and epoch are -1 until it has any.
+pub struct Writer {
+    pub transactional_id: Option<TransactionalId>,
+    pub producer_id: i64,
+    pub epoch: i16,
+}
+
+impl Writer {
+    /// Asks for a producer id, or for the next epoch (KIP-360).
+    pub fn init(self, transaction_timeout_ms: i32) -> Request {
+        InitProducerIdRequest::default()
+            .with_transactional_id(self.transactional_id)
+            .with_transaction_timeout_ms(transaction_timeout_ms)
+            .with_producer_id(ProducerId(self.producer_id))
+            .with_producer_epoch(self.epoch)
+            .into()
+    }
+
+    /// `partitions` are sorted by topic.
+    pub fn add_partitions<'a>(self, partitions: impl Iterator<Item = &'a (TopicName, i32)>) -> Request {
+        let mut topics: Vec<AddPartitionsToTxnTopic> = Vec::new();
+        for (topic, partition) in partitions {
+            match topics.last_mut().filter(|last| last.name.as_str() == topic.as_str()) {
+                Some(last) => last.partitions.push(*partition),
+                None => topics.push(AddPartitionsToTxnTopic {
+                    name: wire_topic(topic.as_str()),
+                    partitions: vec![*partition],
+                }),
+            }
+        }
+        AddPartitionsToTxnRequest::default()
+            .with_v3_and_below_transactional_id(self.transactional_id.unwrap_or_default())
+            .with_v3_and_below_producer_id(ProducerId(self.producer_id))
+            .with_v3_and_below_producer_epoch(self.epoch)
+            .with_v3_and_below_topics(topics)
+            .into()
+    }
+
+    pub fn end(self, commit: bool) -> Request {
+        EndTxnRequest::default()
+            .with_transactional_id(self.transactional_id.unwrap_or_default())
+            .with_producer_id(ProducerId(self.producer_id))
+            .with_producer_epoch(self.epoch)
+            .with_committed(commit)
+            .into()
+    }
+}
+
+/// The newest version to use of a request to a coordinator.
+pub fn version_max(protocol: TransactionProtocol, api: ApiKey) -> i16 {
+    match api {
+        ApiKey::InitProducerId => 5,
+        // Later versions are for brokers.
+        ApiKey::AddPartitionsToTxn => 3,
+        ApiKey::AddOffsetsToTxn => 4,
+        _ => protocol.version_max(api),
+    }
+}
+
+/// The error of such a request. Of several, one that a retry does not help.
+pub fn error_of(result: &Result<Response, NetError>) -> Option<ErrorCode> {
+    let codes = match result {
+        Ok(Response::InitProducerId(body)) => vec![body.error_code],
+        Ok(Response::AddOffsetsToTxn(body)) => vec![body.error_code],
+        Ok(Response::EndTxn(body)) => vec![body.error_code],
+        Ok(Response::AddPartitionsToTxn(body)) => {
+            let partitions =
+                body.results_by_topic_v3_and_below.iter().flat_map(|one| &one.results_by_partition);
+            partitions.map(|partition| partition.partition_error_code).collect()
+        }
+        Ok(Response::TxnOffsetCommit(body)) => {
+            body.topics.iter().flat_map(|topic| &topic.partitions).map(|one| one.error_code).collect()
+        }
+        Err(NetError::Unsupported(_)) => return Some(ErrorCode::UnsupportedVersion),
+        _ => return Some(ErrorCode::NetworkException),
+    };
+    let errors = codes.into_iter().filter_map(ErrorCode::try_from_code);
+    // OPERATION_NOT_ATTEMPTED only says that another partition has an error.
+    errors.min_by_key(|error| (*error == ErrorCode::OperationNotAttempted, error.is_retriable()))
+}
