@@ -79,9 +79,9 @@ for (const { version, features } of RELEASES)
       await sendTo(transaction, 'late', 'aborted')
       /** @type {Buffer[]} */ const caught = []
       catchProduce = (request) => caught.push(request)
-      await assert.rejects(transaction.send({ topic: 'late', messages: [{ value: 'late' }], timeout: 1000 }))
+      const sent = transaction.send({ topic: 'late', messages: [{ value: 'late' }], timeout: 1000 })
+      await assert.rejects(sent).finally(() => (catchProduce = null))
       await transaction.abort()
-      catchProduce = null
       const socket = connect(Number(broker.split(':')[1]), '127.0.0.1')
       socket.write(caught[0])
       await once(socket, 'data')
@@ -119,7 +119,7 @@ for (const { version, features } of RELEASES)
       /** The first release that serves a call; none if it needs a feature, too. @type {[string, () => Promise<unknown>][]} */
       const calls = [
         ['3.0', () => admin.describeCluster()],
-        ['3.0', () => admin.describeQuorum()],
+        ['3.3', () => admin.describeQuorum()],
         ['3.0', () => admin.describeTopics()],
         ['3.0', () => admin.describeLogDirs(1)],
         ['3.0', () => admin.fetchTopicOffsetsByTimestamp(topic, 0)],
@@ -129,7 +129,7 @@ for (const { version, features } of RELEASES)
         ['3.0', () => configsOf(ConfigResourceTypes.BROKER, '1')],
         ['3.0', () => admin.alterConfigs({ resources: [{ type: 2, name: topic, configEntries: [retention] }] })],
         ['3.0', () => admin.listPartitionReassignments()],
-        ['3.0', () => admin.electLeaders({ topics: [{ topic, partitions: [0] }] })],
+        ['3.1', () => admin.electLeaders({ topics: [{ topic, partitions: [0] }] })],
         ['3.0', () => admin.resetOffsets({ groupId: 'other', topic })],
         ['3.0', () => admin.listGroups()],
         ['3.0', () => admin.describeGroups(['readers', 'nobody'])],

@@ -48,7 +48,7 @@ impl Release {
             WriteTxnMarkers => [1; 4],
             DescribeLogDirs => [2, 4, 4, 4],
             AlterPartitionReassignments => [0, 0, 0, all],
-            DescribeQuorum => [0, 1, 2, all],
+            DescribeQuorum => [-1, 1, 2, all],
             DescribeCluster => [0, 0, 1, all],
             UnregisterBroker => [-1, 0, 0, 0],
             ListTransactions => [0, 0, 1, all],
@@ -77,9 +77,11 @@ pub struct Link {
     pub change: Option<Change>,
     /// The time and the host of each connection.
     pub connects: Vec<(Instant, String)>,
+    /// The host of the last request of each API.
+    pub hosts: BTreeMap<ApiKey, String>,
     pub requests: Vec<(Instant, RequestFrame)>,
     /// What the coordinator has confirmed since the last EndTxn or InitProducerId: partitions, and groups with -1.
-    added: BTreeSet<(String, i32)>,
+    pub added: BTreeSet<(String, i32)>,
 }
 
 impl Link {
@@ -227,6 +229,9 @@ impl<C: Client> Client for Linked<C> {
                 ClientOutput::Net(NetOutput::Send { conn, bytes }) => {
                     let request = decode_request(bytes.slice(4..)).unwrap();
                     link.check(&request);
+                    // Connections are numbered from 1.
+                    let host = link.connects[conn.0 as usize - 1].1.clone();
+                    link.hosts.insert(request.key, host);
                     if let Some((_, left)) =
                         link.loses.as_mut().filter(|(api, left)| *api == request.key && *left > 0)
                     {

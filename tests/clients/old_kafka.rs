@@ -20,6 +20,19 @@ fn producer() -> Producer {
     Producer::new(ProducerOptions { client, ..options_for("shop", LONG) }, 1)
 }
 
+fn worker() -> ShareConsumer {
+    ShareConsumer::new(ShareOptions {
+        client: client_options("worker"),
+        group_id: "workers".to_owned(),
+        member_id: "member".to_owned(),
+        records_max: 1,
+        strict_limit: false,
+        fetch_wait: ms(500),
+        create_topics: false,
+        extends_locks: true,
+    })
+}
+
 fn offsets(next: i64) -> ProducerCall {
     let offsets = vec![(TopicName::from(TOPIC), 0, next)];
     ProducerCall::SendOffsets { group: "readers".to_owned(), member: None, offsets }
@@ -199,7 +212,7 @@ fn an_admin_call_works_or_names_the_release_that_it_needs() {
     // Each call, the first of `RELEASES` that serves it, and what the error names.
     let calls = [
         (DescribeCluster, 0, ""),
-        (DescribeQuorum, 0, ""),
+        (DescribeQuorum, 1, "Kafka 3.3"),
         (DescribeLogDirs(1), 0, ""),
         (FetchTopicMetadata(None), 0, ""),
         (CreatePartitions { topics: vec![(topic(), 2, Vec::new())], validate_only: true }, 0, ""),
@@ -230,9 +243,13 @@ fn an_admin_call_works_or_names_the_release_that_it_needs() {
     ];
     for release in RELEASES {
         let mut rig = Rig::with_topic(1, 1);
-        let (admin, _) = rig.behind(Link::to(release), Admin::new(client_options("admin"), LONG));
+        let (admin, _) = rig.behind(Link::to(release), Admin::new(client_options("admin"), ms(2000)));
         for (call, first, needs) in &calls {
-            let error = rig.answer(&admin, call.clone(), ms(2000)).err();
+            let error = rig.answer(&admin, call.clone(), LONG).err();
+            assert!(
+                error.as_ref().is_none_or(|error| !error.retriable()),
+                "{release:?}, {call:?}: {error:?}"
+            );
             let lacks = error.as_ref().filter(|error| error.kind == FailureKind::Unsupported);
             let is_named = lacks.map(|error| error.message.contains(needs));
             assert_eq!(
@@ -266,17 +283,7 @@ fn a_member_of_a_newer_kind_of_group_names_what_it_needs() {
         let protocol = GroupProtocol::Consumer { member_id: "member".to_owned(), assignor: None };
         let options = ConsumerOptions { protocol, ..consumer_options("reader", Assignor::Range) };
         let (consumer, _) = rig.behind(link(), Consumer::new(options));
-        let options = ShareOptions {
-            client: client_options("worker"),
-            group_id: "workers".to_owned(),
-            member_id: "member".to_owned(),
-            records_max: 1,
-            strict_limit: false,
-            fetch_wait: ms(500),
-            create_topics: false,
-            extends_locks: false,
-        };
-        let (worker, _) = rig.behind(link(), ShareConsumer::new(options));
+        let (worker, _) = rig.behind(link(), worker());
         let world = &mut rig.bench.world;
         consumer.call(world, ConsumerCall::Subscribe { topics: topics.clone(), from_beginning: true });
         consumer.call(world, ConsumerCall::Start);
@@ -309,4 +316,52 @@ fn a_broker_that_refuses_the_newer_handshake_gets_the_oldest() {
     let (producer, link) = rig.behind(link, Producer::new(producer_options(), 1));
     rig.answer(&producer, send(vec![record("a", "a:1")]), ms(1000)).unwrap();
     assert!(link.borrow().requests.iter().any(|(_, one)| one.key == ApiKey::ApiVersions && one.version == 0));
+}
+
+#[test]
+fn a_renewal_is_refused_before_kafka_4_2_and_the_record_can_still_be_accepted() {
+    let mut rig = Rig::with_topic(1, 1);
+    let (worker, link) = rig.behind(Link::to(Release::V4_1), worker());
+    worker.call(&mut rig.bench.world, ShareCall::Subscribe(vec![TopicName::from(TOPIC)]));
+    worker.call(&mut rig.bench.world, ShareCall::Start);
+    let poll = || ShareCall::Poll { records_max: 1, wait: ms(8000) };
+    // A share group begins at the end of a topic.
+    rig.answer(&worker, poll(), LONG).unwrap();
+    let producer = rig.producer(producer_options());
+    rig.answer(&producer, send(vec![record("a", "a:1")]), LONG).unwrap();
+    let Ok(ShareReply::Batches(batches)) = rig.answer(&worker, poll(), LONG) else { panic!() };
+    let acknowledge = |outcome| ShareCall::Acknowledge { delivery: batches[0].first_delivery, outcome };
+    let error = rig.answer(&worker, acknowledge(tabmq::client::Outcome::Renew), ms(1000)).unwrap_err();
+    assert!(error.message.contains("Kafka 4.2"), "{error:?}");
+    assert!(link.borrow().times(ApiKey::ShareAcknowledge).is_empty());
+    rig.answer(&worker, acknowledge(tabmq::client::Outcome::Accept), ms(1000)).unwrap();
+}
+
+#[test]
+fn a_call_that_a_broker_does_not_pass_on_goes_to_the_broker_that_it_is_for() {
+    for seed in 1..=6 {
+        let mut rig = Rig::new(seed);
+        let mut refused = Vec::new();
+        let change = move |response: &mut Response| {
+            match response {
+                _ if refused.contains(&response.key()) => {}
+                Response::ElectLeaders(body) => body.error_code = ErrorCode::NotController.code(),
+                Response::IncrementalAlterConfigs(body) => {
+                    body.responses[0].error_code = ErrorCode::InvalidRequest.code();
+                }
+                _ => {}
+            }
+            refused.push(response.key());
+        };
+        let link = Link { change: Some(Box::new(change)), ..Link::default() };
+        let (admin, link) = rig.behind(link, Admin::new(client_options("admin"), LONG));
+        rig.answer(&admin, AdminCall::ListGroups, LONG).unwrap();
+        rig.answer(&admin, AdminCall::ElectLeaders { unclean: false, partitions: None }, LONG).unwrap();
+        assert_eq!(link.borrow().hosts[&ApiKey::ElectLeaders], format!("broker-{}", rig.controller().0));
+        let id = (1 + seed % 3).to_string();
+        let call =
+            AdminCall::AlterConfigs { resources: vec![(4, id.clone(), Vec::new())], validate_only: true };
+        rig.answer(&admin, call, LONG).unwrap();
+        assert_eq!(link.borrow().hosts[&ApiKey::IncrementalAlterConfigs], format!("broker-{id}"));
+    }
 }

@@ -133,10 +133,10 @@ fn a_throttled_client_waits_on_the_same_connection_even_beyond_its_request_timeo
         let (producer, of_producer) = rig.behind(link(), producer("writer"));
         let (reader, of_reader) = rig.behind(link(), consumer());
         start(&mut rig, &reader);
-        for _ in 0..4 {
+        rig.run_for(ms(3000 + 2 * throttle as u64));
+        for _ in 0..3 {
             rig.answer(&producer, send(vec![record("a", "a:1")]), ms(46_000)).unwrap();
         }
-        rig.run_for(ms(3000));
         for (link, api) in [(of_producer, ApiKey::Produce), (of_reader, ApiKey::Fetch)] {
             let times = link.borrow().times(api);
             let waits = times.windows(2).all(|pair| pair[1].since(pair[0]) >= ms(throttle as u64));

@@ -169,7 +169,8 @@ pub(super) fn conclude(
                     }
                 }
             }
-            Response::ShareGroupHeartbeat(body) if body.error_code != ErrorCode::UnknownMemberId.code() => {
+            Response::ShareGroupHeartbeat(body) if body.error_code == ErrorCode::UnknownMemberId.code() => {}
+            Response::ShareGroupHeartbeat(body) => {
                 check(body.error_code, body.error_message.as_ref(), None)?;
             }
             Response::ConsumerGroupHeartbeat(body) => {

@@ -40,7 +40,8 @@ impl Backoff {
     /// Notes a failure, and returns the end of its pause. The first failure has none, and failures during a pause do not
     /// count. Clients with different values of `salt` get pauses that differ by up to 20 % each way.
     pub fn failed(&mut self, now: Instant, pace: Pace, salt: u64) -> Instant {
-        if now < self.until {
+        // All connections to a broker may fail in the same instant.
+        if now < self.until || (now == self.until && self.waited == Some(Duration::ZERO)) {
             return self.until;
         }
         let waited = self.waited.filter(|_| now.since(self.until) < pace.gap);

@@ -154,12 +154,8 @@ pub fn lack(api: ApiKey) -> String {
         AddRaftVoter | RemoveRaftVoter => {
             "changing voters needs Kafka 3.9 or later, with the feature kraft.version 1"
         }
-        UnregisterBroker => "unregistering a broker needs Kafka 3.3 or later, in KRaft mode",
-        DescribeQuorum => "only a cluster in KRaft mode has a quorum",
-        // Kafka 3.0 offers these in KRaft mode, but does not serve all of them.
-        ElectLeaders | AlterPartitionReassignments | ListPartitionReassignments => {
-            "it needs Kafka 3.0 or later, and in KRaft mode Kafka 3.1"
-        }
+        UnregisterBroker | DescribeQuorum => "it needs Kafka 3.3 or later, in KRaft mode",
+        ElectLeaders => "in KRaft mode it needs Kafka 3.1 or later",
         _ => "it needs Kafka 3.0 or later",
     };
     format!("The broker does not serve {api:?} as needed: {needs}.")
