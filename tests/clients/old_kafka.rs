@@ -340,12 +340,15 @@ fn a_renewal_is_refused_before_kafka_4_2_and_the_record_can_still_be_accepted() 
 #[test]
 fn a_call_that_a_broker_does_not_pass_on_goes_to_the_broker_that_it_is_for() {
     for seed in 1..=6 {
-        let mut rig = Rig::new(seed);
+        let mut rig = Rig::with_topic(seed, 1);
         let mut refused = Vec::new();
         let change = move |response: &mut Response| {
             match response {
                 _ if refused.contains(&response.key()) => {}
-                Response::ElectLeaders(body) => body.error_code = ErrorCode::NotController.code(),
+                Response::ElectLeaders(body) => {
+                    body.replica_election_results[0].partition_result[0].error_code =
+                        ErrorCode::NotController.code();
+                }
                 Response::IncrementalAlterConfigs(body) => {
                     body.responses[0].error_code = ErrorCode::InvalidRequest.code();
                 }
@@ -356,7 +359,8 @@ fn a_call_that_a_broker_does_not_pass_on_goes_to_the_broker_that_it_is_for() {
         let link = Link { change: Some(Box::new(change)), ..Link::default() };
         let (admin, link) = rig.behind(link, Admin::new(client_options("admin"), LONG));
         rig.answer(&admin, AdminCall::ListGroups, LONG).unwrap();
-        rig.answer(&admin, AdminCall::ElectLeaders { unclean: false, partitions: None }, LONG).unwrap();
+        let partitions = Some(vec![(TOPIC.to_owned(), vec![0])]);
+        rig.answer(&admin, AdminCall::ElectLeaders { unclean: false, partitions }, LONG).unwrap();
         assert_eq!(link.borrow().hosts[&ApiKey::ElectLeaders], format!("broker-{}", rig.controller().0));
         let id = (1 + seed % 3).to_string();
         let call =

@@ -85,6 +85,12 @@ pub(super) fn conclude(
             }
             Response::ElectLeaders(body) => {
                 check(body.error_code, None, None)?;
+                // With ZooKeeper, a broker that is not the controller says so for each partition.
+                let mut results =
+                    body.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
+                if results.any(|result| result.error_code == ErrorCode::NotController.code()) {
+                    return Err(ClientError::protocol(ErrorCode::NotController, None));
+                }
                 return Ok(AdminReply::Elections(
                     body.replica_election_results.iter().map(elected).collect(),
                 ));
