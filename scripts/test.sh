@@ -61,7 +61,7 @@ step_owners() { TEN_OWNERS=1 node --test --test-reporter=spec --test-name-patter
 step_releases() { node --test --test-reporter=spec tests/releases/builds.test.mjs; }
 # Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
 step_suites() {
-  APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/beside-kafka/suites.test.mjs tests/browser/pipe-ui.test.mjs
+  APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/beside-kafka/{suites,releases}.test.mjs tests/browser/pipe-ui.test.mjs
 }
 
 run() {

@@ -332,7 +332,7 @@ export interface Cluster extends AsyncDisposable {
    *
    * Each transaction is committed or aborted again, partition by partition; one that is open in the files is aborted.
    * This has costs, which `committedOnly` avoids:
-   * - It takes as long as new transactions would, and needs Kafka 4.0 or later.
+   * - It takes as long as new transactions would.
    * - The marker that ends a transaction gets the time of the import. A search by time may find too early an offset.
    * - If a broker fails, a marker may be written twice. A marker without records is left out. Both move later offsets.
    * - Transactional ids that begin with `tabmq-import:` are listed until they expire.
@@ -521,15 +521,15 @@ export interface RemoteKafka
  * connects over TCP; a page needs `npx tabmq pipe`: see CONNECT.md. Clusters that want a user name and a password
  * (SASL) are not supported.
  *
- * Resolves when a broker has answered. Rejects with KafkaJSConnectionError if none does within 10 s; `message` says
- * why.
+ * Resolves when a broker has answered. Rejects with KafkaJSConnectionError if none begins to within 10 s, or within
+ * `requestTimeout` if that is set higher; `message` says why. Kafka must have version 3.0 or newer.
  */
 export function connectKafka(options: ConnectOptions): Promise<RemoteKafka>
 
 export interface MirrorOptions {
   /** A cluster of tabmq, or what `connectKafka` returns. */
   from: Cluster | Kafka
-  /** As `from`. A real Kafka must have version 4.0 or newer. */
+  /** As `from`. A real Kafka must have version 3.0 or newer. */
   to: Cluster | Kafka
   topics: string[]
   /** True: goes on with new records until the signal is aborted. Default false: copies what the topics have now. */

@@ -188,14 +188,11 @@ impl Commits {
         if is_over {
             self.fail_calls(&ClientError::protocol(ErrorCode::RebalanceInProgress, None), out);
         }
-        if self.commit.is_some() {
-            return;
-        }
         while let Some((call, ..)) = self.calls.pop_front_if(|(.., deadline)| *deadline <= turn.now) {
             let error = ClientError::new(FailureKind::Timeout, "The offsets were not committed in time.");
             out.reply(call, Err(error));
         }
-        if !turn.coordinator.is_known() {
+        if self.commit.is_some() || !turn.coordinator.is_known() {
             return;
         }
         if let Some((call, offsets, _)) = self.calls.front().cloned() {

@@ -246,7 +246,7 @@ impl Consumer {
             }
             ConsumerCall::Depart => self.depart(now),
             ConsumerCall::Close => {
-                self.closing = Some(Closing::new(now, id, self.request_timeout));
+                self.closing = Some(Closing::new(now, id, self.request_timeout, &self.net));
                 return self.deliveries.end_poll(&mut self.out);
             }
         }
@@ -368,7 +368,7 @@ impl Consumer {
             Event::Heartbeat => ConsumerEvent::Heartbeat,
             Event::Refused(error) => {
                 self.started = false;
-                let error = ClientError::protocol(error, None);
+                let error = ClientError::refusal(error, ApiKey::ConsumerGroupHeartbeat);
                 self.commits.fail_calls(&error, &mut self.out);
                 ConsumerEvent::Crashed(error)
             }

@@ -6,8 +6,7 @@
 //! compacted batch that no leader accepts is sent as a new batch of the same records. After a failure the copier first
 //! waits for all responses, then sends the unacknowledged batches again.
 //!
-//! A copier with a transactional id writes in a transaction, from its first append until `End`. The partition's leader adds
-//! the partition to it (`transaction.version` 2, Kafka 4.0 or later).
+//! A copier with a transactional id writes in a transaction, from its first append until `End`.
 
 mod identity;
 
@@ -31,16 +30,15 @@ use crate::sorted::SortedMap;
 use crate::time::{Duration, Instant, earliest};
 use crate::types::{BrokerId, LeaderEpoch, Offset, TopicName};
 
-use super::net::{Lane, Net, RETRY, Tag};
+use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
 use super::{
     CallId, Client, ClientError, ClientInput, ClientOptions, ClientOutput, FailureKind, NetError, Outbox,
     not_before, wire_topic,
 };
 use identity::Identity;
 
-/// Up to these versions requests name topics; later versions use topic ids.
+/// Up to this version Fetch names topics; later versions use topic ids.
 const FETCH_VERSION_MAX: i16 = 12;
-const PRODUCE_VERSION_MAX: i16 = 12;
 /// The size of one fetch, in bytes.
 const FETCH_BYTES: i32 = 1024 * 1024;
 /// How long a fetch may wait for the first byte: the leader may have to read it from storage.
@@ -137,7 +135,7 @@ struct Task {
     work: Work,
     deadline: Instant,
     retry_at: Instant,
-    failures: u32,
+    backoff: Backoff,
     last_error: Option<ClientError>,
 }
 
@@ -259,7 +257,8 @@ impl Copier {
         };
         self.net.want_topic(now, &topic);
         let deadline = now + allowed;
-        let task = Task { topic, partition, work, deadline, retry_at: now, failures: 0, last_error: None };
+        let backoff = Backoff::default();
+        let task = Task { topic, partition, work, deadline, retry_at: now, backoff, last_error: None };
         self.tasks.insert(id, task);
     }
 
@@ -287,6 +286,9 @@ impl Copier {
 
     /// Sends the task's next requests. Gives the result when the task is finished.
     fn proceed(&mut self, now: Instant, task: &mut Task) -> Option<CopierReply> {
+        if matches!(&task.work, Work::Append(append) if !append.batches.is_empty()) {
+            self.identity.writes_to(&task.topic, task.partition);
+        }
         match &task.work {
             Work::Read { .. } => {}
             Work::Append(append) if append.sent.is_empty() && append.taken == append.batches.len() => {
@@ -411,7 +413,8 @@ impl Copier {
                 .with_topic_data(vec![topic]);
             // The broker answers within its own timeout; this longer one is for a broker that does not answer at all.
             let timeout = self.request_timeout + Duration::from_millis(500);
-            let tag = self.net.send(now, leader, Lane::Produce, body.into(), PRODUCE_VERSION_MAX, timeout);
+            let version_max = self.identity.produce_version();
+            let tag = self.net.send(now, leader, Lane::Produce, body.into(), version_max, timeout);
             sent.tag = Some(tag);
         }
     }
@@ -436,12 +439,11 @@ impl Copier {
             Ok(Progress::None) => task.retry_at = task.retry_at.max(now + MOMENT),
             Ok(Progress::Some) => {
                 task.deadline = now + self.patience;
-                task.failures = 0;
+                task.backoff = Backoff::default();
             }
             Ok(Progress::Done(reply)) => return self.out.reply(id, Ok(reply)),
             Err(error) if error.retriable() => {
-                task.failures += 1;
-                task.retry_at = now + RETRY * task.failures.min(4);
+                task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
                 task.last_error = Some(error);
                 self.net.refresh(now);
             }

@@ -185,7 +185,7 @@ impl ShareConsumer {
                 self.in_group(now, |membership, turn| membership.leave(turn));
             }
             ShareCall::Close => {
-                self.closing = Some(Closing::new(now, id, self.request_timeout));
+                self.closing = Some(Closing::new(now, id, self.request_timeout, &self.net));
                 return self.end_poll();
             }
         }
@@ -228,7 +228,7 @@ impl ShareConsumer {
                 Event::Heartbeat => ConsumerEvent::Heartbeat,
                 Event::Refused(error) => {
                     self.started = false;
-                    ConsumerEvent::Crashed(ClientError::protocol(error, None))
+                    ConsumerEvent::Crashed(ClientError::refusal(error, ApiKey::ShareGroupHeartbeat))
                 }
                 // Only members of the classic protocol divide partitions.
                 Event::Assign { .. } => continue,
