@@ -1,10 +1,13 @@
-//! A map and a set, each stored as a sorted vector. Their methods work like those of `BTreeMap` and `BTreeSet`.
+//! A map and a set, each stored in sorted vectors. Their methods work like those of `BTreeMap` and `BTreeSet`.
 //!
-//! They keep the wasm small: each type of `BTreeMap` adds several kB to it, each of these some hundred bytes. In all
-//! that saved a sixth of its size. Look-ups are as fast. But an insertion or removal moves all later entries, so use
-//! these types for small collections, or if keys are added in ascending order. Use `BTreeMap` for many thousands of
-//! entries or for large ones: the producer's calls, a broker's partitions, the keys of a compaction, the storage in
-//! memory.
+//! They keep the wasm small: each type of `BTreeMap` adds several kB to it, each of these a fraction of that. Look-ups
+//! are as fast. A collection is one vector until it has more than `RUN_MAX` entries; then it is a series of such runs, so
+//! that an insertion or removal moves the entries of one run only. Use `BTreeMap` for large values: the producer's
+//! calls, a broker's partitions.
+
+mod entries;
+#[cfg(test)]
+mod tests;
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -13,17 +16,30 @@ use std::ops::RangeFrom;
 
 use serde::{Serialize, Serializer};
 
+pub use entries::Entries;
+
+/// The most entries in one vector. Tests split small collections, too.
+const RUN_MAX: usize = if cfg!(test) { 4 } else { 256 };
+/// A list of up to this many items is sorted by insertion.
+const SHORT_MAX: usize = 32;
+
 /// A map, ordered by key.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct SortedMap<K, V> {
-    entries: Vec<(K, V)>,
+    /// The runs before the last one. None of them is empty.
+    runs: Vec<Vec<(K, V)>>,
+    last: Vec<(K, V)>,
+    len: usize,
 }
+
+/// The place of a key: its run, and its index there, or as an error the index at which to insert it.
+type Found = (usize, Result<usize, usize>);
 
 /// The entry of a key in a map, which may be vacant.
 pub struct Entry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
-    found: Result<usize, usize>,
+    found: Found,
 }
 
 /// An ordered set.
@@ -33,12 +49,15 @@ pub struct SortedSet<T> {
 }
 
 /// The entries of a map.
-pub type Iter<'a, K, V> = std::iter::Map<std::slice::Iter<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
+pub type Iter<'a, K, V> = std::iter::Map<Borrowed<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
 /// The entries of a map, with mutable values.
-pub type IterMut<'a, K, V> =
-    std::iter::Map<std::slice::IterMut<'a, (K, V)>, fn(&'a mut (K, V)) -> (&'a K, &'a mut V)>;
+pub type IterMut<'a, K, V> = std::iter::Map<Mutable<'a, (K, V)>, fn(&'a mut (K, V)) -> (&'a K, &'a mut V)>;
 /// The items of a set.
-pub type SetIter<'a, T> = std::iter::Map<std::slice::Iter<'a, (T, ())>, fn(&'a (T, ())) -> &'a T>;
+pub type SetIter<'a, T> = std::iter::Map<Borrowed<'a, (T, ())>, fn(&'a (T, ())) -> &'a T>;
+
+type Borrowed<'a, E> = Entries<std::slice::Iter<'a, Vec<E>>, std::slice::Iter<'a, E>>;
+type Mutable<'a, E> = Entries<std::slice::IterMut<'a, Vec<E>>, std::slice::IterMut<'a, E>>;
+type Owned<E> = Entries<std::vec::IntoIter<Vec<E>>, std::vec::IntoIter<E>>;
 
 fn entry<K, V>((key, value): &(K, V)) -> (&K, &V) {
     (key, value)
@@ -72,9 +91,12 @@ fn search(length: usize, compare: &dyn Fn(usize) -> Ordering) -> Result<usize, u
     Err(from)
 }
 
-/// Sorts a list of at most some hundred items, by insertion. Like the types above, it saves some kB of wasm for each type of
-/// item.
+/// A stable sort. Like the types above, it saves some kB of wasm for each type of item.
 pub fn sort_short<T>(items: &mut [T], before: impl Fn(&T, &T) -> bool) {
+    if items.len() > SHORT_MAX {
+        let swaps = sorting_swaps(items.len(), &|a, b| before(&items[a], &items[b]));
+        return swaps.into_iter().enumerate().for_each(|(at, other)| items.swap(at, other));
+    }
     for end in 1..items.len() {
         let mut at = end;
         while at > 0 && before(&items[at], &items[at - 1]) {
@@ -84,75 +106,155 @@ pub fn sort_short<T>(items: &mut [T], before: impl Fn(&T, &T) -> bool) {
     }
 }
 
+/// A merge sort that the wasm has only once. Returns for each index in turn the one to swap it with.
+fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..length).collect();
+    let mut width = 1;
+    while width < length {
+        let mut merged = Vec::with_capacity(length);
+        for both in order.chunks(2 * width) {
+            let (left, mut right) = both.split_at(width.min(both.len()));
+            for item in left {
+                let (earlier, later) =
+                    right.split_at(right.iter().take_while(|other| before(**other, *item)).count());
+                merged.extend_from_slice(earlier);
+                merged.push(*item);
+                right = later;
+            }
+            merged.extend_from_slice(right);
+        }
+        order = merged;
+        width *= 2;
+    }
+    // Earlier swaps have moved some items: `places` has the index of each item, `items` the item at each index.
+    let (mut places, mut items): (Vec<usize>, Vec<usize>) = ((0..length).collect(), (0..length).collect());
+    for (at, wanted) in order.iter_mut().enumerate() {
+        *wanted = places[*wanted];
+        places[items[at]] = *wanted;
+        items[*wanted] = items[at];
+    }
+    order
+}
+
 impl<K, V> SortedMap<K, V> {
     /// An empty map.
     pub const fn new() -> Self {
-        Self { entries: Vec::new() }
+        Self { runs: Vec::new(), last: Vec::new(), len: 0 }
     }
 
     /// Number of entries.
     pub fn len(&self) -> usize {
-        self.entries.len()
+        self.len
     }
 
     /// True if there are no entries.
     pub fn is_empty(&self) -> bool {
-        self.entries.is_empty()
+        self.len == 0
     }
 
     /// Removes all entries.
     pub fn clear(&mut self) {
-        self.entries.clear();
+        *self = Self::new();
     }
 
     /// The entries, in order.
     pub fn iter(&self) -> Iter<'_, K, V> {
-        self.entries.iter().map(entry)
+        self.entries().map(entry)
     }
 
     /// The entries, in order, with mutable values.
     pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
-        self.entries.iter_mut().map(entry_mut)
+        self.entries_mut().map(entry_mut)
     }
 
     /// The keys, in order.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + ExactSizeIterator + Clone {
-        self.entries.iter().map(|(key, _)| key)
+        self.entries().map(|(key, _)| key)
     }
 
     /// The values, in the order of their keys.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + ExactSizeIterator + Clone {
-        self.entries.iter().map(|(_, value)| value)
+        self.entries().map(|(_, value)| value)
     }
 
     /// The mutable values, in the order of their keys.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> + ExactSizeIterator {
-        self.entries.iter_mut().map(|(_, value)| value)
+        self.entries_mut().map(|(_, value)| value)
     }
 
     /// Consumes the map and returns its keys.
     pub fn into_keys(self) -> impl DoubleEndedIterator<Item = K> + ExactSizeIterator {
-        self.entries.into_iter().map(|(key, _)| key)
+        self.into_iter().map(|(key, _)| key)
     }
 
     /// Consumes the map and returns its values.
     pub fn into_values(self) -> impl DoubleEndedIterator<Item = V> + ExactSizeIterator {
-        self.entries.into_iter().map(|(_, value)| value)
+        self.into_iter().map(|(_, value)| value)
     }
 
     /// Removes the entries for which `keep` is false.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
-        self.entries.retain_mut(|(key, value)| keep(key, value));
+        self.len = 0;
+        for run in 0..=self.runs.len() {
+            let run = self.run_mut(run);
+            run.retain_mut(|(key, value)| keep(key, value));
+            self.len += run.len();
+        }
+        self.runs.retain(|run| !run.is_empty());
+    }
+
+    fn entries(&self) -> Borrowed<'_, (K, V)> {
+        Entries::new([].iter(), self.runs.iter(), self.last.iter(), self.len)
+    }
+
+    fn entries_mut(&mut self) -> Mutable<'_, (K, V)> {
+        Entries::new([].iter_mut(), self.runs.iter_mut(), self.last.iter_mut(), self.len)
+    }
+
+    fn run(&self, run: usize) -> &[(K, V)] {
+        self.runs.get(run).unwrap_or(&self.last)
+    }
+
+    fn run_mut(&mut self, run: usize) -> &mut Vec<(K, V)> {
+        self.runs.get_mut(run).unwrap_or(&mut self.last)
+    }
+
+    fn insert_at(&mut self, mut run: usize, mut at: usize, entry: (K, V)) -> &mut V {
+        let entries = self.run_mut(run);
+        if entries.len() == RUN_MAX {
+            let later = entries.split_off(RUN_MAX / 2);
+            let earlier = std::mem::replace(entries, later);
+            self.runs.insert(run, earlier);
+            if at > RUN_MAX / 2 {
+                (run, at) = (run + 1, at - RUN_MAX / 2);
+            }
+        }
+        self.len += 1;
+        let entries = self.run_mut(run);
+        entries.insert(at, entry);
+        &mut entries[at].1
+    }
+
+    fn remove_at(&mut self, run: usize, at: usize) -> (K, V) {
+        let entry = self.run_mut(run).remove(at);
+        self.len -= 1;
+        if self.runs.get(run).is_some_and(Vec::is_empty) {
+            self.runs.remove(run);
+        }
+        entry
     }
 }
 
 impl<K: Ord, V> SortedMap<K, V> {
-    /// The index of the key, or as an error the index at which to insert it.
-    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Found
     where
         K: Borrow<Q>,
     {
-        search(self.entries.len(), &|at| self.entries[at].0.borrow().cmp(key))
+        let compare = |entries: &[(K, V)], at: usize| entries[at].0.borrow().cmp(key);
+        let (Ok(run) | Err(run)) =
+            search(self.runs.len(), &|run| compare(&self.runs[run], self.runs[run].len() - 1));
+        let entries = self.run(run);
+        (run, search(entries.len(), &|at| compare(entries, at)))
     }
 
     /// The value of a key.
@@ -160,7 +262,8 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.find(key).ok().map(|at| &self.entries[at].1)
+        let (run, at) = self.find(key);
+        Some(&self.run(run)[at.ok()?].1)
     }
 
     /// The mutable value of a key.
@@ -168,7 +271,8 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.find(key).ok().map(|at| &mut self.entries[at].1)
+        let (run, at) = self.find(key);
+        Some(&mut self.run_mut(run)[at.ok()?].1)
     }
 
     /// True if the map has the key.
@@ -176,15 +280,15 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.find(key).is_ok()
+        self.find(key).1.is_ok()
     }
 
     /// Sets the value of a key. Returns the old one.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.find(&key) {
-            Ok(at) => Some(std::mem::replace(&mut self.entries[at].1, value)),
-            Err(at) => {
-                self.entries.insert(at, (key, value));
+            (run, Ok(at)) => Some(std::mem::replace(&mut self.run_mut(run)[at].1, value)),
+            (run, Err(at)) => {
+                self.insert_at(run, at, (key, value));
                 None
             }
         }
@@ -195,7 +299,8 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.find(key).ok().map(|at| self.entries.remove(at).1)
+        let (run, at) = self.find(key);
+        Some(self.remove_at(run, at.ok()?).1)
     }
 
     /// The entry of a key, for reading or inserting its value.
@@ -206,8 +311,11 @@ impl<K: Ord, V> SortedMap<K, V> {
 
     /// The entries from a key on, in order.
     pub fn range(&self, keys: RangeFrom<K>) -> Iter<'_, K, V> {
-        let from = self.find(&keys.start).unwrap_or_else(|at| at);
-        self.entries[from..].iter().map(entry)
+        let (run, Ok(from) | Err(from)) = self.find(&keys.start);
+        let first = &self.run(run)[from..];
+        let (runs, last) = self.runs.get(run + 1..).map_or((&[][..], &[][..]), |runs| (runs, &self.last[..]));
+        let len = first.len() + runs.iter().map(Vec::len).sum::<usize>() + last.len();
+        Entries::new(first.iter(), runs.iter(), last.iter(), len).map(entry)
     }
 }
 
@@ -219,11 +327,10 @@ impl<'a, K, V> Entry<'a, K, V> {
 
     /// The value. Inserts the result of `value` if there is none.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
-        let at = self.found.unwrap_or_else(|at| {
-            self.map.entries.insert(at, (self.key, value()));
-            at
-        });
-        &mut self.map.entries[at].1
+        match self.found {
+            (run, Ok(at)) => &mut self.map.run_mut(run)[at].1,
+            (run, Err(at)) => self.map.insert_at(run, at, (self.key, value())),
+        }
     }
 
     /// The value. Inserts the default if there is none.
@@ -258,17 +365,17 @@ impl<T> SortedSet<T> {
 
     /// The items, in order.
     pub fn iter(&self) -> SetIter<'_, T> {
-        self.items.entries.iter().map(item)
+        self.items.entries().map(item)
     }
 
     /// The smallest item.
     pub fn first(&self) -> Option<&T> {
-        self.items.entries.first().map(item)
+        self.items.run(0).first().map(item)
     }
 
     /// Removes and returns the smallest item.
     pub fn pop_first(&mut self) -> Option<T> {
-        (!self.is_empty()).then(|| into_item(self.items.entries.remove(0)))
+        (!self.is_empty()).then(|| into_item(self.items.remove_at(0, 0)))
     }
 
     /// Removes the items for which `keep` is false.
@@ -299,6 +406,14 @@ impl<T: Ord> SortedSet<T> {
         self.items.remove(item).is_some()
     }
 }
+
+impl<K: PartialEq, V: PartialEq> PartialEq for SortedMap<K, V> {
+    fn eq(&self, other: &Self) -> bool {
+        self.len == other.len && self.entries().zip(other.entries()).all(|(own, other)| own == other)
+    }
+}
+
+impl<K: Eq, V: Eq> Eq for SortedMap<K, V> {}
 
 impl<K, V> Default for SortedMap<K, V> {
     fn default() -> Self {
@@ -368,10 +483,10 @@ impl<T: Ord, const N: usize> From<[T; N]> for SortedSet<T> {
 
 impl<K, V> IntoIterator for SortedMap<K, V> {
     type Item = (K, V);
-    type IntoIter = std::vec::IntoIter<(K, V)>;
+    type IntoIter = Owned<(K, V)>;
 
     fn into_iter(self) -> Self::IntoIter {
-        self.entries.into_iter()
+        Entries::new(Vec::new().into_iter(), self.runs.into_iter(), self.last.into_iter(), self.len)
     }
 }
 
@@ -395,10 +510,10 @@ impl<'a, K, V> IntoIterator for &'a mut SortedMap<K, V> {
 
 impl<T> IntoIterator for SortedSet<T> {
     type Item = T;
-    type IntoIter = std::iter::Map<std::vec::IntoIter<(T, ())>, fn((T, ())) -> T>;
+    type IntoIter = std::iter::Map<Owned<(T, ())>, fn((T, ())) -> T>;
 
     fn into_iter(self) -> Self::IntoIter {
-        self.items.entries.into_iter().map(into_item)
+        self.items.into_iter().map(into_item)
     }
 }
 
@@ -414,109 +529,5 @@ impl<'a, T> IntoIterator for &'a SortedSet<T> {
 impl<K: Serialize, V: Serialize> Serialize for SortedMap<K, V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_map(self)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::{BTreeMap, BTreeSet};
-
-    use proptest::prelude::*;
-
-    use super::*;
-
-    #[derive(Debug, Clone)]
-    enum Step {
-        Insert(u8, u16),
-        Remove(u8),
-        Add(u8, u16),
-        OrInsert(u8, u16),
-        Change(u8, u16),
-        Keep(u8),
-        Extend(Vec<(u8, u16)>),
-        Clear,
-    }
-
-    fn step() -> impl Strategy<Value = Step> {
-        let key = || any::<u8>().prop_map(|key| key % 24);
-        prop_oneof![
-            6 => (key(), any::<u16>()).prop_map(|(key, value)| Step::Insert(key, value)),
-            4 => key().prop_map(Step::Remove),
-            2 => (key(), any::<u16>()).prop_map(|(key, value)| Step::Add(key, value)),
-            2 => (key(), any::<u16>()).prop_map(|(key, value)| Step::OrInsert(key, value)),
-            2 => (key(), any::<u16>()).prop_map(|(key, value)| Step::Change(key, value)),
-            1 => key().prop_map(Step::Keep),
-            1 => prop::collection::vec((key(), any::<u16>()), 0..8).prop_map(Step::Extend),
-            1 => Just(Step::Clear),
-        ]
-    }
-
-    proptest! {
-        #[test]
-        fn a_map_equals_a_btree_map(steps in prop::collection::vec(step(), 0..60)) {
-            let mut ours = SortedMap::new();
-            let mut std = BTreeMap::new();
-            for step in steps {
-                match step {
-                    Step::Insert(key, value) => prop_assert_eq!(ours.insert(key, value), std.insert(key, value)),
-                    Step::Remove(key) => prop_assert_eq!(ours.remove(&key), std.remove(&key)),
-                    Step::Add(key, value) => {
-                        let sum = |there: &mut u16| *there = there.wrapping_add(value);
-                        sum(ours.entry(key).or_default());
-                        sum(std.entry(key).or_default());
-                    }
-                    Step::OrInsert(key, value) => {
-                        prop_assert_eq!(ours.entry(key).or_insert(value), std.entry(key).or_insert(value));
-                    }
-                    Step::Change(key, value) => {
-                        prop_assert_eq!(ours.get_mut(&key).map(|there| *there = value), std.get_mut(&key).map(|there| *there = value));
-                        ours.values_mut().for_each(|there| *there ^= 1);
-                        std.values_mut().for_each(|there| *there ^= 1);
-                    }
-                    Step::Keep(divisor) => {
-                        ours.retain(|key, value| key % (divisor + 1) != 0 || *value % 2 == 0);
-                        std.retain(|key, value| key % (divisor + 1) != 0 || *value % 2 == 0);
-                    }
-                    Step::Extend(entries) => {
-                        ours.extend(entries.clone());
-                        std.extend(entries);
-                    }
-                    Step::Clear => {
-                        ours.clear();
-                        std.clear();
-                    }
-                }
-                prop_assert!(ours.iter().eq(&std), "{:?} is not {:?}", ours, std);
-                prop_assert!(ours.iter().rev().eq(std.iter().rev()));
-                prop_assert!(ours.keys().eq(std.keys()) && ours.values().eq(std.values()));
-                prop_assert_eq!((ours.len(), ours.is_empty()), (std.len(), std.is_empty()));
-                for key in 0..=24 {
-                    prop_assert_eq!((ours.get(&key), ours.contains_key(&key)), (std.get(&key), std.contains_key(&key)));
-                    prop_assert!(ours.range(key..).eq(std.range(key..)));
-                }
-                prop_assert_eq!(format!("{ours:?}"), format!("{std:?}"));
-            }
-            prop_assert!(ours.clone().into_keys().eq(std.clone().into_keys()));
-            prop_assert!(ours.clone().into_values().eq(std.clone().into_values()));
-            prop_assert!(ours.into_iter().eq(std));
-        }
-
-        #[test]
-        fn a_set_equals_a_btree_set(steps in prop::collection::vec((any::<u8>(), 0..4), 0..60)) {
-            let mut ours = SortedSet::new();
-            let mut std = BTreeSet::new();
-            for (item, step) in steps {
-                let item = item % 24;
-                match step {
-                    0 | 1 => prop_assert_eq!(ours.insert(item), std.insert(item)),
-                    2 => prop_assert_eq!(ours.remove(&item), std.remove(&item)),
-                    _ => prop_assert_eq!(ours.pop_first(), std.pop_first()),
-                }
-                prop_assert!(ours.iter().eq(&std), "{:?} is not {:?}", ours, std);
-                prop_assert_eq!((ours.first(), ours.len(), ours.contains(&item)), (std.first(), std.len(), std.contains(&item)));
-                prop_assert_eq!(format!("{ours:?}"), format!("{std:?}"));
-            }
-            prop_assert!(ours.into_iter().eq(std));
-        }
     }
 }
