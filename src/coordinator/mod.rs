@@ -5,10 +5,12 @@
 //! |---|---|
 //! | `runtime` | what all coordinators need: loading a partition, writing records and undoing failed writes, timers, loss of leadership |
 //! | `group` | consumer groups and committed offsets, on `__consumer_offsets` |
+//! | `pattern` | the regular expressions of subscriptions and of ListTransactions |
 //! | `transaction` | producers' transactions, on `__transaction_state` |
 //! | `share` | how far share groups are in each partition, on `__share_group_state` |
 
 pub mod group;
+mod pattern;
 pub mod runtime;
 pub mod share;
 pub mod transaction;
@@ -16,9 +18,9 @@ pub mod transaction;
 /// The longest id of a share group's member, in bytes: that of a UUID.
 pub const SHARE_MEMBER_ID_MAX: usize = 36;
 
-/// A regular expression that matches only whole texts, as those in requests do.
-fn whole_match(pattern: &str) -> Result<regex_lite::Regex, regex_lite::Error> {
-    regex_lite::Regex::new(&format!("^(?:{pattern})$"))
+/// True if `text` fits a string of the records' schemas, whose lengths are int16.
+fn fits_schema(text: &str) -> bool {
+    text.len() <= i16::MAX as usize
 }
 
 pub use group::{ClientInfo, GroupCoordinator, KnownTopic, schema};

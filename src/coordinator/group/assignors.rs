@@ -101,24 +101,30 @@ fn uniform(
     counts: &SortedMap<TopicId, usize>,
     targets: &mut SortedMap<String, Target>,
 ) {
-    let mut owners: SortedMap<LogId, &String> = SortedMap::new();
-    let mut loads: SortedMap<&String, usize> = members.keys().map(|id| (id, 0)).collect();
+    // Members count by their index.
+    let mut owners: SortedMap<LogId, usize> = SortedMap::new();
+    let mut loads = vec![0usize; members.len()];
     let exists = |place: &LogId| {
         let count = counts.get(&place.topic_id).copied().unwrap_or(0);
         usize::try_from(place.partition.0).is_ok_and(|index| index < count)
     };
-    for (id, member) in members {
+    for (id, member) in members.values().enumerate() {
         for place in
             member.before.iter().filter(|place| exists(place) && member.topics.contains(&place.topic_id))
         {
             if !owners.contains_key(place) {
                 owners.insert(*place, id);
-                *loads.entry(id).or_default() += 1;
+                loads[id] += 1;
             }
         }
     }
-    let subscribers = |topic: &TopicId| -> Vec<&String> {
-        members.iter().filter(|(_, member)| member.topics.contains(topic)).map(|(id, _)| id).collect()
+    let subscribers = |topic: &TopicId| -> Vec<usize> {
+        members
+            .values()
+            .enumerate()
+            .filter(|(_, member)| member.topics.contains(topic))
+            .map(|(id, _)| id)
+            .collect()
     };
     // First the topics with the fewest subscribers, because their partitions have the least choice.
     let mut topics: Vec<_> =
@@ -131,25 +137,23 @@ fn uniform(
         unbalanced = false;
         for (subscribers, topic, count) in &topics {
             for place in places(*topic, *count) {
-                let load = |id: &String| loads.get(id).copied().unwrap_or(0);
-                let Some(least) = subscribers.iter().copied().min_by_key(|id| load(id)) else { continue };
+                let Some(least) = subscribers.iter().copied().min_by_key(|id| loads[*id]) else { continue };
                 let owner = owners.get(&place).copied();
-                if owner.is_some_and(|owner| load(owner) <= load(least) + 1) {
+                if owner.is_some_and(|owner| loads[owner] <= loads[least] + 1) {
                     continue;
                 }
                 unbalanced = true;
                 owners.insert(place, least);
-                *loads.entry(least).or_default() += 1;
-                if let Some(load) = owner.and_then(|owner| loads.get_mut(owner)) {
-                    *load -= 1;
+                loads[least] += 1;
+                if let Some(owner) = owner {
+                    loads[owner] -= 1;
                 }
             }
         }
     }
+    let mut targets: Vec<&mut Target> = targets.values_mut().collect();
     for (place, owner) in owners {
-        if let Some(target) = targets.get_mut(owner) {
-            target.insert(place);
-        }
+        targets[owner].insert(place);
     }
 }
 

@@ -151,7 +151,7 @@ impl Shard {
             }),
         };
         let resubscribed = draft.subscribe(&id, told);
-        draft.update(turn, &before, resubscribed)?;
+        draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, Some(&owned), resubscribed);
         let response = JoinGroupResponse::default()
             .with_member_id(wire(&id))

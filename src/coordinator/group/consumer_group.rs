@@ -353,7 +353,10 @@ impl ConsumerGroup {
 
     /// The topics that any member subscribes to.
     pub fn topics(&self) -> SortedSet<TopicName> {
-        self.subscribers.values().flat_map(|member| self.topics_of(member)).collect()
+        let patterns: SortedSet<&str> =
+            self.subscribers.values().filter_map(|member| member.pattern.as_deref()).collect();
+        let matched = patterns.into_iter().filter_map(|pattern| Some(&self.patterns.get(pattern)?.topics));
+        self.subscribers.values().map(|member| &member.topics).chain(matched).flatten().cloned().collect()
     }
 
     /// The assignor that most members ask for. `None` if none asks for one.

@@ -68,7 +68,12 @@ pub(super) fn malformed(version: i16, request: &ConsumerGroupHeartbeatRequest) -
         return refused(ErrorCode::UnsupportedAssignor, message);
     }
     // The keys of the group's records have short strings.
-    let ids = [Some(&request.group_id.0), Some(&request.member_id), request.subscribed_topic_regex.as_ref()];
+    let ids = [
+        Some(&request.group_id.0),
+        Some(&request.member_id),
+        request.instance_id.as_ref(),
+        request.rack_id.as_ref(),
+    ];
     if !ids.into_iter().flatten().all(|text| fits_schema(text)) {
         return invalid("A text is longer than 32767 bytes.");
     }
@@ -145,7 +150,8 @@ impl Shard {
         told.client_host = client.host.clone();
         told.classic = None;
         let resubscribed = draft.subscribe(&id, told);
-        draft.update(turn, &before, resubscribed)?;
+        draft.resolve_pattern(turn, &id)?;
+        draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, owned.as_ref(), resubscribed);
 
         let config = turn.shared.config_of(&draft.name).consumer;

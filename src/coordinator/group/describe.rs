@@ -16,7 +16,7 @@ use crate::protocol::messages::{
     DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ListGroupsRequest, ListGroupsResponse,
 };
 use crate::protocol::{ErrorCode, StrBytes};
-use crate::sorted::SortedMap;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::types::{LogId, PartitionIndex};
 
 use super::assignors::ASSIGNORS;
@@ -65,8 +65,10 @@ impl GroupCoordinator {
             let error = ErrorCode::CoordinatorLoadInProgress.code();
             return turn.fx.reply(token, ListGroupsResponse::default().with_error_code(error));
         }
-        let wanted = |filter: &[StrBytes], value: &str| {
-            filter.is_empty() || filter.iter().any(|one| one.eq_ignore_ascii_case(value))
+        let [states, types] = [request.states_filter, request.types_filter]
+            .map(|filter| filter.iter().map(|one| one.to_ascii_lowercase()).collect::<SortedSet<String>>());
+        let wanted = |filter: &SortedSet<String>, value: &str| {
+            filter.is_empty() || filter.contains(&value.to_ascii_lowercase())
         };
         let mut groups = Vec::new();
         for partition in partitions {
@@ -82,7 +84,7 @@ impl GroupCoordinator {
                         }
                         (_, None) => continue,
                     };
-                    if wanted(&request.states_filter, state) && wanted(&request.types_filter, kind) {
+                    if wanted(&states, state) && wanted(&types, kind) {
                         let listed = ListedGroup::default()
                             .with_group_id(wire(name).into())
                             .with_protocol_type(wire(protocol_type))

@@ -8,7 +8,6 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Duration;
 use crate::types::{LogId, TopicId, TopicName};
 
-use super::super::whole_match;
 use super::assignors::{ASSIGNORS, Candidate, assign};
 use super::consumer_group::{
     AWAY, ConsumerGroup, Current, Epoch, GroupChange, GroupKind, MemberState, Pattern, Subscriber,
@@ -20,11 +19,22 @@ use super::{ShardTurn, Shared, Timer, Wait};
 /// The default of Kafka's `group.share.max.size`.
 const SHARE_GROUP_SIZE_MAX: usize = 200;
 
+/// How much of a pattern an error repeats.
+const SHOWN_BYTES_MAX: usize = 200;
+
 /// Why a request is refused.
 pub(super) type Refused = (ErrorCode, String);
 
 pub(super) fn refused<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, Refused> {
     Err((error, message.into()))
+}
+
+fn invalid_pattern(pattern: &str, reason: &str) -> Refused {
+    let shown = &pattern[..pattern.floor_char_boundary(SHOWN_BYTES_MAX)];
+    let more = if shown.len() < pattern.len() { "…" } else { "" };
+    let message =
+        format!("SubscribedTopicRegex `{shown}{more}` is not a valid regular expression: {reason}.");
+    (ErrorCode::InvalidRegularExpression, message)
 }
 
 /// A consumer group and the changes of this turn, which are already in it.
@@ -105,20 +115,20 @@ impl Draft {
         unused.into_iter().for_each(|pattern| self.change(GroupChange::Pattern(pattern, None)));
     }
 
-    /// Looks up the topics of the members' regular expressions.
-    fn resolve_patterns(&mut self, shared: &Shared, now: i64) -> Result<(), Refused> {
+    /// Looks up the topics of a member's regular expression. Those of other members wait for their own heartbeats.
+    pub(super) fn resolve_pattern(&mut self, turn: &mut ShardTurn<'_>, member: &str) -> Result<(), Refused> {
         self.forget_patterns();
-        for pattern in self.used_patterns() {
-            let Ok(expression) = whole_match(&pattern) else {
-                let message = format!("SubscribedTopicRegex `{pattern}` is not a valid regular expression.");
-                return refused(ErrorCode::InvalidRegularExpression, message);
-            };
-            let known = shared.topics.iter().flatten().map(|(name, _)| name);
-            let topics: SortedSet<TopicName> =
-                known.filter(|name| expression.is_match(name.as_str())).cloned().collect();
-            if self.group.patterns().get(&pattern).is_none_or(|before| before.topics != topics) {
-                self.change(GroupChange::Pattern(pattern, Some(Pattern { topics, resolved_at: now })));
+        let pattern = self.group.members().get(member).and_then(|member| member.pattern.clone());
+        let Some(pattern) = pattern.filter(|pattern| !pattern.is_empty()) else { return Ok(()) };
+        let before = self.group.patterns().get(&pattern).map(|before| &before.topics);
+        match turn.shared.matching_topics(&pattern) {
+            Ok(topics) if before != Some(topics) => {
+                let resolved = Pattern { topics: topics.clone(), resolved_at: turn.now.as_timestamp() };
+                self.change(GroupChange::Pattern(pattern, Some(resolved)));
             }
+            Err(reason) if before.is_none() => return Err(invalid_pattern(&pattern, reason)),
+            // A stored pattern keeps its topics if it has another syntax, or has become too costly.
+            _ => {}
         }
         Ok(())
     }
@@ -135,14 +145,9 @@ impl Draft {
 
     /// Raises the group epoch if the members, their topics or their assignor changed, and then computes the target
     /// assignment. It is computed at most once in each assignment interval (KIP-1263).
-    pub(super) fn update(
-        &mut self,
-        turn: &ShardTurn<'_>,
-        before: &ConsumerGroup,
-        resubscribed: bool,
-    ) -> Result<(), Refused> {
+    pub(super) fn update(&mut self, turn: &ShardTurn<'_>, before: &ConsumerGroup, resubscribed: bool) {
         let (shared, now) = (&*turn.shared, turn.now.as_timestamp());
-        self.resolve_patterns(shared, now)?;
+        self.forget_patterns();
         if resubscribed
             || before.assignor() != self.group.assignor()
             || self.topics_hash(shared) != self.group.epoch().topics_hash
@@ -154,7 +159,7 @@ impl Draft {
         if target.epoch >= epoch
             || (target.computed_at != 0 && interval > 0 && now < target.computed_at + interval)
         {
-            return Ok(());
+            return;
         }
         let mut candidates = SortedMap::new();
         let mut counts = SortedMap::new();
@@ -172,7 +177,6 @@ impl Draft {
             }
         }
         self.change(GroupChange::TargetEpoch(Some(TargetEpoch { epoch, computed_at: now })));
-        Ok(())
     }
 
     /// Moves a member toward its target assignment.

@@ -3,7 +3,13 @@
 use crate::protocol::{ErrorCode, GroupRequest};
 use crate::time::Duration;
 
+pub(super) use super::super::fits_schema;
 use super::Settings;
+
+/// The most protocols (assignors) of a member. Each is compared with those of all other members.
+const PROTOCOLS_MAX: usize = 100;
+/// The record of each offset repeats the group id. The most bytes of these copies in one commit.
+const GROUP_ID_COPIES_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The group that a request is for. `None` for requests that can name several.
 pub(super) fn group_of(request: &GroupRequest) -> Option<&str> {
@@ -65,7 +71,7 @@ pub(super) fn unservable(request: &GroupRequest, version: i16, settings: &Settin
             let texts = names.chain([&join.protocol_type]).chain(&join.group_instance_id);
             // A member id is the instance id and 37 more characters.
             let fit = texts.into_iter().all(|text| fits_schema(text) && text.len() < 30_000);
-            (!fit).then_some(ErrorCode::InvalidRequest)
+            (!fit || join.protocols.len() > PROTOCOLS_MAX).then_some(ErrorCode::InvalidRequest)
         }
         GroupRequest::SyncGroup(sync) if version >= 5 => {
             let named = sync.protocol_type.is_some() && sync.protocol_name.is_some();
@@ -73,15 +79,14 @@ pub(super) fn unservable(request: &GroupRequest, version: i16, settings: &Settin
         }
         GroupRequest::OffsetCommit(commit) => {
             let fit = commit.topics.iter().all(|topic| fits_schema(&topic.name));
-            (!fit).then_some(ErrorCode::InvalidTopicException)
+            let offsets: usize = commit.topics.iter().map(|topic| topic.partitions.len()).sum();
+            let is_large = offsets.saturating_mul(commit.group_id.len()) > GROUP_ID_COPIES_BYTES_MAX;
+            (!fit)
+                .then_some(ErrorCode::InvalidTopicException)
+                .or(is_large.then_some(ErrorCode::InvalidCommitOffsetSize))
         }
         _ => None,
     }
-}
-
-/// True if `text` fits a string of the records' schemas, whose lengths are int16.
-pub(super) fn fits_schema(text: &str) -> bool {
-    text.len() <= i16::MAX as usize
 }
 
 /// The error that a client gets when a write has failed. At these errors clients look for the coordinator again, or retry.

@@ -1,6 +1,7 @@
 //! Deletes expired offsets: `OFFSETS_RETENTION` after the group became empty (KIP-211), or after the commit if the
 //! offsets belong to no group; or together with their topic. A group without members and offsets is deleted, too.
 
+use crate::sorted::SortedSet;
 use crate::time::Duration;
 use crate::types::TopicName;
 
@@ -90,6 +91,7 @@ impl Shard {
 
     /// Writes tombstones for the offsets of deleted topics.
     pub(super) fn topics_deleted(&mut self, turn: &mut ShardTurn<'_>, topics: &[TopicName]) {
+        let topics: SortedSet<&TopicName> = topics.iter().collect();
         let mut records = Vec::new();
         for (group, offsets) in self.hard.offsets() {
             for (topic, partitions) in offsets.iter().filter(|(topic, _)| topics.contains(topic)) {

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use crate::effects::ReplyToken;
 use crate::protocol::ErrorCode;
 use crate::protocol::messages::JoinGroupRequest;
+use crate::rng::Rng;
 use crate::types::Generation;
 
 use super::classic_group::{ClassicGroup, Member, Protocol, State, Waiter};
@@ -73,6 +74,12 @@ impl Join {
     fn refuse(&self, turn: &mut ShardTurn<'_>, member: &str, error: ErrorCode) {
         turn.reply(self.waiter.token, join_error(member, self.waiter.version, error));
     }
+}
+
+/// A member id that begins with `name`, as far as the id then fits the group's records.
+pub(super) fn new_member_id(name: &str, rng: &mut Rng) -> String {
+    let suffix = format!("-{}", rng.uuid());
+    format!("{}{suffix}", &name[..name.floor_char_boundary(i16::MAX as usize - suffix.len())])
 }
 
 impl Shard {
@@ -150,7 +157,7 @@ impl ClassicGroup {
 
     fn join_without_id(&mut self, turn: &mut ShardTurn<'_>, join: Join) {
         let name = join.instance.as_ref().unwrap_or(&join.client_id);
-        let new_id = format!("{name}-{}", turn.shared.rng.uuid());
+        let new_id = new_member_id(name, &mut turn.shared.rng);
         if let Some(instance) = &join.instance {
             match self.static_member_id(instance).map(str::to_owned) {
                 Some(old_id) => self.replace_static_member(turn, &old_id, new_id, join),

@@ -14,6 +14,7 @@
 //! | `join`, `sync`, `heartbeat`, `leave`, `rebalance` | the classic protocol (KIP-62, 345, 394, 800, 814) |
 //! | `consumer_group` | a group of the new protocol (KIP-848), and how a member reaches its assignment |
 //! | `consumer_heartbeat`, `draft`, `assignors` | that protocol's only request; its changes to the group; who gets which partitions |
+//! | `matches` | the topics that the patterns of subscriptions match |
 //! | `classic_members`, `migration` | classic members in such a group; a live group changes its type |
 //! | `share_group` | ShareGroupHeartbeat, ShareGroupDescribe (KIP-932) |
 //! | `offsets`, `expiry` | OffsetCommit, OffsetFetch; expiry of offsets |
@@ -36,6 +37,7 @@ mod harness;
 mod heartbeat;
 mod join;
 mod leave;
+mod matches;
 mod migration;
 mod offsets;
 mod rebalance;
@@ -90,6 +92,7 @@ pub struct Shared {
     topics: Option<SortedMap<TopicName, KnownTopic>>,
     /// The names of these topics.
     topic_names: SortedMap<TopicId, TopicName>,
+    matches: matches::Matches,
     /// The configs of groups that have some of their own.
     configured: SortedMap<String, GroupConfig>,
 }
@@ -216,7 +219,16 @@ impl GroupCoordinator {
             migrates: policy.as_deref() != Some("disabled"),
         };
         let (gathers, topic_names, configured) = (SortedMap::new(), SortedMap::new(), SortedMap::new());
-        Self::leading_nothing(Shared { settings, rng, gathers, topics: None, topic_names, configured })
+        let matches = matches::Matches::default();
+        Self::leading_nothing(Shared {
+            settings,
+            rng,
+            gathers,
+            topics: None,
+            topic_names,
+            matches,
+            configured,
+        })
     }
 
     /// The configs of the groups that have some of their own, and those of all others.
@@ -237,6 +249,9 @@ impl GroupCoordinator {
     ) {
         let topics = self.shared.topics.get_or_insert_default();
         let names = &mut self.shared.topic_names;
+        if !gone.is_empty() || changed.keys().any(|name| !topics.contains_key(name)) {
+            self.shared.matches = matches::Matches::default();
+        }
         for topic in gone {
             topics.remove(topic).and_then(|topic| names.remove(&topic.id));
         }
@@ -356,7 +371,8 @@ impl Shared {
         if let Some(part) = groups.get_mut(slot) {
             *part = Some(group);
         }
-        if groups.iter().any(Option::is_none) {
+        // The parts mostly come in order, so the last one is the likeliest to be missing.
+        if groups.iter().rev().any(Option::is_none) {
             return;
         }
         if let Some(Gather::Fetch { groups, .. }) = self.gathers.remove(&token) {

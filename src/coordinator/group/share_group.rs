@@ -110,7 +110,7 @@ impl Shard {
         told.client_host = client.host.clone();
         let resubscribed = draft.subscribe(&id, told);
         draft.note_first_partitions(turn.shared);
-        draft.update(turn, &before, resubscribed)?;
+        draft.update(turn, &before, resubscribed);
         draft.reconcile(turn, &id, None, resubscribed);
 
         let config = turn.shared.config_of(&draft.name).share;

@@ -3,6 +3,7 @@
 
 use crate::effects::Turn;
 use crate::protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
+use crate::sorted::SortedSet;
 use crate::types::{LogId, TopicId};
 
 use super::consumer_group::{FirstPartitions, GroupChange};
@@ -13,11 +14,11 @@ use super::{GroupCoordinator, Shared};
 impl Draft {
     /// Notes the partitions of the topics that are new to the group.
     pub(super) fn note_first_partitions(&mut self, shared: &Shared) {
-        let known = self.group.first_partitions();
+        let known: SortedSet<_> = self.group.first_partitions().iter().map(|known| known.topic_id).collect();
         let mut topics = Vec::new();
         for name in &self.group.topics() {
             let Some(topic) = shared.topics.as_ref().and_then(|all| all.get(name)) else { continue };
-            if !known.iter().any(|known| known.topic_id == topic.id.0) {
+            if !known.contains(&topic.id.0) {
                 let new = TopicPartitionsInfo::default()
                     .with_topic_id(topic.id.0)
                     .with_topic_name(wire(name.as_str()));

@@ -19,6 +19,7 @@ use std::fmt;
 use crate::config::BrokerConfig;
 use crate::effects::Turn;
 use crate::protocol::ErrorCode;
+use crate::sorted::SortedSet;
 use crate::time::Duration;
 use crate::types::{LogId, PartitionIndex, TopicId};
 
@@ -103,6 +104,7 @@ impl ShareCoordinator {
 
     /// Deletes the states of deleted topics.
     pub fn topics_deleted(&mut self, turn: &mut Turn<'_>, topics: &[TopicId]) {
+        let topics: SortedSet<TopicId> = topics.iter().copied().collect();
         for partition in self.led() {
             self.on_shard(turn, partition, |shard, turn| {
                 shard.delete(turn, |key| topics.contains(&key.log.topic_id));
@@ -112,7 +114,7 @@ impl ShareCoordinator {
 
     /// The partition that has the state of `key`, or the reason why this broker does not serve it.
     fn partition_of(&self, key: &ShareKey) -> Result<PartitionIndex, ErrorCode> {
-        if key.log.partition.0 < 0 {
+        if key.log.partition.0 < 0 || !super::fits_schema(&key.group) {
             return Err(ErrorCode::InvalidRequest);
         }
         let partition = partition_for(&key.to_string(), self.shared.partitions);

@@ -8,8 +8,9 @@ use crate::protocol::messages::{
     ListTransactionsResponse, TransactionalId, list_transactions_response,
 };
 use crate::protocol::{ErrorCode, Serve, StrBytes};
+use crate::sorted::SortedSet;
 
-use super::super::whole_match;
+use super::super::pattern::Matcher;
 use super::TransactionCoordinator;
 use super::state::{Status, Transaction};
 
@@ -71,26 +72,20 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
             request.state_filters.into_iter().partition(|name| Status::named(name).is_some());
         let now = call.turn.now.as_timestamp();
         let pattern = request.transactional_id_pattern.filter(|pattern| !pattern.is_empty());
-        let pattern = match pattern.map(|pattern| whole_match(&pattern)).transpose() {
-            Ok(pattern) => pattern,
-            Err(_) => {
-                return call.reply(response.with_error_code(ErrorCode::InvalidRegularExpression.code()));
-            }
-        };
-        let wanted = |id: &str, txn: &Transaction| {
-            let of_state = known.is_empty() && unknown.is_empty()
-                || known.iter().any(|name| **name == *txn.status.name());
-            let of_producer = request.producer_id_filters.is_empty()
-                || request.producer_id_filters.iter().any(|id| id.0 == txn.producer_id.0);
+        let producers: SortedSet<i64> = request.producer_id_filters.iter().map(|id| id.0).collect();
+        let statuses: SortedSet<&str> = known.iter().map(StrBytes::as_str).collect();
+        let wanted = |txn: &Transaction| {
+            let of_state = known.is_empty() && unknown.is_empty() || statuses.contains(txn.status.name());
+            let of_producer = producers.is_empty() || producers.contains(&txn.producer_id.0);
             // As in Kafka, an id that never had a transaction counts as one since 1970.
             let began = txn.started_at.unwrap_or(-1);
             let long = request.duration_filter < 0 || now.saturating_sub(began) > request.duration_filter;
-            of_state && of_producer && long && pattern.as_ref().is_none_or(|pattern| pattern.is_match(id))
+            of_state && of_producer && long
         };
         let mut states = Vec::new();
         for partition in partitions {
             self.read(partition, |shard, _| {
-                let listed = shard.transactions.iter().filter(|(id, txn)| wanted(id, txn));
+                let listed = shard.transactions.iter().filter(|(_, txn)| wanted(txn));
                 states.extend(listed.map(|(id, txn)| {
                     list_transactions_response::TransactionState::default()
                         .with_transactional_id(StrBytes::from_string(id.clone()).into())
@@ -98,6 +93,14 @@ impl Serve<ListTransactionsRequest, Call<'_>, ()> for TransactionCoordinator {
                         .with_transaction_state(StrBytes::from_static_str(txn.status.name()))
                 }));
             });
+        }
+        if let Some(pattern) = pattern {
+            let matching = Matcher::new(&pattern)
+                .and_then(|matcher| matcher.filter(states, |state| &state.transactional_id));
+            let Ok(matching) = matching else {
+                return call.reply(response.with_error_code(ErrorCode::InvalidRegularExpression.code()));
+            };
+            states = matching;
         }
         call.reply(response.with_unknown_state_filters(unknown).with_transaction_states(states));
     }

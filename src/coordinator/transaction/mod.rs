@@ -168,6 +168,9 @@ impl TransactionCoordinator {
 
     /// The partition that has `id`, or the reason why this broker does not serve it.
     fn partition_of(&self, id: &str) -> Result<PartitionIndex, ErrorCode> {
+        if !super::fits_schema(id) {
+            return Err(ErrorCode::InvalidRequest);
+        }
         let partition = partition_for(id, self.shared.partitions);
         self.check_serves(partition).map(|()| partition)
     }

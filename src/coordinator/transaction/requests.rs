@@ -351,7 +351,7 @@ impl Shared {
         if let Some(place) = gather.results.get_mut(slot) {
             *place = Some(part);
         }
-        if gather.results.iter().any(Option::is_none) {
+        if gather.results.iter().rev().any(Option::is_none) {
             return;
         }
         let Some(Gather { version, results }) = self.gathers.remove(&token) else { return };

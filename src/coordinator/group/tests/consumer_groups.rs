@@ -1,6 +1,7 @@
-use super::super::consumer_group::GroupChange;
+use super::super::consumer_group::{GroupChange, Pattern, Subscriber};
 use super::super::harness::*;
 use super::super::schema::GroupRecord;
+use crate::effects::Turn;
 use crate::protocol::consumer_protocol::{decode_assignment, encode_assignment, encode_subscription};
 use crate::protocol::messages::consumer_group_describe_response::DescribedGroup;
 use crate::protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
@@ -177,6 +178,32 @@ fn a_regular_expression_follows_new_topics() {
     });
     let expected = [("u|v", Some(1)), ("u|v", Some(2)), ("u|v", None), ("w", Some(1))];
     assert_eq!(patterns.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn a_stored_pattern_of_another_syntax_loads_and_keeps_its_topics() {
+    let mut h = cluster();
+    let stored = "(?x) u*+".to_owned();
+    let member = Subscriber { pattern: Some(stored.clone()), ..Subscriber::default() };
+    let resolved = Pattern { topics: ["u".into()].into(), resolved_at: 1 };
+    let changes = [
+        GroupChange::Epoch(Some(Default::default())),
+        GroupChange::Subscriber("a".to_owned(), Some(member)),
+        GroupChange::Pattern(stored, Some(resolved)),
+    ];
+    let records = changes.map(|change| GroupRecord::Consumer {
+        group: group().to_string(),
+        kind: Default::default(),
+        change,
+    });
+    let partition = h.partition();
+    h.coordinator
+        .on_shard(&mut Turn { now: h.now, fx: &mut h.fx }, partition, |_, turn| turn.write(records.into()));
+    h.commit();
+    h.fail_over();
+    h.topics(&[("t", 1), ("u", 2)]);
+    assert_eq!(heartbeat(&mut h, joins("a", &[])), ok(1, "u0 u1"));
+    assert!(heartbeat(&mut h, joins("b", &["t"])).is_ok());
 }
 
 #[test]
