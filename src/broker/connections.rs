@@ -36,6 +36,12 @@ use super::endpoints::{Ports, readdress};
 pub const SEND_BUFFER_BYTES: usize = 102_400;
 /// Maximum number of produce requests of one connection that are served at the same time.
 const PRODUCES_MAX: usize = 100;
+/// Maximum number of inbound connections.
+const CONNECTIONS_MAX: usize = 10_000;
+/// Maximum bytes of requests that are incomplete or wait, over all clients. Above it the client with the most is closed.
+const HELD_BYTES_MAX: usize = 512 * 1024 * 1024;
+/// These bytes are added up each time that this many have arrived.
+const HELD_CHECK_BYTES: usize = 16 * 1024 * 1024;
 
 /// One end of a connection, as the host and the broker name it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -180,6 +186,8 @@ pub struct Connections {
     next_deadline: Option<Instant>,
     outputs: VecDeque<ConnOutput>,
     refusals: VecDeque<String>,
+    /// Bytes received since `limit_held`.
+    unchecked_bytes: usize,
 }
 
 impl Connections {
@@ -196,6 +204,7 @@ impl Connections {
             next_deadline: None,
             outputs: VecDeque::new(),
             refusals: VecDeque::new(),
+            unchecked_bytes: 0,
         }
     }
 
@@ -208,6 +217,9 @@ impl Connections {
             }
             _ => {
                 self.inbound.insert(conn, Inbound::new(host, self.frame_bytes_max));
+                if matches!(conn, Conn::Client(_)) && self.inbound.len() > CONNECTIONS_MAX {
+                    self.refuse(conn, format!("the broker has its limit of {CONNECTIONS_MAX} connections"));
+                }
             }
         }
     }
@@ -254,8 +266,28 @@ impl Connections {
     /// Takes bytes of an inbound connection; `next_request` returns the requests in them.
     pub fn received(&mut self, conn: Conn, bytes: Bytes) {
         if let Some(inbound) = self.inbound.get_mut(&conn) {
+            self.unchecked_bytes += bytes.len();
             inbound.reader.push(bytes);
             self.ready.push_back(conn);
+        }
+        if self.unchecked_bytes >= HELD_CHECK_BYTES {
+            self.limit_held();
+        }
+    }
+
+    fn limit_held(&mut self) {
+        self.unchecked_bytes = 0;
+        let clients = self.inbound.iter().filter(|(conn, _)| matches!(conn, Conn::Client(_)));
+        let held = clients.map(|(conn, inbound)| {
+            let served: usize = inbound.waiting.iter().map(|waiting| waiting.bytes).sum();
+            (inbound.reader.held_bytes() + inbound.next.as_ref().map_or(0, Bytes::len) + served, *conn)
+        });
+        let (total, most) = held.fold((0, None), |(total, most), one| (total + one.0, most.max(Some(one))));
+        if let Some((_, conn)) = most.filter(|_| total > HELD_BYTES_MAX) {
+            self.refuse(
+                conn,
+                format!("clients' unanswered requests are above the limit of {HELD_BYTES_MAX} bytes"),
+            );
         }
     }
 

@@ -19,7 +19,7 @@ use crate::types::{LogId, Offset, PartitionIndex, TopicId, TopicName, TopicParti
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
-use super::{Broker, Origin, api_versions};
+use super::{Broker, Origin, api_versions, repeats};
 
 /// UpdateFeatures' `UpgradeType`.
 const SAFE_DOWNGRADE: i8 = 2;
@@ -73,6 +73,11 @@ impl Broker {
     }
 
     fn serve_client(&mut self, asked: Asked, body: Request) {
+        if let Err(message) = repeats::check(&body) {
+            return self
+                .fx
+                .reply(asked.token, body.refuse(asked.version, ErrorCode::InvalidRequest, &message));
+        }
         match is_for_controller(&body) {
             true => self.serve_by_controller(asked, body),
             false => self.serve_here(asked, body),

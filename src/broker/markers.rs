@@ -139,8 +139,9 @@ impl Markers {
                 continue;
             };
             ending.asked = ending.asked.saturating_sub(asked.partitions.len());
+            let codes = answers.get(at).map(error_codes).unwrap_or_default();
             for tp in asked.partitions {
-                match answers.get(at).and_then(|answer| error_of(answer, &tp)) {
+                match codes.get(&tp).copied() {
                     Some(0) => {}
                     _ if mutated(Mutation::FailedMarkerCounts) => {}
                     // Another broker has become the coordinator, and writes the markers, or the transaction has long ended.
@@ -200,9 +201,16 @@ impl Ending {
     }
 }
 
-/// The error code of a partition; `None` if the response lacks the partition.
-fn error_of(answer: &WritableTxnMarkerResult, tp: &TopicPartition) -> Option<i16> {
-    let topic = answer.topics.iter().find(|topic| topic.name.as_str() == tp.topic.as_str())?;
-    let found = topic.partitions.iter().find(|partition| partition.partition_index == tp.partition.0)?;
-    Some(found.error_code)
+/// The error code of each partition in the response.
+fn error_codes(answer: &WritableTxnMarkerResult) -> SortedMap<TopicPartition, i16> {
+    let mut codes = SortedMap::new();
+    for topic in &answer.topics {
+        for partition in &topic.partitions {
+            codes.insert(
+                TopicPartition::new(topic.name.as_str(), partition.partition_index),
+                partition.error_code,
+            );
+        }
+    }
+    codes
 }

@@ -16,6 +16,7 @@ use crate::protocol::messages::{
     MetadataResponse,
 };
 use crate::protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
+use crate::sorted::SortedSet;
 use crate::time::Instant;
 use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
 
@@ -27,6 +28,8 @@ const BATCHED_VERSION: i16 = 4;
 /// The first version in which a topic may be named by its id alone. Requests have the field from version 10 on, but Kafka
 /// refuses its use before 12.
 const BY_ID_VERSION: i16 = 12;
+/// One Metadata request creates topics with about this many partitions. The client's next request creates more.
+const CREATED_PARTITIONS_MAX: usize = 1000;
 
 /// The operations that a client may perform on a topic, one bit each (KIP-430): read, write, create, delete, alter,
 /// describe, describe configs, alter configs. Every client may perform all of them, as in Kafka without an authorizer.
@@ -52,6 +55,7 @@ impl Broker {
         };
         let may_create = request.allow_auto_topic_creation && self.config.auto_create_topics_enable();
         let mut topics = Vec::new();
+        let (mut answered, mut missing) = (SortedSet::new(), Vec::new());
         if all {
             topics.extend(self.image.topics().map(|(id, topic)| self.describe_topic(id, topic)));
         }
@@ -59,6 +63,10 @@ impl Broker {
             let id = TopicId(asked.topic_id);
             // Java's client leaves an empty name beside the id.
             let name = asked.name.as_ref().filter(|_| id.0.is_nil());
+            // As in Kafka, a topic that is named more than once is described once.
+            if !answered.insert((id, name.map(|name| name.as_str()))) {
+                continue;
+            }
             let found = match name {
                 Some(name) => self.image.topic_named(&TopicName::from(name.as_str())),
                 None => self.image.topic(id).map(|topic| (id, topic)),
@@ -77,7 +85,7 @@ impl Broker {
                         Err(_) => ErrorCode::InvalidTopicException,
                         Ok(()) => {
                             if may_create {
-                                self.create_missing_topic(now, client.clone(), &name);
+                                missing.push(name);
                             }
                             ErrorCode::UnknownTopicOrPartition
                         }
@@ -86,6 +94,7 @@ impl Broker {
                 }
             });
         }
+        self.create_missing_topics(now, client.clone(), &missing);
         let brokers = self.image.brokers().filter(|(_, broker)| !broker.fenced).map(|(id, broker)| {
             MetadataResponseBroker::default()
                 .with_node_id(messages::BrokerId(id.0))
@@ -150,11 +159,23 @@ impl Broker {
         state.replicas.iter().copied().filter(offline).collect()
     }
 
-    /// Creates a topic that a client's Metadata request named. The client finds the topic with its next Metadata request.
+    /// Creates topics that a client's Metadata request named. The client finds them with its next Metadata request.
+    fn create_missing_topics(&mut self, now: Instant, client: Option<ClientInfo>, names: &[String]) {
+        let (internal, others): (Vec<_>, Vec<_>) =
+            names.iter().partition(|name| InternalTopic::named(name).is_some());
+        internal.into_iter().for_each(|name| self.create_missing_topic(now, client.clone(), name));
+        let count = (CREATED_PARTITIONS_MAX / self.config.num_partitions().max(1) as usize).max(1);
+        let topics = others.into_iter().map(|name| (name.as_str(), self.creation_of(name))).collect();
+        self.create_topics(now, client, topics, count);
+    }
+
     fn create_missing_topic(&mut self, now: Instant, client: Option<ClientInfo>, name: &str) {
-        let defaults = || Creation { partitions: -1, replication_factor: -1, configs: Vec::new() };
-        let internal = InternalTopic::named(name).map(|internal| internal.creation(&self.config));
-        self.create_topic(now, client, name, internal.unwrap_or_else(defaults));
+        self.create_topic(now, client, name, self.creation_of(name));
+    }
+
+    fn creation_of(&self, name: &str) -> Creation {
+        let defaults = Creation { partitions: -1, replication_factor: -1, configs: Vec::new() };
+        InternalTopic::named(name).map_or(defaults, |internal| internal.creation(&self.config))
     }
 
     /// Creates a topic unless that is under way. Its partitions count for the client's `controller_mutation_rate`.
@@ -165,24 +186,28 @@ impl Broker {
         name: &str,
         creation: Creation,
     ) {
-        let configs = creation.configs.into_iter().map(|(name, value)| {
-            CreatableTopicConfig::default()
-                .with_name(StrBytes::from_static_str(name))
-                .with_value(Some(StrBytes::from_string(value)))
-        });
-        let topic = CreatableTopic::default()
-            .with_name(messages::TopicName(StrBytes::from_string(name.to_owned())))
-            .with_num_partitions(creation.partitions)
-            .with_replication_factor(creation.replication_factor)
-            .with_configs(configs.collect());
-        let request = CreateTopicsRequest::default()
-            .with_topics(vec![topic])
-            .with_timeout_ms(self.config.request_timeout().as_millis() as i32);
-        if self.creating.insert(TopicName::from(name)) {
-            let token = self.token(Origin::Creating(TopicName::from(name)));
-            let version = newest_version(ApiKey::CreateTopics);
-            self.serve_by_controller(Asked { now, token, version, client }, request.into());
+        self.create_topics(now, client, vec![(name, creation)], 1);
+    }
+
+    /// Creates up to `count` of the topics, with one request.
+    fn create_topics(
+        &mut self,
+        now: Instant,
+        client: Option<ClientInfo>,
+        topics: Vec<(&str, Creation)>,
+        count: usize,
+    ) {
+        let new = topics.into_iter().filter(|(name, _)| self.creating.insert(TopicName::from(*name)));
+        let topics: Vec<_> = new.take(count).map(creatable).collect();
+        if topics.is_empty() {
+            return;
         }
+        let names = topics.iter().map(|topic| TopicName::from(topic.name.as_str())).collect();
+        let (token, version) = (self.token(Origin::Creating(names)), newest_version(ApiKey::CreateTopics));
+        let request = CreateTopicsRequest::default()
+            .with_topics(topics)
+            .with_timeout_ms(self.config.request_timeout().as_millis() as i32);
+        self.serve_by_controller(Asked { now, token, version, client }, request.into());
     }
 
     pub(super) fn serve_find_coordinator(
@@ -252,6 +277,19 @@ impl Broker {
             None => Err((ErrorCode::CoordinatorNotAvailable, "The coordinator's partition has no leader.")),
         }
     }
+}
+
+fn creatable((name, creation): (&str, Creation)) -> CreatableTopic {
+    let configs = creation.configs.into_iter().map(|(name, value)| {
+        CreatableTopicConfig::default()
+            .with_name(StrBytes::from_static_str(name))
+            .with_value(Some(StrBytes::from_string(value)))
+    });
+    CreatableTopic::default()
+        .with_name(messages::TopicName(StrBytes::from_string(name.to_owned())))
+        .with_num_partitions(creation.partitions)
+        .with_replication_factor(creation.replication_factor)
+        .with_configs(configs.collect())
 }
 
 impl Serve<MetadataRequest, Asked, ()> for Broker {

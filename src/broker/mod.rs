@@ -21,6 +21,7 @@ mod metrics;
 mod pause;
 mod producer_ids;
 mod quotas;
+mod repeats;
 mod replay;
 mod shares;
 mod verifier;
@@ -141,8 +142,7 @@ pub enum Output {
     },
     /// Show this event on the page.
     Event(ClusterEvent),
-    /// There are no more outputs. Call `handle` again at this time at the latest, with `Input::Tick` if nothing else
-    /// happened.
+    /// There are no more outputs. Call `handle` with `Input::Tick` at this time, unless a later `Wait` replaces it.
     Wait(Option<Instant>),
 }
 
@@ -155,8 +155,8 @@ enum Origin {
     Envelope { outer: ReplyToken, version: i16, correlation_id: i32 },
     /// This broker itself: it sent the request to its own address.
     Loopback(RequestId),
-    /// No receiver: this broker creates a topic that a client's Metadata request named.
-    Creating(TopicName),
+    /// No receiver: this broker creates topics that a client's Metadata request named.
+    Creating(Vec<TopicName>),
 }
 
 /// One broker of a cluster, in combined mode: broker and, if it is one of the voters, controller.
@@ -302,7 +302,7 @@ impl Broker {
             Input::StorageFull(full) => self.replicas.set_storage_full(full),
             Input::Worked(took) => self.quotas.worked(now, &self.image, took),
             Input::ShutDown => self.lifecycle.shut_down(now),
-            Input::Tick => {}
+            Input::Tick => self.replicas.step(&mut Turn { now, fx: &mut self.fx }),
         }
         self.settle(now);
     }
@@ -482,8 +482,10 @@ impl Broker {
                 };
                 self.loopback.push_back((id, result));
             }
-            Some(Origin::Creating(topic)) => {
-                self.creating.remove(&topic);
+            Some(Origin::Creating(topics)) => {
+                for topic in &topics {
+                    self.creating.remove(topic);
+                }
             }
             None => {}
         }

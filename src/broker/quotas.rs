@@ -35,6 +35,8 @@ const WORKED: &str = "request_percentage";
 /// Kafka's `quota.window.size.seconds`, in ms, and `quota.window.num`.
 const WINDOW_MS: u64 = 1000;
 const WINDOWS: u64 = 11;
+/// Old rates are removed when the number of rates has doubled, counted from at least this many.
+const RATES_MIN: usize = 500;
 /// Longest throttle time of one response for `request_percentage`.
 const WORKED_THROTTLE_MAX: Duration = Duration::from_millis(WINDOW_MS);
 
@@ -47,6 +49,8 @@ const ANY: i8 = 2;
 #[derive(Debug, Clone, Default)]
 pub struct Quotas {
     rates: SortedMap<(&'static str, QuotaEntity), Rate>,
+    /// The number of rates after old ones were last removed.
+    rates_kept: usize,
     /// The clients whose requests were served since the last call of `worked`. Empty if no client has a quota for
     /// `request_percentage`.
     served: Vec<String>,
@@ -130,6 +134,12 @@ impl Quotas {
         let told = Duration::from_millis(told.max(0) as u64);
         if image.quotas().is_empty() {
             return told;
+        }
+        // Under a default quota each client id has a rate. Those of clients that have gone would stay.
+        if self.rates.len() > self.rates_kept.max(RATES_MIN) * 2 {
+            let is_recent = |(begun, _): &(Instant, f64)| now.0.saturating_sub(begun.0) < WINDOW_MS * WINDOWS;
+            self.rates.retain(|_, rate| rate.windows.back().is_some_and(is_recent));
+            self.rates_kept = self.rates.len();
         }
         let carried = match reply {
             // A Produce with acks=0 counts as well, although it has no response.

@@ -51,9 +51,12 @@ impl Broker {
     fn follow_configs(&mut self) {
         let own = self.image.configs(&Resource::Broker(Some(self.config.node_id)));
         let shared = self.image.configs(&Resource::Broker(None));
-        self.config.set_dynamic(own, shared);
-        self.control.controller.set_config(&self.config);
-        self.replicas.set_config(&self.config);
+        if !self.config.has_dynamic(&own, &shared) {
+            self.config.set_dynamic(own, shared);
+            self.control.controller.set_config(&self.config);
+            self.replicas.set_config(&self.config);
+            self.unapplied.partitions.extend(self.image.partitions().map(|(id, _, index, _)| (id, index)));
+        }
         let group = |resource: &Resource| match resource {
             Resource::Group(name) => {
                 let own = self.image.configs(resource);
@@ -64,7 +67,6 @@ impl Broker {
         let groups = self.image.configured().filter_map(group).collect();
         let others = GroupConfig::new(&self.config, &SortedMap::new());
         self.coordinators.groups.configure(others, groups);
-        self.unapplied.partitions.extend(self.image.partitions().map(|(id, _, index, _)| (id, index)));
     }
 
     /// Replaces the image with a snapshot. Comparing the two images gives the changes.
@@ -156,7 +158,8 @@ impl Broker {
 
     /// The changed partitions, in the form that the replicas need.
     fn specs(&self, changes: &Changes) -> Vec<PartitionSpec> {
-        // The partitions of a topic follow each other and share one configuration, so it is resolved once.
+        // The partitions of a topic follow each other and share one configuration, and so do most topics.
+        let mut resolved: SortedMap<Vec<(String, String)>, TopicConfig> = SortedMap::new();
         let mut last: Option<(TopicId, TopicConfig)> = None;
         let mut specs = Vec::with_capacity(changes.partitions.len());
         for (topic_id, partition) in &changes.partitions {
@@ -166,7 +169,8 @@ impl Broker {
                 Some((_, config)) => config,
                 None => {
                     let overrides = self.image.configs(&Resource::Topic(topic.name.clone()));
-                    TopicConfig::resolve(&self.config, &overrides)
+                    let known = resolved.entry(overrides.clone().into_iter().collect());
+                    known.or_insert_with(|| TopicConfig::resolve(&self.config, &overrides)).clone()
                 }
             };
             last = Some((*topic_id, config.clone()));

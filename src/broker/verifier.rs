@@ -106,8 +106,10 @@ impl Broker {
             self.connections.hold(conn, true);
         }
         let mut topics: Vec<AddPartitionsToTxnTopic> = Vec::new();
+        let mut places = SortedMap::new();
         for Unverified { tp, .. } in &waiting.unverified {
-            match topics.iter_mut().find(|topic| topic.name.as_str() == tp.topic.as_str()) {
+            let next = topics.len();
+            match topics.get_mut(*places.entry(&tp.topic).or_insert(next)) {
                 Some(topic) => topic.partitions.push(tp.partition.0),
                 None => topics.push(
                     AddPartitionsToTxnTopic::default()
@@ -137,15 +139,22 @@ impl Broker {
         };
         let whole = ErrorCode::try_from_code(answer.error_code);
         let topics = answer.results_by_transaction.first().map(|result| &result.topic_results);
+        let mut codes = SortedMap::new();
+        for topic in topics.into_iter().flatten() {
+            let name = TopicName::from(topic.name.as_str());
+            for result in &topic.results_by_partition {
+                codes.insert(
+                    TopicPartition::new(name.clone(), result.partition_index),
+                    result.partition_error_code,
+                );
+            }
+        }
         let of = |tp: &TopicPartition| {
             if let Some(error) = whole {
                 return Err(error);
             }
-            let topic = topics.into_iter().flatten().find(|topic| topic.name.as_str() == tp.topic.as_str());
-            let mut partitions = topic.into_iter().flat_map(|topic| &topic.results_by_partition);
-            let found = partitions.find(|partition| partition.partition_index == tp.partition.0);
-            let found = found.ok_or(ErrorCode::UnknownServerError)?;
-            ErrorCode::try_from_code(found.partition_error_code).map_or(Ok(()), Err)
+            let code = codes.get(tp).ok_or(ErrorCode::UnknownServerError)?;
+            ErrorCode::try_from_code(*code).map_or(Ok(()), Err)
         };
         let busy = waiting.unverified.iter().any(|one| of(&one.tp) == Err(ErrorCode::ConcurrentTransactions));
         if waiting.adds && busy && now + RETRY < waiting.deadline {

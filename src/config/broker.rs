@@ -201,6 +201,11 @@ impl BrokerConfig {
         self.values = Values::of(self);
     }
 
+    /// True if `set_dynamic` with these arguments would change nothing.
+    pub fn has_dynamic(&self, own: &SortedMap<String, String>, shared: &SortedMap<String, String>) -> bool {
+        (&self.own, &self.shared) == (own, shared)
+    }
+
     /// Checks dynamic broker configs, as Kafka's validator does. Unknown names are accepted, because they may belong to
     /// a plugin.
     pub fn check_dynamic(configs: &SortedMap<String, String>) -> Result<(), ConfigError> {
@@ -300,6 +305,11 @@ impl BrokerConfig {
             })
         });
         all.skip_while(|synonym| synonym.name != name).collect()
+    }
+
+    /// True if a config has a static or a dynamic value.
+    pub(super) fn is_chosen(&self, name: &str) -> bool {
+        self.is_set(name) || self.fixed.contains_key(name)
     }
 
     fn is_set(&self, name: &str) -> bool {

@@ -210,8 +210,7 @@ pub(super) const BROKER: &[Row] = &[
         "The default of a topic's max.decompressed.message.bytes.").dynamic(),
     Row::new("max.incremental.fetch.session.cache.slots", int_from(0), "1000",
         "Maximum number of fetch sessions of a broker."),
-    // Kafka: no bound. Here several copies of a batch are in memory at the same time.
-    Row::new("message.max.bytes", Kind::Int { min: 0, max: 16_777_216 }, "1048588",
+    Row::new("message.max.bytes", int_from(0), "1048588",
         "The default of a topic's max.message.bytes.").dynamic(),
     // Kafka: 20971520. Records since the last snapshot but one are held in memory, and read on opening.
     Row::new("metadata.log.max.record.bytes.between.snapshots", long_from(1), "8388608",
@@ -267,8 +266,7 @@ pub(super) const BROKER: &[Row] = &[
     // Kafka: 100 MiB.
     Row::new("share.coordinator.state.topic.segment.bytes", int_from(1024), "8388608",
         "The segment.bytes of __share_group_state when it is created.").lab("4194304"),
-    // Kafka: 100 MiB.
-    Row::new("socket.request.max.bytes", int_from(1), "16777216",
+    Row::new("socket.request.max.bytes", int_from(1), "104857600",
         "Maximum size of a request, in bytes."),
     Row::new("transaction.max.timeout.ms", int_from(1), "900000",
         "The longest transaction timeout that a producer may ask for, in ms."),

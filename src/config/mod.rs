@@ -36,7 +36,9 @@ pub use internal::{
 };
 pub use kind::Kind;
 pub use row::{ConfigEntry, Row, Source, Synonym};
-pub use topic::{TopicConfig, check_topic_configs, topic_config_kind, topic_entries, topic_value};
+pub use topic::{
+    BATCH_BYTES_MAX, TopicConfig, check_topic_configs, topic_config_kind, topic_entries, topic_value,
+};
 
 /// A set of defaults.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,6 +7,9 @@ use crate::sorted::SortedMap;
 use crate::time::Duration;
 use crate::types::Compression;
 
+/// The largest batch whatever `max.message.bytes` says, in bytes: several copies of it are in memory at the same time.
+pub const BATCH_BYTES_MAX: usize = 100 * 1024 * 1024;
+
 /// The values that the broker's code reads, with their types.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TopicConfig {
@@ -61,6 +64,10 @@ impl TopicConfig {
         let policy = |wanted: &str| policies.split(',').any(|policy| policy == wanted);
         let ratio = decimal(&word("min.cleanable.dirty.ratio")).unwrap_or(0.5);
         let lag_max = number("max.compaction.lag.ms");
+        let max_message_bytes = number("max.message.bytes").unsigned_abs().min(BATCH_BYTES_MAX as u64);
+        // A batch must fit into a segment. Kafka's default of 1 GiB has room for any; the default here is smaller.
+        let is_chosen = own.contains_key("segment.bytes") || broker.is_chosen("log.segment.bytes");
+        let segment_bytes_min = if is_chosen { 0 } else { max_message_bytes };
         TopicConfig {
             flush: number("flush.messages") < i64::MAX || number("flush.ms") < i64::MAX,
             delete: policy("delete"),
@@ -71,9 +78,9 @@ impl TopicConfig {
             delete_retention: Duration::from_millis(number("delete.retention.ms").unsigned_abs()),
             retention: u64::try_from(number("retention.ms")).ok().map(Duration::from_millis),
             retention_bytes: u64::try_from(number("retention.bytes")).ok(),
-            segment_bytes: number("segment.bytes").unsigned_abs(),
+            segment_bytes: number("segment.bytes").unsigned_abs().max(segment_bytes_min),
             segment: Duration::from_millis(number("segment.ms").unsigned_abs()),
-            max_message_bytes: number("max.message.bytes").unsigned_abs() as usize,
+            max_message_bytes: max_message_bytes as usize,
             min_insync_replicas: number("min.insync.replicas").unsigned_abs() as usize,
             log_append_time: word("message.timestamp.type") == "LogAppendTime",
             timestamp_before_max_ms: number("message.timestamp.before.max.ms"),

@@ -69,8 +69,8 @@ pub(super) const TOPIC: &[Row] = &[
     Row::new("max.decompressed.message.bytes", DECOMPRESSED_MAX, "2147483639",
         "Maximum size of a batch after decompression; it has no effect here, where a fixed limit protects the \
          tab's memory.").from(&[("max.decompressed.message.bytes", 1)]),
-    Row::new("max.message.bytes", Kind::Int { min: 0, max: 16_777_216 }, "1048588",
-        "Maximum size of a batch, in bytes.").from(&[("message.max.bytes", 1)]),
+    Row::new("max.message.bytes", int_from(0), "1048588",
+        "Maximum size of a batch, in bytes; no batch may have more than 100 MiB.").from(&[("message.max.bytes", 1)]),
     Row::new("message.timestamp.after.max.ms", long_from(0), "3600000",
         "How far a record's timestamp may be ahead of the broker's clock, in ms.")
         .from(&[("log.message.timestamp.after.max.ms", 1)]),
@@ -111,7 +111,8 @@ pub(super) const TOPIC: &[Row] = &[
         .from(&[("log.retention.ms", 1), ("log.retention.minutes", MINUTE), ("log.retention.hours", HOUR)]),
     // Kafka: 1 GiB, at least 1 MiB. Small segments let people watch how they are rolled and deleted.
     Row::new("segment.bytes", int_from(1024), "8388608",
-        "A segment larger than this is closed, in bytes.").lab("4194304").from(&[("log.segment.bytes", 1)]),
+        "A segment larger than this is closed, in bytes; the default grows with max.message.bytes.")
+        .lab("4194304").from(&[("log.segment.bytes", 1)]),
     Row::new("segment.index.bytes", int_from(4), "10485760",
         "The size of a segment's index; it has no effect here, where the index grows with the segment.")
         .from(&[("log.index.size.max.bytes", 1)]),

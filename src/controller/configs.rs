@@ -18,11 +18,12 @@ use crate::protocol::messages::{
 };
 use crate::protocol::{ErrorCode, Response, StrBytes};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerId, TopicName};
+use crate::types::{BrokerId, TopicName, check_topic_name};
 
 use super::features::ELR_FEATURE;
+use super::image::configs_bytes;
+use super::limits::{self, Refusal};
 use super::record::{MetadataRecord, Resource};
-use super::topics::Refusal;
 use super::{Controller, Decision, Moment};
 
 /// `AlterConfigOp.OpType`.
@@ -48,7 +49,7 @@ impl Controller {
                 .with_resource_name(asked.resource_name.clone())
                 .with_error_message(None);
             let planned = match times.get(&(asked.resource_type, asked.resource_name.to_string())) {
-                Some(1) if asked.resource_type == Resource::BROKER_LOGGER => loggers_changed(asked),
+                Some(1) if asked.resource_type == Resource::BROKER_LOGGER => self.loggers_changed(asked),
                 Some(1) => self.config_records(asked),
                 _ => Err((ErrorCode::InvalidRequest, "Each resource must appear at most once.".to_owned())),
             };
@@ -74,11 +75,14 @@ impl Controller {
 
     /// Replaces all configs of resources.
     pub fn alter_configs(&mut self, request: &AlterConfigsRequest) -> Decision {
+        // A repeated resource is refused, so it needs no copy of its configs.
+        let mut seen = SortedSet::new();
         let resources = request.resources.iter().map(|asked| {
-            let named = |name: &String| asked.configs.iter().any(|config| config.name.as_str() == name);
-            let known = resource_of(asked.resource_type, asked.resource_name.as_str()).ok();
+            let named: SortedSet<&str> = asked.configs.iter().map(|config| config.name.as_str()).collect();
+            let known = self.resource_of(asked.resource_type, asked.resource_name.as_str()).ok();
+            let known = known.filter(|resource| seen.insert(resource.clone()));
             let current = known.map(|resource| self.image.configs(&resource)).unwrap_or_default();
-            let others = current.into_keys().filter(|name| !named(name)).map(|name| {
+            let others = current.into_keys().filter(|name| !named.contains(name.as_str())).map(|name| {
                 AlterableConfig::default()
                     .with_name(StrBytes::from_string(name))
                     .with_config_operation(DELETE)
@@ -118,16 +122,21 @@ impl Controller {
         asked: &AlterConfigsResource,
     ) -> Result<(Resource, Vec<MetadataRecord>), Refusal> {
         check_request(asked)?;
-        let resource = resource_of(asked.resource_type, asked.resource_name.as_str())?;
+        let resource = self.resource_of(asked.resource_type, asked.resource_name.as_str())?;
         let current = self.image.configs(&resource);
         let mut next = current.clone();
         for config in &asked.configs {
             match self.changed(&resource, config, current.get(config.name.as_str()))? {
-                Some(value) => next.insert(config.name.to_string(), value),
+                Some(value) => {
+                    limits::check_value(&value)?;
+                    next.insert(config.name.to_string(), value)
+                }
                 None => next.remove(config.name.as_str()),
             };
         }
         self.check_configs(&resource, &current, &next)?;
+        limits::check_config_count(current.len(), next.len())?;
+        self.image.check_settings(configs_bytes(&resource, &current), configs_bytes(&resource, &next))?;
         let names: SortedSet<&String> = current.keys().chain(next.keys()).collect();
         let changed = names.into_iter().filter(|name| current.get(name.as_str()) != next.get(name.as_str()));
         let records = changed.map(|name| MetadataRecord::Config {
@@ -148,6 +157,7 @@ impl Controller {
     ) -> Result<Option<String>, Refusal> {
         let name = asked.name.as_str();
         let value = asked.value.as_ref().map(StrBytes::as_str).unwrap_or_default();
+        limits::check_value(value)?;
         let known = self.config_kind(resource, name);
         let word = match asked.config_operation {
             DELETE => return Ok(None),
@@ -172,11 +182,12 @@ impl Controller {
             list.split(',').map(str::trim).filter(|part| !part.is_empty()).map(str::to_owned).collect()
         };
         let mut list = parts(&before);
-        for part in parts(value) {
-            list.retain(|other| *other != part || asked.config_operation == APPEND);
-            if asked.config_operation == APPEND && !list.contains(&part) {
-                list.push(part);
-            }
+        if asked.config_operation == APPEND {
+            let mut known: SortedSet<String> = list.iter().cloned().collect();
+            list.extend(parts(value).into_iter().filter(|part| known.insert(part.clone())));
+        } else {
+            let gone: SortedSet<String> = parts(value).into_iter().collect();
+            list.retain(|part| !gone.contains(part));
         }
         Ok(Some(list.join(",")))
     }
@@ -200,20 +211,15 @@ impl Controller {
     ) -> Result<(), Refusal> {
         match resource {
             Resource::Topic(topic) => {
-                if self.image.topic_id(topic).is_none() {
-                    let message = format!("The topic '{topic}' does not exist.");
-                    return Err((ErrorCode::UnknownTopicOrPartition, message));
-                }
                 check_topic_configs(&self.config, next)
-                    .map_err(|error| (ErrorCode::InvalidConfig, error.to_string()))
+                    .map_err(|error| (ErrorCode::InvalidConfig, error.to_string()))?;
+                let unknown =
+                    || (ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist."));
+                self.image.topic_id(topic).map(drop).ok_or_else(unknown)
             }
             Resource::Broker(id) => {
                 BrokerConfig::check_dynamic(next)
                     .map_err(|error| (ErrorCode::InvalidRequest, error.to_string()))?;
-                if let Some(id) = id.filter(|id| self.image.broker(*id).is_none()) {
-                    let message = format!("No node with id {id} found.");
-                    return Err((ErrorCode::BrokerIdNotRegistered, message));
-                }
                 self.check_min_isr(*id, current.get(MIN_ISR), next.get(MIN_ISR))
             }
             Resource::ClientMetrics(_) => check_client_metrics(next).map_err(|error| {
@@ -248,6 +254,64 @@ impl Controller {
             false => Ok(()),
         }
     }
+
+    /// Refuses changes of log levels (KIP-412): brokers here have no loggers.
+    fn loggers_changed(
+        &self,
+        asked: &AlterConfigsResource,
+    ) -> Result<(Resource, Vec<MetadataRecord>), Refusal> {
+        check_request(asked)?;
+        let name = asked.resource_name.as_str();
+        if name.is_empty() {
+            return Err((ErrorCode::InvalidRequest, "Node id must be an integer, but it is: ".to_owned()));
+        }
+        let broker = self.resource_of(Resource::BROKER, name)?;
+        match asked.configs.first() {
+            None => Ok((broker, Vec::new())),
+            Some(logger) if [APPEND, SUBTRACT].contains(&logger.config_operation) => {
+                let operation = if logger.config_operation == APPEND { "APPEND" } else { "SUBTRACT" };
+                let message = format!("{operation} operation is not allowed for the BROKER_LOGGER resource");
+                Err((ErrorCode::InvalidRequest, message))
+            }
+            Some(logger) => {
+                Err((ErrorCode::InvalidConfig, format!("Logger {} does not exist!", logger.name.as_str())))
+            }
+        }
+    }
+
+    /// The resource that a request names.
+    fn resource_of(&self, kind: i8, name: &str) -> Result<Resource, Refusal> {
+        let refused = |message: String| Err((ErrorCode::InvalidRequest, message));
+        match kind {
+            Resource::TOPIC if name.is_empty() => {
+                refused("Default topic resources are not allowed.".to_owned())
+            }
+            Resource::TOPIC => match check_topic_name(name) {
+                Ok(()) => Ok(Resource::Topic(TopicName::from(name))),
+                Err(reason) => Err((ErrorCode::InvalidTopicException, reason)),
+            },
+            Resource::BROKER if name.is_empty() => Ok(Resource::Broker(None)),
+            Resource::BROKER => match name.parse() {
+                Ok(id) if self.image.broker(BrokerId(id)).is_some() => {
+                    Ok(Resource::Broker(Some(BrokerId(id))))
+                }
+                Ok(id) => refused(format!(
+                    "Unexpected broker id, expected {}, but received {id}",
+                    self.config.node_id
+                )),
+                Err(_) => refused(format!("Node id must be an integer, but it is: {name}")),
+            },
+            Resource::CLIENT_METRICS if name.is_empty() => {
+                refused("Subscription name can't be empty".to_owned())
+            }
+            Resource::CLIENT_METRICS => Ok(Resource::ClientMetrics(name.to_owned())),
+            Resource::GROUP if name.is_empty() => {
+                refused("Default group resources are not allowed.".to_owned())
+            }
+            Resource::GROUP => Ok(Resource::Group(name.to_owned())),
+            other => refused(format!("Unknown resource type {other}")),
+        }
+    }
 }
 
 /// The error of a request that is invalid for any resource.
@@ -264,45 +328,6 @@ fn check_request(asked: &AlterConfigsResource) -> Result<(), Refusal> {
             let message = format!("Null value not supported for : {}", without.join(", "));
             Err((ErrorCode::InvalidRequest, message))
         }
-    }
-}
-
-/// Refuses changes of log levels (KIP-412): brokers here have no loggers.
-fn loggers_changed(asked: &AlterConfigsResource) -> Result<(Resource, Vec<MetadataRecord>), Refusal> {
-    check_request(asked)?;
-    let name = asked.resource_name.as_str();
-    if name.is_empty() {
-        return Err((ErrorCode::InvalidRequest, "Node id must be an integer, but it is: ".to_owned()));
-    }
-    let broker = resource_of(Resource::BROKER, name)?;
-    match asked.configs.first() {
-        None => Ok((broker, Vec::new())),
-        Some(logger) if [APPEND, SUBTRACT].contains(&logger.config_operation) => {
-            let operation = if logger.config_operation == APPEND { "APPEND" } else { "SUBTRACT" };
-            let message = format!("{operation} operation is not allowed for the BROKER_LOGGER resource");
-            Err((ErrorCode::InvalidRequest, message))
-        }
-        Some(logger) => {
-            Err((ErrorCode::InvalidConfig, format!("Logger {} does not exist!", logger.name.as_str())))
-        }
-    }
-}
-
-/// The resource that a request names.
-fn resource_of(kind: i8, name: &str) -> Result<Resource, Refusal> {
-    let refused = |message: String| Err((ErrorCode::InvalidRequest, message));
-    match kind {
-        Resource::TOPIC => Ok(Resource::Topic(TopicName::from(name))),
-        Resource::BROKER if name.is_empty() => Ok(Resource::Broker(None)),
-        Resource::BROKER => match name.parse() {
-            Ok(id) => Ok(Resource::Broker(Some(BrokerId(id)))),
-            Err(_) => refused(format!("Node id must be an integer, but it is: {name}")),
-        },
-        Resource::CLIENT_METRICS if name.is_empty() => refused("Subscription name can't be empty".to_owned()),
-        Resource::CLIENT_METRICS => Ok(Resource::ClientMetrics(name.to_owned())),
-        Resource::GROUP if name.is_empty() => refused("Default group resources are not allowed.".to_owned()),
-        Resource::GROUP => Ok(Resource::Group(name.to_owned())),
-        other => refused(format!("Unknown resource type {other}")),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The metadata image: the cluster's metadata as one value, built by replaying records. Every broker has one; the
 //! controller bases its decisions on its own.
 
+use crate::config::InternalTopic;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::types::{BrokerEpoch, BrokerId, PartitionIndex, ProducerId, TopicId, TopicName, Uuid};
 
@@ -56,6 +57,54 @@ pub struct Changes {
     pub configs: bool,
 }
 
+impl Changes {
+    pub(super) fn remove_topic(&mut self, id: TopicId, topic: Topic) {
+        for partition in topic.partitions.keys() {
+            self.partitions.remove(&(id, *partition));
+        }
+        self.removed.insert(id, topic);
+    }
+}
+
+/// The sizes that have limits.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Sizes {
+    /// Topics that are not internal.
+    pub(super) topics: usize,
+    /// The replicas of these topics' partitions.
+    pub(super) replicas: usize,
+    /// The `setting_bytes` of all configs and quotas.
+    pub(super) settings_bytes: usize,
+}
+
+impl Sizes {
+    fn replicas_changed(&mut self, topic: &TopicName, before: usize, after: usize) {
+        if has_limit(topic) {
+            self.replicas = self.replicas + after - before;
+        }
+    }
+}
+
+/// About the size of the record of a config or quota, from the lengths of its texts.
+pub(super) fn setting_bytes(owner_bytes: usize, name: &str, value: &str) -> usize {
+    owner_bytes + name.len() + value.len() + 32
+}
+
+/// The `setting_bytes` of a resource's configs.
+pub(super) fn configs_bytes(resource: &Resource, configs: &SortedMap<String, String>) -> usize {
+    let owner_bytes = resource.name().len();
+    configs.iter().fold(0, |sum, (name, value)| sum.saturating_add(setting_bytes(owner_bytes, name, value)))
+}
+
+/// Two topic names collide if they differ only in `.` and `_`, because Kafka's metrics have the same name for both.
+fn collision_key(name: &TopicName) -> String {
+    name.as_str().replace('.', "_")
+}
+
+fn has_limit(name: &TopicName) -> bool {
+    InternalTopic::named(name.as_str()).is_none()
+}
+
 /// See the module's head.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MetadataImage {
@@ -68,6 +117,11 @@ pub struct MetadataImage {
     disabled_features: SortedSet<String>,
     quotas: SortedMap<QuotaEntity, SortedMap<String, QuotaValue>>,
     next_producer_id: ProducerId,
+    /// The topics by their `collision_key`.
+    collisions: SortedMap<String, TopicName>,
+    /// How many entities have each quota.
+    quota_counts: SortedMap<String, usize>,
+    sizes: Sizes,
 }
 
 impl MetadataImage {
@@ -97,17 +151,24 @@ impl MetadataImage {
             MetadataRecord::Topic { name, id } => {
                 self.topics.insert(*id, Topic { name: name.clone(), partitions: SortedMap::new() });
                 self.ids.insert(name.clone(), *id);
+                self.collisions.insert(collision_key(name), name.clone());
+                self.sizes.topics += usize::from(has_limit(name));
             }
             MetadataRecord::Partition { topic, partition, state } => {
                 if let Some(topic_state) = self.topics.get_mut(topic) {
-                    topic_state.partitions.insert(*partition, state.clone());
+                    let before = topic_state.partitions.insert(*partition, state.clone());
+                    let before = before.map_or(0, |before| before.replicas.len());
+                    self.sizes.replicas_changed(&topic_state.name, before, state.replicas.len());
                     changes.partitions.insert((*topic, *partition));
                 }
             }
             MetadataRecord::PartitionChange { topic, partition, change } => {
-                let states = self.topics.get_mut(topic);
-                if let Some(state) = states.and_then(|topic| topic.partitions.get_mut(partition)) {
+                if let Some(Topic { name, partitions }) = self.topics.get_mut(topic)
+                    && let Some(state) = partitions.get_mut(partition)
+                {
+                    let before = state.replicas.len();
                     state.apply(change);
+                    self.sizes.replicas_changed(name, before, state.replicas.len());
                     changes.partitions.insert((*topic, *partition));
                 }
             }
@@ -123,30 +184,47 @@ impl MetadataImage {
                 self.features.insert(name.clone(), *level);
                 self.disabled_features.remove(name);
             }
-            MetadataRecord::RemoveTopic { id } => {
-                if let Some(topic) = self.topics.remove(id) {
-                    self.ids.remove(&topic.name);
-                    self.configs.remove(&Resource::Topic(topic.name.clone()));
-                    changes.partitions.retain(|(topic, _)| topic != id);
-                    changes.removed.insert(*id, topic);
-                }
-            }
+            MetadataRecord::RemoveTopic { id } => self.remove_topic(*id, changes),
             MetadataRecord::Config { resource, name, value } => {
                 self.replay_config(resource, name, value, changes)
             }
-            MetadataRecord::ClientQuota { entity, key, value } => {
-                let quotas = self.quotas.entry(entity.clone()).or_default();
-                match value {
-                    Some(value) => quotas.insert(key.clone(), *value),
-                    None => quotas.remove(key),
-                };
-                if quotas.is_empty() {
-                    self.quotas.remove(entity);
-                }
-            }
+            MetadataRecord::ClientQuota { entity, key, value } => self.replay_quota(entity, key, *value),
             MetadataRecord::ProducerIds { next, .. } => self.next_producer_id = *next,
             MetadataRecord::NoOp => {}
         }
+    }
+
+    fn remove_topic(&mut self, id: TopicId, changes: &mut Changes) {
+        let Some(topic) = self.topics.remove(&id) else { return };
+        self.ids.remove(&topic.name);
+        self.collisions.remove(&collision_key(&topic.name));
+        let resource = Resource::Topic(topic.name.clone());
+        let configs = self.configs.remove(&resource).unwrap_or_default();
+        self.sizes.settings_bytes -= configs_bytes(&resource, &configs);
+        self.sizes.topics -= usize::from(has_limit(&topic.name));
+        self.sizes.replicas_changed(
+            &topic.name,
+            topic.partitions.values().map(|state| state.replicas.len()).sum(),
+            0,
+        );
+        changes.remove_topic(id, topic);
+    }
+
+    fn replay_quota(&mut self, entity: &QuotaEntity, key: &str, value: Option<QuotaValue>) {
+        let quotas = self.quotas.entry(entity.clone()).or_default();
+        let before = match value {
+            Some(value) => quotas.insert(key.to_owned(), value),
+            None => quotas.remove(key),
+        };
+        if quotas.is_empty() {
+            self.quotas.remove(entity);
+        }
+        let (added, removed) = (usize::from(value.is_some()), usize::from(before.is_some()));
+        let bytes = entity.setting_bytes(key);
+        self.sizes.settings_bytes = self.sizes.settings_bytes + added * bytes - removed * bytes;
+        let count = self.quota_counts.entry(key.to_owned()).or_default();
+        *count = *count + added - removed;
+        self.quota_counts.retain(|_, count| *count > 0);
     }
 
     fn replay_config(
@@ -157,10 +235,14 @@ impl MetadataImage {
         changes: &mut Changes,
     ) {
         let configs = self.configs.entry(resource.clone()).or_default();
-        match value {
+        let before = match value {
             Some(value) => configs.insert(name.to_owned(), value.clone()),
             None => configs.remove(name),
         };
+        let bytes =
+            |value: Option<&str>| value.map_or(0, |value| setting_bytes(resource.name().len(), name, value));
+        self.sizes.settings_bytes =
+            self.sizes.settings_bytes + bytes(value.as_deref()) - bytes(before.as_deref());
         if configs.is_empty() {
             self.configs.remove(resource);
         }
@@ -171,6 +253,20 @@ impl MetadataImage {
         {
             changes.partitions.extend(topic.partitions.keys().map(|partition| (*id, *partition)));
         }
+    }
+
+    pub(super) fn sizes(&self) -> &Sizes {
+        &self.sizes
+    }
+
+    /// The topic whose name collides with `name`.
+    pub(super) fn colliding(&self, name: &TopicName) -> Option<&TopicName> {
+        self.collisions.get(&collision_key(name))
+    }
+
+    /// True if any client has the quota `key`.
+    pub fn has_quota(&self, key: &str) -> bool {
+        self.quota_counts.contains_key(key)
     }
 
     /// All registered brokers.

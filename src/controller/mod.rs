@@ -6,6 +6,7 @@ mod configs;
 mod elections;
 mod features;
 mod image;
+mod limits;
 mod mutations;
 mod partition;
 mod partitions;

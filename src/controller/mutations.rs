@@ -16,6 +16,9 @@ const MUTATIONS: &str = "controller_mutation_rate";
 /// `controller.quota.window.size.seconds`.
 const FULL_SECONDS: f64 = 11.0;
 
+/// With more clients than this, all start again with full buckets.
+const BUCKETS_MAX: usize = 10_000;
+
 /// The tokens of one client.
 #[derive(Debug, Clone)]
 pub(super) struct Bucket {
@@ -69,6 +72,9 @@ impl Controller {
     /// Takes a token for each of `partitions` from the client's bucket.
     pub(super) fn spend(&mut self, allowance: &mut Allowance, partitions: usize) -> Result<(), ErrorCode> {
         let Some((entity, rate)) = &allowance.bucket else { return Ok(()) };
+        if self.mutations.len() > BUCKETS_MAX {
+            self.mutations.clear();
+        }
         let full = || Bucket { tokens: rate * FULL_SECONDS, filled_at: allowance.now };
         let bucket = self.mutations.entry(entity.clone()).or_insert_with(full);
         bucket.fill(allowance.now, *rate);

@@ -6,10 +6,10 @@ use crate::protocol::messages::{
     AlterClientQuotasRequest, AlterClientQuotasResponse, alter_client_quotas_response,
 };
 use crate::protocol::{ErrorCode, Serve, StrBytes};
-use crate::sorted::{SortedMap, sort_short};
+use crate::sorted::{SortedMap, SortedSet, sort_short};
 
+use super::limits::Refusal;
 use super::record::MetadataRecord;
-use super::topics::Refusal;
 use super::{Controller, Decision, MetadataImage, Moment};
 
 /// The clients that a quota applies to: a name for each type (`user`, `client-id` or `ip`). `None` as the name means
@@ -34,6 +34,12 @@ impl QuotaEntity {
     /// The types and names, ordered by type.
     pub fn parts(&self) -> &[(String, Option<String>)] {
         &self.0
+    }
+
+    /// About the size of the record of one of this entity's quotas.
+    pub(super) fn setting_bytes(&self, key: &str) -> usize {
+        let texts = self.0.iter().map(|(kind, name)| kind.len() + name.as_ref().map_or(0, String::len));
+        texts.sum::<usize>() + key.len() + 32
     }
 }
 
@@ -84,11 +90,6 @@ impl MetadataImage {
         });
         Some((QuotaEntity::new(named.collect()), limit))
     }
-
-    /// True if any client has the quota `key`.
-    pub fn has_quota(&self, key: &str) -> bool {
-        self.quotas().values().any(|quotas| quotas.contains_key(key))
-    }
 }
 
 /// The quotas of users and clients, and whether their values must be whole numbers.
@@ -106,6 +107,7 @@ impl Controller {
     pub fn alter_client_quotas(&mut self, request: &AlterClientQuotasRequest) -> Decision {
         let mut decision = Decision::default();
         let mut entries = Vec::new();
+        let mut named = SortedSet::new();
         for asked in &request.entries {
             let entity = asked.entity.iter().map(|part| {
                 alter_client_quotas_response::EntityData::default()
@@ -115,7 +117,7 @@ impl Controller {
             let answer = alter_client_quotas_response::EntryData::default()
                 .with_error_message(None)
                 .with_entity(entity.collect());
-            entries.push(match self.quota_records(asked) {
+            entries.push(match self.quota_records(asked, &mut named) {
                 Ok(records) => {
                     if !request.validate_only {
                         self.decide_all(records, &mut decision);
@@ -131,9 +133,16 @@ impl Controller {
         decision
     }
 
-    /// The records for the changes of one entity.
-    fn quota_records(&self, asked: &EntryData) -> Result<Vec<MetadataRecord>, Refusal> {
+    /// The records for the changes of one entity. `named`: the request's earlier entities.
+    fn quota_records(
+        &self,
+        asked: &EntryData,
+        named: &mut SortedSet<QuotaEntity>,
+    ) -> Result<Vec<MetadataRecord>, Refusal> {
         let entity = entity_of(asked)?;
+        if !named.insert(entity.clone()) {
+            return refused("Ignoring duplicate entity".to_owned());
+        }
         let known = if entity.parts()[0].0 == QuotaEntity::IP { OF_IPS } else { OF_CLIENTS };
         let current = self.image.quotas().get(&entity);
         let mut next = SortedMap::new();
@@ -151,6 +160,9 @@ impl Controller {
             }
         }
         next.retain(|key, value| current.and_then(|current| current.get(key)) != value.as_ref());
+        let is_new = |key: &&String| current.is_none_or(|current| !current.contains_key(*key));
+        self.image
+            .check_settings(0, next.keys().filter(is_new).map(|key| entity.setting_bytes(key)).sum())?;
         let record = |(key, value)| MetadataRecord::ClientQuota { entity: entity.clone(), key, value };
         Ok(next.into_iter().map(record).collect())
     }

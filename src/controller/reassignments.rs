@@ -19,12 +19,13 @@ use crate::protocol::messages::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
 use crate::protocol::{ErrorCode, StrBytes};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::types::{BrokerId, PartitionIndex, TopicName};
 
 use super::change::Change;
+use super::limits::Refusal;
 use super::partition::PartitionState;
 use super::record::MetadataRecord;
-use super::topics::Refusal;
 use super::{Controller, Decision, Moment};
 
 impl Controller {
@@ -107,15 +108,15 @@ impl Controller {
     /// Lists the reassignments of the partitions named, or all.
     pub fn list_partition_reassignments(&self, request: &ListPartitionReassignmentsRequest) -> Decision {
         let mut topics = Vec::new();
+        let mut named: SortedMap<&str, SortedSet<i32>> = SortedMap::new();
+        for asked in request.topics.iter().flatten() {
+            named.entry(asked.name.as_str()).or_default().extend(asked.partition_indexes.iter().copied());
+        }
         for (_, topic) in self.image.topics() {
-            let asked = match &request.topics {
-                None => None,
-                Some(asked) => match asked.iter().find(|asked| asked.name.as_str() == topic.name.as_str()) {
-                    Some(asked) => Some(&asked.partition_indexes),
-                    None => continue,
-                },
+            let asked = named.get(topic.name.as_str());
+            let wanted = |index: &PartitionIndex| {
+                request.topics.is_none() || asked.is_some_and(|indexes| indexes.contains(&index.0))
             };
-            let wanted = |index: &PartitionIndex| asked.is_none_or(|indexes| indexes.contains(&index.0));
             let ongoing =
                 topic.partitions.iter().filter(|(index, state)| wanted(index) && state.is_reassigning());
             let partitions: Vec<_> = ongoing.map(|(index, state)| ongoing_of(*index, state)).collect();

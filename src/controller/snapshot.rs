@@ -76,8 +76,7 @@ impl Changes {
             |image: &MetadataImage, topic: &super::Topic| image.configs(&Resource::Topic(topic.name.clone()));
         for (id, topic) in before.topics() {
             if after.topic(id).is_none() {
-                self.partitions.retain(|(of, _)| *of != id);
-                self.removed.insert(id, topic.clone());
+                self.remove_topic(id, topic.clone());
             }
         }
         for (id, topic) in after.topics() {

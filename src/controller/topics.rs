@@ -18,22 +18,18 @@ use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_nam
 
 use crate::event::ClusterEvent;
 
+use super::image::configs_bytes;
+use super::limits::{self, Refusal};
 use super::mutations::Allowance;
 use super::partition::PartitionState;
 use super::placement::place;
 use super::record::{MetadataRecord, Resource};
 use super::{Controller, Decision, Moment};
 
-/// The most partitions of a topic. All their logs are on one machine.
-const PARTITIONS_MAX: usize = 1_000;
-
 /// The first versions with the error THROTTLING_QUOTA_EXCEEDED.
 const CREATE_TOPICS_STRICT: i16 = 6;
 const DELETE_TOPICS_STRICT: i16 = 5;
 const CREATE_PARTITIONS_STRICT: i16 = 3;
-
-/// An error code and its message.
-pub(super) type Refusal = (ErrorCode, String);
 
 /// The refusal of a client that exceeds its quota. As in Kafka, it has no message.
 fn exceeded(error: ErrorCode) -> Refusal {
@@ -62,17 +58,24 @@ impl Controller {
         for topic in &request.topics {
             *times.entry(topic.name.to_string()).or_insert(0) += 1;
         }
+        let partitions = request.topics.iter().map(|topic| match topic.num_partitions {
+            _ if !topic.assignments.is_empty() => topic.assignments.len(),
+            -1 => self.config.num_partitions() as usize,
+            count => count.max(0) as usize,
+        });
+        let whole = limits::check_request(partitions.fold(0, usize::saturating_add));
+        let mut described = None;
         let mut results = Vec::new();
         for topic in &request.topics {
             // A name that occurs more than once gets one result.
             let Some(count) = times.remove(topic.name.as_str()) else { continue };
-            let planned = match count {
+            let planned = whole.clone().and_then(|()| match count {
                 1 => self.plan(topic).and_then(|plan| {
                     self.spend(&mut allowance, plan.replicas.len()).map_err(exceeded)?;
                     Ok(plan)
                 }),
                 _ => Err((ErrorCode::InvalidRequest, "Duplicate topic name.".to_owned())),
-            };
+            });
             let result =
                 CreatableTopicResult::default().with_name(topic.name.clone()).with_error_message(None);
             results.push(match planned {
@@ -81,7 +84,14 @@ impl Controller {
                     .with_error_message(words(message))
                     .with_num_partitions(-1)
                     .with_replication_factor(-1),
-                Ok(plan) => self.create(topic, plan, request.validate_only, result, &mut decision),
+                Ok(plan) => {
+                    // The topics of a request mostly have the same configs.
+                    described.take_if(|(configs, _)| *configs != plan.configs);
+                    let (_, configs) =
+                        described.get_or_insert_with(|| (plan.configs.clone(), self.described(&plan)));
+                    let result = result.with_configs(Some(configs.clone()));
+                    self.create(topic, plan, request.validate_only, result, &mut decision)
+                }
             });
         }
         let response = CreateTopicsResponse::default()
@@ -89,6 +99,18 @@ impl Controller {
             .with_topics(results);
         decision.response = Some(response.into());
         decision
+    }
+
+    /// All configs of a new topic.
+    fn described(&self, plan: &Plan) -> Vec<CreatableTopicConfigs> {
+        let described = topic_entries(&self.config, &plan.configs).into_iter().map(|entry| {
+            let source = entry.source() as i8;
+            CreatableTopicConfigs::default()
+                .with_name(StrBytes::from_string(entry.name))
+                .with_value(entry.value.map(StrBytes::from_string))
+                .with_config_source(source)
+        });
+        described.collect()
     }
 
     fn create(
@@ -102,16 +124,6 @@ impl Controller {
         let name = TopicName::from(topic.name.as_str());
         let id = TopicId(self.rng.uuid());
         let (partitions, replication) = (plan.replicas.len(), plan.replicas.first().map_or(0, Vec::len));
-        let described = topic_entries(&self.config, &plan.configs)
-            .into_iter()
-            .map(|entry| {
-                let source = entry.source() as i8;
-                CreatableTopicConfigs::default()
-                    .with_name(StrBytes::from_string(entry.name))
-                    .with_value(entry.value.map(StrBytes::from_string))
-                    .with_config_source(source)
-            })
-            .collect();
         if !validate_only {
             let event = ClusterEvent::TopicCreated {
                 topic: name.clone(),
@@ -132,7 +144,6 @@ impl Controller {
             .with_topic_id(if validate_only { Default::default() } else { id.0 })
             .with_num_partitions(partitions as i32)
             .with_replication_factor(replication as i16)
-            .with_configs(Some(described))
     }
 
     fn add_partition(
@@ -158,11 +169,8 @@ impl Controller {
         if self.image.topic_id(&name).is_some() {
             return Err((ErrorCode::TopicAlreadyExists, format!("Topic '{name}' already exists.")));
         }
-        let merged = |name: &str| name.replace('.', "_");
-        if let Some((_, other)) =
-            self.image.topics().find(|(_, t)| merged(t.name.as_str()) == merged(name.as_str()))
-        {
-            let message = format!("Topic '{name}' collides with existing topic: {}", other.name);
+        if let Some(other) = self.image.colliding(&name) {
+            let message = format!("Topic '{name}' collides with existing topic: {other}");
             return Err((ErrorCode::InvalidTopicException, message));
         }
         let configs = self.topic_configs(topic)?;
@@ -170,6 +178,8 @@ impl Controller {
             true => self.automatic(topic.num_partitions, topic.replication_factor)?,
             false => self.assigned(topic)?,
         };
+        self.image.check_room(name.as_str(), 0, &replicas)?;
+        self.image.check_settings(0, configs_bytes(&Resource::Topic(name), &configs))?;
         Ok(Plan { replicas, configs })
     }
 
@@ -184,6 +194,7 @@ impl Controller {
         let mut configs = SortedMap::new();
         for config in &topic.configs {
             let (name, value) = (config.name.as_str(), config.value.as_ref().map(StrBytes::as_str));
+            limits::check_value(value.unwrap_or_default())?;
             configs.insert(name.to_owned(), value.unwrap_or_default().to_owned());
         }
         check_topic_configs(&self.config, &configs)
@@ -198,14 +209,6 @@ impl Controller {
     }
 
     fn automatic(&mut self, partitions: i32, replication: i16) -> Result<Vec<Vec<BrokerId>>, Refusal> {
-        let partitions = match partitions {
-            -1 => self.config.num_partitions(),
-            count if count <= 0 => {
-                let message = "Number of partitions was set to an invalid non-positive value.";
-                return Err((ErrorCode::InvalidPartitions, message.to_owned()));
-            }
-            count => i64::from(count),
-        };
         let replication = match replication {
             -1 => self.config.default_replication_factor(),
             count if count <= 0 => {
@@ -214,20 +217,19 @@ impl Controller {
             }
             count => i64::from(count),
         };
-        self.place(partitions as usize, replication as usize, 0)
+        let partitions = match partitions {
+            -1 => self.config.num_partitions(),
+            count if count <= 0 => {
+                let message = "Number of partitions was set to an invalid non-positive value.";
+                return Err((ErrorCode::InvalidPartitions, message.to_owned()));
+            }
+            count => i64::from(count),
+        };
+        self.place(partitions as usize, replication as usize)
     }
 
-    /// Chooses replicas for `partitions` new partitions of a topic that already has `existing` ones.
-    fn place(
-        &mut self,
-        partitions: usize,
-        replication: usize,
-        existing: usize,
-    ) -> Result<Vec<Vec<BrokerId>>, Refusal> {
-        if partitions + existing > PARTITIONS_MAX {
-            let message = format!("A topic may have at most {PARTITIONS_MAX} partitions.");
-            return Err((ErrorCode::PolicyViolation, message));
-        }
+    /// Chooses replicas for `partitions` new partitions.
+    fn place(&mut self, partitions: usize, replication: usize) -> Result<Vec<Vec<BrokerId>>, Refusal> {
         let (active, others): (Vec<BrokerId>, Vec<BrokerId>) =
             self.image.brokers().map(|(id, _)| id).partition(|id| self.image.is_active(*id));
         let registered = active.len() + others.len();
@@ -391,19 +393,24 @@ impl Controller {
         for asked in &request.topics {
             *times.entry(asked.name.as_str()).or_insert(0) += 1;
         }
+        let partitions = request.topics.iter().filter_map(|asked| {
+            let (_, topic) = self.image.topic_named(&TopicName::from(asked.name.as_str()))?;
+            usize::try_from(asked.count).ok()?.checked_sub(topic.partitions.len())
+        });
+        let whole = limits::check_request(partitions.fold(0, usize::saturating_add));
         let mut results = Vec::new();
         for asked in &request.topics {
             // A name that occurs more than once gets one result.
             let Some(count) = times.remove(asked.name.as_str()) else { continue };
             let result =
                 CreatePartitionsTopicResult::default().with_name(asked.name.clone()).with_error_message(None);
-            let planned = match count {
+            let planned = whole.clone().and_then(|()| match count {
                 1 => self.more_partitions(asked).and_then(|planned| {
                     self.spend(&mut allowance, planned.2.len()).map_err(exceeded)?;
                     Ok(planned)
                 }),
                 _ => Err((ErrorCode::InvalidRequest, "Duplicate topic name.".to_owned())),
-            };
+            });
             results.push(match planned {
                 Err((error, message)) => {
                     result.with_error_code(error.code()).with_error_message(words(message))
@@ -448,7 +455,7 @@ impl Controller {
             return Err((ErrorCode::InvalidPartitions, message));
         }
         let replicas = match &asked.assignments {
-            None => self.place(want - have, replication, have)?,
+            None => self.place(want - have, replication)?,
             Some(assignments) => {
                 if assignments.len() != want - have {
                     let message =
@@ -465,6 +472,7 @@ impl Controller {
                 all
             }
         };
+        self.image.check_room(name.as_str(), have, &replicas)?;
         Ok((id, have, replicas))
     }
 }

@@ -20,6 +20,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use super::STEP_BYTES;
 use super::io_queue::CHUNK_BYTES_MAX;
 use super::open_transactions::AbortedTxn;
 use super::partition_log::{PartitionLog, facts_of};
@@ -28,6 +29,7 @@ use super::segment::{Segment, SegmentFacts};
 use crate::log::io::{Chunk, IoOp, SegmentRow};
 use crate::protocol::batch::{BatchError, BatchHeader};
 use crate::protocol::compacted::{Compacted, Tombstones, compact_batch, compact_marker};
+use crate::protocol::compression::Meter;
 use crate::protocol::marker::TxnMarker;
 use crate::protocol::records::decode_records;
 use crate::sorted::{SortedMap, SortedSet};
@@ -99,6 +101,8 @@ pub(super) struct Cleaning {
     aborted: SortedMap<(ProducerId, Offset), Offset>,
     /// Producers of which the second pass has kept a record of the current transaction.
     kept_of: SortedSet<ProducerId>,
+    /// The batches of the next slice that the second pass has compacted already, by base offset.
+    compacted: SortedMap<Offset, Compacted>,
     /// The start of the next slice.
     at: Offset,
     noting: bool,
@@ -193,6 +197,7 @@ impl PartitionLog {
         self.cleaning = Some(Cleaning {
             aborted,
             kept_of: SortedSet::new(),
+            compacted: SortedMap::new(),
             to,
             rules,
             now,
@@ -321,6 +326,9 @@ impl PartitionLog {
         let end = next.base;
         let mine: Vec<&Chunk> =
             chunks.iter().filter(|chunk| chunk.base >= cleaning.at && chunk.base < end).collect();
+        if !self.compact_slice(cleaning, &mine, known.sealed)? {
+            return Ok(Step::Read);
+        }
         // The read may have ended within the segment.
         let beyond = chunks.iter().any(|chunk| chunk.base >= end);
         let slice_end = last_offset_of(&mine).filter(|_| !beyond).unwrap_or(end);
@@ -344,9 +352,11 @@ impl PartitionLog {
                 at = header.next_offset();
                 let bytes = chunk.bytes.slice(range);
                 cleaning.bytes_before += bytes.len() as u64;
-                let producer = header.producer_id.and_then(|id| self.producers.producer(id));
-                let is_last = producer.is_some_and(|producer| producer.is_last(header.last_offset()));
-                let bytes = match cleaning.compact(&header, &bytes, is_last)? {
+                let bytes = match cleaning
+                    .compacted
+                    .remove(&header.base_offset)
+                    .unwrap_or(Compacted::Unchanged)
+                {
                     Compacted::Unchanged => bytes,
                     Compacted::Gone => {
                         if let Some(at) =
@@ -412,6 +422,32 @@ impl PartitionLog {
         Ok(Step::Write(IoOp::Rewrite { log: self.id, from, to, chunks, rows, gone }))
     }
 
+    /// Compacts the batches of a slice. False if they are too much work for one step: the slice is then read again.
+    fn compact_slice(
+        &self,
+        cleaning: &mut Cleaning,
+        chunks: &[&Chunk],
+        sealed: bool,
+    ) -> Result<bool, BatchError> {
+        let meter = Meter::start();
+        for chunk in chunks {
+            for entry in stored_batches(chunk, sealed) {
+                let (header, range) = entry?;
+                if cleaning.compacted.contains_key(&header.base_offset) {
+                    continue;
+                }
+                if meter.work() >= STEP_BYTES {
+                    return Ok(false);
+                }
+                let producer = header.producer_id.and_then(|id| self.producers.producer(id));
+                let is_last = producer.is_some_and(|producer| producer.is_last(header.last_offset()));
+                let compacted = cleaning.compact(&header, &chunk.bytes.slice(range), is_last)?;
+                cleaning.compacted.insert(header.base_offset, compacted);
+            }
+        }
+        Ok(true)
+    }
+
     fn closed_row(&self, segment: &Segment, end: Offset) -> SegmentRow {
         segment.encode(true, self.log_start, &self.epochs.slice(segment.base, end))
     }
@@ -438,7 +474,7 @@ impl Cleaning {
 
     /// Does the first pass over one slice.
     fn note(&mut self, chunks: &[Chunk], is_sealed: impl Fn(Offset) -> bool) -> Result<Step, BatchError> {
-        let before = self.at;
+        let (before, meter) = (self.at, Meter::start());
         'slice: for chunk in chunks {
             for entry in stored_batches(chunk, is_sealed(chunk.base)) {
                 let (header, range) = entry?;
@@ -457,6 +493,9 @@ impl Cleaning {
                 // The buffer takes at least one batch, so that every cleaning makes progress.
                 if self.held > self.budget {
                     self.to = header.base_offset;
+                    break 'slice;
+                }
+                if meter.work() >= STEP_BYTES {
                     break 'slice;
                 }
                 for record in decode_records(&chunk.bytes.slice(range))? {

@@ -35,3 +35,6 @@ pub use retention::{Expired, RetentionReason};
 pub use seal::{stored_batches, unsealed};
 pub use segment::{DecodedRow, Segment, SegmentFacts, TimeIndexEntry, decode_row};
 pub use timestamps::{TimestampLookup, TimestampOffset};
+
+/// A broker handles its other inputs after it has read or decompressed about this many bytes of batches.
+pub(crate) const STEP_BYTES: usize = 16 * 1024 * 1024;

@@ -9,7 +9,7 @@ use super::seal::stored_batches;
 use crate::log::io::{Chunk, IoOp};
 use crate::protocol::batch;
 use crate::protocol::records;
-use crate::types::{LeaderEpoch, Offset};
+use crate::types::{Compression, LeaderEpoch, Offset};
 
 /// How many bytes a look-up reads at a time.
 const LOOKUP_BYTES: usize = 512 * 1024;
@@ -104,6 +104,18 @@ impl PartitionLog {
         }
         let later = self.tail.batches().filter(|b| b.facts.next > at && b.facts.max_timestamp >= timestamp);
         for candidate in later {
+            // A broker paces the results of storage. So one request can't decompress batches of many partitions at once.
+            let header = batch::BatchHeader::parse(&candidate.bytes).ok();
+            let is_stored = candidate.facts.next <= self.durable_end.min(self.stored_end());
+            if let Some(header) =
+                header.filter(|header| is_stored && header.compression() != Some(Compression::None))
+            {
+                let at = header.base_offset;
+                return TimestampLookup::NeedsIo {
+                    op: IoOp::Read { log: self.id, from: at, bytes_max: 1 },
+                    at,
+                };
+            }
             if let Some(found) = self.first_in(candidate.bytes.clone(), timestamp, up_to) {
                 return found;
             }

@@ -15,10 +15,15 @@ use uuid::Uuid;
 
 use super::StrBytes;
 
-/// The longest array, in elements. An element takes up to a few hundred bytes of memory.
-pub(super) const ARRAY_LENGTH_MAX: usize = 16 * 1024;
-/// The most elements in all arrays of a message.
+/// The longest array of a request, in elements.
+pub(super) const ARRAY_LENGTH_MAX: usize = 32 * 1024;
+/// The most elements in all arrays of a request. An element takes up to a few hundred bytes of memory.
 pub(super) const ELEMENTS_MAX: usize = 512 * 1024;
+/// The most elements in all arrays of a response or a stored record, which may describe a whole cluster.
+const RESPONSE_ELEMENTS_MAX: usize = 4 * ELEMENTS_MAX;
+/// For each element of an array, brokers copy the name before it, such as a topic's, and the request's first name, such as
+/// a group's. The most bytes of such copies.
+const NAME_COPIES_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The most tagged fields of a struct, as in Kafka.
 const TAGGED_FIELDS_MAX: u32 = 10_000;
 
@@ -63,6 +68,11 @@ pub struct Codec {
     io: Io,
     error: Option<&'static str>,
     elements: usize,
+    is_request: bool,
+    /// The lengths of the first and the last text that were read.
+    name_bytes: Option<(usize, usize)>,
+    /// See `NAME_COPIES_BYTES_MAX`.
+    name_copies_bytes: usize,
     /// The first version in which the current field can be null.
     null_since: i16,
     /// True if the next value can be null.
@@ -101,6 +111,9 @@ impl Codec {
             io,
             error: None,
             elements: 0,
+            is_request: false,
+            name_bytes: None,
+            name_copies_bytes: 0,
             null_since: 0,
             nullable: false,
             is_tagged: false,
@@ -131,9 +144,22 @@ impl Codec {
         version: i16,
         flexible_since: i16,
     ) -> Result<Bytes, &'static str> {
-        let mut codec = Codec::new(Io::Read(bytes), version, flexible_since);
-        codec.record(message);
-        match (codec.error, codec.io) {
+        Codec::new(Io::Read(bytes), version, flexible_since).rest_after(message)
+    }
+
+    /// Like `read`, with the lower limits of requests.
+    pub(super) fn read_request(
+        bytes: Bytes,
+        message: &mut dyn Record,
+        version: i16,
+        flexible_since: i16,
+    ) -> Result<Bytes, &'static str> {
+        Codec { is_request: true, ..Codec::new(Io::Read(bytes), version, flexible_since) }.rest_after(message)
+    }
+
+    fn rest_after(mut self, message: &mut dyn Record) -> Result<Bytes, &'static str> {
+        self.record(message);
+        match (self.error, self.io) {
             (None, Io::Read(rest)) => Ok(rest),
             (error, _) => Err(error.unwrap_or("it was written")),
         }
@@ -359,14 +385,25 @@ impl Codec {
     /// Writes the length of an array, or returns the one that is read.
     fn count(&mut self, length: Option<usize>) -> Option<usize> {
         let length = self.length(length, Length::Long)?;
-        if self.reads() {
-            self.elements += length;
-            if length > ARRAY_LENGTH_MAX || self.elements > ELEMENTS_MAX {
-                self.fail("an array is too large");
-                return None;
+        let Io::Read(rest) = &self.io else { return Some(length) };
+        self.elements = self.elements.saturating_add(length);
+        let name_bytes = self.name_bytes.map_or(0, |(first, last)| first.max(last));
+        self.name_copies_bytes = self.name_copies_bytes.saturating_add(name_bytes.saturating_mul(length));
+        let error = match self.is_request {
+            // Each element has at least one byte.
+            _ if length > rest.len() => "it ends too early",
+            true if length > ARRAY_LENGTH_MAX => "an array is above the limit of 32768 elements",
+            true if self.elements > ELEMENTS_MAX => "its arrays are above the limit of 524288 elements",
+            true if self.name_copies_bytes > NAME_COPIES_BYTES_MAX => {
+                "its names, counted for each element under them, are above the limit of 256 MiB"
             }
-        }
-        Some(length)
+            false if self.elements > RESPONSE_ELEMENTS_MAX => {
+                "its arrays are above the limit of 2097152 elements"
+            }
+            _ => return Some(length),
+        };
+        self.fail(error);
+        None
     }
 }
 
@@ -410,6 +447,7 @@ impl Field for StrBytes {
 
 impl Codec {
     fn text(&mut self, bytes: Bytes) -> StrBytes {
+        self.name_bytes.get_or_insert((bytes.len(), 0)).1 = bytes.len();
         StrBytes::from_utf8(bytes).unwrap_or_else(|_| {
             self.fail("a text is not UTF-8");
             StrBytes::default()
@@ -435,13 +473,16 @@ impl Field for Bytes {
 /// A plain loop: `resize_with` and iterators would add several functions to the wasm for each of 200 types.
 fn visit_elements<T: Field + Default>(elements: &mut Vec<T>, length: usize, codec: &mut Codec) {
     if codec.reads() {
-        *elements = Vec::with_capacity(length);
+        *elements = Vec::with_capacity(length.min(ARRAY_LENGTH_MAX));
     }
     for at in 0..length {
         if at == elements.len() {
             elements.push(T::default());
         }
         elements[at].visit(codec);
+        if codec.error.is_some() {
+            return;
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use bytes::{Buf, Bytes, BytesMut};
 
-/// The largest accepted frame by default. Kafka's `socket.request.max.bytes` is 100 MiB, but a tab has less memory.
+/// A frame stays below this size, in bytes, unless it carries one larger batch.
 pub const FRAME_BYTES_MAX_DEFAULT: usize = 16 * 1024 * 1024;
 
 /// The peer does not send Kafka's frames, or one is too large. Remedy: close the connection, because the beginning of
@@ -74,6 +74,11 @@ impl FrameReader {
         Some(Ok(self.take(length)))
     }
 
+    /// The bytes that have arrived and were not returned yet.
+    pub fn held_bytes(&self) -> usize {
+        self.held
+    }
+
     fn peek(&self) -> Option<[u8; 4]> {
         let mut bytes = self.pieces.iter().flat_map(|piece| piece.iter().copied());
         Some([bytes.next()?, bytes.next()?, bytes.next()?, bytes.next()?])
@@ -92,6 +97,7 @@ impl FrameReader {
             if gathered.is_empty() && taken.len() == count {
                 return taken;
             }
+            gathered.reserve(wanted);
             gathered.extend_from_slice(&taken);
             if gathered.len() == count {
                 break;

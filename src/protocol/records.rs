@@ -33,7 +33,7 @@ pub struct Record {
 }
 
 /// The largest number of records and headers in one batch, together. Each takes about 100 bytes of memory when it is
-/// read, however small it is in the batch. An uncompressed batch of the largest accepted size, 16 MiB, has fewer.
+/// read, however small it is in the batch.
 const PARTS_MAX: usize = 2_500_000;
 /// The size of the smallest record: seven fields of one byte.
 const RECORD_BYTES_MIN: usize = 7;
@@ -266,7 +266,8 @@ impl<'a> Reader<'a> {
 
     fn count_part(&mut self) -> Result<(), BatchError> {
         let left = self.parts_left.checked_sub(1);
-        self.parts_left = left.ok_or(BatchError::Records("the batch has too many records or headers"))?;
+        self.parts_left =
+            left.ok_or(BatchError::Records("the batch has more than 2500000 records and headers"))?;
         Ok(())
     }
 

@@ -71,7 +71,8 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
     }
     let mut request = Request::blank(key);
     let (message, flexible_since) = request.message();
-    read_body(body, message, version, flexible_since, flexible_since)?;
+    let body = after_tags(body, version >= flexible_since)?;
+    Codec::read_request(body, message, version, flexible_since).map_err(malformed)?;
     Ok(RequestFrame { key, version, correlation_id, client_id: header.client_id, body: request })
 }
 
@@ -81,7 +82,8 @@ pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, 
     let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
     let mut response = Response::blank(key);
     let (message, flexible_since) = response.message();
-    read_body(body, message, version, flexible_since, response_header_since(key, flexible_since))?;
+    let body = after_tags(body, version >= response_header_since(key, flexible_since))?;
+    Codec::read(body, message, version, flexible_since).map_err(malformed)?;
     Ok((header.correlation_id, response))
 }
 
@@ -138,18 +140,9 @@ fn malformed(reason: &'static str) -> DecodeError {
     DecodeError::Malformed { reason }
 }
 
-/// Reads the header's tagged fields, if it has any, and the body.
-fn read_body(
-    mut bytes: Bytes,
-    body: &mut dyn Record,
-    version: i16,
-    flexible_since: i16,
-    header_since: i16,
-) -> Result<(), DecodeError> {
-    if version >= header_since {
-        bytes = Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed)?;
-    }
-    Codec::read(bytes, body, version, flexible_since).map(drop).map_err(malformed)
+/// Skips the header's tagged fields, if it has any.
+fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
+    if has_tags { Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed) } else { Ok(bytes) }
 }
 
 fn write_frame(

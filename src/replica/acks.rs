@@ -3,6 +3,7 @@
 
 use crate::effects::Turn;
 use crate::protocol::ErrorCode;
+use crate::sorted::SortedMap;
 use crate::time::Instant;
 use crate::types::{LeaderEpoch, LogId, Offset};
 
@@ -39,10 +40,18 @@ pub(super) struct Awaited<A: Answer> {
     pub(super) pending: Vec<PendingAppend<A::Place>>,
 }
 
+/// A request that waits. A change of a partition concerns only the appends to that partition.
+#[derive(Debug, Clone)]
+struct Parked<A: Answer> {
+    answer: A,
+    acks_all: bool,
+    pending: SortedMap<LogId, Vec<PendingAppend<A::Place>>>,
+}
+
 /// The requests that wait for acknowledgements.
 #[derive(Debug, Clone)]
 pub(super) struct Acks<A: Answer> {
-    parked: Purgatory<Awaited<A>>,
+    parked: Purgatory<Parked<A>>,
 }
 
 impl<A: Answer> Default for Acks<A> {
@@ -57,15 +66,16 @@ impl<A: Answer> Acks<A> {
         &mut self,
         replicas: &Replicas,
         turn: &mut Turn<'_>,
-        mut awaited: Awaited<A>,
+        Awaited { answer, acks_all, pending }: Awaited<A>,
         deadline: Instant,
     ) {
         // While this broker is suspended it appends nothing, so nothing is pending.
-        awaited.decide(replicas);
+        let mut awaited = Parked { answer, acks_all, pending: SortedMap::new() };
+        awaited.decide(replicas, pending);
         if awaited.pending.is_empty() {
             awaited.answer.send(replicas, turn);
         } else {
-            let logs = awaited.pending.iter().map(|append| append.log).collect();
+            let logs = awaited.pending.keys().copied().collect();
             self.parked.park(awaited, logs, deadline);
         }
     }
@@ -77,7 +87,8 @@ impl<A: Answer> Acks<A> {
         }
         for id in self.parked.watchers(log) {
             let Some(awaited) = self.parked.operation_mut(id) else { continue };
-            awaited.decide(replicas);
+            let pending = awaited.pending.remove(&log).unwrap_or_default();
+            awaited.decide(replicas, pending);
             if awaited.pending.is_empty()
                 && let Some(awaited) = self.parked.remove(id)
             {
@@ -93,8 +104,8 @@ impl<A: Answer> Acks<A> {
 
     /// Answers the requests whose timeout is over.
     pub(super) fn expire(&mut self, replicas: &Replicas, turn: &mut Turn<'_>) {
-        while let Some(Awaited { mut answer, pending, .. }) = self.parked.pop_due(turn.now) {
-            for append in pending {
+        while let Some(Parked { mut answer, pending, .. }) = self.parked.pop_due(turn.now) {
+            for append in pending.into_values().flatten() {
                 answer.fail(&append.place, ErrorCode::RequestTimedOut);
             }
             answer.send(replicas, turn);
@@ -107,16 +118,16 @@ impl<A: Answer> Acks<A> {
     }
 }
 
-impl<A: Answer> Awaited<A> {
-    /// Fills in the results of the appends that are decided.
-    fn decide(&mut self, replicas: &Replicas) {
-        for append in std::mem::take(&mut self.pending) {
+impl<A: Answer> Parked<A> {
+    /// Fills in the results of the appends that are decided, and keeps the others.
+    fn decide(&mut self, replicas: &Replicas, appends: Vec<PendingAppend<A::Place>>) {
+        for append in appends {
             let outcome = match replicas.partitions.get(&append.log) {
                 Some(p) => p.acknowledgement(append.required, append.epoch, self.acks_all),
                 None => Some(Err(ErrorCode::NotLeaderOrFollower)),
             };
             match outcome {
-                None => self.pending.push(append),
+                None => self.pending.entry(append.log).or_default().push(append),
                 Some(Ok(())) => {}
                 Some(Err(error)) => self.answer.fail(&append.place, error),
             }

@@ -55,9 +55,10 @@ impl Directory {
 
     /// The partition was deleted.
     pub(super) fn forget(&mut self, log: LogId) {
-        self.partitions.remove(&log);
-        if !self.has_topic(log.topic_id) {
-            self.topics.retain(|_, id| *id != log.topic_id);
+        let Some(Known { tp, .. }) = self.partitions.remove(&log) else { return };
+        // A later topic may have the same name.
+        if self.topics.get(&tp.topic) == Some(&log.topic_id) && !self.has_topic(log.topic_id) {
+            self.topics.remove(&tp.topic);
         }
     }
 
@@ -81,15 +82,17 @@ impl Directory {
     ) -> Result<(LogId, &Known), ErrorCode> {
         let partition = PartitionIndex(partition);
         let topic_id = if by_id {
-            let topic_id = TopicId(topic_id);
-            self.has_topic(topic_id).then_some(topic_id).ok_or(ErrorCode::UnknownTopicId)?
+            TopicId(topic_id)
         } else {
             let topic_id = self.topics.get(&TopicName::from(name.as_str())).copied();
             topic_id.ok_or(ErrorCode::UnknownTopicOrPartition)?
         };
         let log = LogId { topic_id, partition };
-        let known = self.partitions.get(&log).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        Ok((log, known))
+        match self.partitions.get(&log) {
+            Some(known) => Ok((log, known)),
+            None if by_id && !self.has_topic(topic_id) => Err(ErrorCode::UnknownTopicId),
+            None => Err(ErrorCode::UnknownTopicOrPartition),
+        }
     }
 
     /// The partition that a request names by its topic's name.
@@ -101,6 +104,11 @@ impl Directory {
     pub(super) fn log_id(&self, tp: &TopicPartition) -> Option<LogId> {
         let topic_id = *self.topics.get(&tp.topic)?;
         Some(LogId { topic_id, partition: tp.partition })
+    }
+
+    /// The name of a partition's topic.
+    pub(super) fn topic_of(&self, log: LogId) -> Option<&TopicName> {
+        self.partitions.get(&log).map(|known| &known.tp.topic)
     }
 
     /// The leader of a partition and its epoch, if known.

@@ -11,6 +11,7 @@ use crate::effects::{Call, PeerResult, RequestId, Turn};
 use crate::log::io::{IoId, IoResult};
 use crate::log::{Opened, PartitionLog};
 use crate::mutation::{Mutation, mutated};
+use crate::protocol::compression::Meter;
 use crate::protocol::messages::{
     AlterReplicaLogDirsRequest, DeleteRecordsRequest, DescribeLogDirsRequest, DescribeProducersRequest,
     FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest, ProduceRequest, WriteTxnMarkersRequest,
@@ -27,9 +28,11 @@ use super::checkpoint::{Checkpoint, HIGH_WATERMARK_CHECKPOINT_KEY};
 use super::describe::{self, Space};
 use super::fetch::Fetches;
 use super::follow::Followers;
+use super::intake::{self, Intake};
 use super::list_offsets::{self, Lookups};
 use super::local::LocalReads;
 use super::markers::Markers;
+use super::pacing::Pacing;
 use super::produce::{self, Produces};
 use super::replicas::{Chore, IoFor, Replicas};
 use super::retention::{self, Deletions};
@@ -49,6 +52,7 @@ pub struct ReplicaManager {
     checkpoint: Checkpoint,
     followers: Followers,
     produces: Produces,
+    pacing: Pacing,
     markers: Markers,
     pub(super) fetches: Fetches,
     deletions: Deletions,
@@ -58,6 +62,15 @@ pub struct ReplicaManager {
     progress: SortedMap<LogId, Offset>,
     /// The size of the storage, if the host knows it.
     space: Option<Space>,
+}
+
+/// What may have changed in the partitions that a turn has touched.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Changed {
+    Anything,
+    /// How far a follower has fetched. Each of its fetches touches all its partitions, mostly without news for the
+    /// fetches that wait.
+    FollowersOnly,
 }
 
 impl ReplicaManager {
@@ -72,6 +85,7 @@ impl ReplicaManager {
             checkpoint: Checkpoint::new(recovered.meta.get(HIGH_WATERMARK_CHECKPOINT_KEY)),
             followers: Followers::default(),
             produces: Produces::default(),
+            pacing: Pacing::new(),
             markers: Markers::default(),
             fetches: Fetches::new(session_slots, rng),
             deletions: Deletions::default(),
@@ -237,8 +251,38 @@ impl ReplicaManager {
 
     /// Takes the result of a storage operation.
     pub fn handle_io(&mut self, turn: &mut Turn<'_>, io: IoId, result: IoResult) {
+        self.pacing.completed(io, result);
+        self.take_results(turn);
+    }
+
+    /// Continues heavy work. Call it for each `Input::Tick`, and for no other input.
+    pub fn step(&mut self, turn: &mut Turn<'_>) {
+        self.pacing.renew();
+        self.take_results(turn);
+        while let Some(intake) = self.pacing.next_produce(&self.replicas, turn.now) {
+            self.produces.serve(&mut self.replicas, turn, intake);
+            self.finish(turn);
+        }
+    }
+
+    fn take_results(&mut self, turn: &mut Turn<'_>) {
+        while let Some((io, result)) = self.pacing.next_result(turn.now) {
+            let (meter, purpose) = (Meter::start(), self.replicas.ios.ended(io));
+            // A log's own reads follow each other without waiting for a client.
+            let bytes = match (purpose, &result) {
+                (Some(IoFor::Log { .. } | IoFor::Lookup(_)), IoResult::Read(chunks)) => {
+                    chunks.iter().map(|chunk| chunk.bytes.len()).sum()
+                }
+                _ => 0,
+            };
+            self.take_result(turn, purpose, result);
+            self.pacing.spend_on_result(meter.work().saturating_add(bytes));
+        }
+    }
+
+    fn take_result(&mut self, turn: &mut Turn<'_>, purpose: Option<IoFor>, result: IoResult) {
         let replicas = &mut self.replicas;
-        match replicas.ios.ended(io) {
+        match purpose {
             None => {}
             Some(IoFor::Log { log, incarnation }) => {
                 self.tails.written(replicas, log);
@@ -292,6 +336,7 @@ impl ReplicaManager {
             self.replicas.isr_changes.next_deadline(),
             self.followers.next_deadline(),
             self.produces.next_deadline(),
+            self.pacing.next_deadline(),
             self.markers.next_deadline(),
             self.fetches.next_deadline(),
             self.deletions.next_deadline(),
@@ -304,13 +349,16 @@ impl ReplicaManager {
 
     /// Serves a Produce. `verified`: the transaction coordinator's answers for the partitions of `to_verify`.
     pub fn produce(&mut self, mut call: Call<'_>, request: ProduceRequest, verified: &Verified) {
-        self.produces.serve(&mut self.replicas, &mut call, request, verified);
-        self.finish(&mut call.turn);
+        let intake = Intake::new(&self.replicas, &call, request, verified.clone());
+        if let Some(intake) = self.pacing.admit(&self.replicas, call.turn.now, intake) {
+            self.produces.serve(&mut self.replicas, &mut call.turn, intake);
+            self.finish(&mut call.turn);
+        }
     }
 
     /// The partitions of a Produce that the transaction coordinator must verify first.
     pub fn to_verify(&self, version: i16, request: &ProduceRequest) -> Vec<Unverified> {
-        transactions::to_verify(&self.replicas, produce::by_id(version), request)
+        transactions::to_verify(&self.replicas, intake::by_id(version), request)
     }
 
     /// The partition, if the transaction coordinator must verify it before the producer's records are appended.
@@ -341,8 +389,9 @@ impl ReplicaManager {
         };
         let turn = &mut call.turn;
         if let Some(follower) = fetch.follower {
+            self.settle(turn, Changed::Anything);
             fetch.note_progress(&mut self.replicas, turn.now, follower);
-            self.settle(turn);
+            self.settle(turn, Changed::FollowersOnly);
             self.fetches.release(&mut self.replicas, turn, follower);
         }
         self.fetches.serve(&mut self.replicas, turn, fetch);
@@ -444,17 +493,23 @@ impl ReplicaManager {
 
     /// Every entry point ends with this.
     fn finish(&mut self, turn: &mut Turn<'_>) {
-        self.settle(turn);
+        self.settle(turn, Changed::Anything);
         self.followers.send(&self.replicas, turn);
         isr_checks::send(&mut self.replicas, turn);
         self.checkpoint.plan(&mut self.replicas, turn.now);
     }
 
     /// Raises high watermarks, and wakes the requests that wait for the partitions changed in this turn.
-    fn settle(&mut self, turn: &mut Turn<'_>) {
-        while let Some(log) = self.replicas.touched.pop_first() {
-            self.followers.look_at(log);
+    fn settle(&mut self, turn: &mut Turn<'_>, changed: Changed) {
+        // The requests that wake up may touch more partitions. Those wait for the next round.
+        let touched = std::mem::take(&mut self.replicas.touched);
+        for log in touched {
+            let mut has_news = changed == Changed::Anything;
+            if has_news {
+                self.followers.look_at(log);
+            }
             if let Some(partition) = self.replicas.advance(turn, log) {
+                has_news = true;
                 self.checkpoint.moved();
                 if partition.leading().is_some() {
                     self.progress.insert(log, partition.high_watermark);
@@ -463,8 +518,13 @@ impl ReplicaManager {
             }
             self.produces.wake(&self.replicas, turn, log);
             self.markers.wake(&self.replicas, turn, log);
-            self.fetches.wake(&mut self.replicas, turn, log);
+            if has_news {
+                self.fetches.wake(&mut self.replicas, turn, log);
+            }
             self.deletions.wake(&self.replicas, turn, log);
+        }
+        if !self.replicas.touched.is_empty() {
+            self.settle(turn, Changed::Anything);
         }
     }
 }

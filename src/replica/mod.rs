@@ -8,7 +8,8 @@
 //! - `produce`, `fetch`, `list_offsets`, `retention` (DeleteRecords), `describe`, `local` (coordinators' reads): requests.
 //!   Each part owns its waiting requests, in a `purgatory`; `acks` has those that wait for an acknowledgement.
 //! - `transactions`, `markers`: which transactional batches may be appended; the ends of transactions.
-//! - `record_errors`: checks produced records against their topic's configs.
+//! - `intake`, `record_errors`: check produced batches, and their records against their topic's configs.
+//! - `pacing`: divides heavy work into steps.
 //! - `fetch_entry`, `session`, `read_ahead`: one partition of a fetch, fetch sessions, reading ahead.
 //! - `tails`: how much of each log's end stays in memory.
 //! - `follow`, `fetcher`: the follower's side.
@@ -29,6 +30,7 @@ mod fetch;
 mod fetch_entry;
 mod fetcher;
 mod follow;
+mod intake;
 mod isr;
 mod isr_checks;
 mod leader;
@@ -37,6 +39,7 @@ mod local;
 mod log_config;
 mod manager;
 mod markers;
+mod pacing;
 mod partition;
 mod produce;
 mod purgatory;

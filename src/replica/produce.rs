@@ -15,33 +15,27 @@
 
 use bytes::Bytes;
 
-use crate::config::TopicConfig;
-use crate::effects::{Call, Reply, ReplyToken, Turn};
+use crate::effects::{Reply, ReplyToken, Turn};
 use crate::event::ClusterEvent;
 use crate::log::{AppendError, AppendInfo, NewRecords};
-use crate::protocol::batch::{self, BatchError, BatchHeader};
 use crate::protocol::messages::produce_response::{
     BatchIndexAndErrorMessage, LeaderIdAndEpoch, PartitionProduceResponse, TopicProduceResponse,
 };
-use crate::protocol::messages::{self, ProduceRequest, ProduceResponse};
-use crate::protocol::records::{CheckedRecords, check_records as check_batch_records, recompress};
+use crate::protocol::messages::{self, ProduceResponse};
 use crate::protocol::{ErrorCode, StrBytes};
 use crate::time::Duration;
-use crate::types::{Compression, LeaderEpoch, LogId, Offset, TopicPartition};
+use crate::types::{LeaderEpoch, LogId, Offset, TopicPartition};
 
 use super::acks::{Acks, Answer, Awaited, PendingAppend};
-use super::directory::{Directory, is_internal};
-use super::partition::{AppendRefusal, Partition};
-use super::record_errors::{self, Refusal};
+use super::directory::Directory;
+use super::intake::{Checked, Intake, by_id, too_large};
+use super::partition::AppendRefusal;
+use super::record_errors::Refusal;
 use super::replicas::Replicas;
 use super::transactions::{self, Verified};
 
-/// The first version whose batches may be compressed with zstd.
-const ZSTD_VERSION: i16 = 7;
 /// The first version that names the current leader beside an error.
 const CURRENT_LEADER_VERSION: i16 = 10;
-/// The first version with topic ids.
-const TOPIC_ID_VERSION: i16 = 13;
 
 /// The response to a Produce.
 #[derive(Debug, Clone)]
@@ -63,37 +57,21 @@ pub(super) struct Appended {
 }
 
 impl Produces {
-    /// Serves a client's Produce. `verified`: the transaction coordinator's answers for the partitions of `to_verify`.
-    pub(super) fn serve(
-        &mut self,
-        replicas: &mut Replicas,
-        call: &mut Call<'_>,
-        request: ProduceRequest,
-        verified: &Verified,
-    ) {
-        let (token, version, turn) = (call.token, call.version, &mut call.turn);
-        let acks_known = (-1..=1).contains(&request.acks);
+    /// Appends the batches of a Produce, all of which are checked.
+    pub(super) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, intake: Intake) {
+        let Intake { token, version, request, verified, batches, .. } = intake;
         let acks_all = request.acks == -1;
+        let mut batches = batches.into_iter();
         let mut pending = Vec::new();
         let mut responses = Vec::new();
         for (topic_at, topic) in request.topic_data.into_iter().enumerate() {
             let mut partitions = Vec::new();
-            for (partition_at, data) in topic.partition_data.into_iter().enumerate() {
+            for (partition_at, (data, batch)) in
+                topic.partition_data.into_iter().zip(&mut batches).enumerate()
+            {
                 let response = PartitionProduceResponse::default().with_index(data.index);
-                let outcome = if acks_known {
-                    let directory = &replicas.directory;
-                    let found = directory.resolve(by_id(version), &topic.name, topic.topic_id, data.index);
-                    let found = found.map(|(log, known)| Target {
-                        log,
-                        internal: is_internal(&known.tp.topic),
-                        verified: verified.get(&known.tp),
-                    });
-                    found
-                        .map_err(Refusal::from)
-                        .and_then(|to| take_batch(replicas, turn, to, data.records, version, acks_all))
-                } else {
-                    Err(ErrorCode::InvalidRequiredAcks.into())
-                };
+                let outcome =
+                    batch.and_then(|batch| append_checked(replicas, turn, batch, &verified, acks_all));
                 partitions.push(match outcome {
                     Ok(Appended { log, epoch, log_start, info }) => {
                         let required = info.last_offset.plus(1);
@@ -130,11 +108,6 @@ impl Produces {
     }
 }
 
-/// True if requests of this version name topics by id.
-pub(super) fn by_id(version: i16) -> bool {
-    version >= TOPIC_ID_VERSION
-}
-
 /// Appends a coordinator's records as leader. Returns the end offset (exclusive).
 pub(super) fn append_as_leader(
     replicas: &mut Replicas,
@@ -148,100 +121,29 @@ pub(super) fn append_as_leader(
     Ok(appended.info.last_offset.plus(1))
 }
 
-/// The partition that a batch is for.
-#[derive(Clone, Copy)]
-struct Target<'a> {
-    log: LogId,
-    internal: bool,
-    /// The transaction coordinator's answer, if it was asked.
-    verified: Option<&'a Result<Offset, ErrorCode>>,
-}
-
-/// Checks and appends the records of one partition.
-fn take_batch(
-    replicas: &mut Replicas,
-    turn: &mut Turn<'_>,
-    to: Target<'_>,
-    records: Option<Bytes>,
-    version: i16,
-    acks_all: bool,
-) -> Result<Appended, Refusal> {
-    let partition = replicas.partitions.get(&to.log);
-    let log_start = partition.map(|partition| partition.log.log_start_offset());
-    let records = with_create_time(partition, records.unwrap_or_default());
-    let header = only_batch(&records, version)?;
-    let checked = check_records(&header, &records, version);
-    let taken = checked.and_then(|checked| append_checked(replicas, turn, to, &checked, acks_all));
-    taken.map_err(|refusal| refusal.with_log_start(log_start))
-}
-
+/// Appends the checked batch of one partition.
 fn append_checked(
     replicas: &mut Replicas,
     turn: &mut Turn<'_>,
-    to: Target<'_>,
-    checked: &CheckedRecords,
+    Checked { log, records: checked, stored }: Checked,
+    verified: &Verified,
     acks_all: bool,
 ) -> Result<Appended, Refusal> {
-    let partition = replicas.partitions.get(&to.log);
-    if to.internal {
-        let message = "Cannot append to an internal topic.".to_owned();
-        return Err(Refusal::new(ErrorCode::InvalidTopicException, message));
+    let partition = replicas.partitions.get(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
+    let log_start = Some(partition.log.log_start_offset());
+    let header = &checked.header;
+    if let Some(id) = header.producer_id.filter(|_| header.is_transactional()) {
+        transactions::check(partition, id, header.producer_epoch, verified.get(&partition.tp))
+            .map_err(|error| Refusal::from(error).with_log_start(log_start))?;
     }
-    if let Some(partition) = partition {
-        record_errors::check(checked, partition, turn.now)?;
-        let header = &checked.header;
-        if let Some(id) = header.producer_id.filter(|_| header.is_transactional()) {
-            transactions::check(partition, id, header.producer_epoch, to.verified)?;
-        }
-    }
-    let stored = as_stored(partition.map(|partition| &partition.config), checked)?;
-    let records = stored.as_ref().map_or(NewRecords::Checked(checked), NewRecords::Unchecked);
-    let appended = append(replicas, turn, to.log, records, acks_all)?;
+    let records = stored.as_ref().map_or(NewRecords::Checked(&checked), NewRecords::Unchecked);
+    let appended = append(replicas, turn, log, records, acks_all)
+        .map_err(|refusal| refusal.with_log_start(log_start))?;
     if !appended.info.duplicate {
-        turn.fx.counts.messages_in += u64::from(checked.header.record_count.unsigned_abs());
+        turn.fx.counts.messages_in += u64::from(header.record_count.unsigned_abs());
         turn.fx.counts.bytes_in += stored.as_ref().map_or(checked.batch().len(), Bytes::len) as u64;
     }
     Ok(appended)
-}
-
-/// Clears the flag "log append time" that a producer has set in its batch. As in Kafka the flag is an error only if the
-/// topic uses log append time, or if the records have no timestamps.
-fn with_create_time(partition: Option<&Partition>, records: Bytes) -> Bytes {
-    let keeps_time = partition.is_some_and(|found| !found.config.log_append_time);
-    let lies = |header: &BatchHeader| header.is_log_append_time() && header.max_timestamp >= 0;
-    if !keeps_time || !BatchHeader::parse(&records).is_ok_and(|header| lies(&header)) {
-        return records;
-    }
-    match batch::validate_stored(&records) {
-        Ok(_) => {
-            let mut own = records.to_vec();
-            batch::set_create_time(&mut own);
-            own.into()
-        }
-        // The later checks refuse the batch and name the error.
-        Err(_) => records,
-    }
-}
-
-/// The batch to store, if it differs from the received one: with the topic's codec, and with the correct maximum timestamp
-/// (which Kafka, too, corrects silently).
-fn as_stored(config: Option<&TopicConfig>, checked: &CheckedRecords) -> Result<Option<Bytes>, ErrorCode> {
-    let (batch, header) = (checked.batch(), &checked.header);
-    let recompressed =
-        match config.and_then(|config| config.compression.map(|codec| (codec, config.max_message_bytes))) {
-            // A batch that is too large before recompression is left to the log, which refuses it: Kafka checks the
-            // size before and after.
-            Some((codec, max)) if header.compression() != Some(codec) && batch.len() <= max => {
-                Some(recompress(batch, codec).map_err(|error| error.code())?)
-            }
-            _ => None,
-        };
-    if header.max_timestamp == checked.max_timestamp {
-        return Ok(recompressed);
-    }
-    let mut corrected = recompressed.as_ref().unwrap_or(batch).to_vec();
-    batch::set_max_timestamp(&mut corrected, checked.max_timestamp);
-    Ok(Some(corrected.into()))
 }
 
 pub(super) fn append(
@@ -324,68 +226,6 @@ fn unacknowledged(response: &ProduceResponse) -> Reply {
     }
 }
 
-/// The one batch, of magic 2, that a request must have for each partition. (`ProduceRequest`.)
-fn only_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Refusal> {
-    let one = || {
-        let message = format!("Produce requests with version {version} must have exactly one record batch.");
-        Refusal::new(ErrorCode::InvalidRecord, message)
-    };
-    if records.is_empty() {
-        return Err(one());
-    }
-    let mut batches = batch::batches(records);
-    let header: BatchHeader = match batches.next() {
-        Some(Ok((header, _))) => header,
-        // Kafka does not count a batch that claims more bytes than there are.
-        Some(Err(BatchError::CutShort)) if is_incomplete(records) => return Err(one()),
-        Some(Err(error @ BatchError::Magic(magic))) => {
-            let message = format!("Produce requests take record batches of magic 2, not {magic}.");
-            return Err(Refusal::new(error.code(), message));
-        }
-        Some(Err(error)) => return Err(error.code().into()),
-        None => return Err(one()),
-    };
-    match batches.next() {
-        None => Ok(header),
-        Some(Ok(_)) => Err(one()),
-        Some(Err(error)) => Err(error.code().into()),
-    }
-}
-
-/// Kafka's checks of a produced batch: base offset 0, the producer's own timestamps, and no control batch.
-/// (`UnifiedLog.analyzeAndValidateRecords`, `LogValidator`.)
-fn check_records(header: &BatchHeader, records: &Bytes, version: i16) -> Result<CheckedRecords, Refusal> {
-    let invalid = |message: String| Refusal::new(ErrorCode::InvalidRecord, message);
-    if header.is_control() {
-        return Err(invalid("Clients are not allowed to write control records.".to_owned()));
-    }
-    if header.base_offset != Offset::ZERO {
-        return Err(invalid(format!("The batch's base offset is to be 0, it is {}.", header.base_offset)));
-    }
-    if header.is_log_append_time() {
-        let message = "Producers may not set the timestamp type to LogAppendTime.".to_owned();
-        return Err(Refusal::new(ErrorCode::InvalidTimestamp, message));
-    }
-    if version < ZSTD_VERSION && header.compression() == Some(Compression::Zstd) {
-        return Err(Refusal::new(
-            ErrorCode::UnsupportedCompressionType,
-            format!("zstd needs Produce {ZSTD_VERSION} or later, this is version {version}."),
-        ));
-    }
-    match check_batch_records(records) {
-        Ok(checked) => Ok(checked),
-        // An error in the batch as a whole is found again by the log, which names it.
-        Err(error @ BatchError::Records(_)) => Err(invalid(format!("{error}."))),
-        Err(error) => Err(error.code().into()),
-    }
-}
-
-/// True if the batch claims more bytes than there are.
-fn is_incomplete(records: &[u8]) -> bool {
-    let length = records.get(8..12).and_then(|bytes| bytes.try_into().ok()).map(i32::from_be_bytes);
-    length.is_none_or(|length| i64::from(length) + 12 > records.len() as i64)
-}
-
 fn refusal(refusal: AppendRefusal) -> Refusal {
     let error = match refusal {
         AppendRefusal::Code(code) => return code.into(),
@@ -394,10 +234,7 @@ fn refusal(refusal: AppendRefusal) -> Refusal {
     let (code, message) = match error {
         AppendError::NoBatches => (ErrorCode::InvalidRecord, None),
         AppendError::CorruptBatch(error) => (error.code(), None),
-        AppendError::RecordTooLarge { size, max } => (
-            ErrorCode::MessageTooLarge,
-            Some(format!("The record batch has {size} bytes; max.message.bytes is {max}.")),
-        ),
+        AppendError::RecordTooLarge { size, max } => return too_large(size, max),
         AppendError::RecordListTooLarge { size, max } => (
             ErrorCode::RecordListTooLarge,
             Some(format!("The record batches have {size} bytes; segment.bytes is {max}.")),

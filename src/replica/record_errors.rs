@@ -15,6 +15,7 @@ const NO_TIMESTAMP: i64 = -1;
 const SHOWN_MAX: usize = 3;
 
 /// Why the records of a partition were refused.
+#[derive(Debug, Clone)]
 pub(super) struct Refusal {
     pub(super) code: ErrorCode,
     pub(super) message: Option<String>,
@@ -50,8 +51,13 @@ impl From<ErrorCode> for Refusal {
     }
 }
 
-/// Refuses a batch with records that violate the configs of the partition's topic.
-pub(super) fn check(checked: &CheckedRecords, partition: &Partition, now: Instant) -> Result<(), Refusal> {
+/// Refuses a batch with records that violate the configs of the partition's topic. Lists up to `listed_max` of them.
+pub(super) fn check(
+    checked: &CheckedRecords,
+    partition: &Partition,
+    now: Instant,
+    listed_max: usize,
+) -> Result<(), Refusal> {
     let config = &partition.config;
     let now = now.as_timestamp();
     let (oldest, newest) = match config.log_append_time {
@@ -65,28 +71,25 @@ pub(super) fn check(checked: &CheckedRecords, partition: &Partition, now: Instan
     if keyed && checked.min_timestamp >= oldest && checked.max_timestamp <= newest {
         return Ok(());
     }
-    let mut untimely = false;
-    let mut error_of = |record: &Record| {
-        if config.compact && record.key.is_none() {
+    let lacks_key = |record: &Record| config.compact && record.key.is_none();
+    let is_untimely =
+        |record: &Record| record.timestamp != NO_TIMESTAMP && !(oldest..=newest).contains(&record.timestamp);
+    let error_of = |record: &Record| match lacks_key(record) {
+        true => {
             let of = format!("{}-{}", partition.tp.topic, partition.tp.partition);
-            return Some(format!(
-                "Compacted topic cannot accept message without key in topic partition {of}"
-            ));
+            format!("Compacted topic cannot accept message without key in topic partition {of}")
         }
-        let timestamp = record.timestamp;
-        if timestamp == NO_TIMESTAMP || (oldest..=newest).contains(&timestamp) {
-            return None;
-        }
-        untimely = true;
-        Some(format!(
-            "Timestamp {timestamp} of message with offset {} is out of range. The timestamp should be within \
+        false => format!(
+            "Timestamp {} of message with offset {} is out of range. The timestamp should be within \
              [{oldest}, {newest}]",
-            record.offset
-        ))
+            record.timestamp, record.offset
+        ),
     };
     let records = decode_records(checked.batch()).map_err(|error| Refusal::from(error.code()))?;
-    let errors = records.iter().zip(0..).filter_map(|(record, at)| Some((at, error_of(record)?)));
-    let errors: Vec<(i32, String)> = errors.collect();
+    let invalid = || records.iter().zip(0..).filter(|(record, _)| lacks_key(record) || is_untimely(record));
+    let untimely = invalid().any(|(record, _)| !lacks_key(record));
+    let errors: Vec<(i32, String)> =
+        invalid().take(listed_max.max(1)).map(|(record, at)| (at, error_of(record))).collect();
     if errors.is_empty() {
         return Ok(());
     }
@@ -104,7 +107,7 @@ pub(super) fn check(checked: &CheckedRecords, partition: &Partition, now: Instan
             let message = format!(
                 "One or more records have been rejected due to {} record errors in total, and only showing the first \
                  three errors at most: [{shown}]",
-                errors.len()
+                invalid().count()
             );
             (ErrorCode::InvalidRecord, message)
         }

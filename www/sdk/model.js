@@ -140,16 +140,11 @@ export class ClusterModel {
         this.attached = null
         break
       case 'topicDeleted':
+        this.#forgetOffsets(event.topic)
         this.topics.delete(event.topic)
         this.#late.set(event.topic, [])
         // Without this topic, the coordinators have forgotten them.
         if (event.topic === '__transaction_state') this.transactions.clear()
-        // The coordinator deletes the offsets that groups have committed in the topic, without an event.
-        for (const { committed, shared } of this.groups.values()) {
-          for (const places of [committed, shared])
-            for (const place of Object.keys(places))
-              if (place.slice(0, place.lastIndexOf('-')) === event.topic) delete places[place]
-        }
         break
       case 'partitionChanged':
       case 'partitionRole':
@@ -200,6 +195,18 @@ export class ClusterModel {
         else this.transactions.set(id, { state, producerId, epoch, partitions, startedAt, timeoutMs })
         break
       }
+    }
+  }
+
+  /** The coordinator deletes the offsets of a deleted topic without an event. @param {string} topic */
+  #forgetOffsets(topic) {
+    const known = this.topics.get(topic)
+    const ofKnown = known && Array.from(known.keys(), (partition) => `${topic}-${partition}`)
+    /** @param {string} place */
+    const isOfTopic = (place) => place.slice(0, place.lastIndexOf('-')) === topic
+    for (const { committed, shared } of this.groups.values()) {
+      for (const places of [committed, shared])
+        for (const place of ofKnown ?? Object.keys(places).filter(isOfTopic)) delete places[place]
     }
   }
 

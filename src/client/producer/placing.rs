@@ -5,8 +5,8 @@ use std::mem::take;
 
 use bytes::Bytes;
 
+use crate::config::BATCH_BYTES_MAX;
 use crate::protocol::ErrorCode;
-use crate::protocol::frame::FRAME_BYTES_MAX_DEFAULT;
 use crate::protocol::records::{BatchBuilder, BatchOptions, RecordHeader};
 use crate::sorted::SortedSet;
 use crate::time::{Duration, Instant};
@@ -16,8 +16,9 @@ use super::super::partitioner::partition_of_key;
 use super::super::{CallId, ClientError};
 use super::{Batch, Producer, ProducerRecord, SendCall, Tried, UNKNOWN_TOPIC_WAIT};
 
-/// The largest request, in bytes: for a larger one a broker closes the connection.
-const RECORD_BYTES_MAX: usize = FRAME_BYTES_MAX_DEFAULT - 64 * 1024;
+/// The largest record, in bytes. Its request stays below the default of `socket.request.max.bytes`, above which a broker
+/// closes the connection.
+const RECORD_BYTES_MAX: usize = BATCH_BYTES_MAX - 64 * 1024;
 
 /// The largest size of a length or delta in a record.
 const VARINT_BYTES_MAX: usize = 5;
@@ -154,7 +155,8 @@ impl Producer {
         };
         let size = size_at_most(record);
         if size > RECORD_BYTES_MAX {
-            let error = ClientError::protocol(ErrorCode::MessageTooLarge, None);
+            let message = format!("The record has {size} bytes; the limit is {RECORD_BYTES_MAX}.");
+            let error = ClientError::protocol(ErrorCode::MessageTooLarge, Some(&message));
             call.error = Some(error.at(topic.as_str(), Some(partition)));
             return;
         }

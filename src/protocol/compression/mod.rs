@@ -10,6 +10,7 @@ mod snappy;
 mod zstd;
 
 use std::borrow::Cow;
+use std::cell::Cell;
 
 use crate::types::Compression;
 
@@ -20,8 +21,38 @@ pub const DECOMPRESSED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 const TOO_LARGE: BatchError = BatchError::Records("the records are larger than 64 MiB decompressed");
 
+/// Compressing a byte counts as much as decompressing this many.
+const COMPRESSING_WORK: usize = 4;
+/// Setting up a codec counts as much as decompressing this many bytes.
+const SETUP_WORK: usize = 4096;
+
+thread_local! {
+    static WORK: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Measures the work of the codecs from its start on, in decompressed bytes. Read it within the turn that has started it:
+/// then it does not depend on other brokers in the thread.
+pub(crate) struct Meter(u64);
+
+impl Meter {
+    pub(crate) fn start() -> Self {
+        Self(WORK.get())
+    }
+
+    pub(crate) fn work(&self) -> usize {
+        usize::try_from(WORK.get() - self.0).unwrap_or(usize::MAX)
+    }
+}
+
+fn count_work(bytes: usize) {
+    WORK.set(WORK.get() + bytes as u64);
+}
+
 /// Compresses a batch's records.
 pub fn compress(codec: Compression, records: &[u8]) -> Result<Cow<'_, [u8]>, BatchError> {
+    if codec != Compression::None {
+        count_work(SETUP_WORK + records.len().saturating_mul(COMPRESSING_WORK).min(i32::MAX as usize));
+    }
     match codec {
         Compression::None => Ok(Cow::Borrowed(records)),
         Compression::Gzip => gzip::compress(records).map(Cow::Owned),
@@ -33,13 +64,16 @@ pub fn compress(codec: Compression, records: &[u8]) -> Result<Cow<'_, [u8]>, Bat
 
 /// Decompresses a batch's records.
 pub fn decompress(codec: Compression, bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
-    match codec {
+    let records = match codec {
         Compression::None => Ok(bytes.to_vec()),
         Compression::Gzip => gzip::decompress(bytes),
         Compression::Snappy => snappy::decompress(bytes),
         Compression::Lz4 => lz4::decompress(bytes),
         Compression::Zstd => zstd::decompress(bytes),
-    }
+    };
+    // Broken data may fail at its very end.
+    count_work(SETUP_WORK + records.as_ref().map_or(DECOMPRESSED_BYTES_MAX, Vec::len));
+    records
 }
 
 /// Reads to the end. Fails if there are more than `DECOMPRESSED_BYTES_MAX` bytes.
