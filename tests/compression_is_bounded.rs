@@ -199,7 +199,7 @@ fn a_record_with_millions_of_headers_is_refused() {
     assert!(check_records(&forged(Compression::Zstd, 1, &record(1000))).is_ok());
     let batch = forged(Compression::Zstd, 1, &record(3_000_000));
     assert!(batch.len() < 3000, "{}", batch.len());
-    let refused = BatchError::Records("the batch has too many records or headers");
+    let refused = BatchError::Records("the batch has more than 2500000 records and headers");
     assert_eq!(check_records(&batch), Err(refused.clone()));
     assert_eq!(decode_records(&batch), Err(refused));
 }

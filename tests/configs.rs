@@ -25,7 +25,6 @@ const INVALID_TOPIC: i16 = 17;
 const UNKNOWN_TOPIC: i16 = 3;
 const INVALID_CONFIG: i16 = 40;
 const INVALID_REQUEST: i16 = 42;
-const BROKER_NOT_REGISTERED: i16 = 102;
 
 fn text(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
@@ -446,15 +445,9 @@ fn invalid_broker_configs_are_refused_with_kafkas_messages() {
     }
     let invalid = "Invalid value abc for configuration log.retention.ms: Not a number of type LONG";
     refused(&mut bench, BROKER, "1", &[("log.retention.ms", SET, Some("abc"))], INVALID_REQUEST, invalid);
-    let unknown = "No node with id 99 found.";
-    refused(
-        &mut bench,
-        BROKER,
-        "99",
-        &[("log.retention.ms", SET, Some("5"))],
-        BROKER_NOT_REGISTERED,
-        unknown,
-    );
+    let controller = bench.world.broker(Node(1)).unwrap().quorum().leader().unwrap();
+    let unknown = format!("Unexpected broker id, expected {controller}, but received 99");
+    refused(&mut bench, BROKER, "99", &[("log.retention.ms", SET, Some("5"))], INVALID_REQUEST, &unknown);
     let elr = "Broker-level min.insync.replicas cannot be altered while ELR is enabled.";
     refused(&mut bench, BROKER, "1", &[("min.insync.replicas", SET, Some("1"))], INVALID_CONFIG, elr);
     fine(&mut bench, BROKER, "", &[("min.insync.replicas", SET, Some("1"))]);

@@ -50,6 +50,7 @@ fn join(protocols: usize) -> JoinGroupRequest {
     JoinGroupRequest::default()
         .with_group_id(GroupId(text("g")))
         .with_session_timeout_ms(10_000)
+        .with_rebalance_timeout_ms(10_000)
         .with_protocol_type(text("any"))
         .with_protocols((0..protocols).map(protocol).collect())
 }
