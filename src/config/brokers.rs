@@ -45,7 +45,8 @@ pub(super) const BROKER: &[Row] = &[
     Row::unset("broker.rack", Kind::Text,
         "The rack of the broker, which clients can see."),
     Row::new("broker.session.timeout.ms", int_from(1), "9000",
-        "The controller fences a broker that sends no heartbeat for this long, in ms.").lab("1000"),
+        "The controller fences a broker that sends no heartbeat for this long, in ms, and 100 ms more for each 1000 \
+         replicas in the cluster.").lab("1000"),
     Row::new("compression.gzip.level", Kind::GzipLevel, "-1",
         "The level of gzip; it has no effect here, where each codec has one level.").dynamic(),
     Row::new("compression.lz4.level", Kind::Int { min: 1, max: 17 }, "9",

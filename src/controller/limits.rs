@@ -4,6 +4,7 @@
 
 use crate::config::InternalTopic;
 use crate::protocol::ErrorCode;
+use crate::time::Duration;
 use crate::types::BrokerId;
 
 use super::MetadataImage;
@@ -26,6 +27,9 @@ const VALUE_BYTES_MAX: usize = i16::MAX as usize;
 const CONFIGS_MAX: usize = 1000;
 /// The most bytes of all configs and quotas. With them, a snapshot of a full cluster stays below the quorum's limit.
 const SETTINGS_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// See `session_grace`.
+const GRACE_PER_1000_REPLICAS: Duration = Duration::from_millis(100);
 
 fn at_most(count: usize, max: usize, holder: &str, things: &str) -> Result<(), Refusal> {
     match count <= max {
@@ -52,6 +56,12 @@ pub(super) fn check_config_count(before: usize, after: usize) -> Result<(), Refu
 }
 
 impl MetadataImage {
+    /// How long after the end of its session a broker is fenced. A broker sends no heartbeat while it applies a change of
+    /// all its replicas. Fencing it for that would cause the next such change.
+    pub(super) fn session_grace(&self) -> Duration {
+        GRACE_PER_1000_REPLICAS * (self.sizes().replicas / 1000) as u32
+    }
+
     /// Checks that `topic`, which has `existing` partitions, may get more with these replicas.
     pub(super) fn check_room(
         &self,

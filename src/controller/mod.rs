@@ -148,7 +148,7 @@ impl Controller {
             let topics: Vec<TopicName> = self.image.topics().map(|(_, topic)| topic.name.clone()).collect();
             topics.iter().for_each(|topic| self.follow_configs(topic, &mut decision));
         }
-        self.fence_silent(now, &mut decision);
+        self.fence_silent(now - self.image.session_grace(), &mut decision);
         if self.balance_at.is_some_and(|at| at <= now) {
             self.balance_at = Some(now + self.balance_interval());
             self.balance_leaders(&mut decision);
@@ -159,6 +159,7 @@ impl Controller {
     /// When `tick` is to be called next.
     pub fn next_deadline(&self) -> Option<Instant> {
         let session = self.sessions.values().map(|session| session.ends_at).min();
+        let session = session.map(|ends_at| ends_at + self.image.session_grace());
         let at_once = (self.begins || self.follows_configs).then_some(Instant(0));
         earliest(at_once, earliest(session, self.balance_at))
     }

@@ -104,7 +104,12 @@ fn a_request_creates_up_to_10000_partitions_without_costing_the_controller_its_r
     assert_eq!(elections.count(), 1);
 
     let last = format!("{}.9999", "t".repeat(200));
+    let is_fenced = |bench: &Bench| {
+        bench.world.events().iter().any(|(.., event)| matches!(event, ClusterEvent::BrokerFenced { .. }))
+    };
     bench.world.crash(BrokerId(3));
+    bench.world.run_for(Duration::from_secs(3));
+    assert!(!is_fenced(&bench), "30,000 replicas add 3 s to a session of 1 s");
     bench.settled(&last, 1, 2);
     assert_eq!(bench.produce(bench.leader(&last, 0), &last, 0, b"value"), 0);
 }

@@ -1,5 +1,5 @@
 //! The regular expressions of subscriptions (KIP-848) and of ListTransactions (KIP-1152). They have the syntax of RE2/J,
-//! as in Kafka, and match whole names.
+//! as in Kafka, and match whole names. One difference: `(?i)\p{Ll}` takes all capital letters, and in RE2/J only a few.
 //!
 //! | file | contents |
 //! |---|---|
