@@ -72,6 +72,8 @@ impl Node {
         let log_config = LogConfig {
             segment_bytes: u64::MAX / 2,
             segment_ms: Duration::MAX,
+            // A decision is one batch. The controller limits its size.
+            max_message_bytes: usize::MAX,
             tail_bytes: TAIL_BYTES,
             flush: true,
             claim: Claim::Whole,

@@ -734,7 +734,7 @@ export default {
   'error.recordLength': "a record's length does not fit its fields",
   'error.recordOutside': "a record's offset is outside its batch",
   'error.recordTrailing': 'bytes follow the last record',
-  'error.recordTooMany': 'the batch has too many records or headers',
+  'error.recordTooMany': 'the batch has more than 2500000 records and headers',
   'error.recordNegative': 'a negative length',
   'error.recordShort': 'a record is cut short',
   'error.varintLarge': 'a varint is too large',

@@ -692,7 +692,7 @@ export default {
   'error.recordLength': '레코드의 길이가 필드와 맞지 않음',
   'error.recordOutside': '레코드의 오프셋이 배치 범위를 벗어남',
   'error.recordTrailing': '마지막 레코드 뒤에 바이트가 더 있음',
-  'error.recordTooMany': '배치에 레코드나 헤더가 너무 많음',
+  'error.recordTooMany': '배치의 레코드와 헤더가 2500000개를 넘음',
   'error.recordNegative': '길이가 음수임',
   'error.recordShort': '레코드가 잘림',
   'error.varintLarge': 'varint 값이 너무 큼',
