@@ -1,7 +1,7 @@
 //! Metadata 0-13 and FindCoordinator 0-6: the leaders of partitions and the coordinators of groups and transactions. A
 //! client's request for an unknown topic creates the topic if `auto.create.topics.enable` and the request allow it.
 
-use crate::config::{Creation, InternalTopic};
+use crate::config::{Creation, InternalTopic, KeyType};
 use crate::controller::{PartitionState, Topic};
 use crate::coordinator::{ClientInfo, partition_for};
 use crate::effects::ReplyToken;
@@ -21,6 +21,7 @@ use crate::time::Instant;
 use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
 
 use super::dispatch::Asked;
+use super::shares::share_key;
 use super::{Broker, Origin};
 
 /// The first version in which a FindCoordinator request may have several keys.
@@ -224,7 +225,12 @@ impl Broker {
         let mut found = Vec::new();
         for key in keys {
             let coordinator = Coordinator::default().with_key(key.clone());
-            found.push(match self.coordinator_of(now, request.key_type, key.as_str()) {
+            let place = match request.key_type == KeyType::Share as i8 {
+                true => share_key(version, key.as_str())
+                    .and_then(|key| self.coordinator_of(now, request.key_type, &key.to_string())),
+                false => self.coordinator_of(now, request.key_type, key.as_str()),
+            };
+            found.push(match place {
                 Ok((id, host, port)) => coordinator
                     .with_node_id(messages::BrokerId(id.0))
                     .with_host(StrBytes::from_string(host))

@@ -19,8 +19,8 @@ use super::replicas::Replicas;
 
 /// A broker's one database, which stands for Kafka's log directory.
 const LOG_DIR: &str = "/indexeddb";
-/// The size and the free space of the storage if the host does not know them.
-const UNKNOWN_BYTES: i64 = -1;
+/// The size of a storage that the host has not measured. Such a storage is in memory, and wasm can address this much.
+const MEMORY_BYTES: i64 = 4 << 30;
 
 /// The size of a broker's storage, as measured by its host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,11 +63,15 @@ pub(super) fn log_dirs(
             ),
         }
     }
+    let space = space.unwrap_or_else(|| {
+        let used: u64 = replicas.partitions.values().map(|partition| partition.log.size_bytes()).sum();
+        Space { total_bytes: MEMORY_BYTES, usable_bytes: (MEMORY_BYTES - used as i64).max(0) }
+    });
     let result = DescribeLogDirsResult::default()
         .with_log_dir(StrBytes::from_static_str(LOG_DIR))
         .with_topics(topics)
-        .with_total_bytes(space.map_or(UNKNOWN_BYTES, |space| space.total_bytes))
-        .with_usable_bytes(space.map_or(UNKNOWN_BYTES, |space| space.usable_bytes));
+        .with_total_bytes(space.total_bytes)
+        .with_usable_bytes(space.usable_bytes);
     DescribeLogDirsResponse::default().with_results(vec![result])
 }
 

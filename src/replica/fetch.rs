@@ -6,6 +6,9 @@
 //!   moves the high watermark and the ISR. From v12 on the response says where the logs diverge (KIP-595).
 //! - A fetch waits until `min_bytes` are available, there is other news of a partition, or `max_wait_ms` is over. A
 //!   follower's waiting fetch is answered at once when the same follower sends another.
+//! - Responses have whole batches, but `min_bytes` counts as in Kafka, which fills a response up to its limits.
+//! - A client is never a follower. If it claims to be one that the partition does not have, it gets Kafka's error.
+//! - The broker's own fetches, for share groups, get all that storage has read, and nothing is read ahead for them.
 //! - The response has at least one batch if there is one, whatever the limits (KIP-74).
 //! - From v7 on a fetcher may have a session: requests and responses then carry only what has changed (KIP-227, `session`).
 //! - If the high watermark rises and a follower's fetch has nothing else to return, the follower learns of it after a short
@@ -60,6 +63,8 @@ pub(super) struct DelayedFetch {
     token: ReplyToken,
     version: i16,
     pub(super) follower: Option<BrokerId>,
+    /// This broker has sent it to itself.
+    is_own: bool,
     read_committed: bool,
     /// The follower's broker epoch.
     broker_epoch: Option<BrokerEpoch>,
@@ -149,18 +154,23 @@ impl Fetches {
         for entry in &mut entries {
             let log = replicas.directory.resolve(by_id, &entry.topic, entry.topic_id, entry.index);
             entry.log = log.and_then(|(log, _)| readable_in(replicas, version, follower, log));
+            if from_client && replica.0 >= 0 {
+                entry.check_replica(replicas, BrokerId(replica.0));
+            }
         }
         let own_max = if follower.is_some() { i64::MAX } else { replicas.config.fetch_max_bytes() };
-        let bytes_max = (request.max_bytes.max(0) as usize).min(own_max.max(0) as usize);
+        let bytes_max =
+            (request.max_bytes.max(0) as usize).min(own_max.max(0) as usize).min(RESPONSE_BYTES_MAX);
         Ok(DelayedFetch {
             token: call.token,
             version,
             follower,
+            is_own: !from_client && follower.is_none(),
             read_committed: request.isolation_level == READ_COMMITTED,
             broker_epoch,
             // A response can't have more than `bytes_max`, so waiting for more would never end.
             min_bytes: (request.min_bytes.max(0) as usize).min(bytes_max),
-            bytes_max: bytes_max.min(RESPONSE_BYTES_MAX),
+            bytes_max,
             deadline: now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             session,
             entries,
@@ -196,10 +206,15 @@ impl Fetches {
                 waiting.push((at, op, storage));
             }
         }
+        let is_enough = || {
+            let each = fetch.entries.iter().zip(&data);
+            let filled = each.map(|(entry, data)| entry.filled_bytes(replicas, fetch.reader(), data));
+            bytes >= fetch.min_bytes
+                || (bytes > 0 && filled.fold(0, usize::saturating_add) >= fetch.min_bytes)
+        };
         if !waiting.is_empty() {
             self.read_from_storage(replicas, turn, fetch, data, waiting);
-        } else if urgent || bytes >= fetch.min_bytes || fetch.deadline <= turn.now || fetch.entries.is_empty()
-        {
+        } else if urgent || is_enough() || fetch.deadline <= turn.now || fetch.entries.is_empty() {
             self.answer(replicas, turn, fetch, data);
         } else {
             let logs = fetch.entries.iter().filter_map(|entry| entry.log.ok()).collect();
@@ -236,8 +251,12 @@ impl Fetches {
         let number = self.next_reading;
         let mut waiting = SortedMap::new();
         let mut ready = Vec::new();
-        for (entry, op, read) in reads {
+        for (entry, op, mut read) in reads {
             let ahead = match &op {
+                _ if fetch.is_own => {
+                    read.bytes_max = RESPONSE_BYTES_MAX;
+                    Ahead::Nothing
+                }
                 IoOp::Read { log, from, bytes_max } => {
                     self.read_ahead.claim(*log, read.edition, (*from, *bytes_max), (number, entry))
                 }
@@ -285,10 +304,10 @@ impl Fetches {
         {
             match wanted.fill(data, replicas.partitions.get(&log), &read, result) {
                 Ok(chunks) => {
-                    let next = data.records.as_ref().and_then(end_of);
+                    let next = data.records.as_ref().filter(|_| !reading.fetch.is_own).and_then(end_of);
                     read_on = next.map(|next| (log, wanted.offset, next)).zip(chunks);
                 }
-                Err(found) => data.error_code = damage::found(replicas, turn, log, found).code(),
+                Err(found) => *data = wanted.failed(damage::found(replicas, turn, log, found)),
             }
         }
         if reading.waiting.is_empty()

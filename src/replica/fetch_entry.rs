@@ -11,7 +11,7 @@ use crate::protocol::messages::fetch_response::{
     AbortedTransaction, EpochEndOffset, LeaderIdAndEpoch, PartitionData,
 };
 use crate::protocol::messages::{self, fetch_request::FetchPartition};
-use crate::types::{LeaderEpoch, LogId, Offset, Uuid};
+use crate::types::{BrokerId, LeaderEpoch, LogId, Offset, Uuid};
 
 use super::directory::epoch_of;
 use super::partition::Partition;
@@ -148,16 +148,48 @@ impl FetchEntry {
         (self.topic.clone(), self.topic_id, self.index)
     }
 
-    /// Reads at most `left` bytes from memory; if the records are not in memory, returns the storage operation that
-    /// reads them. With `min_one` it reads at least one batch, however large.
-    pub(super) fn read(&self, replicas: &Replicas, reader: Reader, left: usize, min_one: bool) -> EntryRead {
-        let follower = reader == Reader::Follower;
-        let empty = PartitionData::default()
+    /// Refuses a client that claims to be a follower which the partition does not have.
+    pub(super) fn check_replica(&mut self, replicas: &Replicas, claimed: BrokerId) {
+        let led = self.log.and_then(|log| replicas.led_in(log, self.leader_epoch));
+        if led.is_ok_and(|led| led.leader == Some(claimed) || !led.replicas.contains(&claimed)) {
+            self.log = Err(match self.leader_epoch {
+                Some(_) => ErrorCode::UnknownLeaderEpoch,
+                None => ErrorCode::NotLeaderOrFollower,
+            });
+        }
+    }
+
+    /// The partition in a response, without records and offsets.
+    fn empty(&self) -> PartitionData {
+        PartitionData::default()
             .with_partition_index(self.index)
             .with_high_watermark(-1)
             .with_last_stable_offset(-1)
             .with_log_start_offset(-1)
-            .with_records(Some(Bytes::new()));
+            .with_aborted_transactions(None)
+            .with_records(Some(Bytes::new()))
+    }
+
+    /// The partition in a response, with an error.
+    pub(super) fn failed(&self, error: ErrorCode) -> PartitionData {
+        // Kafka refuses what its metadata lacks before it asks the replicas, and then leaves the list empty.
+        let is_unknown = matches!(error, ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId);
+        self.empty().with_error_code(error.code()).with_aborted_transactions(is_unknown.then(Vec::new))
+    }
+
+    /// The size that the records in `data` would have if a part of the next batch filled them up to the partition's limit.
+    pub(super) fn filled_bytes(&self, replicas: &Replicas, reader: Reader, data: &PartitionData) -> usize {
+        let bytes = data.records.as_ref().map_or(0, Bytes::len);
+        let next = data.records.as_ref().and_then(end_of).unwrap_or(self.offset);
+        let partition = self.log.ok().and_then(|log| replicas.partitions.get(&log));
+        let has_more = partition.is_some_and(|partition| reader.limit(partition) > next);
+        if has_more { bytes.max(self.bytes_max) } else { bytes }
+    }
+
+    /// Reads at most `left` bytes from memory; if the records are not in memory, returns the storage operation that
+    /// reads them. With `min_one` it reads at least one batch, however large.
+    pub(super) fn read(&self, replicas: &Replicas, reader: Reader, left: usize, min_one: bool) -> EntryRead {
+        let follower = reader == Reader::Follower;
         let partition = self.log.and_then(|log| {
             let partition = replicas.led_in(log, self.leader_epoch)?;
             // A suspended leader still serves followers: if another leader was elected, their epochs reveal it.
@@ -167,10 +199,11 @@ impl FetchEntry {
         let partition = match partition {
             Ok(partition) => partition,
             Err(error) => {
-                return EntryRead::urgent(self.with_leader(replicas, empty.with_error_code(error.code())));
+                return EntryRead::urgent(self.with_leader(replicas, self.failed(error)));
             }
         };
-        let mut data = empty
+        let mut data = self
+            .empty()
             .with_high_watermark(partition.high_watermark.0)
             .with_last_stable_offset(partition.readable_end(true).0)
             .with_log_start_offset(partition.log.log_start_offset().0);
@@ -189,11 +222,9 @@ impl FetchEntry {
         };
         match read {
             ReadOutcome::OutOfRange => {
-                // Also has the log start offset, which a follower needs if its own log ends below it.
-                data.error_code = ErrorCode::OffsetOutOfRange.code();
-                data.high_watermark = -1;
-                data.last_stable_offset = -1;
-                EntryRead::urgent(data)
+                // A follower needs the log start offset if its own log ends below it.
+                let log_start = if follower { data.log_start_offset } else { -1 };
+                EntryRead::urgent(self.failed(ErrorCode::OffsetOutOfRange).with_log_start_offset(log_start))
             }
             ReadOutcome::Batches(records) => {
                 let bytes = records.len();
@@ -250,19 +281,20 @@ impl FetchEntry {
     ) -> Result<Option<Vec<Chunk>>, Damaged> {
         let leads = partition.filter(|p| p.leading().is_some() && p.leader_epoch == read.leader_epoch);
         let Some(partition) = leads else {
-            data.error_code = ErrorCode::NotLeaderOrFollower.code();
+            *data = self.failed(ErrorCode::NotLeaderOrFollower);
             return Ok(None);
         };
         let chunks: Vec<Chunk> = match result {
             IoResult::Read(chunks) => chunks,
             IoResult::Done | IoResult::Failed(_) => {
-                data.error_code = ErrorCode::KafkaStorageError.code();
+                *data = self.failed(ErrorCode::KafkaStorageError);
                 return Ok(None);
             }
         };
         // The log has lost these records meanwhile, and no longer knows which were aborted. The empty response makes the
         // reader fetch again.
         if partition.log.truncations() != read.truncations || self.offset < partition.log.log_start_offset() {
+            read.reader.add_aborted(partition, self.offset, data);
             return Ok(None);
         }
         let records = partition.log.supply(&chunks, self.offset, read.up_to, read.bytes_max, true)?;

@@ -237,7 +237,10 @@ fn find_offset(
         LATEST => return Ok(plain(up_to, Some(partition.leader_epoch))),
         EARLIEST | EARLIEST_LOCAL => {
             let start = partition.log.log_start_offset();
-            return Ok(plain(start, partition.log.epoch_at(start)));
+            // The log knows an epoch only from its first record on.
+            let is_own = partition.leading().is_some_and(|leader| leader.epoch_start <= start);
+            let epoch = if is_own { Some(partition.leader_epoch) } else { partition.log.epoch_at(start) };
+            return Ok(plain(start, epoch));
         }
         LATEST_TIERED | EARLIEST_PENDING_UPLOAD => return Ok(Found::Answer(Ok(None))),
         MAX_TIMESTAMP => match partition.log.max_timestamp() {

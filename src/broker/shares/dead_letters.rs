@@ -15,7 +15,7 @@ use crate::coordinator::ShareKey;
 use crate::effects::PeerResult;
 use crate::event::ClusterEvent;
 use crate::mutation::{Mutation, mutated};
-use crate::protocol::batch::batches;
+use crate::protocol::batch::{BatchHeader, batches};
 use crate::protocol::error::wire_name;
 use crate::protocol::messages::ProduceRequest;
 use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
@@ -26,6 +26,7 @@ use crate::types::{BrokerId, LeaderEpoch, PartitionIndex, TopicId, TopicName};
 
 use super::super::Broker;
 use super::RETRY;
+use super::cache::Demand;
 use super::partition::{Dead, SharePartition};
 use super::questions::{Question, fetch_body};
 
@@ -33,7 +34,7 @@ const ENABLED: &str = "errors.deadletterqueue.group.enable";
 /// Dead letters that could not be written for this long are lost. Kafka tries five times, which takes at least 15 s.
 const RETRY_MAX: Duration = Duration::from_secs(30);
 /// Size of one read of originals.
-const READ_BYTES: i32 = 1024 * 1024;
+const READ_BYTES: usize = 1024 * 1024;
 const ACKS_ALL: i16 = -1;
 /// The most bytes that the lengths and numbers of a record take, and those of a header.
 const RECORD_OVERHEAD: usize = 36;
@@ -72,7 +73,11 @@ impl Broker {
         match self.place_for_dead(now, key, &config.topic) {
             Err((passes, reason)) => self.burial_failed(now, key, &dead, passes, reason),
             Ok(_) if config.copies => {
-                let body = fetch_body(&[(key.log, first)], (READ_BYTES, READ_BYTES), false);
+                let cached = self.cached_originals(key, &dead);
+                if !cached.is_empty() {
+                    return self.copy_originals(now, key, dead, &cached);
+                }
+                let body = fetch_body(key.log, first, READ_BYTES, false);
                 self.ask_for_dead(key, self.config.node_id, body, |epoch| {
                     Question::Originals(key.clone(), epoch, dead)
                 });
@@ -81,12 +86,23 @@ impl Broker {
         }
     }
 
-    /// The originals were read, or some of them. Writes their dead letters.
+    /// The batches in the cache from the first dead record on.
+    fn cached_originals(&self, key: &ShareKey, dead: &[Dead]) -> Vec<Bytes> {
+        let (Some(shared), Some(first), Some(last)) =
+            (self.shares.partitions.get(key), dead.first(), dead.last())
+        else {
+            return Vec::new();
+        };
+        let stretch = shared.cache.stretch(first.first, Demand::until(last.last + 1));
+        shared.cache.batches(&stretch).map(|span| span.batch.clone()).collect()
+    }
+
+    /// The originals were read, or some of them.
     pub(super) fn originals_read(
         &mut self,
         now: Instant,
         key: &ShareKey,
-        mut dead: Vec<Dead>,
+        dead: Vec<Dead>,
         result: PeerResult,
     ) {
         if let (Some((_, log_start, _)), Some(first)) = (self.replicas.led(key.log), dead.first())
@@ -102,13 +118,28 @@ impl Broker {
             _ => None,
         };
         let read = read.and_then(|topic| topic.partitions.into_iter().next()?.records).unwrap_or_default();
+        let found: Vec<Bytes> =
+            batches(&read).map_while(Result::ok).map(|(_, range)| read.slice(range)).collect();
+        self.copy_originals(now, key, dead, &found);
+    }
+
+    /// Writes the dead letters of the originals in these batches.
+    fn copy_originals(&mut self, now: Instant, key: &ShareKey, mut dead: Vec<Dead>, found: &[Bytes]) {
         let mut originals = Vec::new();
-        let mut end = None;
-        for (header, range) in batches(&read).map_while(Result::ok) {
+        let (mut end, mut inflated) = (None, 0);
+        let is_wanted =
+            |first: i64, last: i64| dead.iter().any(|dead| dead.first <= last && first <= dead.last);
+        for batch in found {
+            // Each original keeps its whole batch in memory, decompressed.
+            let Some(header) = BatchHeader::parse(batch).ok().filter(|_| inflated < READ_BYTES) else {
+                break;
+            };
             end = Some(header.last_offset().0);
-            let wanted = |offset: i64| dead.iter().any(|dead| (dead.first..=dead.last).contains(&offset));
-            let records = decode_records(&read.slice(range)).unwrap_or_default();
-            originals.extend(records.into_iter().filter(|record| wanted(record.offset.0)));
+            if is_wanted(header.base_offset.0, header.last_offset().0) {
+                let records = decode_records(batch).unwrap_or_default();
+                inflated += records.iter().map(bytes_of).sum::<usize>();
+                originals.extend(records.into_iter().filter(|one| is_wanted(one.offset.0, one.offset.0)));
+            }
         }
         // The next read has the others. Without any records, the dead letters have headers only, as in Kafka.
         if let Some(end) = end {
@@ -241,6 +272,13 @@ impl Broker {
             self.ask(to, body, question);
         }
     }
+}
+
+/// The size of a record's key, value and headers.
+fn bytes_of(record: &Record) -> usize {
+    let length = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
+    let headers = record.headers.iter().map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value));
+    RECORD_OVERHEAD + length(&record.key) + length(&record.value) + headers.sum::<usize>()
 }
 
 /// A batch of dead letters. Shortens `dead` to those in it.

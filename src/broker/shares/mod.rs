@@ -10,18 +10,22 @@
 //! | `partition` | which records are available, acquired and finished |
 //! | `sessions` | which partitions each member fetches |
 //! | `requests` | ShareFetch and ShareAcknowledge: checks and responses |
+//! | `acquiring` | which records a fetch gets, and when they are read |
+//! | `cache` | the batches that were read and are not finished |
 //! | `questions` | this part's own requests |
 //! | `dead_letters` | the records that a group gives up (KIP-1191) |
+//! | `key` | the key with which FindCoordinator asks for a share coordinator |
 //! | `offsets` | clients' requests about how far groups are |
 
+mod acquiring;
+mod cache;
 mod dead_letters;
+mod key;
 mod offsets;
 mod partition;
 mod questions;
 mod requests;
 mod sessions;
-
-use std::rc::Rc;
 
 use bytes::Bytes;
 
@@ -36,11 +40,14 @@ use crate::types::{LeaderEpoch, LogId, TopicPartition};
 
 use super::Broker;
 use super::connections::Conn;
+use cache::Cache;
 use dead_letters::Burial;
 use offsets::Job;
 use partition::{Acquired, SharePartition};
 use questions::Question;
 use sessions::{SessionKey, Sessions};
+
+pub(super) use key::share_key;
 
 /// The first `share.version` with dead letters.
 const DEAD_LETTERS_VERSION: i16 = 2;
@@ -74,9 +81,12 @@ struct Shared {
     is_asking: bool,
     /// Ask nothing before.
     retry_at: Option<Instant>,
-    /// The member's request for which records are being read. Others must wait, because they would get the same records.
-    reader: Option<ReplyToken>,
-    /// The last read at this position and with this high watermark found nothing.
+    cache: Cache,
+    /// When the cache was last filled or used.
+    used_at: Instant,
+    /// Records are being read into the cache.
+    is_reading: bool,
+    /// The last read, at this offset and with this high watermark, has found nothing so far.
     nothing_at: Option<(i64, i64)>,
     burial: Burial,
 }
@@ -111,14 +121,13 @@ struct Fetch {
     deadline: Instant,
     /// Before the deadline, the member wants no fewer.
     bytes_min: usize,
-    bytes_max: i32,
+    bytes_max: usize,
     records_max: i64,
     batch_size: i64,
     exactly: bool,
-    /// Records are being read.
-    is_reading: bool,
-    /// Partitions that had fewer bytes together, with the positions and high watermarks of the time.
-    too_few_in: Vec<(LogId, (i64, i64))>,
+    /// While it waits for reads: the partitions with records, and their high watermarks when it began to wait. It does not
+    /// wait for later records.
+    reading: Vec<(ShareKey, i64)>,
     found: Vec<Found>,
 }
 
@@ -188,17 +197,24 @@ impl Broker {
             return;
         }
         self.shares.release_gone();
-        let keys: Vec<ShareKey> = self.shares.partitions.keys().cloned().collect();
-        let mut next = self.retry_jobs(now);
-        for key in keys {
-            let deadline = self.tend(now, &key);
-            next = earliest(next, deadline);
-        }
-        let tokens: Vec<ReplyToken> = self.shares.waiting.keys().copied().collect();
-        for token in tokens {
-            self.proceed(now, token);
-            next = earliest(next, self.shares.waiting.get(&token).and_then(Waiting::deadline));
-        }
+        let retry = self.retry_jobs(now);
+        let next = loop {
+            let keys: Vec<ShareKey> = self.shares.partitions.keys().cloned().collect();
+            let mut next = retry;
+            for key in keys {
+                let deadline = self.tend(now, &key);
+                next = earliest(next, deadline);
+            }
+            let tokens: Vec<ReplyToken> = self.shares.waiting.keys().copied().collect();
+            let mut has_changed = false;
+            for token in tokens {
+                has_changed |= self.proceed(now, token);
+                next = earliest(next, self.shares.waiting.get(&token).and_then(Waiting::deadline));
+            }
+            if !has_changed {
+                break next;
+            }
+        };
         // The members that have just left still have records.
         self.shares.next_deadline = if self.shares.gone.is_empty() { next } else { Some(now) };
     }
@@ -225,6 +241,7 @@ impl Broker {
             return self.shares.partitions.get(key).and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
         records.expire(now, &shared.config);
+        shared.cache.drop_before(records.start());
         if records.has_news()
             && let Some(topic) = self.image.topic(key.log.topic_id)
         {
@@ -236,9 +253,7 @@ impl Broker {
             && let Some(state) = records.begin_write(shared.state_epoch, shared.epoch.0)
         {
             self.ask_to_write(now, key, &state);
-        } else if records.is_written()
-            && shared.reader.is_none()
-            && !self.shares.sessions.has(&key.group, key.log)
+        } else if records.is_written() && !shared.is_reading && !self.shares.sessions.has(&key.group, key.log)
         {
             self.shares.partitions.remove(key);
             return None;
@@ -248,21 +263,29 @@ impl Broker {
         earliest(deadline, retry)
     }
 
-    /// Answers a member's request, or has more records read for it.
-    fn proceed(&mut self, now: Instant, token: ReplyToken) {
-        let Some(waiting) = self.shares.waiting.get(&token) else { return };
-        if waiting.is_busy() {
-            return;
-        }
-        if let Some(fetch) = &waiting.fetch {
-            let wants = fetch.found.is_empty() && fetch.records_max > 0 && fetch.bytes_max > 0;
+    /// Answers a member's request, or has records read for it. True if a partition's records have changed.
+    fn proceed(&mut self, now: Instant, token: ReplyToken) -> bool {
+        let Some(waiting) = self.shares.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing())
+        else {
+            return false;
+        };
+        let wants = |fetch: &mut Fetch| {
             let has_partition = fetch.partitions.iter().any(|log| self.replicas.led(*log).is_some());
-            let deadline = fetch.deadline;
-            if wants && has_partition && (self.read_for(now, token) || now < deadline) {
-                return;
+            fetch.records_max > 0 && fetch.bytes_max > 0 && has_partition
+        };
+        let (mut has_changed, mut waits) = (false, false);
+        if let Some(mut fetch) = waiting.fetch.take_if(wants) {
+            let (group, member) = waiting.session.clone();
+            has_changed = self.acquire_for(now, &group, &member, &mut fetch);
+            waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || now < fetch.deadline);
+            if let Some(waiting) = self.shares.waiting.get_mut(&token) {
+                waiting.fetch = Some(fetch);
             }
         }
-        self.answer_member(token);
+        if !waits {
+            self.answer_member(token);
+        }
+        has_changed
     }
 
     fn share_config(&self, group: &str) -> ShareGroupConfig {
@@ -284,7 +307,9 @@ impl Broker {
                 records: None,
                 is_asking: false,
                 retry_at: None,
-                reader: None,
+                cache: Cache::default(),
+                used_at: Instant::default(),
+                is_reading: false,
                 nothing_at: None,
                 burial: Burial::default(),
             };
@@ -294,19 +319,24 @@ impl Broker {
     }
 }
 
+impl Shared {
+    fn configure(&mut self, config: ShareGroupConfig) {
+        if config.read_committed != self.config.read_committed {
+            (self.cache, self.nothing_at) = (Cache::default(), None);
+        }
+        self.config = config;
+    }
+}
+
 impl Waiting {
-    /// True if it can't be answered before another part of the cluster has answered.
-    fn is_busy(&self) -> bool {
-        let writes = self.acks.iter().any(|(_, result)| matches!(result, AckResult::Writing(_)));
-        writes || self.fetch.as_ref().is_some_and(|fetch| fetch.is_reading)
+    /// True until its acknowledgements are written.
+    fn is_writing(&self) -> bool {
+        self.acks.iter().any(|(_, result)| matches!(result, AckResult::Writing(_)))
     }
 
-    /// When it must be answered, unless it is busy.
+    /// When it must be answered, unless it waits for another part of the cluster.
     fn deadline(&self) -> Option<Instant> {
-        self.fetch.as_ref().filter(|_| !self.is_busy()).map(|fetch| fetch.deadline)
-    }
-
-    fn member(&self) -> Rc<str> {
-        Rc::from(self.session.1.as_str())
+        let fetch = self.fetch.as_ref().filter(|fetch| fetch.reading.is_empty() && !self.is_writing());
+        fetch.map(|fetch| fetch.deadline)
     }
 }

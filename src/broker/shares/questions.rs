@@ -1,18 +1,12 @@
 //! The requests with which this part of the broker asks the others, and their answers.
 
-use std::ops::Range;
-
-use bytes::Bytes;
-
 use crate::config::{KeyType, ShareStart};
 use crate::coordinator::{ShareKey, ShareState, StateBatch};
 use crate::effects::{Asker, Lane, PeerResult, ReplyToken, RequestId};
-use crate::protocol::batch::batches;
 use crate::protocol::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
 };
 use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use crate::protocol::messages::fetch_response::{AbortedTransaction, PartitionData};
 use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use crate::protocol::messages::read_share_group_state_request::{self as read, ReadStateData};
 use crate::protocol::messages::write_share_group_state_request::{self as write, WriteStateData};
@@ -20,13 +14,13 @@ use crate::protocol::messages::{
     self, DescribeShareGroupOffsetsRequest, FetchRequest, ListOffsetsRequest, ReadShareGroupStateRequest,
     WriteShareGroupStateRequest,
 };
-use crate::protocol::{Aborted, ErrorCode, Request, Response, StrBytes};
+use crate::protocol::{ErrorCode, Request, Response, StrBytes};
 use crate::time::Instant;
 use crate::types::{BrokerId, LeaderEpoch, LogId, PartitionIndex, TopicName};
 
 use super::super::Broker;
-use super::partition::{Dead, SharePartition, Wanted};
-use super::{AckResult, Found, RETRY};
+use super::partition::{Dead, SharePartition};
+use super::{AckResult, RETRY};
 
 /// ListOffsets' timestamps for the end and the start of a log.
 pub(super) const LATEST: i64 = -1;
@@ -44,8 +38,8 @@ pub(super) enum Question {
     Start(ShareKey, LeaderEpoch),
     /// Write the group's new state.
     Write(ShareKey, LeaderEpoch),
-    /// Read records for a member, from a position in each partition.
-    Records(ReplyToken, Vec<(ShareKey, i64)>),
+    /// Read records into the cache.
+    Records(ShareKey, LeaderEpoch),
     /// Read the originals of dead letters.
     Originals(ShareKey, LeaderEpoch, Vec<Dead>),
     /// Write dead letters.
@@ -70,24 +64,19 @@ pub(super) fn list_offsets<'a>(
     ListOffsetsRequest::default().with_replica_id(messages::BrokerId(-1)).with_topics(topics.collect())
 }
 
-/// A Fetch from positions in partitions. `bytes_max`: of each, and of all.
-pub(super) fn fetch_body(
-    positions: &[(LogId, i64)],
-    (each_max, bytes_max): (i32, i32),
-    read_committed: bool,
-) -> FetchRequest {
-    let topics = positions.iter().map(|(log, position)| {
-        let partition = FetchPartition::default()
-            .with_partition(log.partition.0)
-            .with_fetch_offset(*position)
-            .with_partition_max_bytes(each_max.max(1));
-        FetchTopic::default().with_topic_id(log.topic_id.0).with_partitions(vec![partition])
-    });
+/// A Fetch of about `bytes` from a position in a partition.
+pub(super) fn fetch_body(log: LogId, position: i64, bytes: usize, read_committed: bool) -> FetchRequest {
+    let bytes = i32::try_from(bytes).unwrap_or(i32::MAX);
+    let partition = FetchPartition::default()
+        .with_partition(log.partition.0)
+        .with_fetch_offset(position)
+        .with_partition_max_bytes(bytes);
+    let topic = FetchTopic::default().with_topic_id(log.topic_id.0).with_partitions(vec![partition]);
     FetchRequest::default()
-        .with_max_bytes(bytes_max)
+        .with_max_bytes(bytes)
         .with_isolation_level(if read_committed { READ_COMMITTED } else { 0 })
         .with_session_epoch(-1)
-        .with_topics(topics.collect())
+        .with_topics(vec![topic])
 }
 
 impl Broker {
@@ -207,57 +196,6 @@ impl Broker {
         self.ask(coordinator, body, Question::Write(key.clone(), LeaderEpoch(state.leader_epoch)));
     }
 
-    /// Begins to read records for a member, from the partitions that have some for it. Returns false if none has.
-    pub(super) fn read_for(&mut self, now: Instant, token: ReplyToken) -> bool {
-        let Some(waiting) = self.shares.waiting.get(&token) else { return false };
-        let Some(fetch) = &waiting.fetch else { return false };
-        let (group, bytes_max) = (waiting.session.0.clone(), fetch.bytes_max);
-        let (mut positions, mut seen_in) = (Vec::new(), Vec::new());
-        let mut read_committed = false;
-        for log in fetch.partitions.clone() {
-            // The member may have changed its session through another connection. `tend` drops a partition that no session
-            // has, and this would load it again without end.
-            if !self.shares.sessions.has(&group, log) {
-                continue;
-            }
-            let Some((_, _, high_watermark)) = self.replicas.led(log) else { continue };
-            let Some(shared) = self.shared(&group, log) else { continue };
-            read_committed = shared.config.read_committed;
-            let Some(records) = &shared.records else {
-                if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= now) {
-                    self.ask_state(now, &ShareKey { group: group.clone(), log });
-                }
-                continue;
-            };
-            let Some(position) = records.position(&shared.config) else { continue };
-            let seen = (position, high_watermark.0);
-            let may_read = shared.reader.is_none() && shared.retry_at.is_none_or(|at| at <= now);
-            if position < high_watermark.0 && may_read && shared.nothing_at != Some(seen) {
-                positions.push((ShareKey { group: group.clone(), log }, position));
-                seen_in.push((log, seen));
-            }
-        }
-        let Some(fetch) = self.shares.waiting.get_mut(&token).and_then(|waiting| waiting.fetch.as_mut())
-        else {
-            return false;
-        };
-        if positions.is_empty() || (fetch.too_few_in == seen_in && now < fetch.deadline) {
-            return false;
-        }
-        fetch.is_reading = true;
-        for ((key, _), (_, seen)) in positions.iter().zip(&seen_in) {
-            if let Some(shared) = self.shares.partitions.get_mut(key) {
-                (shared.reader, shared.nothing_at) = (Some(token), Some(*seen));
-            }
-        }
-        fetch.too_few_in = seen_in;
-        let each = bytes_max / i32::try_from(positions.len()).unwrap_or(i32::MAX);
-        let read: Vec<(LogId, i64)> = positions.iter().map(|(key, position)| (key.log, *position)).collect();
-        let body = fetch_body(&read, (each, bytes_max), read_committed);
-        self.ask(self.config.node_id, body, Question::Records(token, positions));
-        true
-    }
-
     /// Handles an answer.
     pub(in super::super) fn share_answered(&mut self, now: Instant, id: RequestId, result: PeerResult) {
         let question = self.shares.questions.remove(&id);
@@ -266,6 +204,7 @@ impl Broker {
             | Question::Added(key, epoch)
             | Question::Start(key, epoch)
             | Question::Write(key, epoch)
+            | Question::Records(key, epoch)
             | Question::Originals(key, epoch, _)
             | Question::DeadLetters(key, epoch, _),
         ) = &question
@@ -288,19 +227,7 @@ impl Broker {
                 let error = code.map_or(Some(ErrorCode::RequestTimedOut), ErrorCode::try_from_code);
                 self.write_ended(now, &key, error.map_or(Ok(()), Err));
             }
-            (Some(Question::Records(token, positions)), result) => {
-                let topics = match result {
-                    Ok(Response::Fetch(response)) => response.responses,
-                    _ => Vec::new(),
-                };
-                let data = topics.into_iter().flat_map(|topic| {
-                    let id = crate::types::TopicId(topic.topic_id);
-                    topic.partitions.into_iter().map(move |data| {
-                        (LogId { topic_id: id, partition: data.partition_index.into() }, data)
-                    })
-                });
-                self.records_read(now, token, positions, data.collect());
-            }
+            (Some(Question::Records(key, _)), result) => self.shared_read(now, &key, result),
             (Some(Question::Originals(key, _, dead)), result) => self.originals_read(now, &key, dead, result),
             (Some(Question::DeadLetters(key, _, dead)), result) => {
                 self.dead_written(now, &key, &dead, result)
@@ -383,98 +310,4 @@ impl Broker {
             }
         }
     }
-
-    /// Gives the member the records that it may have of those that were read.
-    fn records_read(
-        &mut self,
-        now: Instant,
-        token: ReplyToken,
-        positions: Vec<(ShareKey, i64)>,
-        mut data: Vec<(LogId, PartitionData)>,
-    ) {
-        let bytes_read: usize =
-            data.iter().filter_map(|(_, data)| data.records.as_ref()).map(Bytes::len).sum();
-        let mut waiting = self.shares.waiting.get_mut(&token);
-        let member = waiting.as_ref().map(|waiting| waiting.member());
-        let mut fetch = waiting.as_mut().and_then(|waiting| waiting.fetch.as_mut());
-        if let Some(fetch) = &mut fetch {
-            fetch.is_reading = false;
-            if (1..fetch.bytes_min).contains(&bytes_read) && now < fetch.deadline {
-                // Others may take them in the meantime.
-                for (key, _) in &positions {
-                    if let Some(shared) = self.shares.partitions.get_mut(key) {
-                        (shared.reader, shared.nothing_at) = (None, None);
-                    }
-                }
-                return;
-            }
-            fetch.too_few_in.clear();
-        }
-        let mut left = fetch.as_ref().map_or(0, |fetch| fetch.records_max);
-        for (key, position) in positions {
-            let Some(shared) = self.shares.partitions.get_mut(&key) else { continue };
-            if shared.reader != Some(token) {
-                continue;
-            }
-            shared.reader = None;
-            let read = data.iter().position(|(log, _)| *log == key.log).map(|at| data.swap_remove(at).1);
-            let (Some(read), Some(records)) = (read.filter(|read| read.error_code == 0), &mut shared.records)
-            else {
-                shared.nothing_at = None;
-                shared.retry_at = Some(now + RETRY);
-                continue;
-            };
-            let (Some(fetch), Some(member)) = (&mut fetch, &member) else {
-                // The member is gone. Another one may read them.
-                shared.nothing_at = None;
-                continue;
-            };
-            let bytes = read.records.unwrap_or_default();
-            let found = batches_for_members(&bytes, read.aborted_transactions.unwrap_or_default());
-            if found.is_empty()
-                && let Some((last, _)) = batches(&bytes).map_while(Result::ok).last()
-            {
-                records.skip(position, last.next_offset().0);
-            }
-            let offsets: Vec<(i64, i64)> = found.iter().map(|(offsets, _)| *offsets).collect();
-            let wanted = Wanted {
-                now,
-                member,
-                config: &shared.config,
-                records: left,
-                exactly: fetch.exactly,
-                together: fetch.batch_size,
-            };
-            let acquired = records.acquire(wanted, position, &offsets);
-            // A batch that is larger than its partition's part of a fetch comes only as the first of a response.
-            let was_crowded_out = bytes.is_empty() && bytes_read > 0;
-            if left <= 0 || !acquired.is_empty() || was_crowded_out {
-                shared.nothing_at = None;
-            }
-            let (Some(first), Some(last)) = (acquired.first(), acquired.last()) else { continue };
-            left -= acquired.iter().map(|one| one.last - one.first + 1).sum::<i64>();
-            let mut needed = found
-                .iter()
-                .filter(|((from, to), _)| *to >= first.first && *from <= last.last)
-                .map(|(_, at)| at);
-            let start = needed.next().map_or(0..0, Clone::clone);
-            let end = needed.next_back().map_or(start.end, |range| range.end);
-            fetch.found.push(Found { log: key.log, records: bytes.slice(start.start..end), acquired });
-        }
-    }
-}
-
-/// The first and last offset of each batch that members may get, and its place in `bytes`. Control batches and aborted
-/// transactions are left out.
-fn batches_for_members(bytes: &Bytes, aborted: Vec<AbortedTransaction>) -> Vec<((i64, i64), Range<usize>)> {
-    let mut aborted = Aborted::new(aborted);
-    let mut found = Vec::new();
-    for (header, range) in batches(bytes).map_while(Result::ok) {
-        if header.is_control() {
-            aborted.end(&header);
-        } else if !aborted.has(&header) {
-            found.push(((header.base_offset.0, header.last_offset().0), range));
-        }
-    }
-    found
 }

@@ -30,6 +30,8 @@ use super::{AckResult, Fetch, Waiting};
 const RENEW_VERSION: i16 = 2;
 /// `ShareAcquireMode`: never more records than asked for.
 const EXACTLY: i8 = 1;
+/// The most bytes of records in a response, as for Fetch. Only its first batch may be larger.
+const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
 
 type Refused = (ErrorCode, String);
 
@@ -99,7 +101,7 @@ impl Broker {
         match member.filter(|member| !member.is_empty() && member.len() <= SHARE_MEMBER_ID_MAX) {
             Some(member) => {
                 let config = self.share_config(group.as_str());
-                self.shares.of_group(group.as_str()).for_each(|shared| shared.config = config);
+                self.shares.of_group(group.as_str()).for_each(|shared| shared.configure(config));
                 Ok((group.to_string(), member.to_string()))
             }
             None => refused(ErrorCode::InvalidRequest, "Invalid member id in the request."),
@@ -179,17 +181,17 @@ impl Broker {
         };
         let partitions = partitions.map_err(|error| (error, String::new()))?;
         let results = self.acknowledge_all(asked, &session, acks, request.is_renew_ack);
+        let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
         let fetch = Fetch {
             partitions,
             deadline: asked.now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             // No response has more than `max_bytes`.
-            bytes_min: request.min_bytes.min(request.max_bytes).max(0) as usize,
-            bytes_max: request.max_bytes,
+            bytes_min: (request.min_bytes.max(0) as usize).min(bytes_max),
+            bytes_max,
             records_max: request.max_records.into(),
             batch_size: request.batch_size.into(),
             exactly: request.share_acquire_mode == EXACTLY,
-            is_reading: false,
-            too_few_in: Vec::new(),
+            reading: Vec::new(),
             found: Vec::new(),
         };
         let closes = epoch == CLOSES;

@@ -3,7 +3,7 @@
 
 use crate::protocol::ErrorCode;
 use crate::protocol::fetch_session::next_epoch;
-use crate::sorted::SortedMap;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::types::LogId;
 
 use super::super::connections::Conn;
@@ -22,7 +22,9 @@ pub(super) type SessionKey = (String, String);
 struct Session {
     /// The epoch of the next request.
     epoch: i32,
-    partitions: Vec<LogId>,
+    partitions: SortedSet<LogId>,
+    /// The number of its fetches so far.
+    fetches: usize,
     conn: Option<Conn>,
 }
 
@@ -47,17 +49,16 @@ impl Sessions {
             if self.open.len() >= SESSIONS_MAX {
                 return Err(ErrorCode::ShareSessionLimitReached);
             }
-            self.open.insert(key.clone(), Session { epoch, partitions: Vec::new(), conn });
+            self.open.insert(key.clone(), Session { epoch, partitions: SortedSet::new(), fetches: 0, conn });
         }
         let session = self.continued(key, epoch)?;
         for log in added {
-            if !session.partitions.contains(&log) {
-                session.partitions.push(log);
-            }
+            session.partitions.insert(log);
         }
         session.partitions.retain(|log| !forgotten.contains(log));
-        let mut partitions = session.partitions.clone();
-        let first = epoch.unsigned_abs() as usize % partitions.len().max(1);
+        let mut partitions: Vec<LogId> = session.partitions.iter().copied().collect();
+        let first = session.fetches % partitions.len().max(1);
+        session.fetches = session.fetches.wrapping_add(1);
         partitions.rotate_left(first);
         Ok(partitions)
     }
@@ -118,7 +119,7 @@ mod tests {
         assert_eq!(sessions.fetch(&key, 1, conn, vec![log(2)], &[log(0)]), Ok(vec![log(2), log(1)]));
         assert_eq!(sessions.acknowledge(&key, 1), Err(ErrorCode::InvalidShareSessionEpoch));
         assert_eq!(sessions.acknowledge(&key, 2), Ok(()));
-        assert_eq!(sessions.fetch(&key, 3, conn, vec![], &[]), Ok(vec![log(2), log(1)]));
+        assert_eq!(sessions.fetch(&key, 3, conn, vec![], &[]), Ok(vec![log(1), log(2)]));
         assert!(sessions.has("g", log(2)) && !sessions.has("g", log(0)));
         assert_eq!(sessions.disconnected(Conn::Client(1)).len(), 1);
         assert!(!sessions.close(&key));

@@ -281,6 +281,6 @@ fn the_log_directory_has_the_size_that_the_host_measured() {
         cluster.with(BrokerId(1), |manager, _| manager.set_space(space));
         (answer.results[0].total_bytes, answer.results[0].usable_bytes)
     };
-    assert_eq!(sizes(), (-1, -1));
+    assert_eq!(sizes(), (4 << 30, 4 << 30));
     assert_eq!(sizes(), (1000, 400));
 }

@@ -197,7 +197,13 @@ impl SharePartition {
         Self { start, runs: Vec::new(), writes: 0, is_writing: false, has_changed: true, is_told: false }
     }
 
-    fn end(&self) -> i64 {
+    /// The first offset that is not finished.
+    pub(super) fn start(&self) -> i64 {
+        self.start
+    }
+
+    /// The first offset that was never delivered.
+    pub(super) fn end(&self) -> i64 {
         self.runs.last().map_or(self.start, |run| run.last + 1)
     }
 
@@ -252,6 +258,23 @@ impl SharePartition {
     pub(super) fn position(&self, config: &ShareGroupConfig) -> Option<i64> {
         let free = self.runs.iter().find(|run| run.record.is_free()).map(|run| run.first);
         free.or_else(|| (self.end() - self.start < config.locks_max).then(|| self.end()))
+    }
+
+    /// If a member wants this many records and the log has them: the offset after the last one that it can get, and how many
+    /// these are.
+    pub(super) fn reach(&self, records: i64, config: &ShareGroupConfig) -> (i64, i64) {
+        let (mut until, mut left) = (self.start, records);
+        for run in self.runs.iter().filter(|run| run.record.is_free()) {
+            let taken = left.min(run.last - run.first + 1);
+            if taken > 0 {
+                (until, left) = (run.first + taken, left - taken);
+            }
+        }
+        let new = left.min(config.locks_max - (self.end() - self.start));
+        if new > 0 {
+            (until, left) = (self.end().saturating_add(new), left - new);
+        }
+        (until, records - left)
     }
 
     /// Gives records to a member. `batches`: the first and last offset of each batch that was read from `position` on.

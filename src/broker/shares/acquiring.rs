@@ -1,0 +1,237 @@
+//! Finds the records for a member's fetch. They come from the caches of the group's partitions. If those lack records that
+//! the logs have, the fetch waits until they are read.
+//!
+//! A read is about as large as the fetch that needs it. When a member has got records, those for its next fetches are read
+//! while it works and while its acknowledgements are written.
+//!
+//! | all caches have | then |
+//! |---|---|
+//! | up to `SPARE_BYTES` | partitions take turns, and are read ahead |
+//! | more | members first get what is in the caches |
+//! | more than `CACHED_BYTES_MAX` | delivered batches are dropped, and then the caches that were not used for longest |
+
+use std::rc::Rc;
+
+use bytes::Bytes;
+
+use crate::coordinator::ShareKey;
+use crate::effects::PeerResult;
+use crate::protocol::Response;
+use crate::time::Instant;
+
+use super::super::Broker;
+use super::cache::{Cache, Demand, Stretch};
+use super::partition::Wanted;
+use super::questions::{Question, fetch_body};
+use super::{Fetch, Found, RETRY, Shares};
+
+const SPARE_BYTES: usize = 24 * 1024 * 1024;
+const CACHED_BYTES_MAX: usize = 48 * 1024 * 1024;
+const READ_BYTES_MIN: usize = 64 * 1024;
+const READ_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// The most partitions that are read for one fetch at a time.
+const READS_MAX: usize = 8;
+
+/// What a fetch would get of a partition.
+struct Offer {
+    key: ShareKey,
+    position: i64,
+    stretch: Stretch,
+}
+
+impl Broker {
+    /// Acquires records for a fetch, or has them read first. True if a partition's records have changed.
+    pub(super) fn acquire_for(&mut self, now: Instant, group: &str, member: &str, fetch: &mut Fetch) -> bool {
+        let may_read = fetch.reading.is_empty() || now <= fetch.deadline;
+        let mut ends = std::mem::take(&mut fetch.reading);
+        if ends.is_empty() {
+            ends = self.unread_partitions(now, group, fetch);
+        }
+        let (mut offers, mut has_skipped) = (Vec::new(), false);
+        let (mut left, mut bytes, mut reads, mut is_full) = (fetch.records_max, 0, 0, false);
+        for (key, end) in &ends {
+            if is_full || reads == READS_MAX || (left <= 0 && bytes >= fetch.bytes_min) {
+                break;
+            }
+            let Some(shared) = self.shares.partitions.get_mut(key) else { continue };
+            let Some(records) = &mut shared.records else { continue };
+            let Some(position) = records.position(&shared.config) else { continue };
+            let (until, count) = records.reach(left.max(0), &shared.config);
+            let demand = Demand {
+                until,
+                bytes_min: fetch.bytes_min.saturating_sub(bytes),
+                bytes_max: fetch.bytes_max.saturating_sub(bytes),
+                min_one: bytes == 0,
+            };
+            let stretch = shared.cache.stretch(position, demand);
+            if stretch.bytes == 0 && stretch.next > position {
+                records.skip(position, stretch.next);
+                has_skipped = true;
+                continue;
+            }
+            bytes += stretch.bytes;
+            is_full = stretch.is_full || bytes >= fetch.bytes_max;
+            // What follows a record that comes again is mostly with other members, and not worth a read.
+            let lacks = stretch.lacking > 0 && (stretch.bytes == 0 || stretch.next >= records.end());
+            let is_short = (lacks || bytes < fetch.bytes_min) && stretch.next < *end && !is_full;
+            let wanted = shared.cache.bytes_for(stretch.lacking).max(fetch.bytes_min.saturating_sub(bytes));
+            let waits = is_short
+                && (shared.is_reading || (may_read && self.read_shared(now, key, stretch.next, wanted)));
+            reads += usize::from(waits);
+            left -= (if waits { *end } else { stretch.next } - position).clamp(0, count);
+            if stretch.bytes > 0 {
+                offers.push(Offer { key: key.clone(), position, stretch });
+            }
+        }
+        if reads > 0 {
+            fetch.reading = ends;
+            return has_skipped;
+        }
+        if offers.is_empty() || (bytes < fetch.bytes_min && !is_full && now < fetch.deadline) {
+            return has_skipped;
+        }
+        self.acquire_offers(now, &Rc::from(member), fetch, offers) || has_skipped
+    }
+
+    /// The partitions that may have records for a fetch, each with its high watermark, in the order in which they are used.
+    fn unread_partitions(&mut self, now: Instant, group: &str, fetch: &Fetch) -> Vec<(ShareKey, i64)> {
+        let (mut cached, mut others) = (Vec::new(), Vec::new());
+        let has_spare = self.shares.cached_bytes() <= SPARE_BYTES;
+        for log in fetch.partitions.iter().copied() {
+            // The member may have changed its session through another connection. `tend` drops a partition that no session
+            // has, and this would load it again without end.
+            if !self.shares.sessions.has(group, log) {
+                continue;
+            }
+            let Some((_, _, high_watermark)) = self.replicas.led(log) else { continue };
+            let Some(shared) = self.shared(group, log) else { continue };
+            let key = || ShareKey { group: group.to_owned(), log };
+            let Some(records) = &shared.records else {
+                if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= now) {
+                    self.ask_state(now, &key());
+                }
+                continue;
+            };
+            if let Some(position) = records.position(&shared.config).filter(|at| *at < high_watermark.0) {
+                let is_cached = || shared.cache.stretch(position, Demand::until(position + 1)).bytes > 0;
+                let list = if !has_spare && is_cached() { &mut cached } else { &mut others };
+                list.push((key(), high_watermark.0));
+            }
+        }
+        cached.append(&mut others);
+        cached
+    }
+
+    fn acquire_offers(
+        &mut self,
+        now: Instant,
+        member: &Rc<str>,
+        fetch: &mut Fetch,
+        offers: Vec<Offer>,
+    ) -> bool {
+        let mut left = fetch.records_max;
+        let mut has_changed = false;
+        let reads_ahead = self.shares.cached_bytes() <= SPARE_BYTES;
+        for Offer { key, position, stretch } in offers {
+            let Some(shared) = self.shares.partitions.get_mut(&key).filter(|_| left > 0) else { continue };
+            let Some(records) = &mut shared.records else { continue };
+            let (config, exactly, together) = (&shared.config, fetch.exactly, fetch.batch_size);
+            let offsets: Vec<(i64, i64)> =
+                shared.cache.batches(&stretch).map(|span| (span.first, span.last)).collect();
+            let wanted = Wanted { now, member, config, records: left, exactly, together };
+            let acquired = records.acquire(wanted, position, &offsets);
+            has_changed |= !acquired.is_empty() || records.position(config) != Some(position);
+            let count: i64 = acquired.iter().map(|one| one.last - one.first + 1).sum();
+            if count == 0 {
+                continue;
+            }
+            left -= count;
+            shared.used_at = now;
+            let needed = shared.cache.batches(&stretch).filter(|span| {
+                let at = acquired.partition_point(|one| one.last < span.first);
+                acquired.get(at).is_some_and(|one| one.first <= span.last)
+            });
+            let bytes = match needed.map(|span| span.batch.clone()).collect::<Vec<Bytes>>().as_slice() {
+                [one] => one.clone(),
+                several => several.concat().into(),
+            };
+            fetch.found.push(Found { log: key.log, records: bytes, acquired });
+            let end = records.end();
+            let ahead = shared.cache.stretch(end, Demand::until(end.saturating_add(2 * count)));
+            let wanted = shared.cache.bytes_for(count);
+            if reads_ahead && ahead.lacking > 0 {
+                self.read_shared(now, &key, ahead.next, wanted);
+            }
+        }
+        self.shares.evict();
+        has_changed
+    }
+
+    /// Begins to read about `bytes` of a partition into its cache. False if there is nothing to read, or not now.
+    fn read_shared(&mut self, now: Instant, key: &ShareKey, from: i64, bytes: usize) -> bool {
+        let Some((_, _, high_watermark)) = self.replicas.led(key.log) else { return false };
+        let Some(shared) = self.shares.partitions.get_mut(key) else { return false };
+        let seen = Some((from, high_watermark.0));
+        let waits = shared.is_reading || shared.retry_at.is_some_and(|at| at > now);
+        if waits || from >= high_watermark.0 || shared.nothing_at == seen {
+            return false;
+        }
+        (shared.is_reading, shared.nothing_at, shared.used_at) = (true, seen, now);
+        let read_committed = shared.config.read_committed;
+        let question = Question::Records(key.clone(), shared.epoch);
+        let body = fetch_body(key.log, from, bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX), read_committed);
+        self.ask(self.config.node_id, body, question);
+        true
+    }
+
+    /// The read that `read_shared` began has ended.
+    pub(super) fn shared_read(&mut self, now: Instant, key: &ShareKey, result: PeerResult) {
+        let Some(shared) = self.shares.partitions.get_mut(key) else { return };
+        shared.is_reading = false;
+        // `None` if the group's isolation level has changed meanwhile.
+        let seen = shared.nothing_at.take();
+        let Some((from, _)) = seen else { return };
+        let topic = match result {
+            Ok(Response::Fetch(response)) => response.responses.into_iter().next(),
+            _ => None,
+        };
+        match topic.and_then(|topic| topic.partitions.into_iter().next()) {
+            Some(read) if read.error_code == 0 => {
+                let aborted = read.aborted_transactions.unwrap_or_default();
+                if !shared.cache.add(from, &read.records.unwrap_or_default(), aborted) {
+                    shared.nothing_at = seen;
+                }
+            }
+            _ => shared.retry_at = Some(now + RETRY),
+        }
+    }
+}
+
+impl Shares {
+    fn cached_bytes(&self) -> usize {
+        self.partitions.values().map(|shared| shared.cache.bytes()).sum()
+    }
+
+    /// Keeps the caches within `CACHED_BYTES_MAX`, except for what is being collected for a fetch.
+    fn evict(&mut self) {
+        if self.cached_bytes() <= CACHED_BYTES_MAX {
+            return;
+        }
+        for shared in self.partitions.values_mut() {
+            if let Some(records) = &shared.records {
+                shared.cache.drop_before(records.position(&shared.config).unwrap_or(records.end()));
+            }
+        }
+        while self.cached_bytes() > CACHED_BYTES_MAX {
+            let fetches = || self.waiting.values().filter_map(|waiting| waiting.fetch.as_ref());
+            let is_awaited =
+                |key: &ShareKey| fetches().any(|fetch| fetch.reading.iter().any(|(one, _)| one == key));
+            let idle = self
+                .partitions
+                .iter_mut()
+                .filter(|(key, shared)| shared.cache.bytes() > 0 && !is_awaited(key));
+            let Some((_, oldest)) = idle.min_by_key(|(_, shared)| shared.used_at) else { return };
+            oldest.cache = Cache::default();
+        }
+    }
+}
