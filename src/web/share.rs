@@ -72,6 +72,11 @@ impl ShareConsumerHost {
         })
     }
 
+    /// See `ShareConsumer::waiting`.
+    pub fn waiting(&self) -> usize {
+        self.engine.machine.borrow().waiting()
+    }
+
     /// See `ShareConsumer::is_locked`.
     #[wasm_bindgen(js_name = isLocked)]
     pub fn is_locked(&self, delivery: f64) -> bool {

@@ -51,15 +51,33 @@ function checked(bytes) {
 }
 
 /**
- * Decodes the complete batches in the bytes of `fetchBatches`: header fields and records.
+ * Decodes the complete batches in the bytes of `fetchBatches`: header fields and records. Few bytes may hold gigabytes of
+ * records. So after the first 16 MiB a compressed batch is decoded when it is used, and kept until another one is.
  * @param {Uint8Array} bytes
  */
 export function decodeBatches(bytes) {
   needsModule('decodeBatches')
-  return decode(checked(bytes)).map(({ bytes: packed, numbers, ...batch }) => ({
-    ...batch,
-    messages: packed ? unpack(packed, numbers) : [],
-  }))
+  /** @type {{ stored: Uint8Array, messages: ReturnType<typeof unpack>, error?: string } | undefined} */ let last
+  const contents = (/** @type {Uint8Array} */ stored) => {
+    if (last?.stored === stored) return last
+    last = undefined
+    const [{ bytes: packed, numbers, error }] = decode(stored)
+    return (last = { stored, messages: packed ? unpack(packed, numbers) : [], error })
+  }
+  return decode(checked(bytes)).map(({ bytes: packed, numbers, ...batch }) => {
+    if (packed || batch.error) return { ...batch, messages: packed ? unpack(packed, numbers) : [] }
+    // A copy: the caller may use its bytes for something else.
+    const stored = new Uint8Array(bytes.subarray(batch.at, batch.at + batch.size))
+    return {
+      ...batch,
+      get messages() {
+        return contents(stored).messages
+      },
+      get error() {
+        return contents(stored).error
+      },
+    }
+  })
 }
 
 /** Splits one complete batch into its fields. @param {Uint8Array} bytes */

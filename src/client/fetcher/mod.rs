@@ -1,11 +1,13 @@
 //! Fetches records: one request for each leader, in a fetch session (KIP-227), with all partitions whose buffer has
-//! room. It owns the position of each partition that is read, and the records that wait for the host.
+//! room. It owns the position of each partition that is read, and the records that wait for the host. Responses are
+//! decoded as they come, up to `DECODED_BYTES_MAX`; the rest when the host has nothing else to take.
 
 mod batch;
 mod pauses;
 mod positions;
 mod starts;
 
+use crate::protocol::batch::BatchError;
 use crate::protocol::fetch_session::FetchSession;
 use crate::protocol::messages::FetchRequest;
 use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
@@ -17,11 +19,12 @@ use crate::types::{BrokerId, TopicName, TopicPartition, Uuid};
 
 use super::net::{Lane, Net, RETRY, Tag};
 use super::{ClientError, FailureKind, NetError, wire_topic};
+use batch::Unread;
 use pauses::Pauses;
 use positions::{Position, Positions};
 use starts::Starts;
 
-pub use batch::{FetchedBatch, read_batches};
+pub use batch::{DECODED_BYTES_MAX, FetchedBatch, memory_bytes};
 pub use starts::{EARLIEST, LATEST};
 
 /// Up to this version Fetch names topics; later versions use topic ids.
@@ -86,6 +89,10 @@ pub struct Fetcher {
     /// One for each leader.
     sessions: SortedMap<BrokerId, FetchSession<TopicPartition, FetchFrom>>,
     starts: Starts,
+    /// The time of the last `fetch`.
+    now: Instant,
+    /// Why batches could not be decoded when the host needed them. `on_fetched` returns these errors.
+    failures: Vec<ClientError>,
 }
 
 impl Fetcher {
@@ -99,6 +106,8 @@ impl Fetcher {
             fetches: SortedMap::new(),
             sessions: SortedMap::new(),
             starts: Starts::default(),
+            now: Instant::default(),
+            failures: Vec::new(),
         }
     }
 
@@ -121,7 +130,7 @@ impl Fetcher {
     /// The offset below which all records of a partition have been taken. `None` until it is known.
     pub fn position(&self, tp: &TopicPartition) -> Option<i64> {
         let position = self.positions.get(tp)?;
-        position.buffer.front().map(|batch| batch.offsets().0).or(position.fetch_at)
+        position.buffer.front().map(|(batch, _)| batch.offsets().0).or(position.fetch_at)
     }
 
     /// The partitions that are read.
@@ -209,13 +218,24 @@ impl Fetcher {
         records_max: usize,
         is_free: impl Fn(&TopicPartition) -> bool,
     ) -> Option<(TopicPartition, FetchedBatch)> {
-        for (tp, position) in &mut self.positions {
-            if !self.pauses.contains(tp)
-                && is_free(tp)
-                && let Some(mut batch) = position.buffer.pop_front()
-            {
+        for decodes in [false, true] {
+            for (tp, position) in &mut self.positions {
+                let has_records =
+                    if decodes { position.unread.is_some() } else { !position.buffer.is_empty() };
+                if !has_records || self.pauses.contains(tp) || !is_free(tp) {
+                    continue;
+                }
+                while position.buffer.is_empty() && position.unread.is_some() {
+                    // The time makes sure that there is a turn for the next fetch, also if the host gets nothing.
+                    position.not_before = Some(self.now + Duration::from_millis(1));
+                    if let Err(error) = position.decode(tp, DECODED_BYTES_MAX) {
+                        position.not_before = Some(self.now + UNREADABLE_PAUSE);
+                        self.failures.push(unreadable(&error).at(tp.topic.as_str(), Some(tp.partition.0)));
+                    }
+                }
+                let Some((mut batch, bytes)) = position.buffer.pop_front() else { continue };
                 if let Some(rest) = batch.split_off(records_max) {
-                    position.buffer.push_front(rest);
+                    position.buffer.push_front((rest, bytes));
                 }
                 return Some((tp.clone(), batch));
             }
@@ -225,6 +245,7 @@ impl Fetcher {
 
     /// Sends a fetch to each leader that has none in flight.
     pub fn fetch(&mut self, now: Instant, net: &mut Net) {
+        self.now = now;
         let mut plans: SortedMap<BrokerId, Vec<(TopicPartition, i64, u64)>> = SortedMap::new();
         let mut left_out: SortedSet<BrokerId> = SortedSet::new();
         for (tp, position) in &mut self.positions {
@@ -234,7 +255,8 @@ impl Fetcher {
                 net.refresh_soon(now);
                 continue;
             };
-            if position.buffer.len() >= BUFFERED_MAX || position.not_before.is_some() {
+            let is_full = position.buffer.len() >= BUFFERED_MAX || position.unread.is_some();
+            if is_full || position.not_before.is_some() {
                 left_out.insert(leader);
             } else if !self.pauses.contains(tp) {
                 plans.entry(leader).or_default().push((tp.clone(), offset, position.version));
@@ -338,7 +360,9 @@ impl Fetcher {
                 return Vec::new();
             }
         };
-        let mut failures = Vec::new();
+        let mut failures = std::mem::take(&mut self.failures);
+        let mut room =
+            DECODED_BYTES_MAX.saturating_sub(self.positions.values().map(Position::memory_bytes).sum());
         for topic in body.responses {
             for data in topic.partitions {
                 let tp = TopicPartition::new(topic.topic.as_str(), data.partition_index);
@@ -346,7 +370,7 @@ impl Fetcher {
                 let current = self.positions.get(&tp).map(|position| position.version);
                 if asked.is_some()
                     && asked == current
-                    && let Err(error) = self.take_in(now, net, &tp, data)
+                    && let Err(error) = self.take_in(now, net, &tp, data, &mut room)
                 {
                     self.not_before(&tp, now + UNREADABLE_PAUSE);
                     failures.push(error.at(tp.topic.as_str(), Some(tp.partition.0)));
@@ -362,13 +386,15 @@ impl Fetcher {
         }
     }
 
-    /// Buffers the records of one partition. Fails if this client can't read them.
+    /// Buffers the records of one partition. `room`: the memory that is left for decoded records. Fails if this client
+    /// can't read them.
     fn take_in(
         &mut self,
         now: Instant,
         net: &mut Net,
         tp: &TopicPartition,
         data: PartitionData,
+        room: &mut usize,
     ) -> Result<(), ClientError> {
         let Some(position) = self.positions.get_mut(tp) else { return Ok(()) };
         match ErrorCode::try_from_code(data.error_code) {
@@ -394,19 +420,12 @@ impl Fetcher {
         }
         let Some(from) = position.fetch_at else { return Ok(()) };
         let aborted = data.aborted_transactions.unwrap_or_default();
-        let (records, next, leader_epoch) = read_batches(&data.records.unwrap_or_default(), from, aborted)
-            .map_err(|error| ClientError::new(FailureKind::Protocol(error.code()), error.to_string()))?;
-        position.fetch_at = Some(next.max(from));
-        if !records.is_empty() {
-            position.buffer.push_back(FetchedBatch {
-                topic: tp.topic.clone(),
-                partition: tp.partition.0,
-                high_watermark: data.high_watermark,
-                records,
-                leader_epoch,
-            });
-        }
-        Ok(())
+        position.unread =
+            Some(Unread::new(&data.records.unwrap_or_default(), from, aborted, data.high_watermark));
+        let before = position.memory_bytes();
+        let result = position.decode(tp, *room);
+        *room = room.saturating_sub(position.memory_bytes() - before);
+        result.map_err(|error| unreadable(&error))
     }
 
     /// When the next fetch or lookup is due. One that is due but not sent waits for the group's committed offsets, whose
@@ -416,4 +435,9 @@ impl Fetcher {
         let errors = errors.filter(|at| *at > now).min();
         earliest(errors, self.starts.due_at.filter(|at| *at > now))
     }
+}
+
+/// The error for a batch that can't be decoded.
+pub fn unreadable(error: &BatchError) -> ClientError {
+    ClientError::new(FailureKind::Protocol(error.code()), error.to_string())
 }

@@ -2,11 +2,13 @@
 
 use std::collections::VecDeque;
 
+use crate::protocol::batch::BatchError;
 use crate::sorted::SortedMap;
 use crate::time::Instant;
 use crate::types::{TopicPartition, Uuid};
 
 use super::FetchedBatch;
+use super::batch::{Decoded, Unread};
 
 /// All partitions that are read.
 pub(super) type Positions = SortedMap<TopicPartition, Position>;
@@ -14,12 +16,14 @@ pub(super) type Positions = SortedMap<TopicPartition, Position>;
 /// The position in a partition.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Position {
-    /// The next offset to fetch; `None` until it is known.
+    /// The next offset to decode or to fetch; `None` until it is known.
     pub fetch_at: Option<i64>,
     /// A seek to `LATEST` or `EARLIEST` whose offset is not known yet.
     pub sought: Option<i64>,
-    /// Batches that wait for the host.
-    pub buffer: VecDeque<FetchedBatch>,
+    /// Batches that wait for the host, each with the memory that it takes.
+    pub buffer: VecDeque<(FetchedBatch, usize)>,
+    /// The rest of the last fetch. The partition is not fetched until it is decoded.
+    pub unread: Option<Unread>,
     /// When to fetch again after an error.
     pub not_before: Option<Instant>,
     /// The topic's id; nil until it is known.
@@ -33,8 +37,64 @@ impl Position {
     /// Moves to an offset, or to `LATEST` or `EARLIEST`.
     pub fn seek(&mut self, offset: i64, version: u64) {
         self.buffer.clear();
+        self.unread = None;
         self.version = version;
         self.fetch_at = (offset >= 0).then_some(offset);
         self.sought = (offset < 0).then_some(offset);
+    }
+
+    /// Decodes batches of the last fetch for the host, until they take `bytes_max` of memory. After an error the next fetch
+    /// begins with the batch that can't be read.
+    pub fn decode(&mut self, tp: &TopicPartition, bytes_max: usize) -> Result<(), BatchError> {
+        let (Some(mut unread), Some(next)) = (self.unread.take(), &mut self.fetch_at) else { return Ok(()) };
+        let mut decoded = Decoded::default();
+        let has_more = unread.decode(next, bytes_max, &mut decoded);
+        let Decoded { records, leader_epoch, memory_bytes } = decoded;
+        if !records.is_empty() {
+            let (topic, partition, high_watermark) =
+                (tp.topic.clone(), tp.partition.0, unread.high_watermark);
+            let batch = FetchedBatch { topic, partition, high_watermark, records, leader_epoch };
+            self.buffer.push_back((batch, memory_bytes));
+        }
+        self.unread = has_more?.then_some(unread);
+        Ok(())
+    }
+
+    /// The memory that the batches for the host take.
+    pub fn memory_bytes(&self) -> usize {
+        self.buffer.iter().map(|(_, bytes)| bytes).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::batch::set_base_offset;
+    use crate::protocol::records::{BatchBuilder, BatchOptions};
+    use crate::types::Offset;
+
+    #[test]
+    fn a_fetch_is_decoded_in_steps_and_the_position_stops_at_a_broken_batch() {
+        let mut bytes = Vec::new();
+        for base in [0, 2, 4, 6] {
+            let mut builder = BatchBuilder::new(BatchOptions::default());
+            for _ in 0..2 {
+                builder.push(1, None, Some(b"order"), &[]);
+            }
+            let mut batch = builder.build().to_vec();
+            set_base_offset(&mut batch, Offset(base));
+            *batch.last_mut().unwrap() ^= u8::from(base == 4);
+            bytes.extend(batch);
+        }
+        let unread = Some(Unread::new(&bytes.into(), 1, Vec::new(), 8));
+        let mut position = Position { fetch_at: Some(1), unread, ..Position::default() };
+        let mut step = |bytes_max| {
+            let is_ok = position.decode(&TopicPartition::new("t", 0), bytes_max).is_ok();
+            let offsets = position.buffer.pop_front().map(|(batch, _)| batch.offsets());
+            (is_ok, offsets, position.fetch_at, position.unread.is_some())
+        };
+        assert_eq!(step(0), (true, None, Some(1), true));
+        assert_eq!(step(1), (true, Some((1, 2)), Some(2), true));
+        assert_eq!(step(usize::MAX), (false, Some((2, 4)), Some(4), false));
     }
 }

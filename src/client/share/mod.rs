@@ -2,17 +2,20 @@
 //! broker locks each record for the member that gets it, until that member has finished it or the lock has expired.
 //!
 //! - `membership` (shared with the consumer): which partitions are assigned to it;
-//! - `sessions`: fetches, acknowledgements and locks, with a `session` for each broker.
+//! - `sessions`: fetches, acknowledgements and locks, with a `session` for each broker, which has its `locks` and its
+//!   `unread` records.
 //!
 //! It fetches only when the host needs records and none are waiting, so that the others are left for other members. While a
 //! record waits for the host, the lock is extended after half of its time, and also while the host has it, unless the host
 //! wants to do that itself.
 
 mod api;
+mod locks;
 mod session;
 mod sessions;
 #[cfg(test)]
 mod tests;
+mod unread;
 
 use crate::protocol::{ApiKey, Response};
 use crate::sorted::SortedSet;
@@ -145,6 +148,11 @@ impl ShareConsumer {
         self.sessions.reserve(records_max);
     }
 
+    /// About how many acquired records the host has not polled yet.
+    pub fn waiting(&self) -> usize {
+        self.sessions.waiting()
+    }
+
     /// True until the record of a delivery is finished, or its lock is known to be lost.
     pub fn is_locked(&self, delivery: u64) -> bool {
         self.sessions.lock(delivery).is_some()
@@ -154,8 +162,7 @@ impl ShareConsumer {
         // Handlers may finish their records while the consumer closes.
         let finishes = matches!(call, ShareCall::Finish { .. } | ShareCall::Acknowledge { .. });
         if self.closed || (self.closing.is_some() && !finishes) {
-            let error = ClientError::new(FailureKind::Closed, "The consumer is closed.");
-            return self.out.reply(id, Err(error));
+            return self.out.reply(id, Err(closed()));
         }
         match call {
             ShareCall::Finish { delivery, outcome } => self.sessions.finish(now, delivery, outcome),
@@ -242,11 +249,13 @@ impl ShareConsumer {
         let Some(poll) = &self.poll else { return };
         let mut left = poll.records_max;
         let mut batches = Vec::new();
-        while left > 0
-            && let Some(batch) = self.sessions.take(left)
-        {
-            left -= batch.batch.records.len();
-            batches.push(batch);
+        while left > 0 {
+            if let Some(batch) = self.sessions.take(left) {
+                left -= batch.batch.records.len();
+                batches.push(batch);
+            } else if !batches.is_empty() || !self.sessions.decode(now, &mut self.out) {
+                break;
+            }
         }
         if !batches.is_empty() || poll.deadline <= now {
             self.out.reply(poll.call, Ok(ShareReply::Batches(batches)));
@@ -274,6 +283,7 @@ impl ShareConsumer {
             self.closing = None;
             self.closed = true;
             self.net.close();
+            self.sessions.abandon(&closed(), &mut self.out);
             self.out.reply(call, Ok(ShareReply::Done));
         }
     }
@@ -294,4 +304,8 @@ impl ShareConsumer {
         ];
         parts.into_iter().fold(closing, earliest)
     }
+}
+
+fn closed() -> ClientError {
+    ClientError::new(FailureKind::Closed, "The consumer is closed.")
 }

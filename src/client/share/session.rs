@@ -10,6 +10,8 @@
 //! short, a fetch is a long poll only if no record of the session is locked: then there is nothing to acknowledge before
 //! its response. While the host has records, a fetch waits `SHORT_WAIT` at most.
 
+use std::collections::VecDeque;
+
 use crate::protocol::messages::{
     GroupId, ShareAcknowledgeRequest, ShareFetchRequest, share_acknowledge_request as acknowledge,
     share_fetch_request as fetch,
@@ -22,6 +24,8 @@ use crate::types::{BrokerId, Uuid};
 use super::super::CallId;
 use super::super::net::{Lane, Net, Tag};
 use super::api::{Outcome, ShareOptions};
+use super::locks::Locks;
+use super::unread::Unread;
 
 /// The last version that this client knows, of ShareFetch and of ShareAcknowledge.
 const VERSION_MAX: i16 = 2;
@@ -47,16 +51,6 @@ pub(super) type Place = (Partition, i64);
 /// The type of acknowledgement of each record.
 pub(super) type Acks = SortedMap<Place, i8>;
 
-/// The lock of a record.
-#[derive(Debug, Clone)]
-pub(super) struct Lock {
-    pub place: Place,
-    /// When to extend it, or when it ends if only the host extends it.
-    pub renew_at: Instant,
-    /// The host has the record.
-    pub with_host: bool,
-}
-
 /// A request in flight.
 #[derive(Debug, Clone)]
 pub(super) struct InFlight {
@@ -74,8 +68,10 @@ pub(super) struct Session {
     pub epoch: i32,
     /// The partitions that the broker has in the session.
     partitions: SortedSet<Partition>,
-    /// The locked records, by the number of their delivery.
-    pub locks: SortedMap<u64, Lock>,
+    /// The locked records that are decoded.
+    pub locks: Locks,
+    /// Those that are not. There are none while a fetch is in flight.
+    pub unread: VecDeque<Unread>,
     /// The acknowledgements for the next request.
     pub acks: Acks,
     /// When they are due, even without a fetch.
@@ -93,9 +89,16 @@ impl Session {
         self.acks_at = earliest(self.acks_at, Some(now + LINGER));
     }
 
+    /// Gives back records that the host has not seen.
+    pub fn release(&mut self, now: Instant, unread: &Unread) {
+        for offset in unread.offsets() {
+            self.acknowledge(now, (unread.partition, offset), Outcome::Release as i8);
+        }
+    }
+
     /// The host has finished a record. False if the record is not locked by this session.
     pub fn finish(&mut self, now: Instant, delivery: u64, outcome: Outcome) -> bool {
-        let lock = self.locks.remove(&delivery);
+        let lock = self.locks.remove(delivery);
         if let Some(lock) = &lock {
             self.acknowledge(now, lock.place, outcome as i8);
         }
@@ -112,13 +115,13 @@ impl Session {
         call: CallId,
         lock_time: Duration,
     ) -> bool {
-        let Some(lock) = self.locks.get_mut(&delivery) else { return false };
+        let Some(lock) = self.locks.get_mut(delivery) else { return false };
         self.acks.insert(lock.place, outcome as i8);
         self.acks_at = Some(now);
         self.calls.push((call, lock.place));
         match outcome {
             Outcome::Renew => lock.renew_at = lock.renew_at.max(now + lock_time),
-            _ => drop(self.locks.remove(&delivery)),
+            _ => drop(self.locks.remove(delivery)),
         }
         true
     }
@@ -127,7 +130,17 @@ impl Session {
     /// Otherwise those are lost.
     pub fn renew_due(&mut self, now: Instant, every: Duration, extends: bool) {
         let (acks, acks_at) = (&mut self.acks, &mut self.acks_at);
-        self.locks.retain(|_, lock| {
+        for unread in self.unread.iter_mut().filter(|unread| unread.renew_at <= now) {
+            unread.renew_at = now + every;
+            for offset in unread.offsets() {
+                acks.insert((unread.partition, offset), RENEW);
+            }
+            *acks_at = Some(now);
+        }
+        if self.locks.due_at().is_none_or(|at| at > now) {
+            return;
+        }
+        self.locks.retain(&mut |lock| {
             if lock.renew_at > now {
                 return true;
             }
@@ -144,7 +157,7 @@ impl Session {
     /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`: the host needs records.
     /// False if the session is over: it has neither partitions nor locked records, and the broker does not know it.
     pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: SortedSet<Partition>, fetches: bool) -> bool {
-        let ends = wanted.is_empty() && self.locks.is_empty();
+        let ends = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
         if ends && self.epoch == OPENS && self.in_flight.is_none() {
             return false;
         }
@@ -255,6 +268,7 @@ impl Session {
     pub fn lose(&mut self) -> Acks {
         self.epoch = OPENS;
         self.partitions.clear();
+        self.unread.clear();
         self.acks_at = None;
         self.forget(&|_| true)
     }
@@ -268,7 +282,7 @@ impl Session {
             }
             !is_lost(place)
         });
-        self.locks.retain(|_, lock| {
+        self.locks.retain(&mut |lock| {
             if is_lost(&lock.place) && lock.with_host {
                 lost.insert(lock.place, Outcome::Accept as i8);
             }
@@ -282,7 +296,7 @@ impl Session {
         if self.in_flight.is_some() {
             return None;
         }
-        let renewal = self.locks.values().map(|lock| lock.renew_at).min();
+        let renewal = earliest(self.locks.due_at(), self.unread.iter().map(|unread| unread.renew_at).min());
         let due = earliest(self.acks_at, renewal);
         earliest(due.filter(|at| *at > now), self.not_before.filter(|at| *at > now))
     }

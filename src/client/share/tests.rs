@@ -502,3 +502,59 @@ fn a_record_that_comes_again_gets_no_acknowledgement_of_its_earlier_delivery() {
     alone.poll(2);
     assert_eq!(acks_of(&alone.fetch().1), []);
 }
+
+/// A response with three acquired batches of one record. The first two use up what is decoded at once.
+fn large_batches() -> ShareFetchResponse {
+    let mut records = BytesMut::new();
+    for base in 0..3 {
+        let mut builder = BatchBuilder::new(BatchOptions::default());
+        builder.push(1, None, Some(&vec![0; super::super::fetcher::DECODED_BYTES_MAX / 2]), &[]);
+        let at = records.len();
+        records.extend_from_slice(&builder.build());
+        set_base_offset(&mut records[at..], Offset(base));
+    }
+    fetched(records.freeze(), &[(0, 2, 1)])
+}
+
+#[test]
+fn records_that_are_not_decoded_yet_keep_their_locks_and_come_before_the_next_fetch() {
+    let (mut alone, (tag, _)) = Alone::polling(10);
+    alone.answer(tag, large_batches());
+    assert_eq!((alone.records(), alone.consumer.waiting()), (vec![(0, 0, 1), (1, 1, 1)], 1));
+    alone.after(LOCK / 2);
+    let (tag, request) = alone.acknowledge();
+    assert_eq!(acks_in(&request), [(0, 2, vec![4])]);
+    alone.answer(tag, ShareAcknowledgeResponse::default());
+    alone.poll(10);
+    assert_eq!(alone.records(), [(2, 2, 1)]);
+    assert!(alone.requests().is_empty());
+}
+
+#[test]
+fn a_record_whose_lock_is_lost_before_it_is_decoded_is_neither_delivered_nor_reported() {
+    let (mut alone, (tag, _)) = Alone::polling(10);
+    alone.answer(tag, large_batches());
+    alone.records();
+    alone.after(LOCK / 2);
+    let (tag, _) = alone.acknowledge();
+    let partition = Acknowledged::default().with_error_code(ErrorCode::InvalidRecordState.code());
+    let topic =
+        ShareAcknowledgeTopicResponse::default().with_topic_id(TOPIC).with_partitions(vec![partition]);
+    alone.answer(tag, ShareAcknowledgeResponse::default().with_responses(vec![topic]));
+    alone.poll(10);
+    assert_eq!((alone.records(), lost_offsets(&alone.events)), (vec![], vec![0, 1]));
+    alone.fetch();
+}
+
+#[test]
+fn a_batch_that_comes_in_parts_is_decoded_once() {
+    let (mut alone, (tag, _)) = Alone::polling(10);
+    alone.answer(tag, fetched(batch(0, 5), &[(0, 1, 1)]));
+    alone.poll(10);
+    // To decode it again would find the wrong checksum.
+    let mut again = BytesMut::from(&batch(0, 5)[..]);
+    *again.last_mut().unwrap() ^= 1;
+    let (tag, _) = alone.fetch();
+    alone.answer(tag, fetched(again.freeze(), &[(3, 4, 1)]));
+    assert_eq!(alone.records(), [(0, 0, 1), (1, 1, 1), (3, 2, 1), (4, 3, 1)]);
+}

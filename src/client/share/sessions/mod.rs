@@ -1,4 +1,6 @@
-//! The share sessions with all brokers that lead assigned partitions, and the records that wait for the host.
+//! The share sessions with all brokers that lead assigned partitions, and their responses.
+
+mod deliveries;
 
 use std::collections::VecDeque;
 
@@ -13,19 +15,18 @@ use crate::types::{BrokerId, TopicName, Uuid};
 
 use super::super::assignor::Assignment;
 use super::super::consumer::ConsumerEvent;
-use super::super::fetcher::{FetchedBatch, read_batches};
 use super::super::net::{Net, RETRY, Tag};
-use super::super::{CallId, ClientError, FailureKind, NetError};
+use super::super::{CallId, ClientError, NetError};
 use super::Out;
 use super::api::{Outcome, ShareBatch, ShareOptions, ShareReply};
-use super::session::{Acks, GAP, InFlight, Lock, Partition, Place, RENEW, Session, SessionTurn};
+use super::locks::Lock;
+use super::session::{Acks, GAP, InFlight, Partition, Place, RENEW, Session, SessionTurn};
+use super::unread::{Decoded, Unread};
 
 /// `group.share.record.lock.duration.ms`, until a broker says how long its locks are.
 const LOCK_TIME: Duration = Duration::from_secs(30);
 /// The pause before a partition is fetched again that this client can't read.
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
-/// The most offsets without a record that are acknowledged of one range. The locks of any others expire.
-const GAPS_MAX: usize = 100_000;
 
 /// What a response says of a partition.
 struct Answer {
@@ -48,6 +49,7 @@ pub(super) struct Sessions {
     /// Partitions that failed, with the time at which to read them again.
     paused: SortedMap<Partition, Instant>,
     waiting: VecDeque<ShareBatch>,
+    decoded: Decoded,
     next_delivery: u64,
     lock_time: Duration,
     /// False after a broker that has no renewals: they came later than share groups (KIP-1222).
@@ -62,6 +64,7 @@ impl Sessions {
             names: SortedMap::new(),
             paused: SortedMap::new(),
             waiting: VecDeque::new(),
+            decoded: Decoded::default(),
             next_delivery: 0,
             lock_time: LOCK_TIME,
             renews: true,
@@ -101,36 +104,8 @@ impl Sessions {
         });
     }
 
-    /// Takes up to `records_max` records for the host, all of one partition.
-    pub fn take(&mut self, records_max: usize) -> Option<ShareBatch> {
-        while let Some(mut next) = self.waiting.pop_front() {
-            // The locks of some records may have been lost while they waited.
-            let is_locked = |at: usize| self.lock(next.first_delivery + at as u64).is_some();
-            let count = next.batch.records.len();
-            let lost = (0..count).take_while(|at| !is_locked(*at)).count();
-            let locked = (lost..count).take(records_max).take_while(|at| is_locked(*at)).count();
-            if lost > 0 {
-                let Some(rest) = next.split_off(lost) else { continue };
-                next = rest;
-            }
-            if let Some(rest) = next.split_off(locked) {
-                self.waiting.push_front(rest);
-            }
-            for delivery in (next.first_delivery..).take(locked) {
-                if let Some(lock) = self.sessions.values_mut().find_map(|one| one.locks.get_mut(&delivery)) {
-                    lock.with_host = true;
-                    if !self.options.extends_locks {
-                        lock.renew_at = lock.renew_at + self.lock_time / 2;
-                    }
-                }
-            }
-            return Some(next);
-        }
-        None
-    }
-
     pub fn lock(&self, delivery: u64) -> Option<&Lock> {
-        self.sessions.values().find_map(|session| session.locks.get(&delivery))
+        self.sessions.values().find_map(|session| session.locks.get(delivery))
     }
 
     /// The host has finished a record. Nothing happens if its lock was lost, which the host knows already.
@@ -156,7 +131,7 @@ impl Sessions {
 
     /// True while the host has any record.
     pub fn are_busy(&self) -> bool {
-        self.sessions.values().any(|session| session.locks.values().any(|lock| lock.with_host))
+        self.sessions.values().any(|session| session.locks.iter().any(|lock| lock.with_host))
     }
 
     /// True if all sessions are closed.
@@ -168,10 +143,13 @@ impl Sessions {
     pub fn release(&mut self, now: Instant, all: bool) {
         self.waiting.clear();
         for session in self.sessions.values_mut() {
-            let released = session.locks.iter().filter(|(_, lock)| all || !lock.with_host);
-            let released: Vec<u64> = released.map(|(delivery, _)| *delivery).collect();
+            let released = session.locks.iter().filter(|lock| all || !lock.with_host);
+            let released: Vec<u64> = released.map(|lock| lock.delivery).collect();
             for delivery in released {
                 session.finish(now, delivery, Outcome::Release);
+            }
+            while let Some(unread) = session.unread.pop_front() {
+                session.release(now, &unread);
             }
         }
     }
@@ -296,7 +274,14 @@ impl Sessions {
             });
             // A lock that was not extended has probably expired. To try again could fail the renewals of other records.
             if let Some(session) = self.sessions.get_mut(&broker) {
-                session.locks.retain(|_, lock| failed.get(&lock.place) != Some(&RENEW));
+                let is_lost = |place: &Place| failed.get(place) == Some(&RENEW);
+                session.locks.retain(&mut |lock| !is_lost(&lock.place));
+                // Of records that were not decoded the host has never heard.
+                let (lost, kept): (VecDeque<Unread>, _) = session.unread.drain(..).partition(|unread| {
+                    unread.offsets().next().is_some_and(|first| is_lost(&(unread.partition, first)))
+                });
+                session.unread = kept;
+                failed.retain(|(_, offset), _| !lost.iter().any(|unread| unread.has(*offset)));
             }
             flight.calls.retain(|(call, place)| {
                 let fails = place.0 == partition;
@@ -308,19 +293,26 @@ impl Sessions {
             self.not_acknowledged(failed, &error, out);
         }
         self.end_earlier_deliveries(broker, &answer, out);
-        let failure = match answer.error {
-            None => self.take_in(now, broker, partition, &answer.records, answer.acquired).err(),
+        match answer.error {
+            None if answer.acquired.is_empty() => {}
+            None => {
+                let (bytes, ranges) = (answer.records, answer.acquired.into());
+                let unread = Unread { partition, bytes, ranges, renew_at: now + self.lock_time / 2 };
+                if let Some(session) = self.sessions.get_mut(&broker) {
+                    session.unread.push_back(unread);
+                }
+            }
             Some(error) if error.is_retriable() && error != ErrorCode::CorruptMessage => {
                 net.refresh(now);
                 self.paused.insert(partition, now + 2 * RETRY);
-                None
             }
-            Some(error) => Some(ClientError::protocol(error, None)),
-        };
-        if let Some(error) = failure {
-            self.paused.insert(partition, now + UNREADABLE_PAUSE);
-            out.events.push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
+            Some(error) => self.fail(now, partition, ClientError::protocol(error, None), out),
         }
+    }
+
+    fn fail(&mut self, now: Instant, partition: Partition, error: ClientError, out: &mut Out) {
+        self.paused.insert(partition, now + UNREADABLE_PAUSE);
+        out.events.push_back(ConsumerEvent::PartitionFailed(self.at(error, partition)));
     }
 
     /// A record that comes again had lost its lock. The broker knows records only by their offsets, and would take an
@@ -342,66 +334,15 @@ impl Sessions {
         self.not_acknowledged(lost, &error, out);
     }
 
-    /// Keeps the acquired records for the host. If this client can't read them, it releases them for others.
-    fn take_in(
-        &mut self,
-        now: Instant,
-        broker: BrokerId,
-        partition: Partition,
-        bytes: &Bytes,
-        acquired: Vec<AcquiredRecords>,
-    ) -> Result<(), ClientError> {
-        let (Some(session), Some(topic)) = (self.sessions.get_mut(&broker), self.names.get(&partition.0))
-        else {
-            return Ok(());
-        };
-        let (records, absent, result) = match read_batches(bytes, 0, Vec::new()) {
-            Ok((records, ..)) => (records, GAP, Ok(())),
-            Err(error) => {
-                let failure = ClientError::new(FailureKind::Protocol(error.code()), error.to_string());
-                (Vec::new(), Outcome::Release as i8, Err(failure))
-            }
-        };
-        // Both the records and the ranges are in order. The batches may have records that others have acquired.
-        let mut records = records.into_iter().peekable();
-        for range in acquired {
-            let first_delivery = self.next_delivery;
-            while records.next_if(|record| record.offset.0 < range.first_offset).is_some() {}
-            let mut mine = Vec::new();
-            let mut absent_left = GAPS_MAX;
-            let mut next = range.first_offset;
-            loop {
-                let record = records.next_if(|record| record.offset.0 <= range.last_offset);
-                let until =
-                    record.as_ref().map_or(range.last_offset.saturating_add(1), |record| record.offset.0);
-                for offset in (next..until).take(absent_left) {
-                    session.acknowledge(now, (partition, offset), absent);
-                    absent_left -= 1;
-                }
-                let Some(record) = record else { break };
-                next = until + 1;
-                let lock =
-                    Lock { place: (partition, until), renew_at: now + self.lock_time / 2, with_host: false };
-                session.locks.insert(self.next_delivery, lock);
-                self.next_delivery += 1;
-                mine.push(record);
-            }
-            if !mine.is_empty() {
-                let batch = FetchedBatch {
-                    topic: topic.clone(),
-                    partition: partition.1,
-                    high_watermark: -1,
-                    records: mine,
-                    leader_epoch: -1,
-                };
-                self.waiting.push_back(ShareBatch {
-                    first_delivery,
-                    delivery_count: range.delivery_count,
-                    batch,
-                });
+    /// The consumer is closed: fails the host's calls that no broker has answered.
+    pub fn abandon(&mut self, error: &ClientError, out: &mut Out) {
+        for session in std::mem::take(&mut self.sessions).into_values() {
+            for (call, _) in
+                session.in_flight.into_iter().flat_map(|flight| flight.calls).chain(session.calls)
+            {
+                out.reply(call, Err(error.clone()));
             }
         }
-        result
     }
 
     /// Reports records that may be delivered again although the host has finished them, or works on them.
@@ -429,13 +370,5 @@ impl Sessions {
         let paused = self.paused.values().copied().min();
         let sessions = self.sessions.values().map(|session| session.next_deadline(now));
         sessions.fold(paused.filter(|at| *at > now), earliest)
-    }
-}
-
-impl ShareBatch {
-    /// Takes off all records after the first `count`. `None` if there are no more.
-    fn split_off(&mut self, count: usize) -> Option<ShareBatch> {
-        let batch = self.batch.split_off(count)?;
-        Some(ShareBatch { first_delivery: self.first_delivery + count as u64, batch, ..*self })
     }
 }

@@ -1,0 +1,73 @@
+//! The locks of a session's records. The host mostly finishes records in their order, and thousands of them for each fetch, so
+//! the first lock is found and removed in constant time.
+
+use std::collections::VecDeque;
+
+use crate::time::{Instant, earliest};
+
+use super::session::Place;
+
+/// The lock of a record.
+#[derive(Debug, Clone)]
+pub(super) struct Lock {
+    /// The number of the record's delivery.
+    pub delivery: u64,
+    pub place: Place,
+    /// When to extend it, or when it ends if only the host extends it. Never moves to an earlier time.
+    pub renew_at: Instant,
+    /// The host has the record.
+    pub with_host: bool,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Locks {
+    /// Ascending by delivery.
+    all: VecDeque<Lock>,
+    /// No lock is due before.
+    due_at: Option<Instant>,
+}
+
+impl Locks {
+    /// Adds the lock of the latest delivery.
+    pub fn push(&mut self, lock: Lock) {
+        self.due_at = earliest(self.due_at(), Some(lock.renew_at));
+        self.all.push_back(lock);
+    }
+
+    fn index_of(&self, delivery: u64) -> Option<usize> {
+        let at = usize::try_from(delivery.checked_sub(self.all.front()?.delivery)?).ok();
+        let without_gaps = at.filter(|at| self.all.get(*at).is_some_and(|lock| lock.delivery == delivery));
+        without_gaps.or_else(|| self.all.binary_search_by_key(&delivery, |lock| lock.delivery).ok())
+    }
+
+    pub fn get(&self, delivery: u64) -> Option<&Lock> {
+        self.all.get(self.index_of(delivery)?)
+    }
+
+    pub fn get_mut(&mut self, delivery: u64) -> Option<&mut Lock> {
+        self.index_of(delivery).and_then(|at| self.all.get_mut(at))
+    }
+
+    pub fn remove(&mut self, delivery: u64) -> Option<Lock> {
+        self.index_of(delivery).and_then(|at| self.all.remove(at))
+    }
+
+    pub fn retain(&mut self, keep: &mut dyn FnMut(&mut Lock) -> bool) {
+        self.all.retain_mut(keep);
+        self.due_at = self.all.iter().map(|lock| lock.renew_at).min();
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Lock> {
+        self.all.iter()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    /// A time before which no lock is due.
+    pub fn due_at(&self) -> Option<Instant> {
+        self.due_at.filter(|_| !self.all.is_empty())
+    }
+}
