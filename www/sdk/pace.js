@@ -1,22 +1,35 @@
-// How many records a share consumer reserves: as many as its program has taken in the last moment. A fast program needs
-// many in each fetch. A slow one must not reserve more than it works on: other members could have done these records,
-// and each stop would count as one of their few deliveries.
+// How many records a share consumer reserves: as many as its program handles in a moment. A fast program needs many in
+// each fetch. A slow one must not reserve more than it works on: other members could have done these records, and each
+// stop would count as one of their few deliveries. Only the program's own time counts, not that of the fetches.
 
 const MOMENT_MS = 50
-/** Java's default of `max.poll.records`. */
-const RECORDS_MAX = 500
+/** Kafka's default of `share.partition.max.record.locks`: a partition gives no more at once. */
+const RECORDS_MAX = 2000
+/** A few fast records prove little, so a fetch reserves at most this many times what the last one brought. */
+const GROWTH_MAX = 8
 
 export class Pace {
-  /** When the program took each record of the last moment. @type {number[]} */ #times = []
+  /** The records that were handled in the program's last moment, and their time. */
+  #records = 0
+  #ms = 0
+  #fetched = 0
 
-  /** The program has taken a record. @param {number} now in ms */
-  took(now) {
-    if (this.#times.push(now) > RECORDS_MAX) this.#times.shift()
+  /** The program has handled a record. @param {number} ms how long that took */
+  handled(ms) {
+    const room = Math.max(0, MOMENT_MS - ms)
+    const kept = this.#ms > room ? room / this.#ms : 1
+    this.#records = (room > 0 ? this.#records * kept : 0) + 1
+    this.#ms = this.#ms * kept + ms
   }
 
-  /** @param {number} now in ms */
-  records(now) {
-    while (this.#times[0] < now - MOMENT_MS) this.#times.shift()
-    return this.#times.length
+  /** A fetch has ended. @param {number} records how many it brought */
+  fetched(records) {
+    this.#fetched = records
+  }
+
+  /** @param {number} concurrency how many records the program handles at the same time */
+  records(concurrency) {
+    const inMoment = this.#records && Math.floor((concurrency * MOMENT_MS * this.#records) / this.#ms)
+    return Math.min(inMoment, this.#fetched * Math.min(this.#fetched + 1, GROWTH_MAX), RECORDS_MAX)
   }
 }

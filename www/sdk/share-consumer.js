@@ -119,11 +119,16 @@ export class ShareConsumer {
   }
 
   async stop() {
-    await this.#runs.stop()
+    await this.#end(() => this.#runs.stop())
   }
 
   async disconnect() {
-    await this.#runs.disconnect()
+    await this.#end(() => this.#runs.disconnect())
+  }
+
+  /** @param {() => Promise<void>} stop */
+  #end(stop) {
+    return this.#runs.current?.stopWith(stop) ?? stop()
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {

@@ -2,7 +2,7 @@
 // ended, the Rust client acknowledges the record; until then it extends the record's lock. Without a handler a loop
 // gets the records, and the program acknowledges them itself.
 import { ShareConsumerHost } from './tabmq.js'
-import { asking, endWith, within } from './asking.js'
+import { asking, endWith, sleep, within } from './asking.js'
 import { SHARE_EVENTS as EVENTS } from './consumer-events.js'
 import { decoded } from './decoding.js'
 import {
@@ -17,10 +17,14 @@ import {
 import { Pace } from './pace.js'
 import { unpack } from './packed.js'
 import { whileOpen } from './platform.js'
+import { mark, marksWork } from './share-caller.js'
+import { ShareFailures } from './share-failures.js'
 import { beginAtEarliest, startOffsetsKnown } from './share-start.js'
 
 /** How long one poll waits for records, in ms. */
 const POLL_MS = 1000
+/** How long `stop` waits for the handlers if it can't tell whether one of them has called it, in ms. */
+const GRACE_MS = 1000
 /** What becomes of a record, with the numbers of the protocol. */
 const ACCEPT = 1
 const RELEASE = 2
@@ -54,8 +58,11 @@ export class ShareRun {
   /** @type {Delivery[]} Records that wait for the handler. A call into wasm for each would take most of the time. */
   #waiting = []
   /** @type {any} Why the run has ended by itself. */ #failure
-  /** @type {Map<any, number>} Messages that a loop has got and not acknowledged, with their deliveries. */ #held =
-    new Map()
+  /** @type {Map<any, Delivery>} Messages that a loop has got and not acknowledged. */ #held = new Map()
+  /** The number of handlers that have not ended. */ #busy = 0
+  /** True while a loop's body runs, or a handler up to its first `await`. */ #isInProgram = false
+  #isInHandler
+  #failures
   /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */ #joining = null
   #unlisten
   #unhide
@@ -68,6 +75,8 @@ export class ShareRun {
   /** @param {ShareRunParts} parts */
   constructor(parts) {
     this.#parts = parts
+    this.#failures = new ShareFailures(parts)
+    this.#isInHandler = mark(this.#handle)
     const { shared, consumer } = parts
     this.#host = new ShareConsumerHost(
       shared.client,
@@ -121,23 +130,22 @@ export class ShareRun {
   /** Gives each record to the handler, at most `concurrency` at a time. */
   async #consume() {
     const { concurrency } = this.#parts.options
-    let busy = 0
     /** @type {((value?: unknown) => void) | undefined} */ let wake
     const ended = () => {
-      busy--
+      this.#busy--
       wake?.()
     }
     while (!this.#isStopping) {
-      if (busy === concurrency) {
+      if (this.#busy === concurrency) {
         await new Promise((resolve) => (wake = resolve))
         continue
       }
       const next = this.#waiting.shift()
       if (next) {
-        busy++
+        this.#busy++
         this.#handle(next).then(ended)
       } else {
-        const reserve = this.#reserve(concurrency - busy)
+        const reserve = this.#reserve(concurrency - this.#busy)
         await this.#poll(reserve, reserve)
       }
     }
@@ -149,21 +157,27 @@ export class ShareRun {
     try {
       while (!this.#isStopping) {
         await this.#poll(1, this.#reserve(1))
-        for (const { delivery, ...record } of this.#waiting.splice(0)) {
-          this.#pace.took(performance.now())
+        for (const record of this.#waiting.splice(0)) {
+          const { topic, partition, deliveryCount } = record
+          const begun = performance.now()
+          let message
           try {
-            record.message = decoded(this.#parts.consumer.decode, record, record.message)
+            message = decoded(this.#parts.consumer.decode, record, record.message)
           } catch (error) {
             this.#failed(record, error)
-            this.#host.finish(delivery, REJECT)
+            this.#finish(record, REJECT, error)
             continue
           }
-          this.#held.set(record.message, delivery)
-          yield record
+          this.#held.set(message, record)
+          this.#isInProgram = true
+          yield { topic, partition, message, deliveryCount }
+          this.#isInProgram = false
+          this.#pace.handled(performance.now() - begun)
         }
       }
     } finally {
-      for (const delivery of this.#held.values()) this.#host.finish(delivery, RELEASE)
+      this.#isInProgram = false
+      for (const record of this.#held.values()) this.#finish(record, RELEASE)
       this.#held.clear()
     }
     if (this.#failure) throw this.#failure
@@ -173,16 +187,36 @@ export class ShareRun {
   async acknowledge(message, type) {
     if (!Object.hasOwn(TYPES, type))
       throw new TabmqOptionError('type', "must be 'accept', 'release', 'reject' or 'renew'")
-    const delivery = this.#held.get(message)
-    if (delivery === undefined)
+    const record = this.#held.get(message)
+    if (!record)
       throw new KafkaJSNonRetriableError('This is no message of the running loop, or it is acknowledged already')
     if (type !== 'renew') this.#held.delete(message)
-    await asking(() => this.#host.acknowledge(delivery, TYPES[type]))
+    await this.#store(record, TYPES[type], null)
+  }
+
+  /** Acknowledges a record, soon. @param {Delivery} record @param {number} outcome @param {unknown} [error] */
+  #finish(record, outcome, error = null) {
+    // A failure is reported as NOT_ACKNOWLEDGED.
+    if (mayGiveUp(record, outcome)) this.#store(record, outcome, error).catch(() => {})
+    else this.#host.finish(record.delivery, outcome)
+  }
+
+  /**
+   * Acknowledges a record at once, and resolves when the broker has stored that.
+   * @param {Delivery} record @param {number} outcome @param {unknown} error
+   */
+  #store(record, outcome, error) {
+    const { topic, partition, message, deliveryCount: tries, delivery } = record
+    const stored = asking(() => this.#host.acknowledge(delivery, outcome))
+    if (mayGiveUp(record, outcome))
+      this.#failures.add({ topic, partition, offset: message.offset, tries, error }, outcome === REJECT, stored)
+    return stored
   }
 
   /** How many records a fetch is to acquire. @param {number} wanted how many the program could begin now */
   #reserve(wanted) {
-    return this.#parts.consumer.maxRecords ?? Math.max(wanted, this.#pace.records(performance.now()))
+    const { consumer, options } = this.#parts
+    return consumer.maxRecords ?? Math.max(wanted, this.#pace.records(options.concurrency))
   }
 
   /** Adds at most `records` to those that wait. @param {number} records @param {number} reserve */
@@ -191,10 +225,12 @@ export class ShareRun {
     const begun = Date.now()
     events.emit(EVENTS.FETCH_START, { nodeId: -1 })
     try {
+      const fetches = this.#host.waiting() === 0
       const found = await asking(() => this.#host.poll(records, reserve, POLL_MS))
       for (const { topic, partition, deliveryCount, firstDelivery, bytes, numbers } of found)
         for (const [at, message] of unpack(bytes, numbers).entries())
           this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at })
+      if (fetches) this.#pace.fetched(this.#waiting.length + this.#host.waiting())
       events.emit(EVENTS.FETCH, { numberOfBatches: found.length, duration: Date.now() - begun, nodeId: -1 })
     } catch (error) {
       this.#fail(error)
@@ -202,7 +238,7 @@ export class ShareRun {
   }
 
   #releaseWaiting() {
-    for (const { delivery } of this.#waiting.splice(0)) this.#host.finish(delivery, RELEASE)
+    for (const record of this.#waiting.splice(0)) this.#finish(record, RELEASE)
   }
 
   /**
@@ -219,13 +255,14 @@ export class ShareRun {
     return lost
   }
 
-  /** @param {Delivery} record */
-  async #handle(record) {
+  /** Each run has its own function, which it finds in stack traces. @param {Delivery} record */
+  #handle = async (record) => {
     const { topic, partition, deliveryCount, delivery } = record
     /** @type {number | undefined} */ let outcome
-    this.#pace.took(performance.now())
+    /** @type {unknown} */ let thrown
+    const begun = performance.now()
     try {
-      await this.#parts.options.eachMessage?.({
+      await this.#call({
         topic,
         partition,
         deliveryCount,
@@ -241,9 +278,21 @@ export class ShareRun {
       outcome ??= ACCEPT
     } catch (error) {
       outcome ??= error instanceof RejectError ? REJECT : RELEASE
+      thrown = error
       this.#failed(record, error)
     }
-    this.#host.finish(delivery, outcome)
+    this.#pace.handled(performance.now() - begun)
+    this.#finish(record, outcome, thrown)
+  }
+
+  /** @param {import('./index.js').ShareMessagePayload} payload */
+  #call(payload) {
+    this.#isInProgram = true
+    try {
+      return this.#parts.options.eachMessage?.(payload)
+    } finally {
+      this.#isInProgram = false
+    }
   }
 
   /** @param {Omit<Delivery, 'delivery'>} record @param {any} error */
@@ -307,6 +356,22 @@ export class ShareRun {
     this.#parts.crashed(error)
   }
 
+  /**
+   * Waits for the end of this run, unless the caller is a handler or a loop, for which that end waits.
+   * @param {() => Promise<void>} stop ends the run
+   */
+  async stopWith(stop) {
+    const isInside = this.#isInProgram || (this.#busy > 0 && this.#isInHandler())
+    const stopped = stop()
+    stopped.catch((error) => this.#parts.log.debug(`Stopping: ${error.message}`, { error }))
+    if (isInside) return
+    if (this.#busy > 0 && !(await marksWork())) {
+      await Promise.race([stopped, sleep(GRACE_MS, this.#parts.shared.closed)])
+      if (this.#busy > 0) return
+    }
+    await stopped
+  }
+
   /** Waits for the handlers, for at most `requestTimeout`, acknowledges their records, and leaves the group. */
   async stop() {
     this.#isStopping = true
@@ -316,9 +381,13 @@ export class ShareRun {
     await asking(() => this.#host.close()).catch((error) =>
       this.#parts.log.debug(`Closing: ${error.message}`, { error }),
     )
+    await this.#failures.reported()
     this.#unlisten()
     this.#unwatch?.()
   }
 }
+
+/** A group delivers each record at least twice. @param {Delivery} record @param {number} outcome */
+const mayGiveUp = ({ deliveryCount }, outcome) => outcome === REJECT || (outcome === RELEASE && deliveryCount > 1)
 
 const stoppedEarly = () => new KafkaJSNonRetriableError('The consumer was stopped before it was in its group')
