@@ -6,7 +6,9 @@ use js_sys::{Array, Function, Object, Promise};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::client::{Outcome, ShareBatch, ShareCall, ShareConsumer, ShareOptions, ShareReply};
+use crate::client::{
+    CallId, Client, ClientInput, Outcome, ShareBatch, ShareCall, ShareConsumer, ShareOptions, ShareReply,
+};
 use crate::rng::Rng;
 use crate::types::TopicName;
 
@@ -87,6 +89,18 @@ impl ShareConsumerHost {
     pub fn finish(&self, delivery: f64, outcome: u8) {
         let outcome = outcome_of(outcome);
         self.engine.tell_often(ShareCall::Finish { delivery: delivery as u64, outcome });
+    }
+
+    /// As `finish` for `count` consecutive deliveries, which are all accepted.
+    pub fn accept(&self, first: f64, count: u32) {
+        let now = clock::now();
+        let mut calls = (first as u64..first as u64 + u64::from(count))
+            .map(|delivery| ShareCall::Finish { delivery, outcome: Outcome::Accept });
+        let Some(last) = calls.next_back() else { return };
+        for call in calls {
+            self.engine.machine.borrow_mut().take(now, ClientInput::Call(CallId(0), call));
+        }
+        self.engine.tell_often(last);
     }
 
     /// As `finish`, but resolves when the broker has stored it. `outcome` 4 extends the record's lock.

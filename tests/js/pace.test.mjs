@@ -13,11 +13,11 @@ function reserved(times, concurrency = 1, pace = new Pace()) {
 }
 
 test('a fast program reserves more with each fetch, however long the fetches take', () => {
-  for (const ms of [0, 0.001]) assert.deepEqual(reserved(Array(7).fill(ms)), [1, 2, 6, 42, 336, 2000, 2000])
+  for (const ms of [0, 0.001]) assert.deepEqual(reserved(Array(5).fill(ms)), [1, 3, 27, 2000, 2000])
 })
 
 test('a slower program reserves what it handles in 50 ms', () => {
-  assert.deepEqual(reserved([4, 4, 4, 4, 4]), [1, 2, 6, 12, 12])
+  assert.deepEqual(reserved([4, 4, 4, 4, 4]), [1, 3, 12, 12, 12])
   assert.deepEqual(reserved([30, 30, 30]), [1, 1, 1])
   assert.deepEqual(reserved([1000, 1000, 1000], 4), [4, 4, 4])
 })

@@ -195,3 +195,49 @@ test('a handler that throws a value without a text gets its task again', async (
   })
   await until('the second delivery', () => deliveries === 2)
 })
+
+/** One partition with many tasks. @param {import('node:test').TestContext} t @param {number} length */
+async function backlog(t, length) {
+  const cluster = await open(t, { brokers: 1, config: { 'num.partitions': 1 } })
+  const kafka = cluster.kafka()
+  await kafka.producer().send({ topic: 'tasks', messages: Array.from({ length }, () => ({ value: 'task' })) })
+  const member = async () => {
+    const worker = kafka.shareConsumer({ groupId: 'workers' })
+    await worker.subscribe({ topic: 'tasks', fromBeginning: true })
+    return worker
+  }
+  return { kafka, member }
+}
+
+test('a fast handler works off a backlog in few fetches, however long each takes', async (t) => {
+  const { kafka, member } = await backlog(t, 20_000)
+  const worker = await member()
+  let [fetches, handled] = [0, 0]
+  worker.on(worker.events.FETCH, ({ payload }) => {
+    if (payload.numberOfBatches === 0) return
+    fetches++
+    // The time of this listener is part of the fetch.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60)
+  })
+  await worker.run({ eachMessage: async () => void handled++ })
+  await until('all tasks are handled', () => handled >= 20_000)
+  await worker.stop()
+  const [{ partitions }] = await kafka.admin().fetchShareOffsets({ groupId: 'workers' })
+  assert.deepEqual([handled, partitions[0].lag], [20_000, '0'])
+  assert.ok(fetches < 100, `${fetches} fetches`)
+})
+
+test('a handler that becomes slow leaves the tasks that were reserved for it to others', async (t) => {
+  const { member } = await backlog(t, 1000)
+  const [slow, other] = [await member(), await member()]
+  /** @type {string[]} */ const begun = []
+  let goOn = () => {}
+  const stall = new Promise((resolve) => (goOn = () => resolve(undefined)))
+  defer(t, goOn)
+  await slow.run({ eachMessage: async ({ message }) => void (begun.push(message.offset) === 100 && (await stall)) })
+  await until('the handler is slow', () => begun.length === 100)
+  await other.run({ eachMessage: async ({ message }) => void begun.push(message.offset) })
+  await until('all tasks have begun', () => begun.length >= 1000)
+  await other.stop()
+  assert.equal(new Set(begun).size, 1000)
+})

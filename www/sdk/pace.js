@@ -5,8 +5,6 @@
 const MOMENT_MS = 50
 /** Kafka's default of `share.partition.max.record.locks`: a partition gives no more at once. */
 const RECORDS_MAX = 2000
-/** A few fast records prove little, so a fetch reserves at most this many times what the last one brought. */
-const GROWTH_MAX = 8
 
 export class Pace {
   /** The records that were handled in the program's last moment, and their time. */
@@ -30,6 +28,7 @@ export class Pace {
   /** @param {number} concurrency how many records the program handles at the same time */
   records(concurrency) {
     const inMoment = this.#records && Math.floor((concurrency * MOMENT_MS * this.#records) / this.#ms)
-    return Math.min(inMoment, this.#fetched * Math.min(this.#fetched + 1, GROWTH_MAX), RECORDS_MAX)
+    // A few fast records prove little, so the first fetches grow in steps: 1, 3, 27.
+    return Math.min(inMoment, 3 * this.#fetched ** 2, RECORDS_MAX)
   }
 }

@@ -17,6 +17,7 @@ import {
 import { Pace } from './pace.js'
 import { unpack } from './packed.js'
 import { whileOpen } from './platform.js'
+import { Accepts } from './share-accepts.js'
 import { mark, marksWork } from './share-caller.js'
 import { ShareFailures } from './share-failures.js'
 import { beginAtEarliest, startOffsetsKnown } from './share-start.js'
@@ -25,6 +26,8 @@ import { beginAtEarliest, startOffsetsKnown } from './share-start.js'
 const POLL_MS = 1000
 /** How long `stop` waits for the handlers if it can't tell whether one of them has called it, in ms. */
 const GRACE_MS = 1000
+/** After this many ms, records that were reserved for a fast handler and still wait are left to other members. */
+const RESERVED_MS = 5000
 /** What becomes of a record, with the numbers of the protocol. */
 const ACCEPT = 1
 const RELEASE = 2
@@ -63,20 +66,25 @@ export class ShareRun {
   /** True while a loop's body runs, or a handler up to its first `await`. */ #isInProgram = false
   #isInHandler
   #failures
+  #accepts
+  /** @type {ReturnType<typeof setTimeout> | undefined} */ #giveBack
+  /** Tells `#consume` that a handler is free. */ #wake = () => {}
   /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */ #joining = null
   #unlisten
   #unhide
   #unwatch
   /** As for a consumer: see consumer-run.js. */
   #onPageHide = (/** @type {any} */ { persisted }) => {
-    if (!persisted && this.#parts.shared.brokersStay()) this.#host.depart()
+    if (persisted || !this.#parts.shared.brokersStay()) return
+    this.#accepts.flush()
+    this.#host.depart()
   }
 
   /** @param {ShareRunParts} parts */
   constructor(parts) {
     this.#parts = parts
     this.#failures = new ShareFailures(parts)
-    this.#isInHandler = mark(this.#handle)
+    this.#isInHandler = mark(this.#work)
     const { shared, consumer } = parts
     this.#host = new ShareConsumerHost(
       shared.client,
@@ -89,6 +97,7 @@ export class ShareRun {
       shared.connect,
       (/** @type {string} */ type, /** @type {any} */ payload) => this.#heard(type, payload),
     )
+    this.#accepts = new Accepts(this.#host)
     this.#unlisten = endWith(shared.closed, {
       end: (reason) => {
         this.#host.end(reason)
@@ -130,26 +139,25 @@ export class ShareRun {
   /** Gives each record to the handler, at most `concurrency` at a time. */
   async #consume() {
     const { concurrency } = this.#parts.options
-    /** @type {((value?: unknown) => void) | undefined} */ let wake
-    const ended = () => {
-      this.#busy--
-      wake?.()
-    }
     while (!this.#isStopping) {
-      if (this.#busy === concurrency) {
-        await new Promise((resolve) => (wake = resolve))
-        continue
-      }
-      const next = this.#waiting.shift()
-      if (next) {
-        this.#busy++
-        this.#handle(next).then(ended)
-      } else {
-        const reserve = this.#reserve(concurrency - this.#busy)
-        await this.#poll(reserve, reserve)
-      }
+      if (this.#busy === concurrency) await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
+      else if (this.#waiting.length > 0) this.#work()
+      else await this.#refill(concurrency - this.#busy)
     }
     this.#releaseWaiting()
+  }
+
+  /** Polls for the handlers. @param {number} free how many of them have no record */
+  async #refill(free) {
+    clearTimeout(this.#giveBack)
+    const reserve = this.#reserve(free)
+    await this.#poll(reserve, reserve)
+    if (this.#isStopping || this.#parts.consumer.maxRecords || this.#waiting.length <= free) return
+    this.#giveBack = setTimeout(() => {
+      // To give back uses up a delivery, which only a new record can spare.
+      for (const record of this.#waiting) if (record.deliveryCount === 1) this.#finish(record, RELEASE)
+      this.#waiting = this.#waiting.filter(({ deliveryCount }) => deliveryCount > 1)
+    }, RESERVED_MS)
   }
 
   /** For `for await`. After the loop, the records that it has not acknowledged are released. */
@@ -228,8 +236,9 @@ export class ShareRun {
       const fetches = this.#host.waiting() === 0
       const found = await asking(() => this.#host.poll(records, reserve, POLL_MS))
       for (const { topic, partition, deliveryCount, firstDelivery, bytes, numbers } of found)
-        for (const [at, message] of unpack(bytes, numbers).entries())
-          this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at })
+        unpack(bytes, numbers).forEach((message, at) =>
+          this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at }),
+        )
       if (fetches) this.#pace.fetched(this.#waiting.length + this.#host.waiting())
       events.emit(EVENTS.FETCH, { numberOfBatches: found.length, duration: Date.now() - begun, nodeId: -1 })
     } catch (error) {
@@ -255,34 +264,42 @@ export class ShareRun {
     return lost
   }
 
-  /** Each run has its own function, which it finds in stack traces. @param {Delivery} record */
-  #handle = async (record) => {
-    const { topic, partition, deliveryCount, delivery } = record
-    /** @type {number | undefined} */ let outcome
-    /** @type {unknown} */ let thrown
-    const begun = performance.now()
-    try {
-      await this.#call({
-        topic,
-        partition,
-        deliveryCount,
-        message: decoded(this.#parts.consumer.decode, record, record.message),
-        release: () => {
-          outcome = RELEASE
-        },
-        reject: () => {
-          outcome = REJECT
-        },
-        renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),
-      })
-      outcome ??= ACCEPT
-    } catch (error) {
-      outcome ??= error instanceof RejectError ? REJECT : RELEASE
-      thrown = error
-      this.#failed(record, error)
+  /** Handles the waiting records one after the other. Each run has its own function, which it finds in stack traces. */
+  #work = async () => {
+    this.#busy++
+    let now = performance.now()
+    for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
+      const { topic, partition, deliveryCount, delivery } = record
+      /** @type {number | undefined} */ let outcome
+      /** @type {unknown} */ let thrown
+      try {
+        await this.#call({
+          topic,
+          partition,
+          deliveryCount,
+          message: decoded(this.#parts.consumer.decode, record, record.message),
+          release: () => {
+            outcome = RELEASE
+          },
+          reject: () => {
+            outcome = REJECT
+          },
+          renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),
+        })
+      } catch (error) {
+        outcome ??= error instanceof RejectError ? REJECT : RELEASE
+        thrown = error
+        this.#failed(record, error)
+      }
+      const begun = now
+      now = performance.now()
+      this.#pace.handled(now - begun)
+      if (outcome) this.#finish(record, outcome, thrown)
+      else this.#accepts.add(delivery, now)
     }
-    this.#pace.handled(performance.now() - begun)
-    this.#finish(record, outcome, thrown)
+    this.#accepts.flush()
+    this.#busy--
+    this.#wake()
   }
 
   /** @param {import('./index.js').ShareMessagePayload} payload */
@@ -376,6 +393,7 @@ export class ShareRun {
   async stop() {
     this.#isStopping = true
     this.#unhide()
+    clearTimeout(this.#giveBack)
     this.#releaseWaiting()
     this.#joining?.reject(stoppedEarly())
     await asking(() => this.#host.close()).catch((error) =>
