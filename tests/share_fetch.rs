@@ -95,3 +95,14 @@ fn a_batch_that_another_partition_has_crowded_out_comes_with_the_next_fetch() {
         assert_eq!(partitions.flat_map(|data| &data.acquired_records).count(), 1);
     }
 }
+
+#[test]
+fn a_fetch_that_is_full_does_not_wait_for_its_min_bytes() {
+    let (mut bench, topic) = cluster();
+    for _ in 0..3 {
+        bench.produce(BrokerId(1), "t", 0, &[7; 600_000]);
+    }
+    fetch(&mut bench, topic, 1, 20_000);
+    let (bytes, took) = fetch(&mut bench, topic, 2 << 20, 5000);
+    assert!((600_000..1 << 20).contains(&bytes) && took < 2000, "{bytes} bytes after {took} ms");
+}

@@ -52,3 +52,10 @@ test(
     })
   },
 )
+
+test('a handler that disconnects its own worker goes on, and its record is accepted', async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  const found = await page.evaluate(async () => (await import('/pages/share-groups.js')).enough())
+  assert.deepEqual(found, { steps: ['wanted', 'DISCONNECT'], offset: '1' })
+})

@@ -19,7 +19,7 @@ const ASK_MS = 5000
 
 export class ShareFailures {
   #parts
-  /** @type {Promise<Map<string, string>> | null} */ #configs = null
+  /** @type {Promise<Map<string, string | null>> | null} */ #configs = null
   #askedAt = 0
   /** @type {Set<Promise<void>>} */ #pending = new Set()
 
@@ -70,7 +70,7 @@ export class ShareFailures {
     return this.#configs
   }
 
-  /** @returns {Promise<Map<string, string>>} */
+  /** @returns {Promise<Map<string, string | null>>} */
   async #ask() {
     const { shared, consumer, log } = this.#parts
     const admin = new Admin(shared, { timeout: ASK_MS })

@@ -4,8 +4,12 @@
 use std::collections::VecDeque;
 
 use crate::time::{Instant, earliest};
+use crate::types::Uuid;
 
-use super::session::Place;
+/// A partition, by its topic's id.
+pub(super) type Partition = (Uuid, i32);
+/// A record: its partition and its offset.
+pub(super) type Place = (Partition, i64);
 
 /// The lock of a record.
 #[derive(Debug, Clone)]

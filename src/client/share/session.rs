@@ -24,7 +24,7 @@ use crate::types::{BrokerId, Uuid};
 use super::super::CallId;
 use super::super::net::{Lane, Net, Tag};
 use super::api::{Outcome, ShareOptions};
-use super::locks::Locks;
+use super::locks::{Locks, Partition, Place};
 use super::unread::Unread;
 
 /// The last version that this client knows, of ShareFetch and of ShareAcknowledge.
@@ -44,10 +44,6 @@ const LINGER: Duration = Duration::from_millis(50);
 pub(super) const GAP: i8 = 0;
 pub(super) const RENEW: i8 = 4;
 
-/// A partition, by its topic's id.
-pub(super) type Partition = (Uuid, i32);
-/// A record: its partition and its offset.
-pub(super) type Place = (Partition, i64);
 /// The type of acknowledgement of each record.
 pub(super) type Acks = SortedMap<Place, i8>;
 

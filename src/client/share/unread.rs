@@ -11,7 +11,7 @@ use crate::protocol::records::{Record, decode_records};
 use crate::time::Instant;
 
 use super::super::fetcher::{DECODED_BYTES_MAX, memory_bytes};
-use super::session::Partition;
+use super::locks::Partition;
 
 /// The most offsets of one range that are acknowledged without their records. The locks of any others expire.
 const OFFSETS_MAX: usize = 100_000;

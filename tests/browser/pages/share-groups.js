@@ -146,3 +146,20 @@ export async function handOver() {
   await cluster.close()
   return { first, second, lost }
 }
+
+/** A handler disconnects its own worker. */
+export async function enough() {
+  const { cluster, kafka, produce } = await prepare()
+  const steps = []
+  const worker = await start(kafka, async ({ message }) => {
+    await new Promise((resolve) => setTimeout(resolve))
+    await worker.disconnect()
+    steps.push(message.value.text())
+  })
+  worker.on(worker.events.DISCONNECT, () => steps.push('DISCONNECT'))
+  await produce(['wanted', 'other'])
+  await until('the end', () => steps.includes('DISCONNECT'))
+  const [{ partitions }] = await kafka.admin().fetchShareOffsets({ groupId: 'resize' })
+  await cluster.close()
+  return { steps, offset: partitions[0].offset }
+}

@@ -19,8 +19,8 @@ use super::super::net::{Net, RETRY, Tag};
 use super::super::{CallId, ClientError, NetError};
 use super::Out;
 use super::api::{Outcome, ShareBatch, ShareOptions, ShareReply};
-use super::locks::Lock;
-use super::session::{Acks, GAP, InFlight, Partition, Place, RENEW, Session, SessionTurn};
+use super::locks::{Lock, Partition, Place};
+use super::session::{Acks, GAP, InFlight, RENEW, Session, SessionTurn};
 use super::unread::{Decoded, Unread};
 
 /// `group.share.record.lock.duration.ms`, until a broker says how long its locks are.
