@@ -9,6 +9,9 @@
 //! A session has one request in flight at a time, so acknowledgements wait for the response to a fetch. To keep that wait
 //! short, a fetch is a long poll only if no record of the session is locked: then there is nothing to acknowledge before
 //! its response. While the host has records, a fetch waits `SHORT_WAIT` at most.
+//!
+//! A fetch with acknowledgements is answered only when they are written. While the host asks for more and more records, it
+//! would wait for that write after every few. So such a fetch leaves them to the next request, and does not wait for records.
 
 use std::collections::VecDeque;
 
@@ -72,6 +75,8 @@ pub(super) struct Session {
     pub acks: Acks,
     /// When they are due, even without a fetch.
     acks_at: Option<Instant>,
+    /// How many records the last fetch asked for.
+    asked: usize,
     pub calls: Vec<(CallId, Place)>,
     pub in_flight: Option<InFlight>,
     /// The pause after an error.
@@ -165,7 +170,18 @@ impl Session {
         // A fetch with a renewal brings no records, and one with another partition would add it to the session.
         let travels = |(place, ack): (&Place, &i8)| *ack != RENEW && wanted.contains(&place.0);
         if fetches && self.acks.iter().all(travels) {
-            self.fetch(turn, wanted);
+            let asks = turn.options.records_max.max(0) as usize;
+            let grows = asks > 2 * self.asked && self.acks.len() >= self.asked;
+            let may_wait = self.acks_at.filter(|at| grows && *at > turn.now);
+            self.asked = asks;
+            if may_wait.is_some() && self.acks.values().all(|ack| *ack == Outcome::Accept as i8) {
+                let acks = std::mem::take(&mut self.acks);
+                self.fetch(turn, wanted, Duration::ZERO);
+                (self.acks, self.acks_at) = (acks, may_wait);
+            } else {
+                let wait = turn.options.fetch_wait;
+                self.fetch(turn, wanted, if self.locks.is_empty() { wait } else { SHORT_WAIT.min(wait) });
+            }
         } else if ends {
             self.send_acks(turn, CLOSES);
         } else if !self.acks.is_empty() && (fetches || self.acks_at.is_some_and(|at| at <= turn.now)) {
@@ -181,12 +197,8 @@ impl Session {
         }
     }
 
-    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: SortedSet<Partition>) {
+    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: SortedSet<Partition>, wait: Duration) {
         let options = turn.options;
-        let wait = match self.locks.is_empty() {
-            true => options.fetch_wait,
-            false => SHORT_WAIT.min(options.fetch_wait),
-        };
         let mut partitions = acknowledgements(&self.acks);
         for added in wanted.iter().filter(|partition| !self.partitions.contains(partition)) {
             partitions.entry(*added).or_default();

@@ -558,3 +558,20 @@ fn a_batch_that_comes_in_parts_is_decoded_once() {
     alone.answer(tag, fetched(again.freeze(), &[(3, 4, 1)]));
     assert_eq!(alone.records(), [(0, 0, 1), (1, 1, 1), (3, 2, 1), (4, 3, 1)]);
 }
+
+#[test]
+fn a_fetch_for_many_more_records_leaves_the_acknowledgements_to_the_next_request() {
+    let mut alone = Alone::joined();
+    alone.consumer.reserve(1);
+    alone.poll(1);
+    let (tag, _) = alone.fetch();
+    alone.answer(tag, fetched(batch(0, 1), &[(0, 0, 1)]));
+    alone.finish(0, Outcome::Accept);
+    alone.consumer.reserve(3);
+    alone.poll(3);
+    let (tag, fetch) = alone.fetch();
+    assert_eq!((acks_of(&fetch), fetch.max_wait_ms), (vec![], 0));
+    alone.answer(tag, ShareFetchResponse::default());
+    let (_, fetch) = alone.fetch();
+    assert_eq!((acks_of(&fetch), fetch.max_wait_ms), (vec![(0, 0, vec![1])], 500));
+}
