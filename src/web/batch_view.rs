@@ -7,30 +7,39 @@ use wasm_bindgen::prelude::wasm_bindgen;
 
 use crate::protocol::batch::{BatchError, BatchHeader, batches};
 use crate::protocol::records;
+use crate::types::Compression;
 
 use super::client::set;
 use super::packed;
 
+/// The most bytes of records that one call decodes before it begins another batch.
+const DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
+
 /// Decodes the batches in a fetch response's bytes, each to `{ at, size, …header, bytes, numbers }`; for the last two see
 /// `packed`. A batch that can't be decoded has an `error` instead of records. An incomplete last batch is left out.
+/// Compressed batches after `DECODED_BYTES_MAX` have neither: pass each of them alone.
 #[wasm_bindgen(js_name = decodeBatches)]
 pub fn decode_batches(bytes: &Uint8Array) -> Array {
     let bytes = Bytes::from(bytes.to_vec());
-    let found = Array::new();
+    let (found, mut decoded) = (Array::new(), 0);
     for (header, range) in batches(&bytes).map_while(Result::ok) {
         let object = Object::new();
         set(&object, "at", &(range.start as f64).into());
         set(&object, "size", &(range.len() as f64).into());
         set_header(&object, &header);
+        found.push(&object);
+        if decoded >= DECODED_BYTES_MAX && header.compression() != Some(Compression::None) {
+            continue;
+        }
         match records::decode_records(&bytes.slice(range)) {
             Ok(records) => {
                 let (bytes, numbers) = packed::pack(&records);
+                decoded += bytes.length() as usize + numbers.byte_length() as usize;
                 set(&object, "bytes", &bytes);
                 set(&object, "numbers", &numbers);
             }
             Err(error) => set(&object, "error", &error.to_string().into()),
         }
-        found.push(&object);
     }
     found
 }

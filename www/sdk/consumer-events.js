@@ -34,6 +34,7 @@ export const SHARE_EVENTS = eventNames(
     'STOP',
     'CRASH',
     'REBALANCING',
+    'RECORD_FAILED',
     'NOT_ACKNOWLEDGED',
   ]),
 )

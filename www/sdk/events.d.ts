@@ -314,10 +314,10 @@ export interface ConsumerEventPayloads {
   'consumer.network.request_queue_size': any
 }
 
-/** A share consumer's events: a consumer's, without those about offsets, batches and failures, and NOT_ACKNOWLEDGED. */
+/** A share consumer's events: a consumer's, without those about offsets and batches, and NOT_ACKNOWLEDGED. */
 export interface ShareConsumerEvents extends Omit<
   ConsumerEvents,
-  'COMMIT_OFFSETS' | 'START_BATCH_PROCESS' | 'END_BATCH_PROCESS' | 'RECEIVED_UNSUBSCRIBED_TOPICS' | 'RECORD_FAILED'
+  'COMMIT_OFFSETS' | 'START_BATCH_PROCESS' | 'END_BATCH_PROCESS' | 'RECEIVED_UNSUBSCRIBED_TOPICS'
 > {
   NOT_ACKNOWLEDGED: 'consumer.not_acknowledged'
 }
@@ -336,6 +336,20 @@ export interface ShareConsumerEventPayloads extends Pick<
 > {
   'consumer.heartbeat': { groupId: string; memberId: string }
   'consumer.group_join': { groupId: string; memberId: string; memberAssignment: Record<string, number[]> }
+  /** The group has given a record up: this member has rejected it, or has released it on its last delivery. */
+  'consumer.record_failed': {
+    groupId: string
+    topic: string
+    partition: number
+    offset: string
+    /** The number of its deliveries. */
+    tries: number
+    reason: 'rejected' | 'exhausted'
+    /** What the handler or `decode` has thrown, or null. */
+    error: Error | null
+    /** The group's `errors.deadletterqueue.topic.name`. */
+    deadLetterTopic: string | null
+  }
   /**
    * The broker has not taken the outcome of these records, because their locks have expired, or because the connection
    * was lost. They may be delivered again, perhaps to another member.

@@ -1123,7 +1123,7 @@ export interface ShareConsumerOptions<T = Value> {
   groupId: string
   /**
    * How many records this consumer reserves at once, of each broker. Default: as many as the program works on, and up
-   * to 500 while it is fast. As in Kafka, a reserved record counts as delivered even if the consumer stops before the
+   * to 2,000 while it is fast. As in Kafka, a reserved record counts as delivered even if the consumer stops before the
    * program has seen it; after five deliveries it is given up.
    */
   maxRecords?: number
@@ -1204,8 +1204,8 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
   acknowledge(message: KafkaMessage<T>, type: 'accept' | 'release' | 'reject' | 'renew'): Promise<void>
   /**
    * Waits up to requestTimeout for the running handlers, acknowledges their records, releases all others, and leaves
-   * the group. You can call `run` again. Don't await it in a handler, because it waits for the handler. It also waits
-   * until a loop has acknowledged its messages: in a loop, use `break`.
+   * the group. You can call `run` again. In a handler, and while the body of a loop runs, it resolves at once: the
+   * consumer stops when the handler or the body has ended, and then emits STOP.
    */
   stop(): Promise<void>
   /** Like `stop`. */

@@ -22,14 +22,21 @@ const TIMEOUT_MS = 15000
  *   Piece offsets it covers
  */
 
-/** Decodes fetched bytes into rows. @param {number} partition @param {Uint8Array} bytes */
+/** Compressed batches may hold gigabytes. No further batch becomes rows after this many bytes of records. */
+const ROWS_BYTES_MAX = 16 << 20
+
+/** Decodes fetched bytes into rows, up to the offset `next`. @param {number} partition @param {Uint8Array} bytes */
 export function rowsOf(partition, bytes) {
   /** @type {Row[]} */ const rows = []
-  /** @type {Batch[]} */ const batches = decodeBatches(bytes)
-  for (const batch of batches) {
+  /** @type {Batch[]} */ const batches = []
+  let size = 0
+  for (const batch of decodeBatches(bytes)) {
+    if (size > ROWS_BYTES_MAX) break
+    batches.push(batch)
     const raw = bytes.subarray(batch.at, batch.at + batch.size)
     for (const { offset, timestamp, key, value, headers } of batch.messages) {
       rows.push({ partition, offset: Number(offset), timestamp: Number(timestamp), key, value, headers, batch, raw })
+      size += (key?.length ?? 0) + (value?.length ?? 0)
     }
   }
   return { rows, batches, next: batches.length ? batches[batches.length - 1].lastOffset + 1 : null }
