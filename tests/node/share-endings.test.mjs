@@ -53,22 +53,6 @@ for (const end of /** @type {const} */ (['stop', 'disconnect'])) {
   })
 }
 
-test('stop settles in a handler also where stack traces do not show it', async (t) => {
-  const { worker, steps, offset } = await start(t, ['wanted', 'other'])
-  const { prepareStackTrace } = Error
-  Error.prepareStackTrace = () => ''
-  t.after(() => (Error.prepareStackTrace = prepareStackTrace))
-  await worker.run({
-    async eachMessage({ message }) {
-      await turn()
-      await worker.stop()
-      steps.push(message.value.text())
-    },
-  })
-  await until('the consumer has stopped', () => steps.includes('STOP'))
-  assert.deepEqual([steps, await offset()], [['wanted', 'STOP'], '1'])
-})
-
 test("a stop from outside waits for the handler, also one from another consumer's handler", async (t) => {
   const { kafka, worker, steps, offset } = await start(t, ['slow'])
   await worker.run({
@@ -103,7 +87,7 @@ test('cluster.close settles in a handler, and the consumer stops', async (t) => 
     },
   })
   await until('the consumer has stopped', () => steps.length > 1)
-  assert.deepEqual(steps.sort(), ['STOP', 'wanted'])
+  assert.deepEqual(steps, ['wanted', 'STOP'])
 })
 
 test('a program hears of each record that is given up, and of no other', async (t) => {

@@ -61,12 +61,15 @@ export class Handlers {
    * because it may never call it again.
    * @template {AsyncGenerator} Records
    * @param {(inBody: (hasRecord: boolean) => void) => Records} iterate its records say when the program has one
+   * @param {{ isAwaited?: boolean }} [stops] isAwaited: a stop waits for the program's record, so every caller counts
    */
-  loop(iterate) {
+  loop(iterate, { isAwaited = false } = {}) {
     const [, , , caller = ''] = frames()
     const handler = { frame: /^.*@.*:\d+:\d+ /.exec(caller)?.[0] ?? '', owner: this, waits: 0 }
     let isLoop = false
-    const records = iterate((hasRecord) => void (hasRecord && isLoop ? working.add(handler) : working.delete(handler)))
+    const records = iterate(
+      (hasRecord) => void (hasRecord && (isLoop || isAwaited) ? working.add(handler) : working.delete(handler)),
+    )
     return Object.defineProperty(records, 'next', {
       configurable: true,
       get() {
@@ -165,7 +168,7 @@ function frameOf(site) {
 function callingHandlers() {
   if (working.size === 0) return []
   const stack = frames().join('\n')
-  return [...working].filter(({ frame }) => stack.includes(frame))
+  return [...working].filter(({ frame }) => frame !== '' && stack.includes(frame))
 }
 
 /** True if stacks go on with the functions that await. */

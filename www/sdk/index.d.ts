@@ -1204,7 +1204,7 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
   acknowledge(message: KafkaMessage<T>, type: 'accept' | 'release' | 'reject' | 'renew'): Promise<void>
   /**
    * Waits up to requestTimeout for the running handlers, acknowledges their records, releases all others, and leaves
-   * the group. You can call `run` again. In a handler, and while the body of a loop runs, it resolves at once: the
+   * the group. You can call `run` again. A handler or the body of a loop may await it. Then it resolves at once: the
    * consumer stops when the handler or the body has ended, and then emits STOP.
    */
   stop(): Promise<void>

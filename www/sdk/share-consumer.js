@@ -4,6 +4,7 @@ import { ClientEvents } from './client-events.js'
 import { SHARE_EVENTS as EVENTS } from './consumer-events.js'
 import { decoder } from './decoding.js'
 import { KafkaJSNonRetriableError, TabmqOptionError } from './errors.js'
+import { Handlers } from './handlers.js'
 import { abortSignal, anything, by, check, checkGroupId, flag, func, text, topicOf, whole } from './options.js'
 import { retryOptions } from './retry.js'
 import { Runs } from './runs.js'
@@ -28,7 +29,8 @@ const RUN = {
 
 /**
  * @typedef {import('./index.js').ShareConsumer} Api what each call takes and gives is declared there
- * @typedef {import('./options.js').OptionsOf<typeof RUN>} ShareRunOptions of `run`, checked
+ * @typedef {import('./options.js').OptionsOf<typeof RUN> & { inBody?: (hasRecord: boolean) => void }} ShareRunOptions
+ *   of `run`, checked. A loop has `inBody` instead of eachMessage
  * @typedef {import('./options.js').OptionsOf<typeof OPTIONS>} ShareOptions checked
  */
 
@@ -37,6 +39,7 @@ export class ShareConsumer {
   /** @type {AbortSignal | undefined} */ #signal
   /** @type {Runs<ShareRun, ShareRunOptions>} */ #runs
   #fromBeginning = false
+  #handlers
   #events
   #log
   events = EVENTS
@@ -47,13 +50,23 @@ export class ShareConsumer {
     this.#signal = options.signal
     this.#log = shared.log.namespace('ShareConsumer')
     this.#events = new ClientEvents(EVENTS, this.#log)
+    // A loop can still acknowledge its record, so a stop waits for it.
+    this.#handlers = new Handlers({ closed: shared.closed, stop: () => this.#runs.stop(), abandonLoop() {} })
     const common = { log: this.#log, events: this.#events }
     this.#runs = new Runs({
       ...common,
       make: (run, crashed) => {
         checkGroupId(options.groupId)
         const subscription = { topics: [...this.#topics], fromBeginning: this.#fromBeginning }
-        return new ShareRun({ ...common, ...subscription, shared, consumer: options, options: run, crashed })
+        return new ShareRun({
+          ...common,
+          ...subscription,
+          shared,
+          handlers: this.#handlers,
+          consumer: options,
+          options: run,
+          crashed,
+        })
       },
       groupId: options.groupId,
       retry: retryOptions({ ...shared.retry, ...options.retry }),
@@ -71,7 +84,7 @@ export class ShareConsumer {
   /** @type {Api['subscribe']} */
   async subscribe(given) {
     const { topic, topics, fromBeginning } = check(given, SUBSCRIPTION)
-    if (this.#runs.current) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
+    if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names')
@@ -85,6 +98,9 @@ export class ShareConsumer {
     if (!options.eachMessage) throw new TabmqOptionError('eachMessage', 'is required')
     this.#checkTopics()
     this.#signal?.throwIfAborted()
+    // A handler may stop its consumer and run it again.
+    if (this.#runs.current && !this.#runs.isRunning)
+      return this.#handlers.settle(() => this.#runs.afterStop(() => this.run(given)))
     if (this.#runs.current) return this.#log.warn('run was called, but the consumer is running already')
     await this.#runs.begin(options)
   }
@@ -93,10 +109,15 @@ export class ShareConsumer {
    * `for await (const { message } of consumer)`, for programs that acknowledge each message themselves. Afterwards the
    * consumer leaves the group.
    */
-  async *[Symbol.asyncIterator]() {
+  [Symbol.asyncIterator]() {
+    return this.#handlers.loop((inBody) => this.#iterate(inBody), { isAwaited: true })
+  }
+
+  /** @param {(hasRecord: boolean) => void} inBody */
+  async *#iterate(inBody) {
     if (this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is running already')
     this.#checkTopics()
-    yield* this.#runs.iterate(check({}, RUN))
+    yield* this.#runs.iterate({ ...check({}, RUN), inBody })
   }
 
   /** @type {Api['acknowledge']} */
@@ -118,17 +139,12 @@ export class ShareConsumer {
     return this.#log
   }
 
-  async stop() {
-    await this.#end(() => this.#runs.stop())
+  stop() {
+    return this.#handlers.settle(() => this.#runs.stop())
   }
 
-  async disconnect() {
-    await this.#end(() => this.#runs.disconnect())
-  }
-
-  /** @param {() => Promise<void>} stop */
-  #end(stop) {
-    return this.#runs.current?.stopWith(stop) ?? stop()
+  disconnect() {
+    return this.#handlers.settle(() => this.#runs.disconnect())
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {

@@ -2,7 +2,7 @@
 // ended, the Rust client acknowledges the record; until then it extends the record's lock. Without a handler a loop
 // gets the records, and the program acknowledges them itself.
 import { ShareConsumerHost } from './tabmq.js'
-import { asking, endWith, sleep, within } from './asking.js'
+import { asking, endWith, within } from './asking.js'
 import { SHARE_EVENTS as EVENTS } from './consumer-events.js'
 import { decoded } from './decoding.js'
 import {
@@ -18,14 +18,11 @@ import { Pace } from './pace.js'
 import { unpack } from './packed.js'
 import { whileOpen } from './platform.js'
 import { Accepts } from './share-accepts.js'
-import { mark, marksWork } from './share-caller.js'
 import { ShareFailures } from './share-failures.js'
 import { beginAtEarliest, startOffsetsKnown } from './share-start.js'
 
 /** How long one poll waits for records, in ms. */
 const POLL_MS = 1000
-/** How long `stop` waits for the handlers if it can't tell whether one of them has called it, in ms. */
-const GRACE_MS = 1000
 /** After this many ms, records that were reserved for a fast handler and still wait are left to other members. */
 const RESERVED_MS = 5000
 /** What becomes of a record, with the numbers of the protocol. */
@@ -40,6 +37,7 @@ const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
  * @property {import('./kafka.js').Shared} shared
  * @property {import('./share-consumer.js').ShareOptions} consumer
  * @property {import('./share-consumer.js').ShareRunOptions} options
+ * @property {import('./handlers.js').Handlers} handlers
  * @property {string[]} topics
  * @property {boolean} fromBeginning
  * @property {import('./logger.js').Logger} log
@@ -63,8 +61,6 @@ export class ShareRun {
   /** @type {any} Why the run has ended by itself. */ #failure
   /** @type {Map<any, Delivery>} Messages that a loop has got and not acknowledged. */ #held = new Map()
   /** The number of handlers that have not ended. */ #busy = 0
-  /** True while a loop's body runs, or a handler up to its first `await`. */ #isInProgram = false
-  #isInHandler
   #failures
   #accepts
   /** @type {ReturnType<typeof setTimeout> | undefined} */ #giveBack
@@ -84,7 +80,6 @@ export class ShareRun {
   constructor(parts) {
     this.#parts = parts
     this.#failures = new ShareFailures(parts)
-    this.#isInHandler = mark(this.#work)
     const { shared, consumer } = parts
     this.#host = new ShareConsumerHost(
       shared.client,
@@ -141,7 +136,7 @@ export class ShareRun {
     const { concurrency } = this.#parts.options
     while (!this.#isStopping) {
       if (this.#busy === concurrency) await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
-      else if (this.#waiting.length > 0) this.#work()
+      else if (this.#waiting.length > 0) this.#parts.handlers.marked(() => this.#work())(undefined)
       else await this.#refill(concurrency - this.#busy)
     }
     this.#releaseWaiting()
@@ -162,6 +157,7 @@ export class ShareRun {
 
   /** For `for await`. After the loop, the records that it has not acknowledged are released. */
   async *iterate() {
+    const { inBody } = this.#parts.options
     try {
       while (!this.#isStopping) {
         await this.#poll(1, this.#reserve(1))
@@ -177,14 +173,14 @@ export class ShareRun {
             continue
           }
           this.#held.set(message, record)
-          this.#isInProgram = true
+          inBody?.(true)
           yield { topic, partition, message, deliveryCount }
-          this.#isInProgram = false
+          inBody?.(false)
           this.#pace.handled(performance.now() - begun)
         }
       }
     } finally {
-      this.#isInProgram = false
+      inBody?.(false)
       for (const record of this.#held.values()) this.#finish(record, RELEASE)
       this.#held.clear()
     }
@@ -264,8 +260,8 @@ export class ShareRun {
     return lost
   }
 
-  /** Handles the waiting records one after the other. Each run has its own function, which it finds in stack traces. */
-  #work = async () => {
+  /** Handles the waiting records one after the other. */
+  async #work() {
     this.#busy++
     let now = performance.now()
     for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
@@ -273,7 +269,7 @@ export class ShareRun {
       /** @type {number | undefined} */ let outcome
       /** @type {unknown} */ let thrown
       try {
-        await this.#call({
+        await this.#parts.options.eachMessage?.({
           topic,
           partition,
           deliveryCount,
@@ -300,16 +296,6 @@ export class ShareRun {
     this.#accepts.flush()
     this.#busy--
     this.#wake()
-  }
-
-  /** @param {import('./index.js').ShareMessagePayload} payload */
-  #call(payload) {
-    this.#isInProgram = true
-    try {
-      return this.#parts.options.eachMessage?.(payload)
-    } finally {
-      this.#isInProgram = false
-    }
   }
 
   /** @param {Omit<Delivery, 'delivery'>} record @param {any} error */
@@ -371,22 +357,6 @@ export class ShareRun {
     this.#failure = error
     this.#joining?.reject(error)
     this.#parts.crashed(error)
-  }
-
-  /**
-   * Waits for the end of this run, unless the caller is a handler or a loop, for which that end waits.
-   * @param {() => Promise<void>} stop ends the run
-   */
-  async stopWith(stop) {
-    const isInside = this.#isInProgram || (this.#busy > 0 && this.#isInHandler())
-    const stopped = stop()
-    stopped.catch((error) => this.#parts.log.debug(`Stopping: ${error.message}`, { error }))
-    if (isInside) return
-    if (this.#busy > 0 && !(await marksWork())) {
-      await Promise.race([stopped, sleep(GRACE_MS, this.#parts.shared.closed)])
-      if (this.#busy > 0) return
-    }
-    await stopped
   }
 
   /** Waits for the handlers, for at most `requestTimeout`, acknowledges their records, and leaves the group. */

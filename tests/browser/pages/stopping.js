@@ -123,3 +123,26 @@ export async function inPage({ isV8 }) {
   await again.destroy()
   return { inside: [...new Set(inside)], outside, afterClose }
 }
+
+/** A share consumer's handler, and then its loop, stop it at their first record. Returns each group's start offset. */
+export async function inShareGroup() {
+  const cluster = await withOrders(await import('/sdk/index.js'), { profile: 'lab' })
+  const kafka = cluster.kafka({ requestTimeout: 3_600_000, logLevel: 0 })
+  const offsets = []
+  for (const groupId of ['handler', 'loop']) {
+    const worker = kafka.shareConsumer({ groupId })
+    await worker.subscribe({ topic, fromBeginning: true })
+    const stopped = new Promise((resolve) => worker.on(worker.events.STOP, resolve))
+    const stop = () => WAITS['after an await'](() => worker.stop())
+    if (groupId === 'handler') await worker.run({ eachMessage: stop })
+    else
+      for await (const { message } of worker) {
+        await stop()
+        await worker.acknowledge(message, 'accept')
+      }
+    await stopped
+    offsets.push((await kafka.admin().fetchShareOffsets({ groupId }))[0].partitions[0].offset)
+  }
+  await cluster.close()
+  return offsets
+}
