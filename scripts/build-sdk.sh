@@ -16,7 +16,7 @@ mkdir -p "$out"
 wasm-bindgen --target web --omit-default-module-path "${profile[@]:2}" --out-dir "$out" --out-name tabmq "$target/$WASM/${profile[1]}/tabmq.wasm"
 if [ "${TABMQ_DEV-}" != 1 ]; then node scripts/order-wasm.mjs "$out/tabmq_bg.wasm"; fi
 node scripts/bundle-sdk.mjs "$out"
-cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,LAB,OUTBOX}.md LICENSE NOTICE "$out/"
+cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,LAB,LIMITS,OUTBOX}.md LICENSE NOTICE "$out/"
 # In the package the examples are beside the guides (pack.sh).
 for guide in NODE TABLES; do sed 's|](\.\./examples/|](examples/|g' docs/$guide.md >"$out/$guide.md"; done
 # TypeScript wants types of their own for `require`.
