@@ -75,18 +75,29 @@ fn into_item<T>((item, ()): (T, ())) -> T {
     item
 }
 
-/// A binary search that the wasm has only once. `compare` compares the entry at an index with the wanted key.
+/// The search of all maps, which the wasm has only once. `runs`: the number of runs before the last one. `probe` gives the
+/// length of a run, and compares its entry at an index, or else its last one, with the wanted key.
 #[inline]
-fn search(length: usize, compare: &dyn Fn(usize) -> Ordering) -> Result<usize, usize> {
+fn locate(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
+    let (Ok(run) | Err(run)) = search(runs, |run| probe(run, usize::MAX).1);
     // It begins with the last entry, since most new keys belong at the end.
-    let (mut from, mut to, mut at) = (0, length, length.saturating_sub(1));
+    let at = match probe(run, usize::MAX) {
+        (length, Ordering::Less) => Err(length),
+        (length, Ordering::Equal) => Ok(length - 1),
+        (length, Ordering::Greater) => search(length - 1, |at| probe(run, at).1),
+    };
+    (run, at)
+}
+
+fn search(length: usize, compare: impl Fn(usize) -> Ordering) -> Result<usize, usize> {
+    let (mut from, mut to) = (0, length);
     while from < to {
+        let at = from.midpoint(to);
         match compare(at) {
             Ordering::Less => from = at + 1,
             Ordering::Equal => return Ok(at),
             Ordering::Greater => to = at,
         }
-        at = from.midpoint(to);
     }
     Err(from)
 }
@@ -250,11 +261,10 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let compare = |entries: &[(K, V)], at: usize| entries[at].0.borrow().cmp(key);
-        let (Ok(run) | Err(run)) =
-            search(self.runs.len(), &|run| compare(&self.runs[run], self.runs[run].len() - 1));
-        let entries = self.run(run);
-        (run, search(entries.len(), &|at| compare(entries, at)))
+        locate(self.runs.len(), &|run, at| match self.run(run) {
+            [] => (0, Ordering::Less),
+            entries @ [.., last] => (entries.len(), entries.get(at).unwrap_or(last).0.borrow().cmp(key)),
+        })
     }
 
     /// The value of a key.

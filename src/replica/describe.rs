@@ -13,6 +13,7 @@ use crate::protocol::messages::{
     DescribeLogDirsResponse, DescribeProducersRequest, DescribeProducersResponse,
 };
 use crate::protocol::{ErrorCode, Refuse, StrBytes};
+use crate::sorted::SortedSet;
 use crate::types::{TopicName, TopicPartition, check_topic_name};
 
 use super::replicas::Replicas;
@@ -37,15 +38,19 @@ pub(super) fn log_dirs(
     space: Option<Space>,
     request: &DescribeLogDirsRequest,
 ) -> DescribeLogDirsResponse {
+    let mut asked = SortedSet::new();
+    for topic in request.topics.iter().flatten() {
+        for index in &topic.partitions {
+            if let Ok(log) = replicas.directory.named(&topic.topic, *index) {
+                asked.insert(log);
+            }
+        }
+    }
     let mut topics: Vec<DescribeLogDirsTopic> = Vec::new();
+    // The partitions of a topic follow each other.
     for partition in replicas.partitions.values() {
         let TopicPartition { topic, partition: index } = &partition.tp;
-        let asked = request.topics.as_ref().is_none_or(|topics| {
-            topics
-                .iter()
-                .any(|asked| asked.topic.as_str() == topic.as_str() && asked.partitions.contains(&index.0))
-        });
-        if !asked {
+        if request.topics.is_some() && !asked.contains(&partition.id) {
             continue;
         }
         let lag = match partition.leading() {
@@ -56,7 +61,7 @@ pub(super) fn log_dirs(
             .with_partition_index(index.0)
             .with_partition_size(partition.log.size_bytes() as i64)
             .with_offset_lag(lag.max(0));
-        match topics.iter_mut().find(|known| known.name.as_str() == topic.as_str()) {
+        match topics.last_mut().filter(|known| known.name.as_str() == topic.as_str()) {
             Some(known) => known.partitions.push(described),
             None => topics.push(
                 DescribeLogDirsTopic::default().with_name(wire(topic)).with_partitions(vec![described]),
