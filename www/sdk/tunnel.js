@@ -159,7 +159,11 @@ export class Tunnel {
  * @param {Line} line @param {MessagePort} port
  */
 export function relay(line, port) {
-  line.onmessage = ({ data }) => port.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
+  line.onmessage = ({ data }) => {
+    port.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
+    // If nobody has taken the other end, nobody else closes the port, and it would keep Node's process alive.
+    if (data === null) port.close()
+  }
   port.onmessage = ({ data }) => {
     line.postMessage(data)
     if (data === null) port.close()
