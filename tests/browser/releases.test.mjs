@@ -101,10 +101,10 @@ test("the page asks before it upgrades an app's cluster, and then deletes nothin
   assert.equal(await configOf(visit, 'log.retention.check.interval.ms'), String(Number.MAX_SAFE_INTEGER))
   assert.equal(await configOf(visit, 'log.cleaner.enable'), 'false')
 
-  // The app joins, and has its own settings when the page has gone.
-  assert.equal(await inTab(page, 'shop', 'open'), 'joined')
+  // The app brings its settings, and so it takes the brokers.
+  assert.equal(await inTab(page, 'shop', 'open'), 'owner')
+  await visit.waitForFunction(() => globalThis.tabmq.cluster.settings?.config['log.retention.ms'] === '-1')
   await visit.close()
-  await page.waitForFunction(() => globalThis.cluster.settings?.config['log.retention.ms'] === '-1')
   assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
   await page.reload()
 

@@ -37,7 +37,8 @@ test('opening a cluster changes only the settings that it names', LONG, async (t
   })
   await assert.rejects(reopen({ config: { 'log.retention.ms': 'soon' } }), /log\.retention\.ms/)
   await assert.rejects(reopen({ config: { 'broker.rack': 'x'.repeat(1e6) } }), /at most 1,000,000 characters/)
-  assert.deepEqual((await reopen({ config: { 'num.partitions': null } })).config, { 'log.retention.ms': '-1' })
+  const removed = { 'num.partitions': null, 'log.retention.hours': null }
+  assert.deepEqual((await reopen({ config: removed })).config, { 'log.retention.ms': '-1' })
   // The stored value would win over the same setting in another unit.
   assert.deepEqual(await reopen({ profile: 'kafka', config: { 'log.retention.hours': 9 } }), {
     profile: 'kafka',
@@ -49,7 +50,9 @@ test('a tab that inherits the brokers goes on with the stored settings', LONG, a
   const { site, browser, page, reopen } = await start(t)
   const settings = await reopen({ profile: 'lab', config: { 'log.retention.ms': -1 } })
   const other = await browser.open(site.blank)
+  const warned = other.waitForEvent('console', (line) => /have no effect: log\.retention\.ms/.test(line.text()))
   assert.equal(await inTab(other, 'shop', 'open', { name: 'shop', config: { 'log.retention.ms': 1 } }), 'joined')
+  await warned
   await page.close()
   await other.waitForFunction(() => globalThis.cluster.role === 'owner')
   await other.evaluate(() => globalThis.cluster.kafka().admin().listTopics())
@@ -81,6 +84,13 @@ test("no address of the page changes an app's cluster", { timeout: 180_000 }, as
   await visit.close()
   assert.deepEqual(await reopen({}), settings)
   assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
+})
+
+test("a link that comes before an app's first run sets none of its rules", LONG, async (t) => {
+  const { site, browser, reopen } = await start(t)
+  await openPage(browser, site, { query: 'demo=off&lang=en&name=shop' })
+  const config = { 'log.retention.ms': '-1' }
+  assert.deepEqual(await reopen({ config }), { profile: 'kafka', config })
 })
 
 test("the demo does not start in an app's empty cluster", LONG, async (t) => {

@@ -37,10 +37,10 @@ test('only a 2xx is an acceptance, and only a 4xx about the records is a refusal
 
 test('the results of libraries, other realms and plain functions are understood', async () => {
   const failed = (/** @type {object} */ response) => Object.assign(new Error('failed'), { response })
-  const axios = (/** @type {string} */ responseURL, url = '/ingest?v=2') => ({
+  const axios = (/** @type {string} */ responseURL, url = '/ingest?v=2', baseURL = '') => ({
     status: 200,
     headers: {},
-    config: { url },
+    config: { url, baseURL },
     request: { responseURL },
   })
   const read = async (/** @type {Response} */ response) => (await response.text(), response)
@@ -54,6 +54,7 @@ test('the results of libraries, other realms and plain functions are understood'
       ...[{ status: 'queued' }, { status: 'rejected' }, { data: [], error: null, status: 201, statusText: 'Created' }],
       axios('https://shop.example/api/ingest?v=2'),
       axios('https://shop.example/api/', ''),
+      axios('https://shop.example/api/ingest', '/ingest', 'https://shop.example/api/'),
       { status: 200, headers: HTML, data: 'OK' },
       { status: 200, headers: HTML, data: { saved: 3 } },
       { statusCode: 200, headers: HTML, body: stream('OK') },
@@ -68,6 +69,12 @@ test('the results of libraries, other realms and plain functions are understood'
       { title: 'Service Unavailable', status: 503 },
       { data: undefined, response: busy },
       axios('https://shop.example/login?next=/ingest'),
+      axios('https://shop.example/ingest/'),
+      axios('https://www.shop.example/ingest', 'https://shop.example/ingest'),
+      axios('https://shop.example/login/ingest', 'ingest', 'https://shop.example'),
+      { status: 200, headers: HTML, data: ' '.repeat(1100) + PAGE },
+      Promise.allSettled([Promise.all([ok, busy])]),
+      ...[new Set([ok, busy]), new Map([['ann', busy]])],
       { status: 200, headers: HTML, data: PAGE },
       { statusCode: 200, headers: HTML, body: stream(PAGE) },
       { statusCode: 200, headers: {}, redirectUrls: ['https://shop.example/login'] },
@@ -173,4 +180,10 @@ test('the backlog counts what a consumer will get, in logs with transactions and
       assert.equal(backlog.countFrom(from), committed.filter((offset) => offset >= from).length, `seed ${seed}`)
     }
   }
+})
+
+test('an error whose message is no text is reported with one', async () => {
+  const error = Object.assign(new Error(), { message: Symbol('offline') })
+  const failure = await failureOf(() => Promise.reject(error), new AbortController().signal)
+  assert.equal(failure?.error.message, 'Symbol(offline)')
 })

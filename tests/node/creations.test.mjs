@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Partitioners } from '../../dist/sdk/node.js'
-import { open, sendTo } from './harness.mjs'
+import { open, sendTo, until } from './harness.mjs'
 
 const OFF = { 'auto.create.topics.enable': false }
 
@@ -17,7 +17,7 @@ const REASONS = /** @type {const} */ ([
 ])
 
 for (const [config, options, topic, type, message] of REASONS) {
-  test(`each way to send fails with the reason, before the log says that it waits: ${message.source}`, async (t) => {
+  test(`each way to send fails with the reason: ${message.source}`, async (t) => {
     const logged = []
     const cluster = await open(t, { brokers: 1, config })
     const kafka = cluster.kafka({ logCreator: () => (entry) => logged.push(entry.log.message) })
@@ -32,13 +32,19 @@ for (const [config, options, topic, type, message] of REASONS) {
       kafka.producer(options).sendBatch({ topicMessages, acks: 0 }),
     ]
     await Promise.all(sends.map((send) => assert.rejects(send, { type, message })))
-    assert.deepEqual([logged, await admin.listTopics()], [[], ['old.orders']])
+    assert.deepEqual(await admin.listTopics(), ['old.orders'])
+    // Only a topic that somebody could still create is waited for.
+    if (type !== 'UNKNOWN_TOPIC_OR_PARTITION') assert.deepEqual(logged, [])
   })
 }
 
 test('without automatic creation, a send finds a topic that the program creates meanwhile', async (t) => {
-  const kafka = (await open(t, { brokers: 1, config: OFF })).kafka()
-  const sending = sendTo(kafka.producer(), 'orders', 'x')
+  const logged = []
+  const cluster = await open(t, { brokers: 1, config: OFF })
+  const kafka = cluster.kafka({ logCreator: () => (entry) => logged.push(entry.log.message) })
+  const producer = kafka.producer()
+  const sending = sendTo(producer, 'orders', 'x')
+  await until('the send has waited for two checks', () => producer.waiting()?.ms > 1500)
   await kafka.admin().createTopics({ topics: [{ topic: 'orders' }] })
   assert.equal((await sending)[0].baseOffset, '0')
 })

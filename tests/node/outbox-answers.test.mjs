@@ -1,5 +1,6 @@
 // What the outbox makes of the answers of a real server. tests/js/outbox.test.mjs has all statuses, and other libraries.
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { joinCluster } from '../../dist/sdk/node.js'
 import { defer, sendTo, until } from './harness.mjs'
@@ -157,4 +158,39 @@ test('a clock that is set back makes no pause longer', async (t) => {
   const outbox = await cluster.upstream({ topic: 'orders', send, retry: { initialRetryTime: 100 } })
   await sendTo(cluster.kafka().producer(), 'orders', 'x')
   await until('it is delivered', () => outbox.getSnapshot().delivered)
+})
+
+test('a record as large as its topic allows can become a dead letter, of an outbox and of a consumer', async (t) => {
+  const cluster = await quietCluster(t)
+  const kafka = cluster.kafka({ logLevel: 0 })
+  for (const topic of ['photos', 'films']) {
+    await kafka
+      .admin()
+      .createTopics({ topics: [{ topic, configEntries: [{ name: 'max.message.bytes', value: '2000100' }] }] })
+    await sendTo(kafka.producer(), topic, 'x'.repeat(2e6))
+  }
+  const outbox = await cluster.upstream({ topic: 'photos', send: () => new Response(null, { status: 413 }) })
+  await until('the outbox has a dead letter', () => outbox.getSnapshot().deadLetters === 1)
+  const consumer = kafka.consumer({ topic: 'films', from: 'earliest', decode: 'json', onFailure: 'deadLetter' })
+  const failed = new Promise((resolve) => consumer.on(consumer.events.RECORD_FAILED, resolve))
+  await consumer.run({ eachMessage: async () => {} })
+  await failed
+  assert.equal(await leftIn(cluster, 'dlq.films'), 1)
+})
+
+test("the guide's code sends each dead letter once more, with its headers", async (t) => {
+  const guide = await readFile(new URL('../../docs/OUTBOX.md', import.meta.url), 'utf8')
+  const code = /## Dead letters[^]*?```js\n([^]*?)```/.exec(guide)[1]
+  const cluster = await quietCluster(t)
+  const sent = []
+  const send = (records) => (sent.push(JSON.stringify(records[0].headers)), new Response(null, { status: 400 }))
+  const outbox = await cluster.upstream({ topic: 'orders', send })
+  await cluster
+    .kafka()
+    .producer()
+    .send({ topic: 'orders', messages: [{ value: 'x', headers: { by: 'ann' } }] })
+  await until('it is a dead letter', () => outbox.getSnapshot().deadLetters === 1)
+  await new Function('cluster', 'outbox', `return (async () => { ${code} })()`)(cluster, outbox)
+  await until('it is a dead letter again', () => outbox.getSnapshot().deadLetters === 2)
+  assert.deepEqual([sent, await leftIn(cluster, outbox.deadLetterTopic)], [['{"by":"ann"}', '{"by":"ann"}'], 1])
 })

@@ -115,7 +115,7 @@ test('pages reach the brokers of the cluster, also a new one, and nothing else',
     createServer(() => assert.fail('a page has reached another server')),
   )
   const page = await handmade(t, url())
-  assert.deepEqual(page.texts.shift(), { type: 'hello', brokers: [first, ...others] })
+  assert.deepEqual(page.texts.shift(), { type: 'hello', version: 1, brokers: [first, ...others] })
   page.connect(1, forbidden.address)
   await until('it is refused', () => page.texts.length === 1)
   assert.deepEqual(page.texts.shift(), { type: 'told', id: 1, reason: 'it is no broker of the cluster' })

@@ -246,6 +246,20 @@ test("records come back as they were stored, whatever their topic's configs say 
   assert.equal((await recordsOf(other, 'copy'))[0].length, 1)
 })
 
+test('a record of 20 MB, 20,000 headers of one name, and a topic with the name of a Mac folder come back', async (t) => {
+  const cluster = await open(t, ALONE)
+  const topic = '__MACOSX'
+  await create(cluster, topic, { 'max.message.bytes': '30000000' })
+  const messages = [{ value: new Uint8Array(20e6), headers: { tag: times(20_000, String) } }]
+  await cluster.kafka().producer().send({ topic, messages })
+  const other = await open(t, ALONE)
+  await other.restore(await cluster.snapshot())
+  for await (const { message } of other.kafka().consumer({ topic, from: 'earliest' })) {
+    assert.deepEqual([message.value.length, message.headers.tag.length], [20e6, 20_000])
+    break
+  }
+})
+
 test('an import refuses files that show a missing segment, unless the checkpoint is left out too', async (t) => {
   const cluster = await open(t, ALONE)
   await fill(cluster)

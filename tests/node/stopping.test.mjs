@@ -28,9 +28,7 @@ test(
   IN_TIME,
   async () => {
     for (const wait of Object.keys(WAITS)) {
-      // A loop is not waited for, unless it is known to await the call.
-      const modes = Object.keys(MODES).filter((mode) => mode !== 'loop' || wait !== 'through a callback')
-      const cases = modes.flatMap((mode) => [
+      const cases = Object.keys(MODES).flatMap((mode) => [
         { mode, wait, call: 'stop' },
         { mode, wait, call: 'disconnect', groupProtocol: 'consumer' },
       ])
@@ -48,7 +46,12 @@ test('the rest of the program waits for a slow handler and its commit', IN_TIME,
 
 test('a stop that a handler begins and does not await resolves after the commit', IN_TIME, async () => {
   const { consumer, committed } = await member(cluster)
-  await new Promise((resolve) => MODES.eachMessage(consumer, async () => void consumer.stop().then(resolve)))
+  await new Promise((resolve) =>
+    MODES.eachMessage(consumer, async () => {
+      consumer.stop().then(resolve)
+      await pause(SLOW_MS)
+    }),
+  )
   assert.equal(await committed(), '1')
 })
 

@@ -9,7 +9,7 @@ export { inflate } from './inflate.js'
 const BYTES_MAX = 2e9
 const FILES_MAX = 500_000
 /** Folders, and the files that macOS and Windows add to them. */
-const NO_CONTENTS = /\/$|(^|\/)(__MACOSX\/|(\.DS_Store|Thumbs\.db|desktop\.ini)$)/
+const NO_CONTENTS = /\/$|(^|\/)(__MACOSX\/(.*\/)?\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/
 
 /** @param {string} name the .zip's, for the message @param {number} bytes @param {number} [files] */
 export function checkSize(name, bytes, files = 0) {

@@ -11,3 +11,6 @@ export const ConfigSource = Object.freeze({
   GROUP_CONFIG: 8,
 })
 export const ConfigResourceTypes = Object.freeze({ UNKNOWN: 0, TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, GROUP: 32 })
+
+/** The largest batch that brokers of tabmq take. */
+export const BATCH_BYTES_MAX = 100 << 20

@@ -5,8 +5,10 @@ import { ConfigResourceTypes } from './constants.js'
 
 /** The pause between two looks at the topics that sends wait for, in ms. A topic that can be created exists by the next. */
 const LOOK_MS = 100
-/** The pause between two checks of a topic, in ms. Without automatic creation, the program has this long to create it. */
+/** The pause between two checks of a topic, in ms. */
 const CHECK_MS = 1000
+/** Without automatic creation, the program or another one has so many of these pauses to create the topic. */
+const PAUSES = 4
 /** How long the brokers may take to answer a check, in ms. */
 const TIMEOUT_MS = 3000
 
@@ -59,7 +61,7 @@ export class Creations {
     const whyOff = () => (off ??= this.#whyOff(admin))
     const checks = due.map(async ([topic, state]) => {
       state.dueAt = now + CHECK_MS
-      const refusal = await refusalOf(admin, topic, state.checks++ > 0 ? whyOff : async () => null)
+      const refusal = await refusalOf(admin, topic, state.checks++ >= PAUSES ? whyOff : async () => null)
       if (!refusal) return
       for (const sends of this.#all())
         sends.refuseTopic(topic, refusal.code, `The topic '${topic}' can't be created: ${refusal.message}`)

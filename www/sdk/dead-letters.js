@@ -1,5 +1,6 @@
 // Dead letters: copies of the records that a program could not process, in a topic of their own. Their headers have the
 // names that share groups use (KIP-1191).
+import { ConfigResourceTypes } from './constants.js'
 import { messageOf } from './errors.js'
 
 /** Configs of a topic whose records nobody has dealt with yet: they must not expire. */
@@ -8,6 +9,10 @@ export const KEEP = [
   { name: 'retention.ms', value: '-1' },
   { name: 'retention.bytes', value: '-1' },
 ]
+
+/** Room for the headers that a letter adds to its record, in bytes. */
+const HEADERS_BYTES = 64 * 1024
+const BATCH_BYTES = 'max.message.bytes'
 
 /** The topic for the dead letters of a topic, unless the program names one. @param {string} topic */
 export const letterTopicOf = (topic) => `dlq.${topic}`
@@ -24,7 +29,7 @@ export class DeadLetters {
   /** The topics that exist. @type {Set<string>} */ #topics = new Set()
 
   /**
-   * @param {Pick<import('./index.js').Admin, 'createTopics' | 'disconnect'>} admin
+   * @param {Pick<import('./index.js').Admin, 'createTopics' | 'describeConfigs' | 'disconnect'>} admin
    * @param {Pick<import('./index.js').Producer, 'send' | 'disconnect'>} producer
    */
   constructor(admin, producer) {
@@ -33,12 +38,22 @@ export class DeadLetters {
   }
 
   /**
-   * Creates a topic for dead letters. The configs of one that exists are the program's own decision.
-   * @param {string} topic
+   * Creates a topic that takes the dead letters of a source. The configs of one that exists are the program's own decision.
+   * @param {string} topic @param {string} source
    */
-  async prepare(topic) {
+  async #prepare(topic, source) {
     if (this.#topics.has(topic)) return
-    await this.#admin.createTopics({ topics: [{ topic, configEntries: KEEP }] })
+    const create = (/** @type {typeof KEEP} */ more) =>
+      this.#admin.createTopics({ topics: [{ topic, configEntries: [...KEEP, ...more] }] })
+    try {
+      const resource = { type: ConfigResourceTypes.TOPIC, name: source, configNames: [BATCH_BYTES] }
+      const [{ configEntries }] = (await this.#admin.describeConfigs({ resources: [resource] })).resources
+      await create([{ name: BATCH_BYTES, value: String(Number(configEntries[0].configValue) + HEADERS_BYTES) }])
+    } catch (error) {
+      // A real Kafka may not allow this client to read the config, or to raise it.
+      if (error.code === undefined || error.retriable) throw error
+      await create([])
+    }
     this.#topics.add(topic)
   }
 
@@ -47,7 +62,7 @@ export class DeadLetters {
    * @param {string} letterTopic @param {import('./index.js').KafkaMessage} record @param {Facts} facts
    */
   async write(letterTopic, { key, value, headers, offset, timestamp }, { topic, partition, group, tries, error }) {
-    await this.prepare(letterTopic)
+    await this.#prepare(letterTopic, topic)
     const why = {
       topic,
       partition: String(partition),

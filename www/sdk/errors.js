@@ -257,6 +257,7 @@ const CLASSES = {
   KafkaJSConnectionError,
   KafkaJSRequestTimeoutError,
   KafkaJSTimeout,
+  RejectError,
   TabmqOptionError,
   TabmqClusterInUseError,
   TabmqFileError,

@@ -100,7 +100,7 @@ export class Handlers {
     try {
       // The handlers of two consumers may wait for each other, too.
       if (waiters.length > 0 && own().some(({ waits }) => waits > 0)) return this.#goOn(done)
-      const isDoubtful = own().length > 0 && (isInside || !(await hasAsyncStacks()))
+      const isDoubtful = own().length > 0 && !(await hasAsyncStacks())
       if (isDoubtful && !(await isSoon(done)) && own().length > 0) return this.#goOn(done)
       await done
     } finally {

@@ -51,7 +51,8 @@ export interface ClusterOptions {
   config?: Record<string, string | number | boolean | null>
   /**
    * For a program that opens the clusters of other programs: a profile and configs that count only if the cluster has
-   * no stored settings, because it is new, or 0.2.0 or earlier has made it. With `store: false` they count until it is closed.
+   * no stored settings, because it is new or its release stored none. With `store: false` they count until it is closed,
+   * or until a tab with its own `profile` or `config` opens it, which then becomes the owner.
    */
   defaults?: Pick<ClusterOptions, 'profile' | 'config'> & { store?: boolean }
   /**

@@ -33,7 +33,7 @@ import { openModule } from './module.js'
 import { checkPlatform, closedHere, closingForMany } from './platform.js'
 import { Presence } from './presence.js'
 import { Search } from './search.js'
-import { UNCHANGED } from './settings.js'
+import { UNCHANGED, unmet } from './settings.js'
 import { RELOAD_BOTH, RELOAD_OTHER, TAB_VERSION } from './versions.js'
 import { ALONE, Visitors } from './visitors.js'
 
@@ -126,6 +126,7 @@ export class Ownership {
           ? null
           : 'this browser has no SharedWorker, through which tabs share one'
     if (alone !== null) return this.#ownSoon(alone)
+    const asked = { ...this.#options }
     /** @type {ReturnType<typeof setTimeout> | undefined} */ let timer
     await new Promise((resolve, reject) => {
       this.#opening = { resolve, reject }
@@ -138,6 +139,13 @@ export class Ownership {
       clearTimeout(timer)
       this.#opening = null
     })
+    const names = unmet(this.settings, asked)
+    if (names.length === 0) return
+    // The owner only looks at the cluster, as the page does. This tab is the first to bring its rules.
+    if (!this.settings) return this.takeOver()
+    console.warn(
+      `tabmq: another tab runs the cluster '${this.#name}', so these settings have no effect: ${names.join(', ')}. To apply them, pass takeOver: true.`,
+    )
   }
 
   /** Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment. @param {string} [why] */

@@ -151,7 +151,9 @@ export function unpack(bytes, numbers) {
       const name = fromUtf8.decode(bytesOf(numbers[n++]))
       const one = take(numbers[n++])
       // As in kafkajs, a repeated name gives a list.
-      own(headers, name, Object.hasOwn(headers, name) ? [headers[name], one].flat() : one)
+      const known = Object.hasOwn(headers, name) ? headers[name] : undefined
+      if (Array.isArray(known)) known.push(one)
+      else own(headers, name, known === undefined ? one : [known, one])
     }
     messages.push({ key, value, timestamp, offset, headers, magicByte: 2, attributes: 0, isControlRecord: false })
   }

@@ -11,6 +11,8 @@ import { ownConfigs } from './snapshot.js'
 /** The time in which the members of a group must be gone, and all brokers must have deleted the topics, in ms. */
 const WAIT_MS = 10000
 const PAUSE_MS = 1
+/** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
+const CALLS_MAX = 50
 
 export class Reset {
   #end
@@ -55,9 +57,13 @@ export class Reset {
     const idsOf = (/** @type {boolean} */ isShare) =>
       groups.filter(({ protocolType }) => (protocolType === 'share') === isShare).map(({ groupId }) => groupId)
     // First, because this may fail: Kafka has no request that removes the members of a share group.
-    await Promise.all(idsOf(true).map((id) => this.#admin.deleteGroups([id]).catch(unless('GROUP_ID_NOT_FOUND'))))
+    await forEach(idsOf(true), (id) => this.#admin.deleteGroups([id]).catch(unless('GROUP_ID_NOT_FOUND')))
     await this.#abortTransactions()
-    await Promise.all([...idsOf(false).map((id) => this.#deleteGroup(id)), this.#deleteTopics(), this.#deleteConfigs()])
+    await Promise.all([
+      forEach(idsOf(false), (id) => this.#deleteGroup(id)),
+      this.#deleteTopics(),
+      this.#deleteConfigs(),
+    ])
     // A broker that was paused is fenced until its next heartbeat.
     await this.#untilEach('seen all running brokers', async (id) => {
       const { brokers } = await this.#adminOf(id).describeCluster()
@@ -68,7 +74,7 @@ export class Reset {
   /** A later commit would write its offsets for the topics of the next test. */
   async #abortTransactions() {
     const { transactions } = await this.#admin.listTransactions({ states: ['Ongoing'] })
-    await Promise.all(transactions.map(({ transactionalId }) => this.#admin.forceTerminateTransaction(transactionalId)))
+    await forEach(transactions, ({ transactionalId }) => this.#admin.forceTerminateTransaction(transactionalId))
   }
 
   /** Removes the members of a group, and deletes it. @param {string} group */
@@ -137,6 +143,11 @@ export class Reset {
     })
     await Promise.all(waits)
   }
+}
+
+/** @template T @param {T[]} items @param {(item: T) => Promise<unknown>} call */
+async function forEach(items, call) {
+  for (let at = 0; at < items.length; at += CALLS_MAX) await Promise.all(items.slice(at, at + CALLS_MAX).map(call))
 }
 
 /** Throws an error again, unless it is of this type. @param {string} type */

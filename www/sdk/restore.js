@@ -2,7 +2,7 @@
 import { Admin } from './admin.js'
 import { unpackInSteps } from './archive.js'
 import { sleep } from './asking.js'
-import { ConfigResourceTypes } from './constants.js'
+import { BATCH_BYTES_MAX, ConfigResourceTypes } from './constants.js'
 import { KEEP } from './dead-letters.js'
 import { TabmqFileError, TabmqOptionError, TabmqSnapshotError, messageOf } from './errors.js'
 import { FOREVER, checkFiles, neededConfigs, writeTopic } from './files.js'
@@ -20,7 +20,7 @@ const { TOPIC, GROUP } = ConfigResourceTypes
 const WHILE_WRITING = {
   ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
   'compression.type': 'producer',
-  'max.message.bytes': String(16 << 20),
+  'max.message.bytes': String(BATCH_BYTES_MAX),
   'message.timestamp.type': 'CreateTime',
   'message.timestamp.before.max.ms': FOREVER,
   'message.timestamp.after.max.ms': FOREVER,

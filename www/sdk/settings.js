@@ -24,13 +24,19 @@ const withoutUnit = (name) => name.replace(/\.(ms|minutes|hours)$/, '')
  */
 export function settle(stored, { profile, config, defaults }) {
   const base = stored ?? defaults ?? { profile: 'kafka', config: {} }
-  const replaced = new Set(Object.keys(config).map(withoutUnit))
-  const kept = Object.entries(base.config).filter(([name]) => !replaced.has(withoutUnit(name)))
   const given = Object.entries(config).flatMap(([name, value]) => (value === null ? [] : [[name, value]]))
+  const replaced = new Set(given.map(([name]) => withoutUnit(name)))
+  const kept = Object.entries(base.config).filter(([name]) => config[name] !== null && !replaced.has(withoutUnit(name)))
   return {
     settings: { profile: profile ?? base.profile, config: Object.fromEntries([...kept, ...given]) },
     store: stored !== null || defaults?.store !== false,
   }
+}
+
+/** The names of the settings that a tab has asked for, and the cluster does not have. @param {Settings | null} stored @param {Asked} asked */
+export function unmet(stored, { profile, config }) {
+  const names = Object.keys(config).filter((name) => config[name] !== (stored?.config[name] ?? null))
+  return profile && profile !== stored?.profile ? ['profile', ...names] : names
 }
 
 /**

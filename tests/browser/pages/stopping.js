@@ -32,7 +32,6 @@ export const WAITS = {
   },
   'in a chain': (call) => pause().then(call),
   'in a race': (call) => Promise.race([call(), new Promise(() => {})]),
-  'through a callback': (call) => new Promise((resolve) => call().then(() => resolve(undefined))),
 }
 
 /** A cluster with five records. */

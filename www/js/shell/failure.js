@@ -65,7 +65,11 @@ class Failure extends View {
           another,
         ]
       case 'otherTab':
-        return [this.#choice('reloaded', () => location.reload(), true), another]
+        return [
+          this.#choice('reloaded', () => location.reload(), true),
+          this.#choice('takeOver', () => this.#open({ takeOver: 'yes' })),
+          another,
+        ]
       case 'newer':
         return [this.#choice('update', () => location.reload(), true), another]
       case 'older':

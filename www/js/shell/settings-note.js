@@ -3,11 +3,12 @@ import { html } from 'lit'
 import { confirm } from '../kit/dialog.js'
 import { app } from '../app.js'
 import { t } from '../i18n/index.js'
-import { adopt } from '../state/clusters.js'
+import { adopt, isOwn } from '../state/clusters.js'
 
 export function settingsNote() {
   const { source } = app
-  if (!source || source.isFar || source.role === 'closed' || source.cluster.settings !== null) return ''
+  if (!source || source.isFar || source.role === 'closed' || source.cluster.settings !== null || isOwn(source.name))
+    return ''
   return html`<p class="elsewhere" role="status" data-note="settings">
     <span>${t('shell.noSettings')}</span>
     ${source.role === 'owner' ? html`<button type="button" data-do="adopt" @click=${useOurs}>${t('shell.adopt')}</button>` : ''}

@@ -21,6 +21,7 @@ const DELETE_NOTHING = {
 const DATABASE = /^tabmq\/([A-Za-z0-9._-]{1,100})(?:\/(\d+))?$/
 
 /** @typedef {{ name: string, brokers: number }} Known a cluster in IndexedDB */
+/** @typedef {{ brokers: number, profile: string, byLink?: boolean }} Chosen byLink: only an address has named it */
 
 /**
  * All clusters, sorted by name. In browsers that can't list databases, those that the page remembers.
@@ -40,7 +41,7 @@ export async function known() {
   return [...found].map(([name, brokers]) => ({ name, brokers })).sort((a, b) => a.name.localeCompare(b.name))
 }
 
-/** The settings with which clusters were created. @returns {Record<string, { brokers: number, profile: string }>} */
+/** The settings with which clusters were created. @returns {Record<string, Chosen>} */
 function remembered() {
   try {
     const read = JSON.parse(stored('clusters') ?? '{}')
@@ -50,7 +51,7 @@ function remembered() {
   }
 }
 
-/** @param {string} name @param {{ brokers: number, profile: string }} chosen */
+/** @param {string} name @param {Chosen} chosen */
 export function remember(name, chosen) {
   store('clusters', JSON.stringify({ ...remembered(), [name]: chosen }))
 }
@@ -95,7 +96,7 @@ export async function opening(name, storage) {
     if (mayUpgrade) store('upgrade', '')
     else if (there && (await isOlder(name))) throw new OlderError()
     if (there) return { name, storage, defaults: { config: DELETE_NOTHING, store: false } }
-    adopt(name)
+    remember(name, { ...DEFAULTS, byLink: true })
   }
   const count =
     there?.brokers || (Number.isInteger(brokers) && brokers >= 1 && brokers <= BROKERS_MAX ? brokers : DEFAULTS.brokers)
@@ -104,6 +105,8 @@ export async function opening(name, storage) {
     storage,
     brokers: there && storage === 'indexeddb' ? undefined : count,
     defaults: {
+      // The name may be that of an app which has not run yet.
+      store: !remembered()[name]?.byLink,
       profile: profile === 'kafka' ? 'kafka' : 'lab',
       config: {
         'default.replication.factor': Math.min(3, count),

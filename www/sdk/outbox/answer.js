@@ -1,7 +1,7 @@
 // Decides whether the server has accepted records, by what the program's `send` resolves with or throws. In doubt it has
 // not: a record that is sent twice has an id, and one that is deleted is gone. docs/OUTBOX.md has the table.
 import { KafkaJSError, RejectError, messageOf } from '../errors.js'
-import { HttpResponse } from './response.js'
+import { BEGINNING, HttpResponse } from './response.js'
 import { waitOf } from './retry-after.js'
 
 /**
@@ -31,12 +31,7 @@ const SHORT_BYTES = 32
  */
 export async function failureOf(send, signal) {
   try {
-    const answer = await send()
-    if (!Array.isArray(answer)) return await judge(answer, signal)
-    // One request for each record, with or without Promise.all.
-    const all = await Promise.all(answer.map((one) => failureOf(() => one, signal)))
-    const failures = all.flatMap((one) => one ?? []).sort((a, b) => weight(b) - weight(a))
-    return failures[0] ?? null
+    return await judge(await send(), signal)
   } catch (error) {
     return thrown(error)
   }
@@ -48,6 +43,11 @@ const weight = ({ error, waitMs = 0 }) => (error instanceof RejectError ? -1 : w
 /** @param {unknown} answer @param {AbortSignal} signal @returns {Promise<Failure | null>} */
 async function judge(answer, signal) {
   if (isError(answer)) return thrown(answer)
+  if (Array.isArray(answer) || answer instanceof Set || answer instanceof Map) {
+    // One request for each record, with or without Promise.all.
+    const all = await Promise.all([...answer.values()].map((one) => failureOf(() => one, signal)))
+    return all.flatMap((one) => one ?? []).sort((a, b) => weight(b) - weight(a))[0] ?? null
+  }
   const response = HttpResponse.of(answer)
   if (response) {
     response.release()
@@ -94,7 +94,7 @@ async function isPage(response, signal) {
   const isHtml = /^\s*(text\/html|application\/xhtml\+xml)/i.test(response.header('content-type'))
   if (!isHtml || !WITH_PAGE.includes(response.status)) return false
   const beginning = await response.beginning(signal)
-  if (beginning !== null) return MARKUP.test(beginning)
+  if (beginning !== null) return MARKUP.test(beginning) || (beginning.length >= BEGINNING && beginning.trim() === '')
   return !(Number(response.header('content-length') || NaN) <= SHORT_BYTES)
 }
 
@@ -103,7 +103,7 @@ function thrown(value) {
   const response = HttpResponse.of(value)
   response?.release()
   const facts = response?.status ? { isAnswer: true, waitMs: waitIn(response) } : {}
-  if (isError(value)) return { error: value, ...facts }
+  if (isError(value) && hasText(value)) return { error: value, ...facts }
   if (value === undefined || value === null)
     return { error: new KafkaJSError('A promise was rejected without a reason') }
   return { error: new KafkaJSError(response ? wordsOf(response) : messageOf(value), { cause: value }), ...facts }
@@ -114,6 +114,15 @@ const waitIn = (response) => waitOf(response.header('retry-after'), response.hea
 
 /** @param {HttpResponse} response */
 const wordsOf = ({ status, statusText }) => `The server answered ${status} ${statusText}`.trim()
+
+/** False for an error that the outbox could not report. @param {Error} error */
+function hasText(error) {
+  try {
+    return typeof error.message === 'string'
+  } catch {
+    return false
+  }
+}
 
 /** Also of another realm. @param {unknown} value @returns {value is Error} */
 const isError = (value) =>

@@ -1,11 +1,16 @@
 // Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created again.
-import { ConfigResourceTypes } from '../constants.js'
+import { BATCH_BYTES_MAX, ConfigResourceTypes } from '../constants.js'
 import { KEEP } from '../dead-letters.js'
 import { ownConfigs } from '../snapshot.js'
 import { topicIdOf } from '../topic-id.js'
 
-/** A letter has its record's timestamp, which is in the future after the clock was set back. */
-const FOR_LETTERS = [...KEEP, { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' }]
+const FOR_LETTERS = [
+  ...KEEP,
+  // A letter has its record's timestamp, which is in the future after the clock was set back.
+  { name: 'message.timestamp.after.max.ms', value: '9223372036854775807' },
+  // A letter is larger than its record, and is not compressed.
+  { name: 'max.message.bytes', value: String(BATCH_BYTES_MAX) },
+]
 
 export class Keeping {
   #admin

@@ -2,7 +2,7 @@
 // their fields, because they may come from another realm or a polyfill.
 
 /** How much of a body is looked at, in characters. */
-const BEGINNING = 1024
+export const BEGINNING = 1024
 /** The time in which the program may begin to read a body, in ms. After that it would only block a connection. */
 const BODY_KEPT_MS = 1000
 
@@ -18,7 +18,7 @@ const BODY_KEPT_MS = 1000
  * @property {unknown[]} [redirects]
  * @property {unknown[]} [redirectUrls]
  * @property {{ history?: unknown[] }} [context]
- * @property {{ url?: unknown }} [config]
+ * @property {{ url?: unknown, baseURL?: unknown }} [config]
  * @property {{ responseURL?: string, res?: { responseUrl?: string } }} [request]
  * @property {Record<string, unknown> & { get?: (name: string) => unknown }} [headers]
  * @property {(name: string) => string | null} [getResponseHeader]
@@ -63,7 +63,7 @@ export class HttpResponse {
     if ((context?.history?.length ?? 0) > 1) return true
     // axios tells only the last address. Its `url` is the end of the first one.
     const last = request?.responseURL ?? request?.res?.responseUrl
-    return Boolean(last) && typeof config?.url === 'string' && !pathOf(String(last)).endsWith(pathOf(config.url))
+    return Boolean(last) && typeof config?.url === 'string' && !isAddressOf(String(last), config)
   }
 
   /**
@@ -83,7 +83,8 @@ export class HttpResponse {
     if (typeof stream.getReader === 'function' && given.clone && !stream.locked) {
       const reader = /** @type {ReadableStream<Uint8Array>} */ (given.clone().body).getReader()
       const cancel = () => void reader.cancel().catch(() => {})
-      signal.addEventListener('abort', cancel)
+      // Not at once: if a clone is cancelled while Node's fetch aborts, fetch has an unhandled rejection.
+      signal.addEventListener('abort', () => setTimeout(cancel))
       return firstText(() => reader.read()).finally(cancel)
     }
     if (stream.readableFlowing !== null) return null
@@ -130,8 +131,21 @@ const isParsed = (body) =>
   Array.isArray(body) ||
   (Object(body).constructor?.name === 'Object' && Boolean(body))
 
-/** @param {string} url */
-const pathOf = (url) => new URL(url, 'http://localhost').pathname.replace(/\/$/, '')
+/**
+ * True if axios has asked for this address. A slash at the end counts: servers add one by a 301, which makes a GET.
+ * @param {string} address @param {{ url?: unknown, baseURL?: unknown }} config
+ */
+function isAddressOf(address, config) {
+  const [url, base] = [String(config.url), String(config.baseURL ?? '')]
+  const isWhole = /^([a-z][a-z\d+.-]*:)?\/\//i.test(url) || base === ''
+  const asked = isWhole ? url : url === '' ? base : `${base.replace(/\/+$/, '')}/${url.replace(/^\/+/, '')}`
+  const found = new URL(address)
+  const here = globalThis.document?.baseURI ?? globalThis.location?.href
+  const { host, pathname } = new URL(asked, here ?? found.origin)
+  // Without a page, the beginning of a relative address is not known.
+  const isKnown = here !== undefined || URL.canParse(asked)
+  return host === found.host && (isKnown ? found.pathname === pathname : found.pathname.endsWith(pathname))
+}
 
 /** @param {import('node:stream').Readable} stream */
 const destroy = (stream) => void stream.on('error', () => {}).destroy()
