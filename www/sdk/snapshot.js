@@ -8,6 +8,8 @@ import { folderOf, written } from './manifest.js'
 import { abortSignal, check, func } from './options.js'
 import { topicIdOf } from './topic-id.js'
 
+/** An export of a small topic mostly waits. */
+const TOPICS_AT_ONCE = 16
 const NAME = 'the snapshot'
 const OPTIONS = { signal: abortSignal, onProgress: func }
 /** The time in which a committed transaction must have its markers, and the pause between two looks, in ms. */
@@ -68,42 +70,67 @@ export function takeSnapshot(cluster, given) {
     /** @type {import('./manifest.js').TopicEntry[]} */
     const topics = []
     let [size, count] = [0, 0]
-    for (const [index, topic] of names.entries()) {
-      tell('exporting', topic, index, names.length)
-      const {
-        topics: [{ partitions }],
-      } = await admin.fetchTopicMetadata({ topics: [topic] })
-      const found = await admin.listOffsets({ topic, at: 'logStart' })
-      const starts = new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))
-      const onProgress = (/** @type {{ bytes: number }} */ { bytes }) =>
-        withinLimits(() => checkSize(NAME, size + bytes, count))
-      const own = await exportTopic(cluster, topic, { signal, onProgress })
-      // What `restore` would refuse is refused here, while the cluster still exists.
-      const facts = await checkFiles(own, { signal })
-      topics.push({
-        topic,
-        replicationFactor: partitions[0].replicas.length,
-        configs: await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic),
-        partitions: facts.partitions.map(({ start, end, records, bytes }, partition) => ({
-          start: Math.max(start, starts.get(partition) ?? 0),
-          end,
-          records,
-          bytes,
-        })),
+    for (let first = 0; first < names.length; first += TOPICS_AT_ONCE) {
+      const some = names.slice(first, first + TOPICS_AT_ONCE)
+      const sizes = some.map(() => 0)
+      const exports = some.map(async (topic, at) => {
+        tell('exporting', topic, first + at, names.length)
+        return exportEntry(cluster, { topic, id: ids.get(topic), signal }, (bytes) => {
+          sizes[at] = bytes
+          const total = sizes.reduce((sum, one) => sum + one, size)
+          withinLimits(() => checkSize(NAME, total, count))
+        })
       })
-      for (const [path, bytes] of Object.entries(own)) {
-        files[folderOf(topic) + path] = bytes
-        size += bytes.length
-        count++
+      // No export goes on after a failure has been reported.
+      await Promise.allSettled(exports)
+      for (const { entry, own } of await Promise.all(exports)) {
+        topics.push(entry)
+        for (const [path, bytes] of Object.entries(own)) {
+          files[folderOf(entry.topic) + path] = bytes
+          size += bytes.length
+          count++
+        }
       }
-      if (ids.has(topic) && ids.get(topic) !== (await topicIdOf(admin, topic)))
-        throw new KafkaJSError(`Topic '${topic}' was deleted during the snapshot: take another one`)
     }
     const saved = new Set(names)
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
     const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, topics, groups })
     return withinLimits(() => pack({ ...manifest, ...files }, NAME))
+  })
+}
+
+/**
+ * A topic's files, and its entry in the manifest. It has an admin of its own, because an admin keeps asking for the metadata
+ * of all topics that it has used.
+ * @param {import('./tab.js').ClusterTab} cluster
+ * @param {{ topic: string, id: string | undefined, signal?: AbortSignal }} which id: the topic's when the snapshot began
+ * @param {(bytes: number) => void} grown
+ */
+function exportEntry(cluster, { topic, id, signal }, grown) {
+  return withAdmin(cluster, {}, async ({ admin }) => {
+    const found = await admin.listOffsets({ topic, at: 'logStart' })
+    const starts = new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))
+    const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
+    const onProgress = (/** @type {{ bytes: number }} */ { bytes }) => grown(bytes)
+    const own = await exportTopic(cluster, topic, { signal, onProgress })
+    // What `restore` would refuse is refused here, while the cluster still exists.
+    const facts = await checkFiles(own, { signal })
+    /** @type {import('./manifest.js').TopicEntry} */
+    const entry = {
+      topic,
+      replicationFactor: partitions[0].replicas.length,
+      configs: await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic),
+      partitions: facts.partitions.map(({ start, end, records, bytes }, partition) => ({
+        start: Math.max(start, starts.get(partition) ?? 0),
+        end,
+        records,
+        bytes,
+      })),
+    }
+    if (id !== undefined && id !== (await topicIdOf(admin, topic)))
+      throw new KafkaJSError(`Topic '${topic}' was deleted during the snapshot: take another one`)
+    return { entry, own }
   })
 }
 
