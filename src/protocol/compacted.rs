@@ -11,7 +11,7 @@ use bytes::Bytes;
 use super::batch::{
     BATCH_HEADER_BYTES, BatchError, BatchHeader, DELETE_HORIZON, put, renew_crc, validate_stored,
 };
-use super::compression::compress;
+use super::compression::{compress, fits};
 use super::records::{Record, decode_records, put_record};
 use crate::types::Offset;
 
@@ -111,7 +111,8 @@ fn rewrite(
         attributes |= DELETE_HORIZON;
     }
     let codec = header.compression().unwrap_or_default();
-    let body = match records.is_empty() {
+    // Timestamps that count from a delete horizon take more bytes, so the records may have outgrown the codec's limit.
+    let body = match records.is_empty() || !fits(codec, &body) {
         true => {
             attributes &= !7;
             Cow::Owned(body)
@@ -135,6 +136,7 @@ fn rewrite(
 mod tests {
     use super::*;
     use crate::protocol::batch::{set_base_offset, set_leader_epoch};
+    use crate::protocol::compression::DECOMPRESSED_BYTES_MAX;
     use crate::protocol::records::{BatchBuilder, BatchOptions};
     use crate::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
 
@@ -160,6 +162,17 @@ mod tests {
             Compacted::Rewritten(bytes) => bytes,
             other => panic!("{other:?}"),
         }
+    }
+
+    #[test]
+    fn a_batch_that_outgrows_the_limit_for_decompression_stays_readable() {
+        let mut builder =
+            BatchBuilder::new(BatchOptions { compression: Compression::Lz4, ..BatchOptions::default() });
+        builder.push(1000, Some(b"a"), Some(&vec![0; DECOMPRESSED_BYTES_MAX - 22]), &[]);
+        builder.push(1000, Some(b"b"), None, &[]);
+        assert_eq!(builder.size_in_bytes() - BATCH_HEADER_BYTES, DECOMPRESSED_BYTES_MAX);
+        let before = builder.build();
+        assert!(decode_records(&rewritten(&before, 10_000, |_| true)) == decode_records(&before));
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use super::batch::{
     BATCH_HEADER_BYTES, BatchError, BatchHeader, renew_crc, set_compression, validate_batch, validate_stored,
 };
-use super::compression::{compress, decompress};
+use super::compression::{TOO_LARGE, compress, decompress, fits};
 
 /// A record's header: a name and perhaps a value.
 pub type RecordHeader = (String, Option<Bytes>);
@@ -138,10 +138,13 @@ pub fn check_records(batch: &Bytes) -> Result<CheckedRecords, BatchError> {
     Ok(CheckedRecords { batch: batch.clone(), header, all_keyed, min_timestamp, max_timestamp })
 }
 
-/// Compresses a batch with another codec.
+/// Compresses a batch with another codec. Fails if its records are too large to be decompressed again.
 pub fn recompress(batch: &Bytes, codec: Compression) -> Result<Bytes, BatchError> {
     let header = validate_stored(batch)?;
     let records = open(batch, &header)?;
+    if !fits(codec, &records) {
+        return Err(TOO_LARGE);
+    }
     let body = compress(codec, &records)?;
     let mut recompressed = batch.slice(..BATCH_HEADER_BYTES).to_vec();
     recompressed.extend_from_slice(&body);

@@ -126,7 +126,7 @@ impl Intake {
         let partition = partition.ok_or(ErrorCode::NotLeaderOrFollower)?;
         let listed_max = RECORD_ERRORS_MAX.saturating_sub(self.record_errors);
         record_errors::check(&records, partition, now, listed_max).map_err(refused)?;
-        let stored = as_stored(&partition.config, &records).map_err(|error| refused(error.into()))?;
+        let stored = as_stored(&partition.config, &records).map_err(|error| refused(broken(error)))?;
         if let Some(size) = stored.as_ref().map(Bytes::len) {
             if size > partition.config.max_message_bytes {
                 return Err(too_large(size, partition.config.max_message_bytes));
@@ -175,13 +175,13 @@ fn with_create_time(partition: Option<&Partition>, records: Bytes) -> Bytes {
 
 /// The batch to store, if it differs from the received one: with the topic's codec, and with the correct maximum timestamp
 /// (which Kafka, too, corrects silently).
-fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<Bytes>, ErrorCode> {
+fn as_stored(config: &TopicConfig, checked: &CheckedRecords) -> Result<Option<Bytes>, BatchError> {
     let (batch, header) = (checked.batch(), &checked.header);
     let recompressed = match config.compression {
         // A batch that is too large before recompression is left to the log, which refuses it: Kafka checks the
         // size before and after.
         Some(codec) if header.compression() != Some(codec) && batch.len() <= config.max_message_bytes => {
-            Some(recompress(batch, codec).map_err(|error| error.code())?)
+            Some(recompress(batch, codec)?)
         }
         _ => None,
     };
@@ -241,11 +241,14 @@ fn check_records(header: &BatchHeader, records: &Bytes, version: i16) -> Result<
             format!("zstd needs Produce {ZSTD_VERSION} or later, this is version {version}."),
         ));
     }
-    match check_batch_records(records) {
-        Ok(checked) => Ok(checked),
+    check_batch_records(records).map_err(broken)
+}
+
+fn broken(error: BatchError) -> Refusal {
+    match error {
+        BatchError::Records(_) => Refusal::new(ErrorCode::InvalidRecord, format!("{error}.")),
         // An error in the batch as a whole is found again by the log, which names it.
-        Err(error @ BatchError::Records(_)) => Err(invalid(format!("{error}."))),
-        Err(error) => Err(error.code().into()),
+        _ => error.code().into(),
     }
 }
 

@@ -19,7 +19,8 @@ use super::batch::BatchError;
 /// The largest size of a batch's records when decompressed, in bytes: a small batch must not fill the memory.
 pub const DECOMPRESSED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-const TOO_LARGE: BatchError = BatchError::Records("the records are larger than 64 MiB decompressed");
+pub(super) const TOO_LARGE: BatchError =
+    BatchError::Records("the records are larger than 64 MiB decompressed");
 
 /// Compressing a byte counts as much as decompressing this many.
 const COMPRESSING_WORK: usize = 4;
@@ -46,6 +47,11 @@ impl Meter {
 
 fn count_work(bytes: usize) {
     WORK.set(WORK.get() + bytes as u64);
+}
+
+/// True if these records can be read again after they were compressed with this codec.
+pub(super) fn fits(codec: Compression, records: &[u8]) -> bool {
+    codec == Compression::None || records.len() <= DECOMPRESSED_BYTES_MAX
 }
 
 /// Compresses a batch's records.

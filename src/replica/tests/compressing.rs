@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use super::harness::*;
 use crate::protocol::batch::{BatchHeader, set_base_offset, set_leader_epoch};
+use crate::protocol::compression::DECOMPRESSED_BYTES_MAX;
 use crate::protocol::records::{BatchBuilder, BatchOptions, recompress};
 use crate::protocol::{ErrorCode, Response};
 use crate::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition};
@@ -89,6 +90,21 @@ fn the_size_limit_holds_before_and_after_recompression() {
         });
         assert_eq!(produce_in(&mut cluster, 9, &tp, in_codec(produced)).0, code, "{produced} in {codec}");
     }
+}
+
+#[test]
+fn records_that_could_not_be_decompressed_again_are_refused() {
+    let mut cluster = Cluster::new(1);
+    let tp = cluster.create_with("t", &[1], |config| {
+        config.max_message_bytes = 100_000_000;
+        config.compression = Some(Compression::Lz4);
+    });
+    let batch = |bytes| batch_of(&[&"x".repeat(bytes)]);
+    let (code, message, _) = produce_in(&mut cluster, 9, &tp, batch(DECOMPRESSED_BYTES_MAX));
+    assert_eq!(code, ErrorCode::InvalidRecord.code());
+    assert!(message.contains("larger than 64 MiB decompressed"), "{message}");
+    assert_eq!(produce_in(&mut cluster, 9, &tp, batch(DECOMPRESSED_BYTES_MAX - 100)), (0, String::new(), 0));
+    assert_eq!(values(&stored_bytes(&mut cluster, &tp)).len(), 1);
 }
 
 #[test]
