@@ -111,6 +111,12 @@ pub fn earliest(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {
     }
 }
 
+/// The least time between two passes over all of a node's or a client's partitions. With a pass in each turn, work that takes
+/// a turn for each partition would cost the square of their number. Zero for few partitions.
+pub(crate) fn sweep_pause(partitions: usize) -> Duration {
+    Duration::from_millis(partitions as u64 / 32)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

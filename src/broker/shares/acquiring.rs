@@ -54,7 +54,10 @@ impl Broker {
                 break;
             }
             let Some(shared) = self.shares.partitions.get_mut(key) else { continue };
-            let Some(records) = &mut shared.records else { continue };
+            // The last sweep may have been before a change of the leader or of the log start offset.
+            let led = self.replicas.led(key.log).filter(|(epoch, ..)| *epoch == shared.epoch);
+            let (Some(records), Some((_, log_start, _))) = (&mut shared.records, led) else { continue };
+            records.log_begins(log_start.0);
             let Some(position) = records.position(&shared.config) else { continue };
             let (until, count) = records.reach(left.max(0), &shared.config);
             let demand = Demand {

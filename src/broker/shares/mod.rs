@@ -35,7 +35,7 @@ use crate::coordinator::ShareKey;
 use crate::effects::{ReplyToken, RequestId};
 use crate::protocol::ErrorCode;
 use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
+use crate::time::{Duration, Instant, earliest, sweep_pause};
 use crate::types::{LeaderEpoch, LogId, TopicPartition};
 
 use super::Broker;
@@ -64,6 +64,10 @@ pub(super) struct Shares {
     jobs: SortedMap<ReplyToken, Job>,
     /// Members that are gone but may still have records.
     gone: Vec<SessionKey>,
+    /// The partitions that got acknowledgements or answers. They are tended at once, the others in the next sweep.
+    touched: Vec<ShareKey>,
+    /// When all partitions were last tended.
+    swept_at: Instant,
     next_deadline: Option<Instant>,
 }
 
@@ -128,6 +132,8 @@ struct Fetch {
     /// While it waits for reads: the partitions with records, and their high watermarks when it began to wait. It does not
     /// wait for later records.
     reading: Vec<(ShareKey, i64)>,
+    /// No partition had records for it. It looks again in the next sweep.
+    is_idle: bool,
     found: Vec<Found>,
 }
 
@@ -199,8 +205,16 @@ impl Broker {
         self.shares.release_gone();
         let retry = self.retry_jobs(now);
         let next = loop {
-            let keys: Vec<ShareKey> = self.shares.partitions.keys().cloned().collect();
+            let sweep_at = self.shares.swept_at + sweep_pause(self.shares.partitions.len());
+            let sweeps = now >= sweep_at || now < self.shares.swept_at;
+            let mut keys = std::mem::take(&mut self.shares.touched);
             let mut next = retry;
+            if sweeps {
+                keys = self.shares.partitions.keys().cloned().collect();
+                self.shares.swept_at = now;
+            } else {
+                next = earliest(next, Some(sweep_at));
+            }
             for key in keys {
                 let deadline = self.tend(now, &key);
                 next = earliest(next, deadline);
@@ -208,7 +222,7 @@ impl Broker {
             let tokens: Vec<ReplyToken> = self.shares.waiting.keys().copied().collect();
             let mut has_changed = false;
             for token in tokens {
-                has_changed |= self.proceed(now, token);
+                has_changed |= self.proceed(now, token, sweeps);
                 next = earliest(next, self.shares.waiting.get(&token).and_then(Waiting::deadline));
             }
             if !has_changed {
@@ -264,11 +278,15 @@ impl Broker {
     }
 
     /// Answers a member's request, or has records read for it. True if a partition's records have changed.
-    fn proceed(&mut self, now: Instant, token: ReplyToken) -> bool {
+    fn proceed(&mut self, now: Instant, token: ReplyToken, sweeps: bool) -> bool {
         let Some(waiting) = self.shares.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing())
         else {
             return false;
         };
+        let rests = |fetch: &Fetch| fetch.is_idle && fetch.records_max > 0 && now < fetch.deadline;
+        if !sweeps && waiting.fetch.as_ref().is_some_and(rests) {
+            return false;
+        }
         let wants = |fetch: &mut Fetch| {
             let has_partition = fetch.partitions.iter().any(|log| self.replicas.led(*log).is_some());
             fetch.records_max > 0 && fetch.bytes_max > 0 && has_partition
@@ -278,6 +296,7 @@ impl Broker {
             let (group, member) = waiting.session.clone();
             has_changed = self.acquire_for(now, &group, &member, &mut fetch);
             waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || now < fetch.deadline);
+            fetch.is_idle = !has_changed && fetch.reading.is_empty();
             if let Some(waiting) = self.shares.waiting.get_mut(&token) {
                 waiting.fetch = Some(fetch);
             }
@@ -299,7 +318,11 @@ impl Broker {
     fn shared(&mut self, group: &str, log: LogId) -> Option<&mut Shared> {
         let (epoch, ..) = self.replicas.led(log)?;
         let key = ShareKey { group: group.to_owned(), log };
-        if !self.shares.partitions.contains_key(&key) {
+        let known = self.shares.partitions.get(&key).map(|shared| shared.epoch);
+        if known != Some(epoch) {
+            if known.is_some() {
+                self.shares.forget(&key);
+            }
             let new = Shared {
                 epoch,
                 state_epoch: 0,

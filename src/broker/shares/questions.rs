@@ -208,9 +208,11 @@ impl Broker {
             | Question::Originals(key, epoch, _)
             | Question::DeadLetters(key, epoch, _),
         ) = &question
-            && self.shares.partitions.get(key).is_none_or(|shared| shared.epoch != *epoch)
         {
-            return;
+            if self.shares.partitions.get(key).is_none_or(|shared| shared.epoch != *epoch) {
+                return;
+            }
+            self.shares.touched.push(key.clone());
         }
         match (question, result) {
             (Some(Question::State(key, _)), result) => self.state_read(now, &key, result),

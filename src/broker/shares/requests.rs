@@ -3,7 +3,7 @@
 //!
 //! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
 
-use crate::coordinator::SHARE_MEMBER_ID_MAX;
+use crate::coordinator::{SHARE_MEMBER_ID_MAX, ShareKey};
 use crate::effects::ReplyToken;
 use crate::mutation::{Mutation, mutated};
 use crate::protocol::messages::share_acknowledge_response::{
@@ -117,6 +117,7 @@ impl Broker {
         if let Some(error) = self.share_error(*log) {
             return AckResult::Failed(error, "");
         }
+        self.shares.touched.push(ShareKey { group: group.clone(), log: *log });
         let shared = self.shared(group, *log);
         let Some((records, config)) =
             shared.and_then(|shared| Some((shared.records.as_mut()?, shared.config)))
@@ -192,6 +193,7 @@ impl Broker {
             batch_size: request.batch_size.into(),
             exactly: request.share_acquire_mode == EXACTLY,
             reading: Vec::new(),
+            is_idle: false,
             found: Vec::new(),
         };
         let closes = epoch == CLOSES;

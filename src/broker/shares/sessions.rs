@@ -55,7 +55,9 @@ impl Sessions {
         for log in added {
             session.partitions.insert(log);
         }
-        session.partitions.retain(|log| !forgotten.contains(log));
+        for log in forgotten {
+            session.partitions.remove(log);
+        }
         let mut partitions: Vec<LogId> = session.partitions.iter().copied().collect();
         let first = session.fetches % partitions.len().max(1);
         session.fetches = session.fetches.wrapping_add(1);

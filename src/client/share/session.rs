@@ -157,7 +157,7 @@ impl Session {
 
     /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`: the host needs records.
     /// False if the session is over: it has neither partitions nor locked records, and the broker does not know it.
-    pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: SortedSet<Partition>, fetches: bool) -> bool {
+    pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: &SortedSet<Partition>, fetches: bool) -> bool {
         let ends = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
         if ends && self.epoch == OPENS && self.in_flight.is_none() {
             return false;
@@ -197,7 +197,7 @@ impl Session {
         }
     }
 
-    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: SortedSet<Partition>, wait: Duration) {
+    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: &SortedSet<Partition>, wait: Duration) {
         let options = turn.options;
         let mut partitions = acknowledgements(&self.acks);
         for added in wanted.iter().filter(|partition| !self.partitions.contains(partition)) {
@@ -234,7 +234,7 @@ impl Session {
             .with_share_acquire_mode(i8::from(options.strict_limit))
             .with_topics(topics.collect())
             .with_forgotten_topics_data(forgotten.collect());
-        self.partitions = wanted;
+        self.partitions = wanted.clone();
         self.send(turn, body.into(), wait, false);
     }
 

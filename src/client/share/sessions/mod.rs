@@ -48,6 +48,10 @@ pub(super) struct Sessions {
     names: SortedMap<Uuid, TopicName>,
     /// Partitions that failed, with the time at which to read them again.
     paused: SortedMap<Partition, Instant>,
+    /// The partitions to read from each broker.
+    wanted: SortedMap<BrokerId, SortedSet<Partition>>,
+    /// The version of the metadata and the assignment for which `wanted` holds. `None` if it leaves a partition out.
+    planned: Option<(u64, Assignment)>,
     waiting: VecDeque<ShareBatch>,
     decoded: Decoded,
     next_delivery: u64,
@@ -63,6 +67,8 @@ impl Sessions {
             sessions: SortedMap::new(),
             names: SortedMap::new(),
             paused: SortedMap::new(),
+            wanted: SortedMap::new(),
+            planned: None,
             waiting: VecDeque::new(),
             decoded: Decoded::default(),
             next_delivery: 0,
@@ -76,9 +82,16 @@ impl Sessions {
         self.options.records_max = records_max;
     }
 
-    /// Sends what is due to each broker. `fetches`: the host needs records.
-    pub fn act(&mut self, now: Instant, net: &mut Net, assigned: &Assignment, fetches: bool) {
+    /// Finds the leaders of the partitions to read, unless they are known.
+    fn plan(&mut self, now: Instant, net: &mut Net, assigned: &Assignment) {
         self.paused.retain(|_, until| *until > now);
+        let version = net.metadata_version();
+        let mut is_whole = self.paused.is_empty();
+        if is_whole
+            && self.planned.as_ref().is_some_and(|(of, planned)| *of == version && planned == assigned)
+        {
+            return;
+        }
         let mut wanted: SortedMap<BrokerId, SortedSet<Partition>> = SortedMap::new();
         for (topic, partitions) in assigned {
             let Some(id) = net.topic(topic).map(|meta| meta.id) else { continue };
@@ -87,19 +100,30 @@ impl Sessions {
                 match net.leader(topic, *partition) {
                     Some(_) if self.paused.contains_key(&(id, *partition)) => {}
                     Some(leader) => drop(wanted.entry(leader).or_default().insert((id, *partition))),
-                    None => net.refresh_soon(now),
+                    None => {
+                        net.refresh_soon(now);
+                        is_whole = false;
+                    }
                 }
             }
         }
-        for leader in wanted.keys() {
+        self.wanted = wanted;
+        self.planned = is_whole.then(|| (version, assigned.clone()));
+    }
+
+    /// Sends what is due to each broker. `fetches`: the host needs records.
+    pub fn act(&mut self, now: Instant, net: &mut Net, assigned: &Assignment, fetches: bool) {
+        self.plan(now, net, assigned);
+        for leader in self.wanted.keys() {
             self.sessions.entry(*leader).or_default();
         }
         let (options, renews, every) = (&self.options, self.renews, self.lock_time / 2);
+        let none = SortedSet::new();
         self.sessions.retain(|broker, session| {
             if renews {
                 session.renew_due(now, every, options.extends_locks);
             }
-            let wanted = wanted.remove(broker).unwrap_or_default();
+            let wanted = self.wanted.get(broker).unwrap_or(&none);
             session.act(&mut SessionTurn { now, net, options, broker: *broker }, wanted, fetches)
         });
     }
@@ -318,7 +342,9 @@ impl Sessions {
     /// A record that comes again had lost its lock. The broker knows records only by their offsets, and would take an
     /// acknowledgement of the earlier delivery for one of the new delivery.
     fn end_earlier_deliveries(&mut self, broker: BrokerId, answer: &Answer, out: &mut Out) {
-        let Some(session) = self.sessions.get_mut(&broker) else { return };
+        let Some(session) = self.sessions.get_mut(&broker).filter(|_| !answer.acquired.is_empty()) else {
+            return;
+        };
         let comes_again = |(partition, offset): &Place| {
             let has = |range: &AcquiredRecords| (range.first_offset..=range.last_offset).contains(offset);
             *partition == answer.partition && answer.acquired.iter().any(has)
