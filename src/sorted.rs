@@ -75,10 +75,18 @@ fn into_item<T>((item, ()): (T, ())) -> T {
     item
 }
 
+#[cfg(test)]
+thread_local! {
+    /// Counts the searches, for tests of how work grows.
+    pub(crate) static SEARCHES: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
+}
+
 /// The search of all maps, which the wasm has only once. `runs`: the number of runs before the last one. `probe` gives the
 /// length of a run, and compares its entry at an index, or else its last one, with the wanted key.
 #[inline]
 fn locate(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
+    #[cfg(test)]
+    SEARCHES.set(SEARCHES.get() + 1);
     let (Ok(run) | Err(run)) = search(runs, |run| probe(run, usize::MAX).1);
     // It begins with the last entry, since most new keys belong at the end.
     let at = match probe(run, usize::MAX) {

@@ -26,6 +26,8 @@ mod run;
 mod shrink;
 pub mod storage;
 mod tap;
+#[cfg(test)]
+mod tests;
 mod transfers;
 mod wired;
 mod workers;

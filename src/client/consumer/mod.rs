@@ -12,7 +12,7 @@ mod deliveries;
 
 use crate::protocol::{ApiKey, Response, StrBytes};
 use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
+use crate::time::{Duration, Instant, earliest, sweep_pause};
 use crate::types::{Generation, TopicName, TopicPartition};
 
 use super::assignor::Assignment;
@@ -59,6 +59,10 @@ pub struct Consumer {
     closed: bool,
     /// Without a group: how many partitions the host was told of.
     told: usize,
+    /// When the last whole turn was, if since then the host has only taken and finished batches.
+    swept_at: Option<Instant>,
+    /// When the whole turn is due that was left out.
+    sweep_at: Option<Instant>,
 }
 
 impl Client for Consumer {
@@ -67,16 +71,21 @@ impl Client for Consumer {
     type Event = ConsumerEvent;
 
     fn take(&mut self, now: Instant, input: ClientInput<ConsumerCall>) {
+        use ConsumerCall::{Poll, Processed, Progress};
         self.now = now;
+        if !matches!(input, ClientInput::Call(_, Poll { .. } | Progress { .. } | Processed { .. })) {
+            self.swept_at = None;
+        }
         if let Some((id, call)) = self.net.take(now, input) {
             self.call(now, id, call);
         }
     }
 
     fn turn(&mut self, now: Instant) {
-        if self.closed {
+        if self.closed || self.only_hands_out(now) {
             return;
         }
+        (self.swept_at, self.sweep_at) = (Some(now), None);
         self.net.tick(now);
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_response(now, tag, result);
@@ -155,6 +164,8 @@ impl Consumer {
             closing: None,
             closed: false,
             told: 0,
+            swept_at: None,
+            sweep_at: None,
         }
     }
 
@@ -182,6 +193,21 @@ impl Consumer {
     /// True while the host has paused the partition.
     pub fn is_paused(&self, topic: &TopicName, partition: i32) -> bool {
         self.fetcher.pauses.contains(&TopicPartition::new(topic.clone(), partition))
+    }
+
+    /// A whole turn passes over all partitions, and the host causes two for each batch. So while it works off fetched batches
+    /// of many partitions, most turns only hand out the next ones. True if this one does.
+    fn only_hands_out(&mut self, now: Instant) -> bool {
+        let Some(swept_at) = self.swept_at.filter(|at| *at <= now && self.closing.is_none()) else {
+            return false;
+        };
+        let sweep_at = swept_at + sweep_pause(self.fetcher.partitions().len());
+        if sweep_at <= now {
+            return false;
+        }
+        self.sweep_at = Some(sweep_at);
+        self.deliveries.hand_out(now, &mut self.fetcher, &mut self.out);
+        !self.deliveries.is_polled()
     }
 
     fn call(&mut self, now: Instant, id: CallId, call: ConsumerCall) {
@@ -493,6 +519,9 @@ impl Consumer {
     fn next_deadline(&self) -> Option<Instant> {
         if self.closed {
             return None;
+        }
+        if self.sweep_at.is_some() {
+            return self.sweep_at;
         }
         let closing = self.closing.as_ref().map(|closing| closing.next_deadline(self.now));
         let parts = [
