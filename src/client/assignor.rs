@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::sorted::SortedMap;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::types::TopicName;
 
 /// An assignment strategy, by its name on the wire.
@@ -80,8 +80,12 @@ impl Assignor {
     ) -> SortedMap<String, Assignment> {
         let mut assignments: SortedMap<String, Assignment> =
             members.keys().map(|member| (member.clone(), Assignment::new())).collect();
+        let mut subscribed: SortedMap<String, SortedSet<TopicName>> = SortedMap::new();
+        for (member, topics) in members {
+            subscribed.insert(member.clone(), topics.iter().cloned().collect());
+        }
         let wants = |member: &String, topic: &TopicName| {
-            members.get(member).is_some_and(|topics| topics.contains(topic))
+            subscribed.get(member).is_some_and(|topics| topics.contains(topic))
         };
         let mut give = |member: &String, topic: &TopicName, partition: i32| {
             if let Some(assignment) = assignments.get_mut(member) {
