@@ -340,6 +340,7 @@ impl Cluster {
             Happening::Wake { node, life } => {
                 let due = self.nodes.get(&node).filter(|node| node.life == life);
                 if due.and_then(|node| node.manager.next_deadline()).is_some_and(|due| due <= at) {
+                    self.with(node, |manager, turn| manager.step(turn));
                     self.with(node, |manager, turn| manager.tick(turn));
                 }
             }
