@@ -652,7 +652,7 @@ export default {
   'error.topicGone': 'The topic does not exist.',
   'error.namedTopicGone': "The topic '{topic}' does not exist.",
   'error.notMorePartitions': 'The topic {topic} currently has {have} partition(s); {wanted} would not be an increase.',
-  'error.tooManyPartitions': 'A topic may have at most {number} partitions.',
+  'error.overLimit': '{words} may have at most {number} {value}, not {found}.',
   'error.tooFewBrokers':
     'The replication factor of {replication} cannot be reached: only {registered} broker(s) are registered.',
   'error.allFenced': 'All brokers are currently fenced.',

@@ -611,7 +611,7 @@ export default {
   'error.topicGone': '토픽이 없습니다.',
   'error.namedTopicGone': '{topic} 토픽이 없습니다.',
   'error.notMorePartitions': '{topic} 토픽에는 지금 파티션이 {have}개 있습니다. {wanted}개로는 늘어나지 않습니다.',
-  'error.tooManyPartitions': '토픽 하나에 파티션은 최대 {number}개입니다.',
+  'error.overLimit': '한도를 넘었습니다. 최대 {number}개인데 {found}개입니다({words}: {value}).',
   'error.tooFewBrokers': '복제 수 {replication}에 필요한 브로커가 부족합니다. 등록된 브로커는 {registered}개뿐입니다.',
   'error.allFenced': '지금은 모든 브로커가 격리(fence)되어 있습니다.',
   'error.noReassignment': '진행 중인 파티션 재배치가 없습니다.',
