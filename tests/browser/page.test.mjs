@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
+import { unzipSync, zipSync } from 'fflate'
 import { openChromium, startSite, until } from './harness.mjs'
 import { becomes, goTo, openPage, picture, ready, says } from './playground.mjs'
 
@@ -216,6 +217,9 @@ test(
     const broken = Buffer.from(zip)
     broken[zip.indexOf('Bonn')] ^= 1
     await drop('people.zip', broken)
+    await until('a changed .zip is refused', async () => /people\.zip.*checksum/.test(await note()))
+    // Packed again, it has the right checksums of a .zip, and only that of the batch is wrong.
+    await drop('people.zip', Buffer.from(zipSync(unzipSync(broken))))
     await page.fill('[data-form=import] [name=topic]', 'broken')
     await page.click('[data-form=import] button.primary')
     await until('a changed record is refused', async () =>

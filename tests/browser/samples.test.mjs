@@ -60,9 +60,10 @@ test("the code of the package's README sends and reads", { timeout: 120_000 }, a
 
 test('the code of the outbox sends an order, and a refused one again', { timeout: 120_000 }, async (t) => {
   const code = await samples('docs/OUTBOX.md')
+  const refused = 'await new Promise((done) => outbox.subscribe(() => outbox.getSnapshot().deadLetters && done()))\n'
   /** @type {string[]} */
   const posted = []
-  const { page } = await run(t, code.join(''), async ({ context }) => {
+  const { page } = await run(t, code.join(refused), async ({ context }) => {
     await context.route('**/ingest', (route) => {
       const [{ value }] = route.request().postDataJSON()
       posted.push(value)
@@ -78,7 +79,7 @@ test(
   "the consumer of KAFKAJS.md bills each order, and keeps one that it can't read",
   { timeout: 120_000 },
   async (t) => {
-    const [code] = await samples('docs/KAFKAJS.md')
+    const code = (await samples('docs/KAFKAJS.md')).find((sample) => sample.includes('bill('))
     const before = `
     import { createCluster } from 'tabmq'
     const cluster = await createCluster({ name: 'shop' })
