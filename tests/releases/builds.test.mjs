@@ -8,7 +8,10 @@ import { RELEASES, inTab, startRelease } from './harness.mjs'
 for (const commit of RELEASES)
   test(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
     const stdio = ['ignore', 'pipe', 'inherit']
-    const released = execFileSync(fromRoot('scripts/build-release.sh'), [commit], { encoding: 'utf8', stdio }).trim()
+    const released = execFileSync(process.execPath, [fromRoot('scripts/build-release.mjs'), commit], {
+      encoding: 'utf8',
+      stdio,
+    }).trim()
     const site = await startRelease(t, released)
     const browser = await openChromium(t)
     const tabOf = async (dist) => {

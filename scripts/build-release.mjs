@@ -1,0 +1,27 @@
+// Builds a release from the history, once, and prints its folder: `node scripts/build-release.mjs COMMIT`.
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const commit = process.argv[2] ?? ''
+if (!/^[0-9a-f]{7,40}$/.test(commit)) {
+  console.error('usage: node scripts/build-release.mjs COMMIT')
+  process.exit(2)
+}
+const root = fileURLToPath(new URL('../', import.meta.url))
+const folder = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/releases', commit)
+
+if (!existsSync(join(folder, 'ready'))) {
+  console.error(`building ${commit} (about 5 min on 2 cores)`)
+  mkdirSync(folder, { recursive: true })
+  const sources = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: Infinity })
+  execFileSync('tar', ['-xf', '-'], { cwd: folder, input: sources })
+  const env = { ...process.env, CARGO_TARGET_DIR: undefined }
+  // Standard output is for the folder alone.
+  execFileSync('make', ['build'], { cwd: folder, env, stdio: ['ignore', 2, 2] })
+  rmSync(join(folder, 'target'), { recursive: true })
+  writeFileSync(join(folder, 'ready'), '')
+}
+console.log(join(folder, 'dist'))
