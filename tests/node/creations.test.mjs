@@ -39,9 +39,7 @@ for (const [config, options, topic, type, message] of REASONS) {
 }
 
 test('without automatic creation, a send finds a topic that the program creates meanwhile', async (t) => {
-  const logged = []
-  const cluster = await open(t, { brokers: 1, config: OFF })
-  const kafka = cluster.kafka({ logCreator: () => (entry) => logged.push(entry.log.message) })
+  const kafka = (await open(t, { brokers: 1, config: OFF })).kafka()
   const producer = kafka.producer()
   const sending = sendTo(producer, 'orders', 'x')
   await until('the send has waited for two checks', () => producer.waiting()?.ms > 1500)
