@@ -24,7 +24,7 @@ test:           ## every test
 	@scripts/test.sh
 
 compare: build  ## real clients and Kafka's tools, with tabmq and with Apache Kafka (minutes; needs Java, Go and Python)
-	@node --test-reporter=spec tests/beside-kafka/compare.mjs
+	@node --test-reporter=spec tests/clients/kafka/beside-kafka/compare.mjs
 
 sim:            ## simulate one cluster and print what happened: make sim SEED=17; or a run of the Lab: make sim RUN=run.json
 ifdef RUN

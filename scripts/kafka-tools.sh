@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Runs a program of tests/kafka-tools with Kafka's classes: kafka-tools.sh [Tools.java [ARGUMENT...]]. Tools.java, which runs Kafka's
+# Runs a program of tests/clients/kafka/java with Kafka's classes: kafka-tools.sh [Tools.java [ARGUMENT...]]. Tools.java, which runs Kafka's
 # command line tools, describes its input and output; Broker.java runs a broker. The first run downloads the jars.
 # KAFKA_VERSION chooses another release of Kafka; Broker.java runs with each from 3.0 on.
 # Without Java (JDK 17 or later), Maven or network it prints only SKIPPED, and succeeds.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
-cd "$ROOT/tests/kafka-tools"
+cd "$ROOT/tests/clients/kafka/java"
 
 skip() { echo "Kafka's tools are not to be had: $*" >&2; echo SKIPPED; exit 0; }
 

@@ -8,6 +8,8 @@ cd "$ROOT"
 
 has_web_tests() { ls tests/web_*.rs >/dev/null 2>&1; }
 
+js_tests() { find tests -name '*.test.mjs' | grep -vE 'bundlers/|types/|beside-kafka/|builds.test'; }
+
 step_fmt() { cargo fmt --all -- --check && node_modules/.bin/prettier --check --log-level=warn .; }
 step_clippy() {
   cargo clippy --workspace --all-targets -- -D warnings
@@ -23,7 +25,6 @@ step_bugs() { cargo test "${BUGS[@]}"; }
 step_build() { scripts/build.sh; }
 # Runs after the build, which writes the types of the wasm glue to dist/sdk/.
 step_js() {
-  node --test tests/js/
   node_modules/.bin/eslint .
   # The types of the wasm glue come from any build.
   [ -f dist/sdk/tabmq.d.ts ] || TABMQ_DEV=1 scripts/build-sdk.sh
@@ -31,37 +32,37 @@ step_js() {
   node_modules/.bin/tsc --project tsconfig.json
   node_modules/.bin/tsc --project tests/tsconfig.json
   # The package's types, checked with the strict settings of an app.
-  node_modules/.bin/tsc --project tests/types/tsconfig.json
-  node_modules/.bin/tsc --project tests/types/tsconfig.kafkajs.json
-  node_modules/.bin/tsc --project tests/types/tsconfig.node.json
-  node --test --test-reporter=spec tests/types/*.test.mjs
+  node_modules/.bin/tsc --project tests/package/types/tsconfig.json
+  node_modules/.bin/tsc --project tests/package/types/tsconfig.kafkajs.json
+  node_modules/.bin/tsc --project tests/package/types/tsconfig.node.json
+  node --test --test-reporter=spec tests/package/types/*.test.mjs
 }
 # The package in Node, with real Kafka clients.
-step_node() { node --test --test-concurrency=1 --test-reporter=spec tests/node/*.test.mjs; }
+step_node() { node --test --test-concurrency=1 --test-reporter=spec $(js_tests | xargs grep -L 'support/browser.mjs'); }
 step_wasm() {
   has_web_tests || { echo "no tests/web_*.rs"; return; }
   scripts/test-wasm.sh chromium
   scripts/test-wasm.sh firefox
 }
 step_browser() {
-  node tests/browser/kafkajs/build.mjs
+  node tests/support/kafkajs/build.mjs
   # Builds target/debug/lab, with which lab.test.mjs compares the browsers. After the step `native` it is there.
   cargo test --quiet --workspace --test lab --no-run
   # One file at a time, because each starts browsers and clusters, and some depend on timing.
-  node --test --test-concurrency=1 --test-reporter=spec tests/browser/*.test.mjs
+  node --test --test-concurrency=1 --test-reporter=spec $(js_tests | xargs grep -l 'support/browser.mjs')
 }
 # Builds an app with the package with each bundler. The bundlers are installed once, into ~/.cache/tabmq.
-step_bundlers() { node --test --test-reporter=spec tests/bundlers/*.test.mjs; }
+step_bundlers() { node --test --test-reporter=spec tests/package/bundlers/*.test.mjs; }
 # The package in newer versions of Node, in Bun and in Deno, which npx fetches.
 step_runtimes() {
-  for runtime in node@22 node@24 bun 'deno run --allow-all'; do npx --yes $runtime tests/node/any-runtime.mjs; done
+  for runtime in node@22 node@24 bun 'deno run --allow-all'; do npx --yes $runtime tests/package/node/any-runtime.mjs; done
 }
-step_owners() { TEN_OWNERS=1 node --test --test-reporter=spec --test-name-pattern='ten owners' tests/browser/tabs.test.mjs; }
+step_owners() { TEN_OWNERS=1 node --test --test-reporter=spec --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
 # The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
 step_releases() { node --test --test-reporter=spec tests/releases/builds.test.mjs; }
 # Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
 step_suites() {
-  APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/beside-kafka/{suites,releases}.test.mjs tests/browser/pipe-ui.test.mjs
+  APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs
 }
 
 run() {

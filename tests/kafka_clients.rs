@@ -1,6 +1,6 @@
 //! Kafka's own Java client does the same with these brokers as with Apache Kafka 4.4.0.
 //!
-//! `kafka-tools/*.java` are the programs, and the `*.txt` beside them is what each prints with Kafka's brokers. `KAFKA=host:port cargo
+//! `tests/clients/kafka/java/*.java` are the programs, and the `*.txt` beside them is what each prints with Kafka's brokers. `KAFKA=host:port cargo
 //! test --test kafka_clients -- --ignored` runs them with real Kafka brokers and writes the files anew. It needs three brokers, empty,
 //! with the configs below and `transaction.abort.timed.out.transaction.cleanup.interval.ms=200`: ours abort a transaction as soon as
 //! its time is over.
@@ -68,17 +68,17 @@ fn same_as_with_kafka(program: &str, arguments: &[&str], expected: &str) {
 
 #[test]
 fn groups_of_the_new_protocol_are_the_same() {
-    same_as_with_kafka("Groups.java", &[], include_str!("kafka-tools/Groups.txt"));
+    same_as_with_kafka("Groups.java", &[], include_str!("clients/kafka/java/Groups.txt"));
 }
 
 #[test]
 fn transactions_are_the_same() {
-    same_as_with_kafka("Transactions.java", &["2", "0"], include_str!("kafka-tools/Transactions.txt"));
+    same_as_with_kafka("Transactions.java", &["2", "0"], include_str!("clients/kafka/java/Transactions.txt"));
 }
 
 #[test]
 fn share_groups_are_the_same() {
-    same_as_with_kafka("Shares.java", &[], include_str!("kafka-tools/Shares.txt"));
+    same_as_with_kafka("Shares.java", &[], include_str!("clients/kafka/java/Shares.txt"));
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn kafkas_own_brokers_write_the_files() {
     for (program, arguments) in [("Groups", &[][..]), ("Shares", &[][..]), ("Transactions", &["2", "0"])] {
         let printed =
             run(&format!("{program}.java"), &[&[bootstrap.as_str()], arguments].concat()).expect("a Java");
-        let path = format!("{}/tests/kafka-tools/{program}.txt", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/tests/clients/kafka/java/{program}.txt", env!("CARGO_MANIFEST_DIR"));
         std::fs::write(path, printed).expect("the file is written");
     }
 }

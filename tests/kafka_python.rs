@@ -9,11 +9,11 @@ use std::process::Command;
 
 use tcp::TcpCluster;
 
-/// The output of a script in `tests/kafka-python`. `None` if kafka-python can't be installed.
+/// The output of a script in `tests/clients/kafka/python`. `None` if kafka-python can't be installed.
 fn run(script: &str, bootstrap: &str) -> Option<String> {
     let root = env!("CARGO_MANIFEST_DIR");
     let output = Command::new(format!("{root}/scripts/kafka-python.sh"))
-        .args([&format!("{root}/tests/kafka-python/{script}"), bootstrap])
+        .args([&format!("{root}/tests/clients/kafka/python/{script}"), bootstrap])
         .output()
         .expect("the script runs");
     let printed = String::from_utf8_lossy(&output.stdout).into_owned();

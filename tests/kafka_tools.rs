@@ -1,6 +1,6 @@
 //! Kafka's command line tools print the same for these brokers as for Apache Kafka 4.4.0.
 //!
-//! `kafka-tools/session.txt` has the commands and their output with Kafka's brokers. `KAFKA=host:port cargo test --test
+//! `tests/clients/kafka/java/session.txt` has the commands and their output with Kafka's brokers. `KAFKA=host:port cargo test --test
 //! kafka_tools -- --ignored` runs the commands with real Kafka brokers (three, ids 1 to 3, empty,
 //! `offsets.topic.num.partitions=4`) and prints a new session.
 
@@ -13,7 +13,7 @@ use std::process::{Child, Command, Stdio};
 use tabmq::config::{BrokerConfig, Profile};
 use tabmq::types::BrokerId;
 
-const SESSION: &str = include_str!("kafka-tools/session.txt");
+const SESSION: &str = include_str!("clients/kafka/java/session.txt");
 
 /// Kafka's scripts and the classes that they run.
 const TOOLS: &[(&str, &str)] = &[
@@ -68,7 +68,7 @@ impl Tools {
     fn run_once(&mut self, command: &str) -> Option<String> {
         let (tool, arguments) = command.split_once(' ').expect("a tool and its arguments");
         let (_, class) = TOOLS.iter().find(|(name, _)| *name == tool).unwrap_or_else(|| panic!("{tool}?"));
-        let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kafka-tools/");
+        let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/kafka/java/");
         let words = ["--bootstrap-server", &self.bootstrap].into_iter().chain(arguments.split(' '));
         let words: Vec<String> = words
             .map(|word| if word.ends_with(".json") { format!("{dir}{word}") } else { word.to_owned() })

@@ -46,7 +46,7 @@ pub fn refusals(data: &[u8]) -> Vec<Response> {
     responses(data).into_iter().filter(|response| has_error(format!("{response:?}"))).collect()
 }
 
-/// The valid requests of `tests/beside-kafka/requests.txt`, as `WrongFields.java --frames` prints them.
+/// The valid requests of `tests/clients/kafka/beside-kafka/requests.txt`, as `WrongFields.java --frames` prints them.
 pub fn seeds() -> Vec<Vec<u8>> {
     let byte = |line: &str, at: usize| u8::from_str_radix(&line[at..at + 2], 16).expect("the file is hex");
     let bytes = |line: &str| (0..line.len()).step_by(2).map(|at| byte(line, at)).collect();

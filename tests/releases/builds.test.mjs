@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import { fromRoot, openChromium } from '../browser/harness.mjs'
+import { fromRoot, openChromium } from '../support/browser.mjs'
 import { RELEASES, inTab, startRelease } from './harness.mjs'
 
 for (const commit of RELEASES)

@@ -1,7 +1,7 @@
 // For tests on the databases of releases.
 import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
-import { fromRoot, startSite } from '../browser/harness.mjs'
+import { fromRoot, startSite } from '../support/browser.mjs'
 
 export const RELEASES = ['6da9f85', 'd79f899']
 

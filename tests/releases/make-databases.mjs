@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { openChromium } from '../browser/harness.mjs'
+import { openChromium } from '../support/browser.mjs'
 import { databasesOf, inTab, startRelease } from './harness.mjs'
 
 const [commit, dist] = process.argv.slice(2)

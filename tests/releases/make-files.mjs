@@ -7,9 +7,9 @@ import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { pack } from '../../www/js/formats/packed-text.js'
-import { fromRoot, openChromium, startSite } from '../browser/harness.mjs'
-import { saved, visit } from '../browser/lab.mjs'
-import { ready, says } from '../browser/playground.mjs'
+import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
+import { saved, visit } from '../page/lab/tools.mjs'
+import { ready, says } from '../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 

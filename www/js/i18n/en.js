@@ -1,4 +1,4 @@
-// English. ko.js has the same keys with the same parameters; tests/browser/i18n.test.mjs checks it. A language is one
+// English. ko.js has the same keys with the same parameters; tests/page/i18n.test.mjs checks it. A language is one
 // file, so that a translator has all of it and nothing else.
 import lab from './lab/en.js'
 import live from './live/en.js'

@@ -1,0 +1,113 @@
+// The code in the documentation runs as it is written.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { transform } from 'esbuild'
+import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
+
+/** The JavaScript of a document, in its order. @param {string} path */
+async function samples(path) {
+  const text = await readFile(fromRoot(path), 'utf8')
+  return [...text.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
+}
+
+/**
+ * Runs code as a module of a page at the root of the site. Returns what it prints.
+ * @param {import('node:test').TestContext} t @param {string} code
+ * @param {(browser: Awaited<ReturnType<typeof openChromium>>) => Promise<void>} [prepare]
+ */
+async function run(t, code, prepare) {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const names = { tabmq: '/sdk/index.js', 'tabmq/': '/sdk/' }
+  const imports = JSON.stringify({ imports: { ...names, 'tabmq/inline': '/sdk/inline.js' } })
+  const body = `<!doctype html><script type="importmap">${imports}</script><script type="module">${code}\ndocument.title = 'done'</script>`
+  await browser.context.route('**/sample.html', (route) => route.fulfill({ contentType: 'text/html', body }))
+  /** @type {string[]} */
+  const printed = []
+  browser.context.on('console', (message) => printed.push(message.text()))
+  await prepare?.(browser)
+  const page = await browser.open(`${site.url}/sample.html`)
+  const end = () => `the code ends; it printed ${JSON.stringify(printed)}, and failed with ${browser.errors}`
+  await until(end, async () => (await page.title()) === 'done' || browser.errors.length > 0)
+  return { page, printed }
+}
+
+test("README's code sends, reads, exports and imports", { timeout: 120_000 }, async (t) => {
+  // The sample with `listen` is for Node: tests/package/node runs it.
+  const code = (await samples('README.md')).filter((one) => !one.includes('cluster.listen'))
+  assert.equal(code.length, 2)
+  const { page, printed } = await run(t, `${code.join('')}\nglobalThis.result = { records, offsetsKept }`)
+  await until('the record is printed', () => printed.includes('two apples'))
+  assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).result), { records: 1, offsetsKept: true })
+})
+
+test("the code of the package's README sends and reads", { timeout: 120_000 }, async (t) => {
+  const [first, work] = await samples('www/sdk/README.md')
+  // The worker takes records for ever.
+  const code = `${first}\n;(async () => {${work}})()\nObject.assign(globalThis, { cluster })`
+  const { page, printed } = await run(t, code)
+  await until('the record is printed', () => printed.includes('two apples'))
+  await until('the worker accepts what is sent after it has joined', () =>
+    page.evaluate(async () => {
+      const kafka = /** @type {any} */ (globalThis).cluster.kafka()
+      await kafka.producer().send({ topic: 'orders', messages: [{ value: 'a pear' }] })
+      const [orders] = await kafka.admin().fetchShareOffsets({ groupId: 'packing' })
+      return orders?.partitions.some(({ offset }) => Number(offset) > 1)
+    }),
+  )
+})
+
+test('the code of the outbox sends an order, and a refused one again', { timeout: 120_000 }, async (t) => {
+  const code = await samples('docs/OUTBOX.md')
+  const refused = 'await new Promise((done) => outbox.subscribe(() => outbox.getSnapshot().deadLetters && done()))\n'
+  /** @type {string[]} */
+  const posted = []
+  const { page } = await run(t, code.join(refused), async ({ context }) => {
+    await context.route('**/ingest', (route) => {
+      const [{ value }] = route.request().postDataJSON()
+      posted.push(value)
+      return route.fulfill({ status: posted.length === 1 ? 400 : 200 })
+    })
+  })
+  await until('the order was sent again', () => posted.length === 2)
+  assert.deepEqual(posted, ['two apples', 'two apples'])
+  assert.equal(await page.title(), 'done')
+})
+
+test(
+  "the consumer of KAFKAJS.md bills each order, and keeps one that it can't read",
+  { timeout: 120_000 },
+  async (t) => {
+    const code = (await samples('docs/KAFKAJS.md')).find((sample) => sample.includes('bill('))
+    const before = `
+    import { createCluster } from 'tabmq'
+    const cluster = await createCluster({ name: 'shop' })
+    const messages = ['two apples', '{"apples":3}'].map((value) => ({ value }))
+    await cluster.kafka().producer().send({ topic: 'orders', messages })
+    const bill = (apples) => console.log(apples, 'apples')\n`
+    const after = `
+    for await (const { message } of cluster.kafka().consumer({ topic: 'dlq.orders', from: 'earliest' })) {
+      console.log('dead:', message.value.text())
+      break
+    }`
+    const { printed } = await run(t, before + code + after)
+    await until('the order is billed', () => printed.includes('3 apples'))
+    assert.ok(printed.includes('dead: two apples'), printed.join('\n'))
+  },
+)
+
+test('the app in TypeScript does what its types say', { timeout: 120_000 }, async (t) => {
+  const source = await readFile(fromRoot('tests/package/types/app.ts'), 'utf8')
+  const code = source
+    .replace(/^ *\/\/ @ts-expect-error.*\n.*\n/gm, '')
+    // These two run in workers only.
+    .replace(/^import 'tabmq\/(worker|hub)\.js'\n/gm, '')
+  const { printed } = await run(t, (await transform(code, { loader: 'ts', target: 'esnext' })).code)
+  assert.ok(printed.includes('{"apples":2}'), printed.join('\n'))
+  // At its end the app closes the cluster while a consumer runs.
+  assert.deepEqual(
+    printed.filter((line) => line.includes('ERROR')),
+    [],
+  )
+})

@@ -1,0 +1,77 @@
+// The apps for the bundlers: files, and the command that a person would run.
+import { readFile } from 'node:fs/promises'
+import { fromRoot } from '../../support/browser.mjs'
+
+const APP = await readFile(fromRoot('tests/package/bundlers/app/app.js'), 'utf8')
+const inline = { 'app.js': APP.replace("'tabmq'", "'tabmq/inline'") }
+const urls = {
+  'app.js':
+    "import wasmUrl from 'tabmq/tabmq_bg.wasm?url'\nimport workerUrl from 'tabmq/worker.js?url'\nimport hubUrl from 'tabmq/hub.js?url'\n" +
+    APP.replace("{ name: 'shop' }", "{ name: 'shop', wasmUrl, workerUrl, hubUrl }"),
+}
+const page = (/** @type {string} */ script) => ({
+  'dist/index.html': `<!doctype html><meta charset="utf-8" />${script}`,
+})
+const module = page('<script type="module" src="app.js"></script>')
+
+const svelteKit = {
+  'svelte.config.js': 'export default {}',
+  'vite.config.js': "import { sveltekit } from '@sveltejs/kit/vite'\nexport default { plugins: [sveltekit()] }",
+  'src/app.html': '<!doctype html><html><head>%sveltekit.head%</head><body><div>%sveltekit.body%</div></body></html>',
+  // The server imports it, too.
+  'src/routes/+page.svelte':
+    "<script>import { onMount } from 'svelte'; import 'tabmq'; onMount(() => import('../../app.js'))</script><p>app</p>",
+}
+const next = {
+  // The bundlers are installed in the folder above, as in a workspace.
+  'next.config.js':
+    "import { dirname } from 'node:path'\nexport default { output: 'export', distDir: 'dist', turbopack: { root: dirname(import.meta.dirname) } }",
+  'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
+  'app/page.js':
+    "'use client'\nimport { useEffect } from 'react'\nexport default function Page() { useEffect(() => { import('../app.js') }, []); return <p>app</p> }",
+}
+
+/** Builds, whose output is in `dist`. @type {Record<string, { command: string[], files?: Record<string, string> }>} */
+export const BUILDS = {
+  'Vite 7': { command: ['vite/bin/vite.js', 'build'] },
+  'Vite 7, with the URLs given': { command: ['vite/bin/vite.js', 'build'], files: urls },
+  'Vite 8': { command: ['vite8/bin/vite.js', 'build'] },
+  'webpack 5': {
+    command: ['webpack/bin/webpack.js', './app.js', '--mode=production', '-o', 'dist', '--output-filename=app.js'],
+    files: module,
+  },
+  'webpack 5, for development': {
+    command: ['webpack/bin/webpack.js', './app.js', '--mode=development', '-o', 'dist', '--output-filename=app.js'],
+    files: module,
+  },
+  Rspack: {
+    command: ['@rspack/cli/bin/rspack.js', 'build', '--entry=./app.js', '--mode=production', '-o', 'dist'],
+    files: page('<script type="module" src="main.js"></script>'),
+  },
+  Parcel: { command: ['parcel/lib/bin.js', 'build', 'index.html', '--dist-dir=dist', '--no-cache'] },
+  Next: { command: ['next/dist/bin/next', 'build'], files: next },
+  Rollup: {
+    command: ['rollup/dist/bin/rollup', 'app.js', '-p', 'node-resolve', '-f', 'es', '-d', 'dist'],
+    files: module,
+  },
+  'Rollup, resolving for browsers': {
+    command: ['rollup/dist/bin/rollup', 'app.js', '-p', 'node-resolve={browser:true}', '-f', 'es', '-d', 'dist'],
+    files: { ...module, ...inline },
+  },
+  'esbuild, as a module': {
+    command: ['esbuild/bin/esbuild', 'app.js', '--bundle', '--minify', '--format=esm', '--outdir=dist'],
+    files: module,
+  },
+  'esbuild, as a plain script': {
+    command: ['esbuild/bin/esbuild', 'app.js', '--bundle', '--minify', '--outdir=dist'],
+    files: page('<script src="app.js"></script>'),
+  },
+}
+
+/** Development servers. PORT is replaced by a free port. @type {Record<string, { command: string[], files?: Record<string, string> }>} */
+export const SERVERS = {
+  'Vite 7': { command: ['vite/bin/vite.js', '--host=127.0.0.1', '--port=PORT'] },
+  'Vite 8': { command: ['vite8/bin/vite.js', '--host=127.0.0.1', '--port=PORT'] },
+  SvelteKit: { command: ['vite/bin/vite.js', 'dev', '--host=127.0.0.1', '--port=PORT'], files: svelteKit },
+  Next: { command: ['next/dist/bin/next', 'dev', '--hostname=127.0.0.1', '--port=PORT'], files: next },
+}

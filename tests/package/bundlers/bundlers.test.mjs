@@ -1,0 +1,77 @@
+// Uses the package, packed as for npm, in an app of each bundler. The app is built or served by the bundler's own command, with
+// no more settings than docs/BUNDLERS.md has, and opened in two tabs of Chromium.
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { serve } from '../../../scripts/serve.mjs'
+import { defer, openChromium } from '../../support/browser.mjs'
+import { BUILDS, SERVERS } from './apps.mjs'
+import { bundlers, freePort, makeApp, pack, run, startServer } from './tools.mjs'
+
+/** Most sites have no Content-Security-Policy. */
+const plain = () => ({})
+
+/** The results of app.js in two tabs. @param {import('playwright-core').BrowserContext} context @param {string} url */
+async function openTwice(context, url) {
+  const found = []
+  const pages = []
+  for (let tab = 0; tab < 2; tab++) {
+    const page = await context.newPage()
+    pages.push(page)
+    await page.goto(url)
+    await page.waitForFunction(() => 'outcome' in globalThis, null, { timeout: 60_000 })
+    found.push(await page.evaluate(() => /** @type {any} */ (globalThis).outcome))
+  }
+  for (const page of pages) await page.close()
+  return found
+}
+
+const read = { text: '{"apples":2}', apples: 2, bytes: 12, error: 'KafkaJSProtocolError' }
+const RIGHT = [
+  { role: 'owner', ...read },
+  { role: 'joined', ...read },
+]
+
+test('an app works with each bundler, built and in development', { timeout: 900_000 }, async (t) => {
+  const { folder, missing } = await bundlers()
+  if (missing) return t.skip(missing)
+  const archive = await pack(t, folder)
+  // Next's development tools print a message at each start.
+  const { context } = await openChromium(t)
+  const env = { NEXT_TELEMETRY_DISABLED: '1', PARCEL_WORKERS: '0' }
+  const tool = (/** @type {string[]} */ [bin, ...args]) => [join(folder, 'node_modules', bin), ...args]
+
+  await t.test('publint and attw find nothing', async () => {
+    const lint = await run(process.execPath, tool(['publint/src/cli.js', '--strict', archive]), { cwd: folder })
+    assert.equal(lint.code, 0, lint.output)
+    // The wasm is imported as a URL, by bundlers that have types for that.
+    const without = ['--profile=esm-only', '--exclude-entrypoints=tabmq_bg.wasm']
+    const types = await run(process.execPath, tool(['@arethetypeswrong/cli/dist/index.js', archive, ...without]), {
+      cwd: folder,
+    })
+    assert.equal(types.code, 0, types.output)
+  })
+  for (const [name, { command, files }] of Object.entries(BUILDS)) {
+    await t.test(`${name}: the build`, async (t) => {
+      const app = await makeApp(t, folder, archive, files)
+      const { code, output } = await run(process.execPath, tool(command), { cwd: app, env })
+      assert.equal(code, 0, output)
+      const site = await serve({ mounts: { '/': join(app, 'dist') }, headers: plain })
+      defer(t, () => site.close())
+      assert.deepEqual(await openTwice(context, site.url), RIGHT)
+    })
+  }
+  for (const [name, { command, files }] of Object.entries(SERVERS)) {
+    await t.test(`${name}: the development server`, async (t) => {
+      const app = await makeApp(t, folder, archive, files)
+      const port = await freePort()
+      const url = `http://127.0.0.1:${port}/`
+      await startServer(
+        t,
+        tool(command).map((arg) => arg.replace('PORT', String(port))),
+        { cwd: app, url, env },
+      )
+      assert.deepEqual(await openTwice(context, url), RIGHT)
+    })
+  }
+})

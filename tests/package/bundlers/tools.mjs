@@ -1,0 +1,126 @@
+// Installs the bundlers once into ~/.cache/tabmq, and runs them there on apps with the packed package in node_modules.
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { cp, mkdir, mkdtemp, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { defer, fromRoot, until } from '../../support/browser.mjs'
+
+/** @typedef {import('node:test').TestContext} TestContext */
+
+const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq')
+const UNREACHABLE = /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|network/
+
+/**
+ * Runs a program to its end.
+ * @param {string} program @param {string[]} args @param {{ cwd: string, env?: Record<string, string> }} options
+ * @returns {Promise<{ code: number, output: string }>}
+ */
+export function run(program, args, { cwd, env = {} }) {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
+    let output = ''
+    child.stdout.on('data', (text) => (output += text))
+    child.stderr.on('data', (text) => (output += text))
+    child.on('error', reject)
+    child.on('close', (code) => resolve({ code, output }))
+  })
+}
+
+/** The folder of the bundlers, or the reason why they can't be installed. @returns {Promise<{ folder?: string, missing?: string }>} */
+export async function bundlers() {
+  const wanted = await readFile(fromRoot('tests/package/bundlers/package.json'), 'utf8')
+  const folder = join(CACHE, `bundlers-${createHash('sha256').update(wanted).digest('hex').slice(0, 12)}`)
+  if (await stat(folder).catch(() => undefined)) return { folder }
+  await mkdir(CACHE, { recursive: true })
+  // Another run may install them at the same time, so the folder is renamed when it is complete.
+  const begun = await mkdtemp(`${folder}-`)
+  try {
+    await writeFile(join(begun, 'package.json'), wanted)
+    const args = ['install', '--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts', '--fetch-retries=1']
+    const { code, output } = await run('npm', args, { cwd: begun })
+    if (code !== 0 && UNREACHABLE.test(output)) return { missing: `npm can't be reached: ${output.slice(0, 300)}` }
+    assert.equal(code, 0, output)
+    await rename(begun, folder).catch((error) => {
+      if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error
+    })
+    return { folder }
+  } finally {
+    await rm(begun, { recursive: true, force: true })
+  }
+}
+
+/** Packs dist/sdk as npm would publish it. @param {TestContext} t @param {string} folder @returns {Promise<string>} the archive */
+export async function pack(t, folder) {
+  const to = await mkdtemp(join(folder, 'packed-'))
+  defer(t, () => rm(to, { recursive: true, force: true }))
+  const { code, output } = await run('npm', ['pack', '--json', '--pack-destination', to], { cwd: fromRoot('dist/sdk') })
+  assert.equal(code, 0, output)
+  return join(to, JSON.parse(output.slice(output.indexOf('[')))[0].filename)
+}
+
+/**
+ * Creates an app with the package installed. The bundlers are in the parent folder, as in a workspace.
+ * @param {TestContext} t @param {string} folder of the bundlers @param {string} archive
+ * @param {Record<string, string>} [files] over those of app/
+ */
+export async function makeApp(t, folder, archive, files = {}) {
+  const app = await mkdtemp(join(folder, 'app-'))
+  defer(t, () => rm(app, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 }))
+  await cp(fromRoot('tests/package/bundlers/app'), app, { recursive: true })
+  const own = { 'package.json': '{ "name": "app", "private": true, "type": "module" }', ...files }
+  for (const [name, text] of Object.entries(own)) {
+    await mkdir(join(app, name, '..'), { recursive: true })
+    await writeFile(join(app, name), text)
+  }
+  const installed = join(app, 'node_modules/tabmq')
+  await mkdir(installed, { recursive: true })
+  const { code, output } = await run('tar', ['-xzf', archive, '--strip-components=1', '-C', installed], { cwd: app })
+  assert.equal(code, 0, output)
+  return app
+}
+
+/** @returns {Promise<number>} a port that nobody had a moment ago */
+export function freePort() {
+  return new Promise((resolve) => {
+    const server = createServer().listen(0, '127.0.0.1', () => {
+      const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
+      server.close(() => resolve(port))
+    })
+  })
+}
+
+/**
+ * Starts a bundler's server, which is stopped at the end of the test.
+ * @param {TestContext} t @param {string[]} args of node @param {{ cwd: string, url: string, env: Record<string, string> }} options
+ */
+export async function startServer(t, args, { cwd, url, env }) {
+  const child = spawn(process.execPath, args, {
+    cwd,
+    env: { ...process.env, ...env },
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  let output = ''
+  child.stdout.on('data', (text) => (output += text))
+  child.stderr.on('data', (text) => (output += text))
+  const ended = new Promise((resolve) => child.on('close', resolve))
+  defer(t, async () => {
+    // Including its child processes.
+    if (child.exitCode === null) process.kill(-child.pid, 'SIGKILL')
+    await ended
+  })
+  await until(
+    () => `${args[0]} answers: ${output}`,
+    () => {
+      assert.equal(child.exitCode, null, output)
+      return fetch(url).then(
+        (response) => response.ok,
+        () => false,
+      )
+    },
+    { timeoutMs: 90_000 },
+  )
+}

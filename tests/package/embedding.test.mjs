@@ -1,0 +1,176 @@
+// The package on sites with strict headers, and in environments where a cluster is impossible and the error says why.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { serve } from '../../scripts/serve.mjs'
+import { defer, fromRoot, openChromium } from '../support/browser.mjs'
+
+const PAGE = '/pages/blank.html'
+
+/** @param {import('node:test').TestContext} t @param {(url: string) => Record<string, string>} headers */
+async function site(t, headers) {
+  const mounts = { '/': fromRoot('dist'), '/pages/': fromRoot('tests/support/pages') }
+  const { url, close } = await serve({ mounts, headers })
+  defer(t, close)
+  return url
+}
+
+/** Uses the package in a page. @param {import('playwright-core').Page | import('playwright-core').Frame} page */
+const use = (page, from = '/sdk/index.js', options = {}) =>
+  page.evaluate(
+    async ({ from, options }) => {
+      const helper = '/pages/embedded.js'
+      return (await import(helper)).use(from, options)
+    },
+    { from, options },
+  )
+
+/** Uses the package in two tabs, which share the cluster. */
+async function bothTabs(t, url, from, browser) {
+  browser ??= await openChromium(t)
+  const [first, second] = [await browser.open(url + PAGE), await browser.open(url + PAGE)]
+  assert.deepEqual(
+    [await use(first, from), await use(second, from)],
+    [
+      { role: 'owner', offset: '0' },
+      { role: 'joined', offset: '1' },
+    ],
+  )
+}
+
+const nothing = () => ({})
+
+test('the package can be served by another origin, as a CDN does', { timeout: 120_000 }, async (t) => {
+  const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
+  await bothTabs(t, await site(t, nothing), `${cdn}/sdk/index.js`)
+})
+
+test('tabs whose pages have the package from different places share a cluster', { timeout: 120_000 }, async (t) => {
+  const url = await site(t, () => ({ 'access-control-allow-origin': '*' }))
+  const cdn = await site(t, () => ({ 'access-control-allow-origin': '*' }))
+  const browser = await openChromium(t)
+  const [first, second] = [await browser.open(url + PAGE), await browser.open(url + PAGE)]
+  assert.equal((await use(first)).role, 'owner')
+  assert.equal((await use(second, `${cdn}/sdk/index.js`)).role, 'joined')
+})
+
+test('a page with Trusted Types has to allow one policy, by its name', { timeout: 120_000 }, async (t) => {
+  const policy = "require-trusted-types-for 'script'; trusted-types tabmq"
+  await bothTabs(t, await site(t, () => ({ 'content-security-policy': policy })))
+})
+
+test(
+  'a page may be cross-origin isolated though the package is served without COEP',
+  { timeout: 120_000 },
+  async (t) => {
+    const isolated = { 'cross-origin-embedder-policy': 'require-corp', 'cross-origin-opener-policy': 'same-origin' }
+    await bothTabs(t, await site(t, (url) => (url.startsWith(PAGE) ? isolated : {})))
+  },
+)
+
+test('a page whose CSP refuses blob: starts the workers from their files', { timeout: 120_000 }, async (t) => {
+  const policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'"
+  await bothTabs(t, await site(t, () => ({ 'content-security-policy': policy })))
+})
+
+test('one file has all of the package', { timeout: 120_000 }, async (t) => {
+  const cdn = await serve({
+    mounts: { '/inline.js': fromRoot('dist/sdk/inline.js') },
+    headers: () => ({ 'access-control-allow-origin': '*' }),
+  })
+  defer(t, cdn.close)
+  await bothTabs(t, await site(t, nothing), `${cdn.url}/inline.js`)
+})
+
+test('a file that a bundler left behind is named, with the setting that helps', { timeout: 120_000 }, async (t) => {
+  const url = await site(t, nothing)
+  const browser = await openChromium(t)
+  const page = await browser.open(url + PAGE)
+  const missing = await use(page, undefined, { wasmUrl: '/assets/tabmq_bg.wasm' })
+  assert.equal(missing.name, 'TabmqStartError')
+  assert.match(missing.message, /tabmq_bg\.wasm could not be loaded: HTTP 404.*tabmq\/inline.*wasmUrl/)
+  // Development servers answer unknown paths with the page.
+  const another = await use(page, undefined, { wasmUrl: PAGE })
+  assert.match(another.message, /blank\.html could not be loaded: what is there is no WebAssembly \(text\/html\)/)
+  const worker = await use(page, undefined, { workerUrl: '/assets/worker.js' })
+  assert.match(worker.message, /assets\/worker\.js.*workerUrl/)
+})
+
+test('a page loads the wasm once, however many clusters it opens', { timeout: 60_000 }, async (t) => {
+  const browser = await openChromium(t)
+  const page = await browser.open((await site(t, nothing)) + PAGE)
+  const loads = await page.evaluate(async () => {
+    const { createCluster } = await import(/** @type {any} */ ('/sdk/index.js'))
+    for (let n = 0; n < 3; n++) await (await createCluster({ name: `c${n}`, storage: 'memory' })).close()
+    return performance.getEntriesByType('resource').filter(({ name }) => name.endsWith('.wasm')).length
+  })
+  assert.equal(loads, 1)
+})
+
+test(
+  'a page opens its cluster without a network when its service worker has kept three files of the package',
+  { timeout: 120_000 },
+  async (t) => {
+    const url = await site(t, () => ({ 'service-worker-allowed': '/' }))
+    const browser = await openChromium(t)
+    const page = await browser.open(url + PAGE)
+    await page.evaluate(async () => {
+      await navigator.serviceWorker.register('/pages/offline.js', { scope: '/' })
+      await navigator.serviceWorker.ready
+    })
+    await page.close()
+    await browser.context.setOffline(true)
+    await bothTabs(t, url, undefined, browser)
+  },
+)
+
+test('a service worker is told that it can have no cluster', { timeout: 60_000 }, async (t) => {
+  const url = await site(t, () => ({ 'service-worker-allowed': '/' }))
+  const browser = await openChromium(t)
+  const page = await browser.open(url + PAGE)
+  const answer = await page.evaluate(async () => {
+    const { active, installing, waiting } = await navigator.serviceWorker.register('/pages/service-worker.js', {
+      type: 'module',
+    })
+    const answer = new Promise((resolve) => {
+      navigator.serviceWorker.addEventListener('message', ({ data }) => resolve(data))
+    })
+    navigator.serviceWorker.startMessages()
+    ;(active ?? waiting ?? installing).postMessage('open')
+    return answer
+  })
+  assert.equal(answer.name, 'TabmqStartError')
+  assert.match(answer.message, /service worker/)
+})
+
+test(
+  'a sandboxed frame is told that it has no storage, and may have a cluster in memory',
+  { timeout: 60_000 },
+  async (t) => {
+    const url = await site(t, () => ({ 'access-control-allow-origin': '*' }))
+    const browser = await openChromium(t)
+    const page = await browser.open(url + PAGE)
+    await page.evaluate((src) => {
+      const frame = document.createElement('iframe')
+      frame.sandbox.add('allow-scripts')
+      frame.src = src
+      document.body.append(frame)
+      return new Promise((resolve) => frame.addEventListener('load', resolve))
+    }, PAGE)
+    const frame = page.frames()[1]
+    const refused = await use(frame)
+    assert.equal(refused.name, 'TabmqStartError')
+    assert.match(refused.message, /no storage.*storage: 'memory'/)
+    assert.deepEqual(await use(frame, undefined, { storage: 'memory' }), { role: 'owner', offset: '0' })
+  },
+)
+
+test('on a server the package can be imported, and says what is missing there', async () => {
+  const sdk = await import(new URL('../../dist/sdk/index.js', import.meta.url).href)
+  await assert.rejects(sdk.createCluster(), { name: 'TabmqStartError', message: /Web Workers.*Node/ })
+  assert.throws(() => sdk.partitionOfKey('ann', 3), {
+    name: 'KafkaJSNonRetriableError',
+    message: /open a cluster first/,
+  })
+  assert.throws(() => sdk.decodeBatches(new Uint8Array(70)), { message: /decodeBatches needs the wasm module/ })
+  await assert.rejects(sdk.checkTopicFiles({}), { message: /checkTopicFiles needs the wasm module/ })
+})

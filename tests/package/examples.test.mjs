@@ -1,0 +1,76 @@
+// The examples, as their readers run them: installed with the packed package, which is in dist/ beside them.
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { copyFile, cp, mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { defer } from '../support/node.mjs'
+
+/** How long one command may take, in ms. */
+const COMMAND_MS = 120_000
+/** What npm and pip print when they can't reach their registry. */
+const UNREACHABLE =
+  /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|NewConnectionError|ConnectTimeout/
+
+const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+
+/** Runs a command to its end. @param {string} cwd @param {string} command @returns {Promise<{ code: number, output: string }>} */
+function run(cwd, command) {
+  return new Promise((resolve, reject) => {
+    const child = spawn(command, {
+      cwd,
+      env: { ...process.env, PATH: `${join(cwd, 'venv/bin')}:${process.env.PATH}`, NO_COLOR: '1' },
+      shell: true,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
+    let output = `$ ${command}\n`
+    child.stdout.on('data', (text) => (output += text))
+    child.stderr.on('data', (text) => (output += text))
+    // Including its child processes.
+    const late = setTimeout(() => {
+      output += `not done after ${COMMAND_MS / 1000} s\n`
+      process.kill(-child.pid, 'SIGKILL')
+    }, COMMAND_MS)
+    child.on('error', reject)
+    child.on('close', (code) => {
+      clearTimeout(late)
+      resolve({ code, output })
+    })
+  })
+}
+
+const NPM = 'npm install --no-audit --no-fund --prefer-offline --fetch-retries=1 --fetch-retry-mintimeout=1000'
+const PIP = 'pip install --quiet --disable-pip-version-check --retries 1 -r requirements.txt'
+
+for (const { name, installs, runs, passed } of [
+  { name: 'vitest', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
+  { name: 'jest', installs: [NPM], runs: 'npm test', passed: /Tests: +1 passed/ },
+  { name: 'nestjs', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
+  { name: 'pytest', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
+])
+  test(`examples/${name} passes its test`, async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'tabmq-examples-'))
+    defer(t, () => rm(folder, { recursive: true, maxRetries: 10, retryDelay: 100 }))
+    const example = join(folder, 'examples', name)
+    await cp(fromRoot(`examples/${name}`), example, {
+      recursive: true,
+      filter: (path) => !/node_modules|venv/.test(path.slice(fromRoot('').length)),
+    })
+    await mkdir(join(folder, 'dist'))
+    await copyFile(fromRoot('dist/tabmq.tgz'), join(folder, 'dist/tabmq.tgz'))
+    for (const command of installs) {
+      const { code, output } = await run(example, command)
+      if (code === 0) continue
+      if (command.startsWith('python3'))
+        return t.skip(`not installed: Python with venv (${output.trim().split('\n').at(-1)})`)
+      const [reason] = UNREACHABLE.exec(output) ?? []
+      if (reason) return t.skip(`${command.split(' ')[0]} can't reach its registry: ${reason}`)
+      assert.fail(output)
+    }
+    const { code, output } = await run(example, runs)
+    assert.equal(code, 0, output)
+    assert.match(output, passed)
+  })

@@ -1,0 +1,82 @@
+// `kafka.table`: the latest value of each key, as a store.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { logLevel } from '../../../dist/sdk/node.js'
+import { open, until } from '../../support/node.mjs'
+
+const topic = 'stock'
+/** @param {Record<string, string | null>} values */
+const records = (values) => ({ topic, messages: Object.entries(values).map(([key, value]) => ({ key, value })) })
+
+/** @param {import('node:test').TestContext} t */
+async function withTopic(t) {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const kafka = cluster.kafka({ logLevel: logLevel.NOTHING })
+  await kafka.admin().createTopics({ topics: [{ topic, numPartitions: 3 }] })
+  return { cluster, kafka, producer: kafka.producer({ transactionalId: 'shop' }) }
+}
+
+test('a table begins with the latest values, and follows changes and deletions after a crash', async (t) => {
+  const { cluster, kafka, producer } = await withTopic(t)
+  // More than one fetch.
+  for (let count = 1; count <= 30; count++)
+    await producer.send(records({ apples: `${count}`.padEnd(100_000), pears: '1' }))
+  await producer.send({ topic, messages: [{ value: '"no key"' }, { key: 'pears', value: 'no JSON' }] })
+  const { subscribe, getSnapshot } = kafka.table({ topic, decode: 'json' })
+  const [seen, left] = [[], []]
+  subscribe(({ isReady }) => assert.ok(!isReady, 'a listener that throws does not stop the others'))
+  subscribe((snapshot) => seen.push(snapshot))
+  subscribe((snapshot) => left.push(snapshot))()
+  await until('the table is ready', () => seen.length === 2)
+  assert.equal(getSnapshot(), seen[1])
+  await cluster.kill(1)
+  await cluster.start(1)
+  await producer.send(records({ apples: null }))
+  await until('the key is deleted', () => seen.length === 3)
+  assert.deepEqual(
+    seen.map(({ isReady, rows }) => [isReady, Object.fromEntries(rows)]),
+    [
+      [false, {}],
+      [true, { apples: 30, pears: 1 }],
+      [true, { pears: 1 }],
+    ],
+  )
+  assert.equal(left.length, 1)
+})
+
+test(
+  'a table gets ready although the topic ends with aborted and open transactions',
+  { timeout: 30_000 },
+  async (t) => {
+    const { kafka, producer } = await withTopic(t)
+    let transaction
+    for (const end of ['commit', 'abort', 'open']) {
+      transaction = await producer.transaction()
+      await transaction.send(records({ apples: end }))
+      if (end !== 'open') await transaction[end]()
+    }
+    const table = kafka.table({ topic })
+    const apples = () => table.getSnapshot().rows.get('apples').text()
+    await table.ready
+    assert.equal(apples(), 'commit')
+    await transaction.commit()
+    await until('the commit is in the table', () => apples() === 'open')
+  },
+)
+
+test('a table says why it has stopped, unless the program has closed it', { timeout: 30_000 }, async (t) => {
+  const { cluster, kafka } = await withTopic(t)
+  assert.throws(() => kafka.table({ topic: undefined }), { name: 'TabmqOptionError' })
+  const missing = kafka.table({ topic: 'missing' })
+  await assert.rejects(missing.ready, { type: 'UNKNOWN_TOPIC_OR_PARTITION' })
+  assert.match(missing.getSnapshot().error.message, /missing/)
+  await assert.rejects(kafka.table({ topic, signal: AbortSignal.abort() }).ready, { name: 'AbortError' })
+  const [early, closed, running] = [1, 2, 3].map(() => kafka.table({ topic }))
+  await early.close()
+  await assert.rejects(early.ready, /The table is closed/)
+  await Promise.all([closed.ready, running.ready])
+  await closed.close()
+  await cluster.close()
+  assert.match((await until('the table stops', () => running.getSnapshot().error)).message, /closed/)
+  assert.equal(closed.getSnapshot().error, null)
+})

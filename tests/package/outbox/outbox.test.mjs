@@ -1,0 +1,128 @@
+// `cluster.upstream` when its topic or its function misbehaves, and its count. tests/package/outbox/outbox-in-browser.test.mjs has real tabs.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { open, sendTo, until } from '../../support/node.mjs'
+import { NEVER, leftIn, quietCluster } from './tools.mjs'
+
+for (const how of ['deleteTopics', 'reset'])
+  for (const isLate of [false, true])
+    test(`after ${how}, an outbox that ${isLate ? 'waits' : 'is idle'} sends all of the new topic`, async (t) => {
+      const cluster = await open(t, { brokers: 1, config: {} })
+      const [kafka, topic] = [cluster.kafka(), 'orders']
+      const admin = kafka.admin()
+      let sent = ''
+      let answer = () => {}
+      const answered = new Promise((resolve) => (answer = () => resolve(undefined)))
+      await cluster.upstream({
+        topic,
+        send: async (records) => {
+          sent += records.map(({ value }) => value.text()).join('')
+          if (isLate) await answered
+        },
+      })
+      const isDeletedTo = async (offset) => (await admin.fetchTopicOffsets(topic))[0].low === offset
+      await sendTo(kafka.producer(), topic, ...'123')
+      await until('the old records are sent', () => (isLate ? sent !== '' : isDeletedTo('3')))
+      await (how === 'reset' ? cluster.reset() : admin.deleteTopics({ topics: [topic] }))
+      await sendTo(kafka.producer(), topic, ...'abcde')
+      answer()
+      await until('the new records are delivered', () => isDeletedTo('5'))
+      assert.match(sent, /^123(abcde)+$/)
+      const { resources } = await admin.describeConfigs({
+        resources: [{ type: 2, name: topic, configNames: ['retention.ms'] }],
+      })
+      assert.equal(resources[0].configEntries[0].configValue, '-1')
+    })
+
+test('a send that rejects without a reason is a failure that says so', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const outbox = await cluster.upstream({ topic: 'orders', send: () => Promise.reject() })
+  await sendTo(cluster.kafka().producer(), 'orders', 'x')
+  const error = await until('the send has failed', () => outbox.getSnapshot().error)
+  assert.equal(error.message, 'A promise was rejected without a reason')
+})
+
+test('every tab counts all records that wait, without markers and aborted or deleted records', async (t) => {
+  const cluster = await quietCluster(t)
+  const [kafka, topic] = [cluster.kafka(), 'orders']
+  const admin = kafka.admin()
+  await admin.createTopics({ topics: [{ topic, numPartitions: 3 }] })
+  const messages = (/** @type {number} */ count, /** @type {string} */ key) =>
+    Array.from({ length: count }, (_, n) => ({ key, value: 'x'.repeat(2000), partition: n % 3 }))
+  await kafka.producer().send({ topic, messages: [...messages(30, 'ben'), ...messages(3000, 'ann')] })
+  let down = ['ann', 'ben']
+  const options = { topic, send: (records) => !down.includes(records[0].key.text()), retry: NEVER }
+  const tabs = [await cluster.upstream(options), await cluster.upstream(options)]
+  const counts = () => tabs.map((tab) => tab.getSnapshot().waiting)
+  const counted = (/** @type {number} */ count) => until(`${count} wait`, () => counts().every((one) => one === count))
+  assert.deepEqual(counts(), [3030, 3030])
+
+  const producer = kafka.producer({ transactionalId: 'form' })
+  const aborted = await producer.transaction()
+  await aborted.send({ topic, messages: messages(50, 'ann') })
+  await aborted.abort()
+  const transaction = await producer.transaction()
+  await transaction.send({ topic, messages: messages(7, 'ann') })
+  await kafka.producer().send({ topic, messages: messages(3, 'ann') })
+  await counted(3033)
+  await transaction.commit()
+  await counted(3040)
+  down = ['ann']
+  tabs[1].tryNow()
+  await counted(3010)
+  await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '510' }] })
+  await counted(2510)
+  await until('both know which fail', () => tabs.every((tab) => tab.getSnapshot().failing === 200))
+  down = []
+  tabs[0].tryNow()
+  await counted(0)
+})
+
+test('the count is right in a topic that was compacted before it became an outbox', async (t) => {
+  const cluster = await quietCluster(t, { 'log.cleaner.backoff.ms': 20 })
+  const [kafka, topic] = [cluster.kafka(), 'orders']
+  const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' }
+  const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+  await kafka.admin().createTopics({ topics: [{ topic, configEntries }] })
+  let isCompacted = false
+  cluster.on('event', (event) => (isCompacted ||= event.type === 'logCompacted' && event.topic === topic))
+  const messages = [...'baaa'].map((key) => ({ key, value: 'x'.repeat(150) }))
+  for (let n = 0; n < 2; n++) await kafka.producer().send({ topic, messages })
+  await until('the first segment is compacted', () => isCompacted)
+  const outbox = await cluster.upstream({ topic, send: () => false, retry: NEVER })
+  assert.deepEqual([outbox.getSnapshot().waiting, await leftIn(cluster, topic)], [6, 8])
+})
+
+test('dead letters do not expire in a topic that a client has created, unless the program has set that', async (t) => {
+  const cluster = await quietCluster(t)
+  const kafka = cluster.kafka()
+  const admin = kafka.admin()
+  const retention = async (/** @type {string} */ name) => {
+    const { resources } = await admin.describeConfigs({ resources: [{ type: 2, name, configNames: ['retention.ms'] }] })
+    return resources[0].configEntries[0].configValue
+  }
+  const own = { topic: 'own', configEntries: [{ name: 'retention.ms', value: '5000' }] }
+  await admin.createTopics({ topics: [{ topic: 'dlq.orders' }, own] })
+  const send = () => new Response(null, { status: 400 })
+  const outbox = await cluster.upstream({ topic: 'orders', send })
+  await cluster.upstream({ topic: 'bills', deadLetterTopic: 'own', send })
+  assert.deepEqual([await retention('dlq.orders'), await retention('own')], ['-1', '5000'])
+  await admin.deleteTopics({ topics: ['dlq.orders'] })
+  // Written before the clock was set back by a day.
+  const configEntries = [{ name: 'message.timestamp.after.max.ms', value: '100000000' }]
+  await admin.alterConfigs({ resources: [{ type: 2, name: 'orders', configEntries }] })
+  await kafka.producer().send({ topic: 'orders', messages: [{ value: 'x', timestamp: `${Date.now() + 86_400_000}` }] })
+  await until('it is a dead letter', () => outbox.getSnapshot().deadLetters)
+  assert.equal(await retention('dlq.orders'), '-1')
+})
+
+test('a backlog is fetched about once, however few records may wait', async (t) => {
+  const cluster = await quietCluster(t)
+  const messages = Array.from({ length: 5000 }, (_, n) => ({ key: `user ${n % 4}`, value: 'x' }))
+  await cluster.kafka().producer().send({ topic: 'orders', messages })
+  const offsets = new Set()
+  cluster.on('event', (event) => event.type === 'consumerFetched' && offsets.add(event.offset))
+  const outbox = await cluster.upstream({ topic: 'orders', send: () => {} })
+  await until('all are delivered', () => outbox.getSnapshot().delivered === 5000)
+  assert.ok(offsets.size < 12, `fetched at ${[...offsets]}`)
+})

@@ -1,0 +1,75 @@
+// The package as npm installs it from dist/tabmq.tgz.
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { access, cp, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import { defer, until } from '../support/node.mjs'
+
+const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+const run = promisify(execFile)
+
+test("the example installs the tarball and passes its tests, npx finds the command, and the documentation's code runs", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-example-'))
+  defer(t, () => rm(folder, { recursive: true }))
+  for (const name of await readdir(fromRoot('examples/node-test')))
+    if (name.endsWith('.js')) await cp(fromRoot(`examples/node-test/${name}`), join(folder, name))
+  const here = { cwd: folder, timeout: 60_000 }
+  const [, ownTest] = /^```js\n(import.*?)^```/ms.exec(await readFile(fromRoot('docs/NODE.md'), 'utf8')) ?? []
+  await writeFile(join(folder, 'sample.test.js'), ownTest)
+  await run('npm', ['init', '--yes'], here)
+  await run('npm', ['pkg', 'set', 'type=module'], here)
+  // Without a registry: kafkajs is here already.
+  await run('npm', ['install', '--offline', fromRoot('dist/tabmq.tgz'), fromRoot('node_modules/kafkajs')], here)
+  await checkContents(join(folder, 'node_modules/tabmq'))
+  // This process is a test, too, and Node refuses tests within tests.
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined }
+  const { stdout } = await run(process.execPath, ['--test'], { ...here, env }).catch((error) => error)
+  assert.match(stdout, /^# pass 3\n# fail 0$/m, stdout)
+  assert.match((await run('npx', ['--no', 'tabmq', '--version'], here)).stdout, /^\d+\.\d+\.\d+\n$/)
+
+  const npx = spawn('npx', ['--no', 'tabmq', '--', '--port', '0'], here)
+  let printed = ''
+  npx.stdout.on('data', (text) => (printed += text))
+  const port = await until('the cluster is ready', () => /^broker 1 is at .*:(\d+)$[^]*^ready$/m.exec(printed)?.[1])
+  npx.kill()
+  await until('the cluster has ended with npx', () => isRefused(Number(port)))
+
+  const required =
+    "require('tabmq').createCluster().then((cluster) => cluster.close()).then(() => console.log('closed'))"
+  assert.equal((await run(process.execPath, ['--input-type=commonjs', '-e', required], here)).stdout, 'closed\n')
+  const readme = await readFile(fromRoot('README.md'), 'utf8')
+  const samples = [...readme.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
+  const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
+  assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
+})
+
+test('what a page loads of the package stays within its limits', async () => {
+  for (const [name, kBMax] of Object.entries({ 'index.js': 95, 'tabmq_bg.wasm': 760 })) {
+    const kB = gzipSync(await readFile(fromRoot(`dist/sdk/${name}`)), { level: 9 }).length / 1000
+    assert.ok(kB <= kBMax, `${name} has ${kB} kB gzipped`)
+  }
+})
+
+/** The package has its licence, and each file that its guides link to. @param {string} folder */
+async function checkContents(folder) {
+  for (const name of ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt']) await access(join(folder, name))
+  for (const guide of (await readdir(folder, { recursive: true })).filter((name) => name.endsWith('.md'))) {
+    const text = await readFile(join(folder, guide), 'utf8')
+    for (const [, path] of text.matchAll(/\]\((?!https?:)([^)#]+)/g)) await access(join(folder, guide, '..', path))
+  }
+}
+
+/** True if nobody listens on a port of this machine. @param {number} port @returns {Promise<boolean>} */
+const isRefused = (port) =>
+  new Promise((resolve) => {
+    const socket = connect(port, '127.0.0.1', () => {
+      socket.destroy()
+      resolve(false)
+    }).on('error', () => resolve(true))
+  })

@@ -1,0 +1,91 @@
+// Members leave their groups when their page, tab or worker is gone. Their sessions last longer than these tests.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { BROWSERS, runPage } from '../../support/every-browser.mjs'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
+
+for (const [name, open] of Object.entries(BROWSERS)) {
+  test(
+    `in ${name} a page that is reloaded reads on as a member of its group, without waiting for a session`,
+    { timeout: 300_000 },
+    async (t) => {
+      const site = await startSite(t)
+      const browser = await open(t)
+      if (!browser) return
+      for (const profile of ['kafka', 'lab']) {
+        for (const visit of ['first visit', 'after a reload', 'after another reload']) {
+          const work = { module: 'leaving', call: 'firstRecord', options: { profile } }
+          const { value, openedMs, runMs, firstMs } = await runPage(browser, site.url, work)
+          assert.equal(value, 'two apples')
+          t.diagnostic(
+            `${profile}, ${visit}: first record ${runMs} ms after run, ${firstMs} ms after the page began (open at ${openedMs})`,
+          )
+        }
+      }
+    },
+  )
+}
+
+test('a static member keeps its partitions over reloads, in both group protocols', { timeout: 180_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await BROWSERS.Chromium(t)
+  for (const groupProtocol of ['classic', 'consumer']) {
+    const found = []
+    for (const isFirst of [true, false, false]) {
+      const work = { module: 'leaving', call: 'staticMember', options: { groupProtocol, isFirst } }
+      found.push((await runPage(browser, site.url, work)).partitions)
+    }
+    assert.deepEqual(found, Array(3).fill(found[0]), groupProtocol)
+  }
+})
+
+test('a worker that was terminated leaves its group when its client is ended', { timeout: 120_000 }, async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  const { partitions } = await page.evaluate(async () => (await import('/pages/leaving.js')).endedWorker())
+  assert.deepEqual(partitions, [0, 1])
+})
+
+for (const [who, how] of [
+  ['joined', 'closed'],
+  ['joined', 'left'],
+  ['owner', 'closed'],
+  ['owner', 'left'],
+]) {
+  test(
+    `the partitions of a member in ${who === 'owner' ? "the owner's tab" : 'a tab that joined'} go to the others when ${how === 'closed' ? 'the tab is closed' : 'it closes the cluster'}`,
+    { timeout: 180_000 },
+    async (t) => {
+      const site = await startSite(t)
+      const browser = await openChromium(t)
+      const tabs = []
+      for (let n = 0; n < 2; n++) {
+        const page = await browser.open(`${site.url}/pages/blank.html`)
+        await page.evaluate(async (isFirst) => {
+          const { open, createOrders, startReading } = await import('/pages/tabs.js')
+          const { PATIENT } = await import('/pages/leaving.js')
+          await open()
+          if (isFirst) await createOrders()
+          await startReading('team', 'orders', PATIENT)
+        }, n === 0)
+        tabs.push(page)
+      }
+      const assigned = (page) => page.evaluate(() => /** @type {any} */ (globalThis).assigned.length)
+      await until('each has partitions', async () => (await assigned(tabs[0])) > 0 && (await assigned(tabs[1])) > 0)
+      const [gone, left] = who === 'owner' ? tabs : tabs.toReversed()
+      const took = left.evaluate(
+        () =>
+          new Promise((resolve) => {
+            const { consumer, assigned } = /** @type {any} */ (globalThis)
+            consumer.on(consumer.events.GROUP_JOIN, () => {
+              if (assigned.length === 3) resolve(performance.timeOrigin + performance.now())
+            })
+          }),
+      )
+      const begun = await left.evaluate(() => performance.timeOrigin + performance.now())
+      if (how === 'closed') await gone.close()
+      else await gone.evaluate(() => /** @type {any} */ (globalThis).cluster.close())
+      t.diagnostic(`all partitions after ${Math.round((await took) - begun)} ms`)
+    },
+  )
+}

@@ -1,0 +1,14 @@
+// Compares the hand-written types with the package's exports. `tests/events_are_typed.rs` does the same for events.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+
+const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
+
+test('what the package exports is what its types declare', async () => {
+  const sdk = await import(fromRoot('dist/sdk/index.js'))
+  const types = await readFile(fromRoot('dist/sdk/index.d.ts'), 'utf8')
+  const declared = [...types.matchAll(/^export (?:const|function|class) (\w+)/gm)].map(([, name]) => name)
+  assert.deepEqual(Object.keys(sdk).sort(), [...new Set(declared)].sort())
+})

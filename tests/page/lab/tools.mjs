@@ -1,0 +1,46 @@
+// Helpers for tests of the Lab and its lessons.
+import { execFileSync } from 'node:child_process'
+import { resolve } from 'node:path'
+import en from '../../../www/js/i18n/en.js'
+import ko from '../../../www/js/i18n/ko.js'
+import { fromRoot } from '../../support/browser.mjs'
+import { becomes } from '../../support/page.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+/** Plays a file with the native Lab, which `cargo test --workspace` builds. Returns each run's digest. @param {string} file */
+export function nativeDigests(file) {
+  const lab = resolve(fromRoot(''), process.env.CARGO_TARGET_DIR ?? 'target', 'debug/lab')
+  return [...execFileSync(lab, [file], { encoding: 'utf8' }).matchAll(/, digest (\w+)/g)].map(([, digest]) => digest)
+}
+
+/** Matches texts of the catalogue, one after the other, whatever their parameters are. @param {string} lang @param {string[]} keys */
+export function wording(lang, ...keys) {
+  const texts = keys.map((key) => ({ en, ko })[lang][key]).map((entry) => entry.other ?? entry)
+  return new RegExp(texts.map((text) => text.replace(/[.()?|]/g, '\\$&').replace(/\{\w+\}/g, '.*?')).join('.*?'))
+}
+
+/** The time on the clock, in ms. @param {Page} page */
+export const now = async (page) => Number(await page.getAttribute('[data-now]', 'data-now'))
+
+/** @param {Page} page @param {number} ms */
+export const reaches = (page, ms) => becomes(() => now(page), ms)
+
+/** Moves the scrubber. @param {Page} page @param {number} ms */
+export async function scrub(page, ms) {
+  await page.fill('tabmq-clock input[type=range]', String(ms))
+  await page.waitForURL(new RegExp(`t=${ms}\\b`))
+  await reaches(page, ms)
+}
+
+/** @param {Page} page @param {string} hash */
+export const visit = (page, hash) => page.evaluate((hash) => (location.hash = hash), hash)
+
+/** Clicks, and returns the path of the file that the page saves. @param {Page} page @param {string} button */
+export async function saved(page, button) {
+  const [download] = await Promise.all([page.waitForEvent('download'), page.click(button)])
+  return download.path()
+}
+
+/** @param {Page} page */
+export const overflows = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth)

@@ -1,0 +1,70 @@
+// `npx tabmq --ui`: the page shows and changes a cluster that runs in Node.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { kafkajs, tabmq } from '../support/node.mjs'
+import { openChromium, until } from '../support/browser.mjs'
+import { goTo, picture, ready, says, violations } from '../support/page.mjs'
+
+test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and kills brokers', async (t) => {
+  const { child, printed } = tabmq(t, '--port', '0', '--brokers', '3', '--ui')
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []
+  const [, address] = /^broker 1 is at (.*)$/m.exec(printed.out) ?? []
+  const browser = await openChromium(t)
+  const page = await browser.open(`${url}&lang=en#/cluster`)
+  await ready(page)
+  await says(page, '#status', /^3 of 3 brokers up$/)
+  await picture(page, 'ui.png')
+
+  const kafka = kafkajs([address])
+  const [producer, admin] = [kafka.producer(), kafka.admin()]
+  await Promise.all([producer.connect(), admin.connect()])
+  assert.deepEqual(await admin.listTopics(), [], 'opening the page has created no topic')
+  await producer.send({ topic: 'greetings', messages: [{ key: 'ann', value: 'from outside' }] })
+  await producer.disconnect()
+  await goTo(page, 'records')
+  await says(page, 'tabmq-records', /from outside/)
+  await page.evaluate(async () => {
+    const { kafka } = /** @type {any} */ (globalThis).tabmq
+    await kafka.producer().send({ topic: 'greetings', messages: [{ value: 'from the page' }] })
+  })
+  await until('Kafka clients see it', async () => {
+    const offsets = await admin.fetchTopicOffsets('greetings')
+    return offsets.reduce((sum, { high }) => sum + Number(high), 0) === 2
+  })
+  await admin.disconnect()
+
+  await goTo(page, 'share')
+  assert.deepEqual(
+    await page.locator('tabmq-share h2').allTextContents(),
+    ['Export and import', 'What this page did'],
+    'nothing that needs storage in this browser, and no link that would end with the process',
+  )
+  await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.source.kill(2))
+  await says(page, '#status', /^2 of 3 brokers up$/)
+  await page.reload()
+  await ready(page)
+  await says(page, '#status', /^2 of 3 brokers up$/)
+  assert.deepEqual(await violations(page), [])
+
+  child.kill('SIGINT')
+  await says(page, '[data-note="ended"]', /^npx tabmq has ended.* or it has disconnected this page.* Connect again$/)
+})
+
+test('a page without the token gets nothing from the cluster', async (t) => {
+  const { printed } = tabmq(t, '--port', '0', '--ui')
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []
+  const browser = await openChromium(t)
+  const page = await browser.open(url.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')))
+  await ready(page)
+  await says(page, 'tabmq-failure', /^This page could not join the cluster in Node.*has been used or is too old/)
+  assert.deepEqual(
+    await page
+      .locator('tabmq-failure [data-do]')
+      .allTextContents()
+      .then((all) => all.map((text) => text.trim())),
+    ['Try again'],
+    'it offers nothing that concerns the clusters of this browser',
+  )
+})

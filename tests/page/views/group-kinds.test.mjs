@@ -1,0 +1,200 @@
+// The three kinds of groups in the view Groups: each with its own facts; and the demo of a share group.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+
+/** @typedef {import('playwright-core').Page} Page */
+
+/** Creates a topic with two partitions and records. @param {Page} page @param {number} records */
+const fill = (page, records) =>
+  page.evaluate(async (records) => {
+    const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+    await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2, replicationFactor: 3 }] })
+    const messages = Array.from({ length: records }, (_, n) => ({ key: String(n), value: `order ${n}` }))
+    if (records) await kafka.producer().send({ topic: 'orders', messages })
+  }, records)
+
+/** @param {Page} page @param {'classic' | 'consumer' | 'share'} kind @param {number} members @param {string} [perSecond] */
+async function startMembers(page, kind, members, perSecond = '') {
+  await goTo(page, 'groups')
+  const form = '[data-form=members]'
+  await page.selectOption(`${form} [name=kind]`, kind)
+  await page.fill(`${form} [name=group]`, `${kind}s`)
+  await page.fill(`${form} [name=topics]`, 'orders')
+  await page.fill(`${form} [name=members]`, String(members))
+  await page.fill(`${form} [name=perSecond]`, perSecond)
+  await page.click(`${form} button.primary`)
+  await page.waitForSelector('tabmq-group')
+  await says(page, '[data-group]', new RegExp(`${members} members?`), { timeoutMs: 60_000 })
+}
+
+test(
+  'members of the three kinds of groups are started side by side, and each group shows its own facts',
+  { timeout: 240_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { view: 'groups' })
+    await fill(page, 60)
+    await startMembers(page, 'classic', 2)
+    await says(page, '[data-group]', /^classic Stable generation \d+, 2 members · assignor: range/)
+
+    await startMembers(page, 'consumer', 2)
+    await says(
+      page,
+      '[data-group]',
+      /^consumer Stable epoch \d+, 2 members · assigned in epoch \d+ · assignor: uniform/,
+    )
+    await says(page, '[data-consumer=consumers-1]', /Has partitions orders #\d.*Target: orders #\d\. .*epoch \d+/)
+
+    // More members than partitions, all with records.
+    await startMembers(page, 'share', 3, '1')
+    await says(page, '[data-group]', /^share Stable epoch \d+, 3 members · assignor: simple/)
+    await says(page, '[data-consumer=shares-3]', /Shares partitions orders #\d/)
+    assert.equal(await page.locator('tabmq-reset').count(), 0, 'a share group has no offsets to reset')
+    await until('each member has a record', async () => {
+      const holders = await page.locator('[data-holder]').allTextContents()
+      return new Set(holders).size === 3
+    })
+    await says(page, '[data-in-flight]', /orders-\d @\d+\s*shares-\d\s*\d+ sec\s*1/)
+    assert.deepEqual(await violations(page), [])
+    await picture(page, 'share-group.png')
+
+    await goTo(page, 'groups')
+    await says(page, '[data-key=classics]', /classic\s*Stable.*generation \d+/)
+    await says(page, '[data-key=consumers]', /consumer\s*Stable.*epoch \d+/)
+    await says(page, '[data-key=shares]', /share\s*Stable.*epoch \d+, \d+ records? in flight/)
+    for (const kind of ['classic', 'consumer', 'share'])
+      await says(page, `[data-kind-of-group=${kind}]`, /1 in this cluster/)
+    assert.deepEqual(await violations(page), [])
+    await picture(page, 'groups.png')
+  },
+)
+
+test(
+  'a share group whose members stop has finished what they handled, and is deleted',
+  { timeout: 180_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { view: 'groups' })
+    await fill(page, 40)
+    await startMembers(page, 'share', 2)
+    await becomes(async () => (await page.locator('[data-lag]').allTextContents()).join(' '), '0 0')
+    for (const name of ['shares-1', 'shares-2']) await page.click(`[data-consumer=${name}] [data-do=stop]`)
+    await says(page, '[data-group]', /^share Empty epoch \d+, 0 members/)
+    await says(page, 'tabmq-in-flight', /No member has a record at the moment/)
+    await page.click('[data-do=delete]')
+    await page.click('dialog .danger')
+    await says(page, 'tabmq-toasts', /Deleted group shares/)
+    await goTo(page, 'share')
+    await page.click('tabmq-commands button:has-text("Copy as")')
+    await says(page, 'dialog', /kafka-share-groups\.sh .*--group shares --delete/)
+  },
+)
+
+test(
+  'a record that a member rejects is dropped, or is kept as a dead letter, one click away',
+  { timeout: 180_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { view: 'groups' })
+    await fill(page, 40)
+    await startMembers(page, 'share', 1, '2')
+    await says(page, '[data-dead-letters]', /or that were delivered too often, are dropped/)
+    await page.click('[data-do=keep-dead-letters]')
+    await says(page, '[data-dead-letters]', /0 dead letters in dlq\.shares/)
+    await page.click('[data-consumer=shares-1] [data-do=reject]')
+    await says(page, '[data-dead-letters]', /1 dead letter in dlq\.shares/)
+    await page.click('[data-dead-letters] a')
+    await says(page, '.record-list', /order \d+/)
+
+    await page.goBack()
+    await page.evaluate(async () => {
+      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+      await admin.deleteTopics({ topics: ['dlq.shares'] })
+      await kafka.producer().send({ topic: 'orders', messages: Array(100).fill({ value: 'more' }) })
+    })
+    await page.click('[data-consumer=shares-1] [data-do=reject]')
+    await says(page, '[data-dead-letters]', /Dead letters were lost, .*the topic dlq\.shares does not exist/)
+  },
+)
+
+test(
+  'the demo: a worker crashes with its task by itself, another worker gets the task, and a person can crash the next one',
+  { timeout: 240_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { view: 'groups' })
+    await page.click('[data-do=start-tasks]')
+    await says(page, '[data-loss]', /worker-\d crashed with task \d+/, { timeoutMs: 60_000 })
+    await says(
+      page,
+      '[data-loss]',
+      /^worker-(\d) crashed with task (\d+)\. .* later worker-(?!\1)\d got it: delivery 2/,
+      {
+        timeoutMs: 60_000,
+      },
+    )
+    await picture(page, 'tasks.png')
+    assert.deepEqual(await violations(page), [])
+    await page.click('[data-do=restart-worker]')
+    await until('all three work', async () => (await page.locator('.task.running').count()) === 3)
+    await says(page, '[data-worker=worker-3] [data-task]', /works on task/)
+    await page.click('[data-worker=worker-3] [data-do=crash-worker]')
+    await says(page, '[data-loss]', /^worker-3 crashed with task \d+\. .* later worker-[12] got it: delivery \d/, {
+      timeoutMs: 60_000,
+    })
+    await page.click('[data-tasks] a[href="#/groups/resizers"]')
+    await says(page, '[data-dead-letters]', /0 dead letters in dlq\.resizers/)
+    await goTo(page, 'groups')
+    await page.click('[data-do=stop-tasks]')
+    await page.waitForSelector('[data-tasks=stopped]')
+    // Its workers have left the list of members.
+    await becomes(
+      () => page.evaluate(async () => (await import(/** @type {any} */ ('/js/work/members.js'))).list().length),
+      0,
+    )
+  },
+)
+
+test(
+  'after a reload, groups of all kinds have lost their members and show their offsets',
+  { timeout: 240_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const page = await openPage(await openChromium(t), site, { view: 'groups' })
+    await fill(page, 6)
+    await page.evaluate(async () => {
+      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+      // The sessions last longer than the test waits.
+      const sessionTimeout = 600_000
+      const patient = (/** @type {string} */ name, /** @type {string} */ kind) => ({
+        type: 32,
+        name,
+        configEntries: [{ name: `${kind}.session.timeout.ms`, value: '60000' }],
+      })
+      await admin.alterConfigs({ resources: [patient('consumers', 'consumer'), patient('shares', 'share')] })
+      for (const groupId of ['classics', 'consumers'])
+        await admin.setOffsets({ groupId, topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+      for (const member of [
+        kafka.consumer({ groupId: 'classics', sessionTimeout }),
+        kafka.consumer({ groupId: 'consumers', groupProtocol: 'consumer' }),
+        kafka.shareConsumer({ groupId: 'shares' }),
+      ]) {
+        await member.subscribe({ topics: ['orders'] })
+        await member.run({ eachMessage: () => new Promise(() => {}) })
+      }
+    })
+    await page.reload()
+    for (const group of ['classics', 'consumers', 'shares']) {
+      await page.evaluate((group) => (location.hash = `#/groups/${group}`), group)
+      await says(page, 'h1', new RegExp(group))
+      await says(page, '[data-group]', /Empty/, { timeoutMs: 30_000 })
+      if (group !== 'shares') await says(page, 'tabmq-lag tbody', /orders-0\s*1\s*\d\s*\d\s*nobody/)
+    }
+  },
+)

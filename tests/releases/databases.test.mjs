@@ -1,0 +1,158 @@
+// What releases have stored opens whole, and what this build stores has a version that they refuse.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { DATABASE_VERSION } from '../../www/sdk/versions.js'
+import { formatsOf } from './formats.mjs'
+import { RELEASES, inTab, startRelease, storedBy } from './harness.mjs'
+import { fromRoot, openChromium, resultFile } from '../support/browser.mjs'
+import { openPage, says } from '../support/page.mjs'
+
+const LONG = { timeout: 120_000 }
+/** The database version of 6da9f85 and d79f899. */
+const RELEASED = 3
+
+/** A browser in which these databases are stored. */
+async function withDatabases(t, databases) {
+  const site = await startRelease(t)
+  const browser = await openChromium(t)
+  const page = await browser.open(site.blank)
+  await inTab(page, 'dump', 'load', databases)
+  return { site, browser, page }
+}
+
+for (const commit of RELEASES)
+  test(
+    `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases`,
+    LONG,
+    async (t) => {
+      const { contents, databases } = await storedBy(commit)
+      const { page } = await withDatabases(t, databases)
+      await inTab(page, 'shop', 'open')
+      assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
+      assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
+      assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
+      await page.reload()
+      assert.deepEqual(await inTab(page, 'dump', 'refusals', RELEASED), Array(5).fill('VersionError'))
+    },
+  )
+
+test('every stored format is one that the version of its database lists', LONG, async (t) => {
+  const { page } = await withDatabases(t, [])
+  await inTab(page, 'shop', 'fill')
+  await page.reload()
+  const databases = await inTab(page, 'dump', 'dump')
+  assert.equal(databases[0].version, DATABASE_VERSION)
+  const file = `tests/releases/formats/database-${databases[0].version}.txt`
+  const listed = (await readFile(fromRoot(file), 'utf8')).split('\n')
+  const found = formatsOf(databases)
+  assert.ok(found.length > 30, found.join('\n'))
+  assert.deepEqual(
+    found.filter((format) => !listed.includes(format)),
+    [],
+    `These are not in ${file}. A new format needs a new step in migrations.rs, and a new list.`,
+  )
+})
+
+/** Changes the text of a dump's catalog. */
+function withCatalog(databases, change) {
+  const changed = structuredClone(databases)
+  const row = changed[0].stores.meta.find(([key]) => key === 'cluster')
+  row[1].base64 = btoa(change(atob(row[1].base64)))
+  return changed
+}
+
+test('a cluster of a later version, or with a damaged catalog, is refused and stays as it is', LONG, async (t) => {
+  const { site, browser, page } = await withDatabases(t, [])
+  await inTab(page, 'shop', 'open')
+  await page.reload()
+  const today = await inTab(page, 'dump', 'dump')
+  const newer = /written by a newer version of tabmq, and stays as it is/
+  for (const [databases, why] of [
+    [withCatalog(today, (text) => text.slice(0, -9)), /brokers of cluster 'shop' is damaged/],
+    [withCatalog(today, (text) => JSON.stringify({ ...JSON.parse(text), version: 99 })), newer],
+    [today.map((database) => ({ ...database, version: database.version + 1 })), newer],
+  ]) {
+    await inTab(page, 'dump', 'load', databases)
+    await assert.rejects(inTab(page, 'shop', 'open'), why)
+    assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
+  }
+  const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
+  await says(shown, '[data-failure=newer]', /A newer version of tabmq has written shop/)
+  assert.equal(await shown.locator('[data-do=destroy]').count(), 0)
+  await shown.screenshot({ path: await resultFile('newer-version.png') })
+})
+
+test("the page asks before it upgrades an app's cluster, and then deletes nothing in it", LONG, async (t) => {
+  const { contents, databases } = await storedBy('d79f899')
+  const { site, browser, page } = await withDatabases(t, databases)
+  const visit = await openPage(browser, site, { query: 'lang=en&name=shop', view: 'topics' })
+  await says(visit, '[data-failure=older]', /Another program has made shop/)
+  assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
+  await visit.screenshot({ path: await resultFile('older-version.png') })
+  await visit.click('[data-do=upgrade]')
+  await says(visit, '[data-note=settings]', /retention and compaction are off/)
+  await visit.screenshot({ path: await resultFile('no-settings.png') })
+  const configOf = (tab, name) =>
+    tab.evaluate(async (name) => {
+      const resources = [{ type: 4, name: '1', configNames: [name] }]
+      return (await globalThis.tabmq.admin.describeConfigs({ resources })).resources[0].configEntries[0].configValue
+    }, name)
+  assert.equal(await configOf(visit, 'log.retention.check.interval.ms'), String(Number.MAX_SAFE_INTEGER))
+  assert.equal(await configOf(visit, 'log.cleaner.enable'), 'false')
+
+  // The app brings its settings, and so it takes the brokers.
+  assert.equal(await inTab(page, 'shop', 'open'), 'owner')
+  await visit.waitForFunction(() => globalThis.tabmq.cluster.settings?.config['log.retention.ms'] === '-1')
+  await visit.close()
+  assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
+  await page.reload()
+
+  await inTab(page, 'dump', 'load', databases)
+  const again = await openPage(browser, site, { query: 'lang=en&name=shop' })
+  await again.click('[data-do=upgrade]')
+  await again.click('[data-do=adopt]')
+  await again.click('dialog button.danger')
+  await again.waitForFunction(() => globalThis.tabmq?.cluster.settings?.profile === 'lab')
+  assert.equal(await again.locator('[data-note=settings]').count(), 0)
+  assert.equal(await configOf(again, 'log.cleaner.enable'), 'true')
+})
+
+/** Plays an owner of a release, which has no version in its messages. */
+function releasedOwner() {
+  const channel = new BroadcastChannel('tabmq/shop')
+  channel.onmessage = ({ data }) =>
+    data.type === 'seek' && channel.postMessage({ type: 'met', to: data.tab, tab: 'old' })
+  const hold = (name) => new Promise((held) => navigator.locks.request(name, () => new Promise(() => held(null))))
+  return Promise.all([hold('tabmq/shop'), hold('tabmq/shop/tab/old')])
+}
+
+test('tabs of two versions do not join, and say which one to reload', LONG, async (t) => {
+  const { site, browser, page } = await withDatabases(t, [])
+  const old = await browser.open(site.blank)
+  await old.evaluate(releasedOwner)
+  await assert.rejects(inTab(page, 'shop', 'open'), /another version of tabmq: reload the other tab/)
+  const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
+  await says(shown, '[data-failure=otherTab]', /Reload the other tab/)
+  await shown.screenshot({ path: await resultFile('other-version.png') })
+  await old.reload()
+  assert.equal(await inTab(page, 'shop', 'open'), 'owner')
+
+  for (const version of [undefined, '99.99']) {
+    const answer = await old.evaluate((version) => {
+      const channel = new BroadcastChannel('tabmq/shop')
+      channel.postMessage({ type: 'seek', tab: 'old', meeting: 'm', version })
+      return new Promise((resolve) => (channel.onmessage = ({ data }) => resolve(data)))
+    }, version)
+    assert.equal(answer.type, 'refused')
+    assert.match(answer.why, /another version of tabmq: reload this tab/)
+  }
+})
+
+test('a worker.js of another version is named as such', LONG, async (t) => {
+  const { browser, page } = await withDatabases(t, [])
+  const body = "postMessage({ type: 'loaded' }); onmessage = () => postMessage({ type: 'ready' })"
+  await browser.context.route('**/cached.js', (route) => route.fulfill({ body, contentType: 'text/javascript' }))
+  const opening = inTab(page, 'shop', 'open', { workerUrl: '/cached.js' })
+  await assert.rejects(opening, /worker\.js has another version of tabmq than the page/)
+})

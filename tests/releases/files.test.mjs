@@ -1,0 +1,132 @@
+// The files and links that the releases wrote (tests/releases/make-files.mjs) open whole.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { LabRun, initSync, playLesson } from '../../dist/lab/lab.js'
+import { unpack } from '../../www/sdk/archive.js'
+import { textOf, unpacked } from '../../www/js/lab/address.js'
+import { decode, encode } from '../../www/js/views/share/scenario.js'
+import { contentsOf, recordsOf } from '../support/contents.mjs'
+import { open } from '../support/node.mjs'
+
+const fileOf = (release, name) => readFile(new URL(`./${release}/files/${name}`, import.meta.url))
+const inLink = async (release, name) =>
+  new URLSearchParams(String(await fileOf(release, `${name}.link`)).split('?')[1]).get(name)
+
+const ORDERS = [0, 1].map((partition) =>
+  Array.from({ length: 6 }, (_, offset) => {
+    const n = 2 * offset + partition
+    const value = `order ${n} `.padEnd(300, '.')
+    return { offset, timestamp: 1_700_000_000_000 + n, key: `k${n}`, value, headers: [`n=${n}`] }
+  }),
+)
+const GENERATOR = { topic: 'load', rate: 5, count: 0, distribution: 'zipf', keys: 100, size: 100, producers: 1 }
+const PRODUCER = { acks: -1, linger: 5, batchSize: 1 << 20, compression: 0, idempotent: true, clientId: 'generator' }
+const MEMBER = {
+  group: 'readers',
+  topics: ['load'],
+  clientId: 'ann',
+  kind: 'classic',
+  assignor: 'range',
+  perSecond: 0.5,
+}
+const CONSUMER = {
+  sessionTimeout: 10000,
+  maxPollInterval: 60000,
+  commit: 'auto',
+  commitInterval: 1000,
+  fromBeginning: true,
+}
+
+for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f899: true })) {
+  test(`the snapshot and the exported topics of ${release} are restored whole`, async (t) => {
+    const cluster = await open(t)
+    const snapshot = await fileOf(release, 'snapshot.zip')
+    await cluster.restore(snapshot)
+    const { topics, groups, groupConfigs } = await contentsOf(cluster)
+    const { orders, ...others } = topics
+    assert.deepEqual(orders, { configs: { 'retention.ms': '-1', 'segment.bytes': '1024' }, partitions: ORDERS })
+    const briefly = ({ partitions }) =>
+      partitions[0].map(({ offset, value }) => `${offset}:${value.slice(0, 2)}`).join(' ')
+    assert.deepEqual(Object.fromEntries(Object.entries(others).map(([topic, found]) => [topic, briefly(found)])), {
+      clicks: '1:b 2:c 3:d',
+      prices: '0:a0 1:b2 2:c3 3:d4',
+      ...(hasTransactions && { payments: '0:10 1:20' }),
+    })
+    assert.equal(others.prices.configs['cleanup.policy'], 'compact')
+    assert.deepEqual(groups, {
+      billing: ['clicks-0 3', 'orders-0 2', 'orders-1 6', ...(hasTransactions ? ['payments-0 1'] : []), 'prices-0 2'],
+      ...(hasTransactions && { workers: ['orders-0 1'] }),
+    })
+    assert.deepEqual(groupConfigs, hasTransactions ? { workers: { 'share.auto.offset.reset': 'earliest' } } : {})
+
+    await cluster.importTopic('copy', unpack('topic.zip', await fileOf(release, 'topic.zip')))
+    assert.deepEqual(await recordsOf(cluster, 'copy'), ORDERS)
+    // Its only gap is between two segments.
+    const prices = Object.entries(unpack('snapshot.zip', snapshot)).filter(([path]) => path.includes('/prices/'))
+    assert.equal((await cluster.importTopic('compacted', Object.fromEntries(prices))).records, 4)
+  })
+
+  // A link leaves out default values, so a changed default or a new field needs a new version.
+  test(`the scenario link of ${release} means what it meant`, async () => {
+    const { scenario, unknown } = decode(await inLink(release, 'scenario'))
+    const { topics, ...rest } = scenario
+    assert.deepEqual(rest, {
+      brokers: 3,
+      generators: [{ ...GENERATOR, ...PRODUCER }],
+      members: [{ ...MEMBER, ...CONSUMER }],
+      links: [{ from: 1, to: 2, cut: false, delayMs: 10, lossRatio: 0 }],
+      down: [],
+    })
+    assert.deepEqual(
+      topics.filter(({ topic }) => ['clicks', 'orders'].includes(topic)),
+      [
+        { topic: 'clicks', partitions: 1, replicas: 3, configs: { 'retention.ms': '-1' } },
+        { topic: 'orders', partitions: 2, replicas: 3, configs: { 'retention.ms': '-1', 'segment.bytes': '1024' } },
+      ],
+    )
+    assert.deepEqual([topics.length, unknown], [hasTransactions ? 5 : 4, []])
+    assert.deepEqual(decode(encode(scenario)).scenario, scenario)
+  })
+}
+
+const lab = readFile(new URL('../../dist/lab/lab_bg.wasm', import.meta.url)).then((module) => initSync({ module }))
+/** The texts of a file and of a link. */
+const textsOf = async (name) => [
+  await textOf(new File([await fileOf('d79f899', `${name}.json`)], name)),
+  unpacked(await inLink('d79f899', name)),
+]
+const call = (run, name) => JSON.parse(run.call(JSON.stringify({ [name]: {} })))
+
+test('the Lab plays the script and the lesson of d79f899, from a file and from a link', async () => {
+  await lab
+  for (const text of await textsOf('script')) {
+    const { until = 0, digest: _, ...script } = JSON.parse(text)
+    const run = new LabRun(text)
+    assert.deepEqual([call(run, 'script'), call(run, 'clock').now, script.commands.length], [script, until, 4])
+  }
+  for (const text of await textsOf('lesson'))
+    assert.deepEqual(
+      JSON.parse(playLesson(text)).map(({ answers }) => answers),
+      JSON.parse(text).runs.map(({ answer }) => [answer]),
+    )
+})
+
+test('any number of a script or a lesson may be absurd: the Lab says where', async () => {
+  await lab
+  for (const [name, play] of Object.entries({ script: (text) => new LabRun(text), lesson: playLesson })) {
+    const text = JSON.stringify(JSON.parse((await textsOf(name))[0]))
+    // Configs are checked by the brokers, as commands.
+    const numbers = [...text.matchAll(/(?<="\w+":)\d+(?=[,}])/g)]
+    assert.ok(numbers.length > 8, name)
+    for (const { 0: number, index } of numbers)
+      for (const absurd of ['-1', '0.5', '4294967296', '1e300']) {
+        const wrong = text.slice(0, index) + absurd + text.slice(index + number.length)
+        assert.throws(
+          () => play(wrong),
+          (/** @type {string} */ mistake) => JSON.parse(mistake).place !== '',
+          wrong,
+        )
+      }
+  }
+})

@@ -1,0 +1,112 @@
+// What the page writes has the shape that its version had in the releases, and what they left in localStorage is used.
+import assert from 'node:assert/strict'
+import { readFile, readdir } from 'node:fs/promises'
+import { test } from 'node:test'
+import { unpack } from '../../www/js/formats/packed-text.js'
+import { unpack as unzip } from '../../www/sdk/archive.js'
+import { filesOf } from './make-files.mjs'
+import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
+import { visit, wording } from '../page/lab/tools.mjs'
+import { becomes, says } from '../support/page.mjs'
+
+/** The shapes of versions that no release has written. With a release, its files take their place. */
+const UNRELEASED = {
+  'snapshot 3': (known) => [
+    ...known.get('snapshot 2'),
+    '.groups[].metadata:object',
+    '.topics[].partitions[].bytes:number',
+    '.topics[].partitions[].records:number',
+  ],
+}
+
+/** The place and type of each part of a JSON value. @returns {string[]} */
+function partsOf(value, place = '') {
+  const type = Array.isArray(value) ? 'list' : typeof value
+  const parts = Object.entries(typeof value === 'object' ? (value ?? {}) : {}).filter(([key]) => key !== 'version')
+  return [
+    `${place}:${type}`,
+    ...parts.flatMap(([key, part]) => partsOf(part, place + (type === 'list' ? '[]' : `.${key}`))),
+  ]
+}
+
+/** The shape of each format, by its name and version. @param {Record<string, Buffer | string>} files */
+function shapesOf(files) {
+  /** @type {Map<string, string[]>} */
+  const shapes = new Map()
+  const add = (name, json, version = json.version ?? 1, more = []) =>
+    shapes.set(`${name} ${version}`, [...new Set([...partsOf(json), ...more])].sort())
+  const pathsOf = (zipped) => Object.keys(zipped).map((path) => path.replace(/\d{20}/, 'OFFSET'))
+  const inflated = (packed) => JSON.parse(unpack(packed, 1e6).text)
+  for (const [name, contents] of Object.entries(files)) {
+    const [kind, text] = [name.split('.')[0], String(contents)]
+    if (name.endsWith('.zip')) {
+      const zipped = unzip(name, Buffer.from(contents))
+      const manifest = JSON.parse(Buffer.from(zipped['manifest.json'] ?? '{}').toString())
+      add(kind, manifest, undefined, pathsOf(zipped))
+    } else if (name.endsWith('.link')) {
+      const [view, query] = text.split('?')
+      const [packed, version] = new URLSearchParams(query).get(kind).split('.').reverse()
+      add(name, inflated(packed), version, [view])
+    } else if (kind === 'local-storage') {
+      const { 'tabmq.version': version = 1, ...values } = JSON.parse(text)
+      for (const [key, value] of Object.entries(values)) {
+        const json = value.startsWith('{') ? JSON.parse(value) : value
+        add(key, json, `${version}.${json.version ?? 1}`)
+      }
+    } else add(name, JSON.parse(text))
+  }
+  return shapes
+}
+
+/** @param {string} release */
+async function filesIn(release) {
+  const folder = fromRoot(`tests/releases/${release}/files`)
+  const names = await readdir(folder)
+  return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await readFile(`${folder}/${name}`)])))
+}
+
+test('no file, link or stored value changes its shape without a new version', { timeout: 240_000 }, async (t) => {
+  const known = shapesOf(await filesIn('d79f899'))
+  const formats = known.size
+  for (const [name, shape] of Object.entries(UNRELEASED)) known.set(name, shape(known).sort())
+  const today = shapesOf(await filesOf(t, fromRoot('dist')))
+  for (const [name, shape] of today)
+    assert.deepEqual(shape, known.get(name), `${name} has another shape, or is not in UNRELEASED`)
+  assert.equal(today.size, formats)
+})
+
+test("the releases' settings, code, draft and progress are used, and a newer page's are left alone", async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  const storage = () => page.evaluate(() => ({ ...localStorage }))
+  const openWith = async (values, hash) => {
+    await page.goto(`${site.url}/pages/blank.html`)
+    await page.evaluate((values) => [localStorage.clear(), Object.assign(localStorage, values)].length, values)
+    await page.goto(`${site.url}/?demo=off&storage=memory&name=scenario-2${hash}`)
+  }
+  let values
+  for (const release of ['6da9f85', 'd79f899']) {
+    values = JSON.parse((await filesIn(release))['local-storage.json'])
+    await openWith(values, '#/code')
+    await says(page, '.cm-content', /^console\.log\("mine"\)$/)
+    await page.waitForSelector('html.light[lang=ko]')
+  }
+  await visit(page, '#/lessons')
+  await says(page, '.course [href="#/lessons/acks-1"] small', /2/)
+  await page.selectOption('[name=lang]', 'en')
+  await visit(page, '#/lessons/edit')
+  await becomes(() => page.inputValue('[name=title]'), 'Mine')
+
+  const future = JSON.stringify({ version: 2, predictions: [0], goals: [0], verdicts: [], more: true })
+  for (const [newer, language] of /** @type {[object, string][]} */ ([
+    [{ 'tabmq.lesson.acks-1': future, 'tabmq.draft': future }, 'ko'],
+    [{ 'tabmq.version': '2' }, 'en'],
+  ])) {
+    await openWith({ ...values, ...newer }, '#/lessons/acks-1?step=4')
+    await says(page, '.toast.bad', wording(language, 'settings.newer'))
+    await page.waitForSelector('.lesson-goals .met')
+    await visit(page, '#/lessons/edit')
+    await page.fill('[name=title]', 'Another')
+    assert.deepEqual({ 'tabmq.version': '1', ...(await storage()) }, { 'tabmq.version': '1', ...values, ...newer })
+  }
+})

@@ -1,0 +1,157 @@
+// For all browser tests: serves the built site on a local port, and opens a Chromium with its IndexedDB on disk.
+//
+//   import { test } from 'node:test'
+//   import { startSite, openChromium } from './browser.mjs'
+//
+//   test('a sentence about the outcome', { timeout: 120_000 }, async (t) => {
+//     const site = await startSite(t)
+//     const browser = await openChromium(t)
+//     const page = await browser.open(site.url)
+//     ...
+//   })
+//
+// Everything started with a `t` is closed at the end of that test. Uncaught errors of a page fail the test.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { chromium } from 'playwright-core'
+import { serve } from '../../scripts/serve.mjs'
+import { defer } from './defer.mjs'
+
+export { defer }
+
+/** @typedef {import('node:test').TestContext} TestContext */
+/** @typedef {import('playwright-core').Page} Page */
+/** @typedef {import('playwright-core').BrowserContext} BrowserContext */
+
+/** @param {string} path from the root of the repository */
+export const fromRoot = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+
+/** The paths of the browsers, as found by scripts/env.sh; '' if there is none. */
+const [CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER] = execFileSync(
+  'bash',
+  [
+    '-c',
+    '. scripts/env.sh; find_browsers; printf "%s\\n" "$CHROMIUM" "$FIREFOX" "$GECKODRIVER" "$WEBKIT_DRIVER" "$MINIBROWSER"',
+  ],
+  { cwd: fromRoot(''), encoding: 'utf8' },
+).split('\n')
+export { CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER }
+
+/**
+ * Serves the built site: dist/ at /, tests/support/pages/ at /pages/, files built only for tests (kafkajs.js) at /dist-test/,
+ * and the package's unbundled sources at /sources/. All have the same origin, as in an app that has copied dist/sdk/ into its
+ * site.
+ * @param {TestContext} t
+ * @param {Record<string, string | string[]>} [mounts] more of them: URL prefix to folder
+ */
+export async function startSite(t, mounts = {}) {
+  const site = await serve({
+    mounts: {
+      '/': fromRoot('dist'),
+      '/pages/': fromRoot('tests/support/pages'),
+      '/dist-test/': fromRoot('dist-test'),
+      '/sources/': [fromRoot('www/sdk'), fromRoot('dist/sdk')],
+      ...mounts,
+    },
+  })
+  defer(t, () => site.close())
+  return site
+}
+
+/**
+ * A folder for a browser's profile, removed at the end of the test.
+ * @param {TestContext} t
+ */
+export async function temporaryProfile(t) {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-profile-'))
+  // A browser that is shutting down may still be writing.
+  defer(t, () => rm(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 }))
+  return folder
+}
+
+/**
+ * Opens Chromium with a profile on the real disk. (An ordinary Playwright context has its IndexedDB in memory, which would
+ * prove nothing about durability.) Pass the same `profile` again to restart the browser with its data.
+ * @param {TestContext} t
+ * @param {{ profile?: string, errorsAllowed?: RegExp, options?: object, args?: string[] }} [settings]
+ *   errorsAllowed: uncaught page errors that the test expects; options: for launchPersistentContext; args: arguments of
+ *   the browser
+ */
+export async function openChromium(t, { profile, errorsAllowed, options, args = [] } = {}) {
+  assert.ok(CHROMIUM, 'Chromium is missing: make setup')
+  const context = await chromium.launchPersistentContext(profile ?? (await temporaryProfile(t)), {
+    executablePath: CHROMIUM,
+    headless: true,
+    // For machines without a GPU, with a small /dev/shm, without network, or where the tests run as root.
+    args: [
+      '--no-sandbox',
+      '--disable-gpu',
+      '--disable-dev-shm-usage',
+      '--disable-quic',
+      '--no-first-run',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+      ...args,
+    ],
+    ...options,
+  })
+  /** @type {string[]} */
+  const errors = []
+  context.on('weberror', (error) => errors.push(String(error.error().stack ?? error.error())))
+  context.on('console', (message) => {
+    if (message.type() === 'error') t.diagnostic(`console: ${message.text()} ${message.location().url}`)
+  })
+  defer(t, async () => {
+    await context.close()
+    const unexpected = errors.filter((error) => !errorsAllowed?.test(error))
+    assert.deepEqual(unexpected, [], 'uncaught errors in the page')
+  })
+  return {
+    context,
+    /** Uncaught errors so far. */
+    errors,
+    /** @param {string} url @returns {Promise<Page>} a new page, loaded */
+    async open(url) {
+      const page = await context.newPage()
+      await page.goto(url)
+      return page
+    },
+    /** Closes the browser. Its profile is kept until the end of the test. */
+    close: () => context.close(),
+  }
+}
+
+/**
+ * Waits until `probe` returns a truthy value, and returns it. At the deadline it fails with the last value.
+ * @template T
+ * @param {string | (() => string)} what for the message: "the consumer has all records"
+ * @param {() => T | Promise<T>} probe
+ * @param {{ timeoutMs?: number }} [limits]
+ * @returns {Promise<T>}
+ */
+export async function until(what, probe, { timeoutMs = 30_000 } = {}) {
+  const deadline = Date.now() + timeoutMs
+  for (;;) {
+    const value = await probe()
+    if (value) return value
+    if (Date.now() > deadline)
+      assert.fail(
+        `not within ${timeoutMs} ms: ${typeof what === 'function' ? what() : what} (last: ${JSON.stringify(value)})`,
+      )
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  }
+}
+
+/**
+ * The path for a screenshot that people can look at (test-results/ is not in git).
+ * @param {string} name with its extension
+ */
+export async function resultFile(name) {
+  await mkdir(fromRoot('test-results'), { recursive: true })
+  return join(fromRoot('test-results'), name)
+}
