@@ -38,7 +38,7 @@ doc:            ## the package's reference in target/doc/package/, the Rust docu
 	@RUSTDOCFLAGS='-D warnings' cargo doc --no-deps --document-private-items
 
 bench:          ## the log natively, then the browser beside other stores
-	@cargo bench --bench log
+	@cargo bench -p tabmq-benches
 	@scripts/bench-browser.sh
 
 setup:          ## only install the tools

@@ -2,7 +2,7 @@
 //! with storage in memory. `cargo run --example tcp -- [BROKERS [PORT [NAME=VALUE...]]]` prints the bootstrap address
 //! and runs until you stop it. By default there are 3 brokers, on ports from 19092 on.
 
-#[path = "../tests/support/tcp.rs"]
+#[path = "../tests/native/other_clients/tcp.rs"]
 mod tcp;
 
 use tabmq::config::{BrokerConfig, Profile};

@@ -5,7 +5,7 @@ set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-cargo build --package tabmq-lab --profile lab --target $WASM --lib
+cargo rustc --package tabmq-lab --profile lab --target $WASM --lib --crate-type cdylib
 out=${TRUNK_STAGING_DIR:-dist}/lab
 wasm-bindgen --target web --remove-name-section --remove-producers-section --out-dir "$out" --out-name lab \
   "${CARGO_TARGET_DIR:-target}/$WASM/lab/tabmq_lab.wasm"

@@ -10,10 +10,10 @@ target=${CARGO_TARGET_DIR:-target}
 # Function names would take a third of the file, and only a debugger uses them.
 profile=(release release --remove-name-section --remove-producers-section)
 if [ "${TABMQ_DEV-}" = 1 ]; then profile=(dev debug); fi
-cargo build --profile "${profile[0]}" --target $WASM --lib
+cargo rustc --package tabmq-web --profile "${profile[0]}" --target $WASM --lib --crate-type cdylib
 mkdir -p "$out"
 # The bundles contain the glue (tabmq.js). The separate file is for tests of unbundled sources and the type checker.
-wasm-bindgen --target web --omit-default-module-path "${profile[@]:2}" --out-dir "$out" --out-name tabmq "$target/$WASM/${profile[1]}/tabmq.wasm"
+wasm-bindgen --target web --omit-default-module-path "${profile[@]:2}" --out-dir "$out" --out-name tabmq "$target/$WASM/${profile[1]}/tabmq_web.wasm"
 if [ "${TABMQ_DEV-}" != 1 ]; then node scripts/order-wasm.mjs "$out/tabmq_bg.wasm"; fi
 node scripts/bundle-sdk.mjs "$out"
 cp www/sdk/{package.json,README.md,*.d.ts} docs/{BROWSERS,BUNDLERS,CONNECT,KAFKAJS,LAB,LIMITS,OUTBOX}.md LICENSE NOTICE "$out/"

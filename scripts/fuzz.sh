@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Fuzzes the decoders of foreign bytes, and a running broker: scripts/fuzz.sh [minutes per target, default 10] [targets, default all]
-# The targets are in fuzz/targets. Failing inputs go to fuzz/found/<target>, from where tests/fuzz_targets_hold.rs runs them again.
+# The targets are in fuzz/targets. Failing inputs go to fuzz/found/<target>, from where tests/native/fuzz_targets_hold.rs runs them again.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
@@ -17,7 +17,7 @@ export RUSTC_BOOTSTRAP=1
 cargo fuzz build --sanitizer none >/dev/null || { echo "SKIPPED: the targets don't build here (is there a C++ compiler?)"; exit 0; }
 seeds=$(mktemp -d)
 trap 'rm -rf "$seeds"' EXIT
-TABMQ_FUZZ_SEEDS=$seeds cargo test --quiet --test fuzz_targets_hold seeds_are_written >/dev/null
+TABMQ_FUZZ_SEEDS=$seeds cargo test --quiet --test native fuzz_targets_hold::seeds_are_written >/dev/null
 for target in "$@"; do
   echo "== $target, $minutes min"
   mkdir -p "fuzz/corpus/$target" "fuzz/found/$target"

@@ -20,7 +20,7 @@ step_clippy() {
 step_native() { cargo test --workspace; }
 step_unit() { cargo test --lib; }
 # Tests the simulator: it must find each known bug.
-BUGS=(--profile sim --features mutations --test known_bugs_are_found)
+BUGS=(--test native known_bugs -- --ignored)
 step_bugs() { cargo test "${BUGS[@]}"; }
 step_build() { scripts/build.sh; }
 # Runs after the build, which writes the types of the wasm glue to dist/sdk/.

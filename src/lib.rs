@@ -1,30 +1,38 @@
 //! tabmq: a Kafka-compatible message-queue cluster that lives in a browser tab.
 //!
-//! Imports point left only (`tests/layers.rs` fails when one points up):
+//! Each folder of `src/` is a crate and a layer, and this crate exports them all. A layer uses only layers to its left:
 //!
 //! ```text
-//! types, time, rng, sorted, event, config, mutation <- protocol <- log <- effects <- replica, quorum <- controller, coordinator <- broker <- sim, web
-//!                                                    \- files <- client  \- storage <- sim, web
+//! base <- protocol <- log <- effects <- replica, quorum <- controller, coordinator <- broker <- sim, web
+//!             \           \- storage <- sim, web
+//!              \- files <- client <- sim, web
 //! ```
 
-pub mod broker;
-pub mod client;
-pub mod config;
-pub mod controller;
-pub mod coordinator;
-pub mod effects;
-pub mod event;
-pub mod files;
-pub mod log;
-pub mod mutation;
-pub mod protocol;
-pub mod quorum;
-pub mod replica;
-pub mod rng;
-pub mod sim;
-pub mod sorted;
-pub mod storage;
-pub mod time;
-pub mod types;
+pub use tabmq_base::{config, event, mutation, rng, sorted, time, types};
+#[doc(inline)]
+pub use tabmq_broker as broker;
+#[doc(inline)]
+pub use tabmq_client as client;
+#[doc(inline)]
+pub use tabmq_controller as controller;
+#[doc(inline)]
+pub use tabmq_coordinator as coordinator;
+#[doc(inline)]
+pub use tabmq_effects as effects;
+#[doc(inline)]
+pub use tabmq_files as files;
+#[doc(inline)]
+pub use tabmq_log as log;
+#[doc(inline)]
+pub use tabmq_protocol as protocol;
+#[doc(inline)]
+pub use tabmq_quorum as quorum;
+#[doc(inline)]
+pub use tabmq_replica as replica;
+#[doc(inline)]
+pub use tabmq_sim as sim;
+#[doc(inline)]
+pub use tabmq_storage as storage;
 #[cfg(all(target_arch = "wasm32", feature = "web"))]
-pub mod web;
+#[doc(inline)]
+pub use tabmq_web as web;

@@ -1,5 +1,7 @@
 //! The Lab as the page drives it, and every lesson.
 
+#![cfg(not(target_arch = "wasm32"))]
+
 use std::path::Path;
 
 use serde_json::{Value, json};

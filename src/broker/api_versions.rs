@@ -3,15 +3,13 @@
 //! The response's header is always v0. A request in a version that the broker does not serve gets a response in v0,
 //! with error 35 and the range of ApiVersions alone (KIP-511).
 
-use crate::config::BrokerConfig;
-use crate::controller::{FEATURES, KRAFT_FEATURE};
-use crate::protocol::messages::api_versions_response::{
-    ApiVersion, FinalizedFeatureKey, SupportedFeatureKey,
-};
-use crate::protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use crate::protocol::{ErrorCode, Refuse, StrBytes, advertised_versions};
-use crate::sorted::SortedMap;
-use crate::types::Offset;
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::Offset;
+use tabmq_controller::{FEATURES, KRAFT_FEATURE};
+use tabmq_protocol::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
+use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
+use tabmq_protocol::{ErrorCode, Refuse, StrBytes, advertised_versions};
 
 /// The first version in which a client names its software.
 const SOFTWARE_VERSION: i16 = 3;

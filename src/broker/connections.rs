@@ -17,16 +17,16 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::effects::{Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::frame::{FrameError, FrameReader};
-use crate::protocol::{
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::BrokerId;
+use tabmq_effects::{Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
+use tabmq_protocol::frame::{FrameError, FrameReader};
+use tabmq_protocol::{
     ApiKey, DecodeError, RequestFrame, StrBytes, decode_request, decode_response, encode_request,
     encode_response, newest_version,
 };
-use crate::sorted::SortedMap;
-use crate::time::{Instant, earliest};
-use crate::types::BrokerId;
 
 use super::api_versions;
 use super::endpoints::{Ports, readdress};
@@ -563,9 +563,9 @@ impl Connections {
 mod tests {
     use super::*;
 
-    use crate::protocol::Request;
-    use crate::protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
-    use crate::protocol::messages::{
+    use tabmq_protocol::Request;
+    use tabmq_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
+    use tabmq_protocol::messages::{
         EndQuorumEpochRequest, EndQuorumEpochResponse, FetchRequest, FetchResponse, HeartbeatRequest,
         HeartbeatResponse, LeaveGroupRequest, ProduceRequest, ProduceResponse,
     };

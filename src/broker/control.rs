@@ -3,13 +3,13 @@
 
 use std::collections::VecDeque;
 
-use crate::controller::{Controller, Decision, Moment};
-use crate::effects::{Reply, ReplyToken, Turn};
-use crate::event::ClusterEvent;
-use crate::protocol::records::{BatchBuilder, BatchOptions};
-use crate::protocol::{ControllerRequest, ErrorCode, Response};
-use crate::time::Instant;
-use crate::types::{LeaderEpoch, Offset};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, Offset};
+use tabmq_controller::{Controller, Decision, Moment};
+use tabmq_effects::{Reply, ReplyToken, Turn};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
 use super::Broker;
 use super::dispatch::Asked;

@@ -3,16 +3,16 @@
 
 use bytes::Bytes;
 
-use crate::config::{InternalTopic, OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC};
-use crate::coordinator::{
+use tabmq_base::config::{InternalTopic, OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{Offset, PartitionIndex, TopicName, TopicPartition};
+use tabmq_coordinator::{
     Coordinator, GroupCoordinator, Log, PendingWrite, ShareCoordinator, TransactionCoordinator,
 };
-use crate::effects::Turn;
-use crate::protocol::ErrorCode;
-use crate::replica::{LocalRead, LocalReadId, MarkerWritten, ReplicaManager, RoleChange};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{Offset, PartitionIndex, TopicName, TopicPartition};
+use tabmq_effects::Turn;
+use tabmq_protocol::ErrorCode;
+use tabmq_replica::{LocalRead, LocalReadId, MarkerWritten, ReplicaManager, RoleChange};
 
 use super::Broker;
 

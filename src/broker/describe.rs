@@ -1,23 +1,23 @@
 //! DescribeCluster 0-2, DescribeConfigs 1-4, ListConfigResources 0-1, DescribeUserScramCredentials 0: the responses
 //! come from this broker's image.
 
-use crate::config::{ConfigEntry, Kind, client_metrics_entries, group_entries, topic_entries};
-use crate::controller::Resource;
-use crate::effects::ReplyToken;
-use crate::protocol::messages::describe_cluster_response::DescribeClusterBroker;
-use crate::protocol::messages::describe_configs_request::DescribeConfigsResource;
-use crate::protocol::messages::describe_configs_response::{
+use tabmq_base::config::{ConfigEntry, Kind, client_metrics_entries, group_entries, topic_entries};
+use tabmq_base::types::{TopicName, check_topic_name};
+use tabmq_controller::Resource;
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::messages::describe_cluster_response::DescribeClusterBroker;
+use tabmq_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use tabmq_protocol::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
-use crate::protocol::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult;
-use crate::protocol::messages::list_config_resources_response::ConfigResource;
-use crate::protocol::messages::{
+use tabmq_protocol::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult;
+use tabmq_protocol::messages::list_config_resources_response::ConfigResource;
+use tabmq_protocol::messages::{
     self, DescribeClusterRequest, DescribeClusterResponse, DescribeConfigsRequest, DescribeConfigsResponse,
     DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, ListConfigResourcesRequest,
     ListConfigResourcesResponse,
 };
-use crate::protocol::{ErrorCode, Refuse, Serve, StrBytes};
-use crate::types::{TopicName, check_topic_name};
+use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
 use super::Broker;
 use super::dispatch::Asked;

@@ -1,16 +1,16 @@
 //! DescribeTopicPartitions 0 (KIP-966): partitions with their eligible leader replicas, one page per request.
 
-use crate::config::InternalTopic;
-use crate::controller::PartitionState;
-use crate::effects::ReplyToken;
-use crate::protocol::messages::describe_topic_partitions_response::{
+use tabmq_base::config::InternalTopic;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicName, check_topic_name};
+use tabmq_controller::PartitionState;
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
 };
-use crate::protocol::messages::{self, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
-use crate::protocol::{ErrorCode, Refuse, Serve, StrBytes};
-use crate::sorted::SortedMap;
-use crate::sorted::SortedSet;
-use crate::types::{BrokerId, PartitionIndex, TopicName, check_topic_name};
+use tabmq_protocol::messages::{self, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
+use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
 use super::Broker;
 use super::dispatch::Asked;
@@ -88,7 +88,7 @@ impl Broker {
         let ids = |ids: &[BrokerId]| ids.iter().map(|id| messages::BrokerId(id.0)).collect::<Vec<_>>();
         let error = state.leader.is_none().then_some(ErrorCode::LeaderNotAvailable);
         DescribeTopicPartitionsResponsePartition::default()
-            .with_error_code(crate::protocol::error::code_of(error))
+            .with_error_code(tabmq_protocol::error::code_of(error))
             .with_partition_index(partition.0)
             .with_leader_id(messages::BrokerId(state.leader.map_or(-1, |id| id.0)))
             .with_leader_epoch(state.leader_epoch.0)

@@ -2,20 +2,20 @@
 
 use bytes::Bytes;
 
-use crate::controller::{GROUP_VERSION, SHARE_VERSION};
-use crate::coordinator::ClientInfo;
-use crate::effects::{Call, Reply, ReplyToken, Turn};
-use crate::event::ClusterEvent;
-use crate::protocol::messages::delete_topics_request::DeleteTopicState;
-use crate::protocol::messages::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
+use tabmq_controller::{GROUP_VERSION, SHARE_VERSION};
+use tabmq_coordinator::ClientInfo;
+use tabmq_effects::{Call, Reply, ReplyToken, Turn};
+use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
+use tabmq_protocol::messages::{
     AddPartitionsToTxnRequest, ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
 };
-use crate::protocol::{
+use tabmq_protocol::{
     Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve, caller_of,
     decode_request,
 };
-use crate::time::{Duration, Instant};
-use crate::types::{LogId, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;

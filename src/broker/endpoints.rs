@@ -2,9 +2,9 @@
 //! addresses on the listener that the request came in on. Here clients in the cluster's process use the registered
 //! addresses. Clients that come through TCP use the host at which they have reached one broker, with a port for each.
 
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::sorted::SortedMap;
-use crate::types::BrokerId;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 /// The TCP port of each broker.
 pub(super) type Ports = SortedMap<BrokerId, u16>;
@@ -47,9 +47,9 @@ pub(super) fn readdress(response: &mut Response, host: &StrBytes, ports: &Ports)
 
 #[cfg(test)]
 mod tests {
-    use crate::protocol::messages::describe_cluster_response::DescribeClusterBroker;
-    use crate::protocol::messages::find_coordinator_response::Coordinator;
-    use crate::protocol::messages::{
+    use tabmq_protocol::messages::describe_cluster_response::DescribeClusterBroker;
+    use tabmq_protocol::messages::find_coordinator_response::Coordinator;
+    use tabmq_protocol::messages::{
         BrokerId as NodeId, DescribeClusterResponse, FindCoordinatorResponse, ProduceResponse,
     };
 

@@ -6,12 +6,12 @@
 
 use bytes::Bytes;
 
-use crate::effects::{Asker, Lane, PeerResult, Reply, RequestId, Turn};
-use crate::protocol::messages::{EnvelopeRequest, EnvelopeResponse};
-use crate::protocol::{ErrorCode, Request, Response, decode_response, encode_request, encode_response};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::BrokerId;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::BrokerId;
+use tabmq_effects::{Asker, Lane, PeerResult, Reply, RequestId, Turn};
+use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
+use tabmq_protocol::{ErrorCode, Request, Response, decode_response, encode_request, encode_response};
 
 use super::dispatch::Asked;
 

@@ -10,15 +10,15 @@
 
 use bytes::Bytes;
 
-use crate::config::BrokerConfig;
-use crate::effects::{Asker, Lane, PeerResult, RequestId, Turn};
-use crate::event::ClusterEvent;
-use crate::protocol::messages::broker_registration_request::{Feature, Listener};
-use crate::protocol::messages::{self, BrokerHeartbeatRequest, BrokerRegistrationRequest};
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerEpoch, BrokerId, Offset, Uuid};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerEpoch, BrokerId, Offset, Uuid};
+use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_protocol::messages::broker_registration_request::{Feature, Listener};
+use tabmq_protocol::messages::{self, BrokerHeartbeatRequest, BrokerRegistrationRequest};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 /// The meta key under which a broker stores its epoch (int64) when it shuts down cleanly. Its next registration names this
 /// epoch, which tells the controller that no record was lost (KIP-966). After a crash the key has an older epoch or none.

@@ -2,17 +2,17 @@
 //! transaction coordinator decides how a transaction ends (`MarkerOrder`). This module reports back when all markers
 //! are written.
 
-use crate::controller::MetadataImage;
-use crate::coordinator::{MarkerOrder, TransactionCoordinator};
-use crate::effects::{Asker, Lane, PeerResult, RequestId, Turn};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
-use crate::protocol::messages::write_txn_markers_response::WritableTxnMarkerResult;
-use crate::protocol::messages::{self, WriteTxnMarkersRequest};
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LeaderEpoch, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LeaderEpoch, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_controller::MetadataImage;
+use tabmq_coordinator::{MarkerOrder, TransactionCoordinator};
+use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+use tabmq_protocol::messages::write_txn_markers_response::WritableTxnMarkerResult;
+use tabmq_protocol::messages::{self, WriteTxnMarkersRequest};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 /// The pause before a failed marker is sent again.
 const RETRY: Duration = Duration::from_millis(50);

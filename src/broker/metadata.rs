@@ -1,24 +1,24 @@
 //! Metadata 0-13 and FindCoordinator 0-6: the leaders of partitions and the coordinators of groups and transactions. A
 //! client's request for an unknown topic creates the topic if `auto.create.topics.enable` and the request allow it.
 
-use crate::config::{Creation, InternalTopic, KeyType};
-use crate::controller::{PartitionState, Topic};
-use crate::coordinator::{ClientInfo, partition_for};
-use crate::effects::ReplyToken;
-use crate::protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use crate::protocol::messages::find_coordinator_response::Coordinator;
-use crate::protocol::messages::metadata_request::MetadataRequestTopic;
-use crate::protocol::messages::metadata_response::{
+use tabmq_base::config::{Creation, InternalTopic, KeyType};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
+use tabmq_controller::{PartitionState, Topic};
+use tabmq_coordinator::{ClientInfo, partition_for};
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use tabmq_protocol::messages::find_coordinator_response::Coordinator;
+use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
+use tabmq_protocol::messages::metadata_response::{
     MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, CreateTopicsRequest, FindCoordinatorRequest, FindCoordinatorResponse, MetadataRequest,
     MetadataResponse,
 };
-use crate::protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
-use crate::sorted::SortedSet;
-use crate::time::Instant;
-use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
+use tabmq_protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
 
 use super::dispatch::Asked;
 use super::shares::share_key;
@@ -145,7 +145,7 @@ impl Broker {
         let ids = |ids: &[BrokerId]| ids.iter().map(|id| messages::BrokerId(id.0)).collect();
         let error = state.leader.is_none().then_some(ErrorCode::LeaderNotAvailable);
         MetadataResponsePartition::default()
-            .with_error_code(crate::protocol::error::code_of(error))
+            .with_error_code(tabmq_protocol::error::code_of(error))
             .with_partition_index(partition.0)
             .with_leader_id(messages::BrokerId(state.leader.map_or(-1, |id| id.0)))
             .with_leader_epoch(state.leader_epoch.0)

@@ -2,12 +2,12 @@
 
 use serde::Serialize;
 
-use crate::effects::{Counts, ReplyToken};
-use crate::event::ClusterEvent;
-use crate::protocol::messages::FetchResponse;
-use crate::protocol::{ApiKey, Response};
-use crate::sorted::SortedMap;
-use crate::time::Instant;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_effects::{Counts, ReplyToken};
+use tabmq_protocol::messages::FetchResponse;
+use tabmq_protocol::{ApiKey, Response};
 
 use super::Broker;
 

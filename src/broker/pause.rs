@@ -7,9 +7,9 @@
 //! the broker has replayed them. The sessions of group members and brokers that it watches are extended by the length
 //! of the pause.
 
-use crate::effects::Turn;
-use crate::event::ClusterEvent;
-use crate::time::Instant;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Instant;
+use tabmq_effects::Turn;
 
 use super::Broker;
 

@@ -4,12 +4,12 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use crate::config::BrokerConfig;
-use crate::effects::{Asker, Lane, PeerResult, ReplyToken, RequestId, Turn};
-use crate::protocol::messages::{self, AllocateProducerIdsRequest, InitProducerIdResponse};
-use crate::protocol::{ErrorCode, Response};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerEpoch, BrokerId, ProducerId};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerEpoch, BrokerId, ProducerId};
+use tabmq_effects::{Asker, Lane, PeerResult, ReplyToken, RequestId, Turn};
+use tabmq_protocol::messages::{self, AllocateProducerIdsRequest, InitProducerIdResponse};
+use tabmq_protocol::{ErrorCode, Response};
 
 const RETRY: Duration = Duration::from_millis(50);
 

@@ -15,13 +15,13 @@
 
 use std::collections::VecDeque;
 
-use crate::controller::{MetadataImage, QuotaEntity, QuotaValue};
-use crate::effects::Reply;
-use crate::protocol::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
-use crate::protocol::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
-use crate::protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_controller::{MetadataImage, QuotaEntity, QuotaValue};
+use tabmq_effects::Reply;
+use tabmq_protocol::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
+use tabmq_protocol::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
+use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
 
 use super::Broker;
 use super::connections::Request;

@@ -1,9 +1,9 @@
 //! Refuses requests that name the same thing again and again. The response has a part for each naming, and a part may be
 //! as large as a group or a broker's configs. So a request of some kB could ask for a response of gigabytes.
 
-use crate::controller::Resource;
-use crate::protocol::Request;
-use crate::sorted::SortedMap;
+use tabmq_base::sorted::SortedMap;
+use tabmq_controller::Resource;
+use tabmq_protocol::Request;
 
 /// How often a request may name the same group, transactional id, resource or partition.
 const REPEATS_MAX: usize = 16;

@@ -2,19 +2,19 @@
 
 use bytes::Bytes;
 
-use crate::config::{
+use tabmq_base::config::{
     GroupConfig, InternalTopic, OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC, TopicConfig,
 };
-use crate::controller::{Changes, MetadataRecord, Resource};
-use crate::coordinator::KnownTopic;
-use crate::effects::Turn;
-use crate::protocol::batch::batches;
-use crate::protocol::records::decode_records;
-use crate::quorum::{Committed, Snapshot};
-use crate::replica::{LiveBroker, PartitionSpec};
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{LogId, Offset, TopicId, TopicName, TopicPartition};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LogId, Offset, TopicId, TopicName, TopicPartition};
+use tabmq_controller::{Changes, MetadataRecord, Resource};
+use tabmq_coordinator::KnownTopic;
+use tabmq_effects::Turn;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::decode_records;
+use tabmq_quorum::{Committed, Snapshot};
+use tabmq_replica::{LiveBroker, PartitionSpec};
 
 use super::Broker;
 

@@ -3,20 +3,20 @@
 //! transaction (KIP-890). With `transaction.version` 2, clients do not add partitions to a transaction themselves; the
 //! coordinator adds the partition at this point.
 
-use crate::config::{KeyType, OFFSETS_TOPIC};
-use crate::coordinator::{OpenTxn, partition_for};
-use crate::effects::{Asker, Call, Lane, PeerResult, RequestId, Turn};
-use crate::protocol::messages::add_partitions_to_txn_request::{
+use tabmq_base::config::{KeyType, OFFSETS_TOPIC};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use tabmq_coordinator::{OpenTxn, partition_for};
+use tabmq_effects::{Asker, Call, Lane, PeerResult, RequestId, Turn};
+use tabmq_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, AddPartitionsToTxnRequest, ProduceRequest, TransactionalId, TxnOffsetCommitRequest,
 };
-use crate::protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
-use crate::replica::{Unverified, Verified};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{Offset, ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
+use tabmq_replica::{Unverified, Verified};
 
 use super::Broker;
 use super::dispatch::Asked;

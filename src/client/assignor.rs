@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::TopicName;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::TopicName;
 
 /// An assignment strategy, by its name on the wire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

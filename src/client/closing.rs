@@ -1,7 +1,7 @@
 //! The end of a consumer or share consumer. It waits for the host's handlers, and then for the last commit or
 //! acknowledgements and for leaving the group, but not for ever.
 
-use crate::time::{Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
 
 use super::CallId;
 use super::net::Net;

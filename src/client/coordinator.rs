@@ -1,10 +1,10 @@
 //! Finds the coordinator of a group or of a transactional id with FindCoordinator, and again when the broker says that it is
 //! none.
 
-use crate::protocol::messages::{self, FindCoordinatorRequest};
-use crate::protocol::{ApiKey, Request, Response, StrBytes};
-use crate::time::{Duration, Instant};
-use crate::types::BrokerId;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::messages::{self, FindCoordinatorRequest};
+use tabmq_protocol::{ApiKey, Request, Response, StrBytes};
 
 use super::NetError;
 use super::net::{Backoff, Lane, Net, Pace, Tag, TransactionProtocol};

@@ -1,6 +1,6 @@
 //! Chooses the partition of a record.
 
-use crate::rng::Rng;
+use tabmq_base::rng::Rng;
 
 /// The partitioner for records that name no partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -1,11 +1,11 @@
 //! The requests for producer ids and transactions that the producer and the copier share.
 
-use crate::protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
-use crate::protocol::messages::{
+use tabmq_base::types::TopicName;
+use tabmq_protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
+use tabmq_protocol::messages::{
     AddPartitionsToTxnRequest, EndTxnRequest, InitProducerIdRequest, ProducerId, TransactionalId,
 };
-use crate::protocol::{ApiKey, ErrorCode, Request, Response};
-use crate::types::TopicName;
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response};
 
 use super::net::TransactionProtocol;
 use super::{NetError, wire_topic};

@@ -1,14 +1,14 @@
 //! Registration, heartbeats, fencing and controlled shutdown of brokers (KIP-631), and UnregisterBroker 0 (KIP-543).
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::Serve;
-use crate::protocol::messages::{
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerEpoch, BrokerId, Offset};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::{
     BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse,
     UnregisterBrokerRequest, UnregisterBrokerResponse,
 };
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::time::Instant;
-use crate::types::{BrokerEpoch, BrokerId, Offset};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::record::MetadataRecord;
 use super::{Controller, Decision, Moment};
@@ -48,7 +48,7 @@ impl Controller {
             None
         };
         let (Some(listener), None) = (listener, error) else {
-            let code = crate::protocol::error::code_of(error);
+            let code = tabmq_protocol::error::code_of(error);
             let response = BrokerRegistrationResponse::default().with_error_code(code).with_broker_epoch(-1);
             return Decision { response: Some(response.into()), ..Decision::default() };
         };

@@ -10,8 +10,8 @@
 //!
 //! Any other replica can become leader only where the topic allows unclean elections.
 
-use crate::mutation::{Mutation, mutated};
-use crate::types::{BrokerId, PartitionIndex, TopicId};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicId};
 
 use super::partition::{PartitionChange, PartitionState};
 use super::record::MetadataRecord;

@@ -5,20 +5,20 @@
 //! The changes of one resource are all made or all refused, with Kafka's errors: INVALID_REQUEST for an invalid request
 //! or a broker config that can't change, INVALID_CONFIG for an invalid value.
 
-use crate::config::{
+use tabmq_base::config::{
     BrokerConfig, ConfigError, Kind, check_client_metrics, check_group_configs, check_topic_configs,
     group_config_kind, topic_config_kind,
 };
-use crate::protocol::Serve;
-use crate::protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use crate::protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
-use crate::protocol::messages::{
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{BrokerId, TopicName, check_topic_name};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
+use tabmq_protocol::messages::{
     AlterConfigsRequest, AlterConfigsResponse, IncrementalAlterConfigsRequest,
     IncrementalAlterConfigsResponse, alter_configs_response,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerId, TopicName, check_topic_name};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::features::ELR_FEATURE;
 use super::image::configs_bytes;

@@ -1,12 +1,12 @@
 //! ElectLeaders 0-2 (KIP-183, KIP-460), and the periodic election of preferred leaders.
 
-use crate::protocol::error::code_of;
-use crate::protocol::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
-use crate::protocol::messages::{self, ElectLeadersRequest, ElectLeadersResponse};
-use crate::protocol::{ApiKey, ErrorCode, StrBytes, newest_version};
-use crate::protocol::{Refuse, Serve};
-use crate::sorted::SortedMap;
-use crate::types::{BrokerId, PartitionIndex, TopicName};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicName};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
+use tabmq_protocol::messages::{self, ElectLeadersRequest, ElectLeadersResponse};
+use tabmq_protocol::{ApiKey, ErrorCode, StrBytes, newest_version};
+use tabmq_protocol::{Refuse, Serve};
 
 use super::change::{Change, Election};
 use super::partition::PartitionState;

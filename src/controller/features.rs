@@ -1,10 +1,10 @@
 //! UpdateFeatures 0-2 (KIP-584): the feature levels in force for the whole cluster, kept in the metadata log.
 
-use crate::protocol::Serve;
-use crate::protocol::messages::update_features_request::FeatureUpdateKey;
-use crate::protocol::messages::update_features_response::UpdatableFeatureResult;
-use crate::protocol::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
-use crate::protocol::{ErrorCode, StrBytes};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::update_features_request::FeatureUpdateKey;
+use tabmq_protocol::messages::update_features_response::UpdatableFeatureResult;
+use tabmq_protocol::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::record::MetadataRecord;
 use super::{Controller, Decision, Moment};

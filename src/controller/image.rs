@@ -1,9 +1,9 @@
 //! The metadata image: the cluster's metadata as one value, built by replaying records. Every broker has one; the
 //! controller bases its decisions on its own.
 
-use crate::config::InternalTopic;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerEpoch, BrokerId, PartitionIndex, ProducerId, TopicId, TopicName, Uuid};
+use tabmq_base::config::InternalTopic;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{BrokerEpoch, BrokerId, PartitionIndex, ProducerId, TopicId, TopicName, Uuid};
 
 use super::partition::PartitionState;
 use super::quotas::{QuotaEntity, QuotaValue};

@@ -2,10 +2,10 @@
 //!
 //! The limits apply to growth only, so a stored cluster that is above one still opens, and can shrink.
 
-use crate::config::InternalTopic;
-use crate::protocol::ErrorCode;
-use crate::time::Duration;
-use crate::types::BrokerId;
+use tabmq_base::config::InternalTopic;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::ErrorCode;
 
 use super::MetadataImage;
 

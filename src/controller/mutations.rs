@@ -5,8 +5,8 @@
 //! partitions than there are tokens. While the bucket is below zero, requests fail with THROTTLING_QUOTA_EXCEEDED. In
 //! versions without this error they succeed, and the client is throttled until the bucket is at zero again.
 
-use crate::protocol::ErrorCode;
-use crate::time::{Duration, Instant};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_protocol::ErrorCode;
 
 use super::{Controller, Moment, QuotaEntity};
 

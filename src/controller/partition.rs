@@ -1,6 +1,6 @@
 //! A partition's state in the metadata image, and a change of it.
 
-use crate::types::{BrokerId, LeaderEpoch, PartitionEpoch};
+use tabmq_base::types::{BrokerId, LeaderEpoch, PartitionEpoch};
 
 /// One partition.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

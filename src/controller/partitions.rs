@@ -1,15 +1,15 @@
 //! Leaders and in-sync replicas of partitions. Only the controller elects leaders. Leaders request changes of their ISR
 //! with AlterPartition (KIP-497).
 
-use crate::config::topic_value;
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::protocol::Serve;
-use crate::protocol::error::code_of;
-use crate::protocol::messages::alter_partition_request::PartitionData as Asked;
-use crate::protocol::messages::alter_partition_response::{PartitionData, TopicData};
-use crate::protocol::messages::{self, AlterPartitionRequest, AlterPartitionResponse};
-use crate::types::{BrokerEpoch, BrokerId, PartitionIndex, TopicId, TopicName};
+use tabmq_base::config::topic_value;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::types::{BrokerEpoch, BrokerId, PartitionIndex, TopicId, TopicName};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::Serve;
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::alter_partition_request::PartitionData as Asked;
+use tabmq_protocol::messages::alter_partition_response::{PartitionData, TopicData};
+use tabmq_protocol::messages::{self, AlterPartitionRequest, AlterPartitionResponse};
 
 use super::change::{Change, Rules};
 use super::features::ELR_FEATURE;

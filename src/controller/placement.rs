@@ -1,7 +1,7 @@
 //! Chooses brokers for new replicas. Leaders and followers are striped evenly over the brokers.
 
-use crate::rng::Rng;
-use crate::types::BrokerId;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::BrokerId;
 
 /// The replicas of `partitions` new partitions, preferred leader first. `active` brokers are used before `others`,
 /// which can't lead yet. `replication` must not exceed the number of brokers.
@@ -38,7 +38,7 @@ pub fn place(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sorted::SortedSet;
+    use tabmq_base::sorted::SortedSet;
 
     #[test]
     fn leaders_are_spread_evenly_and_no_broker_has_a_partition_twice() {

@@ -1,8 +1,8 @@
 //! AllocateProducerIds 0 (KIP-730): gives brokers blocks of producer ids.
 
-use crate::protocol::Serve;
-use crate::protocol::messages::{self, AllocateProducerIdsRequest, AllocateProducerIdsResponse};
-use crate::types::{BrokerEpoch, BrokerId, ProducerId};
+use tabmq_base::types::{BrokerEpoch, BrokerId, ProducerId};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::{self, AllocateProducerIdsRequest, AllocateProducerIdsResponse};
 
 use super::record::MetadataRecord;
 use super::{Controller, Decision, Moment};

@@ -1,12 +1,12 @@
 //! AlterClientQuotas 0-1 (KIP-546): limits on how much clients may use each broker. The brokers apply them: see
 //! `broker::quotas`.
 
-use crate::protocol::messages::alter_client_quotas_request::EntryData;
-use crate::protocol::messages::{
+use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
+use tabmq_protocol::messages::alter_client_quotas_request::EntryData;
+use tabmq_protocol::messages::{
     AlterClientQuotasRequest, AlterClientQuotasResponse, alter_client_quotas_response,
 };
-use crate::protocol::{ErrorCode, Serve, StrBytes};
-use crate::sorted::{SortedMap, SortedSet, sort_short};
+use tabmq_protocol::{ErrorCode, Serve, StrBytes};
 
 use super::limits::Refusal;
 use super::record::MetadataRecord;

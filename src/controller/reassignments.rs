@@ -6,21 +6,21 @@
 //! leader epoch, and elects a new leader if the old one is removed. Cancelling a reassignment removes the added
 //! replicas.
 
-use crate::protocol::Serve;
-use crate::protocol::messages::alter_partition_reassignments_request::ReassignablePartition;
-use crate::protocol::messages::alter_partition_reassignments_response::{
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicName};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::alter_partition_reassignments_request::ReassignablePartition;
+use tabmq_protocol::messages::alter_partition_reassignments_response::{
     ReassignablePartitionResponse, ReassignableTopicResponse,
 };
-use crate::protocol::messages::list_partition_reassignments_response::{
+use tabmq_protocol::messages::list_partition_reassignments_response::{
     OngoingPartitionReassignment, OngoingTopicReassignment,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerId, PartitionIndex, TopicName};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::change::Change;
 use super::limits::Refusal;

@@ -4,10 +4,10 @@
 
 use bytes::Bytes;
 
-use crate::protocol::compact::{Malformed, Reader, Writer};
-use crate::types::{
+use tabmq_base::types::{
     BrokerEpoch, BrokerId, LeaderEpoch, PartitionEpoch, PartitionIndex, ProducerId, TopicId, TopicName, Uuid,
 };
+use tabmq_protocol::compact::{Malformed, Reader, Writer};
 
 use super::partition::{PartitionChange, PartitionState};
 use super::quotas::{QuotaEntity, QuotaValue};

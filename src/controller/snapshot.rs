@@ -1,7 +1,7 @@
 //! Converts an image into the records of a snapshot, and compares two images for a broker that replays a snapshot.
 
-use crate::mutation::{Mutation, mutated};
-use crate::types::{BrokerEpoch, BrokerId, ProducerId};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::types::{BrokerEpoch, BrokerId, ProducerId};
 
 use super::image::{BrokerRegistration, Changes, MetadataImage};
 use super::record::{MetadataRecord, Resource};
@@ -95,8 +95,8 @@ impl Changes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::controller::PartitionState;
-    use crate::types::{LeaderEpoch, PartitionEpoch, PartitionIndex, TopicId, Uuid};
+    use crate::PartitionState;
+    use tabmq_base::types::{LeaderEpoch, PartitionEpoch, PartitionIndex, TopicId, Uuid};
 
     fn replay(records: &[MetadataRecord]) -> MetadataImage {
         let mut image = MetadataImage::default();

@@ -1,22 +1,22 @@
 //! CreateTopics 2-7, DeleteTopics 1-6, CreatePartitions 0-3.
 
-use crate::config::{METADATA_TOPIC, check_topic_configs, topic_config_kind, topic_entries};
-use crate::protocol::Serve;
-use crate::protocol::messages::create_partitions_request::CreatePartitionsTopic;
-use crate::protocol::messages::create_partitions_response::CreatePartitionsTopicResult;
-use crate::protocol::messages::create_topics_request::CreatableTopic;
-use crate::protocol::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
-use crate::protocol::messages::delete_topics_request::DeleteTopicState;
-use crate::protocol::messages::delete_topics_response::DeletableTopicResult;
-use crate::protocol::messages::{
+use tabmq_base::config::{METADATA_TOPIC, check_topic_configs, topic_config_kind, topic_entries};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::create_partitions_request::CreatePartitionsTopic;
+use tabmq_protocol::messages::create_partitions_response::CreatePartitionsTopicResult;
+use tabmq_protocol::messages::create_topics_request::CreatableTopic;
+use tabmq_protocol::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
+use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
+use tabmq_protocol::messages::delete_topics_response::DeletableTopicResult;
+use tabmq_protocol::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
     DeleteTopicsRequest, DeleteTopicsResponse,
 };
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerId, PartitionIndex, TopicId, TopicName, check_topic_name};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
-use crate::event::ClusterEvent;
+use tabmq_base::event::ClusterEvent;
 
 use super::image::configs_bytes;
 use super::limits::{self, Refusal};
@@ -340,7 +340,7 @@ impl Controller {
             responses.push(match deleted {
                 Ok((id, name)) => {
                     let name = StrBytes::from_string(name.to_string());
-                    answer.with_topic_id(id.0).with_name(Some(crate::protocol::messages::TopicName(name)))
+                    answer.with_topic_id(id.0).with_name(Some(tabmq_protocol::messages::TopicName(name)))
                 }
                 Err((error, message)) => {
                     answer.with_error_code(error.code()).with_error_message(words(message))

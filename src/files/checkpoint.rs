@@ -1,6 +1,6 @@
 //! `leader-epoch-checkpoint`: where each leader epoch begins, as text.
 
-use crate::types::{LeaderEpoch, Offset};
+use tabmq_base::types::{LeaderEpoch, Offset};
 
 use super::fault::Fault;
 

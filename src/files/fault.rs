@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use crate::protocol::batch::BatchError;
-use crate::types::{LeaderEpoch, Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, TopicName};
+use tabmq_protocol::batch::BatchError;
 
 /// The fault for which a set of files is refused. No topic was created.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! `.index` and `.timeindex`: big-endian entries of a fixed size. Their offsets are relative to the offset in the
 //! file's name.
 
-use crate::types::Offset;
+use tabmq_base::types::Offset;
 
 use super::fault::Fault;
 

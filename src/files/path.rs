@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::types::{Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{Offset, PartitionIndex, TopicName};
 
 use super::fault::Fault;
 

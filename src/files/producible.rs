@@ -4,10 +4,10 @@
 
 use bytes::Bytes;
 
-use crate::protocol::batch::{BatchError, BatchHeader, batches};
-use crate::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use crate::sorted::SortedSet;
-use crate::types::Offset;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::Offset;
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
 
 /// A new batch with the records of a stored one.
 #[derive(Debug, Clone, PartialEq, Eq)]

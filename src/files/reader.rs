@@ -3,11 +3,11 @@
 
 use bytes::Bytes;
 
-use crate::protocol::batch::{BATCH_HEADER_BYTES, BatchError, BatchHeader, MAGIC_AT, validate_stored};
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::records::check_records;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicName};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicName};
+use tabmq_protocol::batch::{BATCH_HEADER_BYTES, BatchError, BatchHeader, MAGIC_AT, validate_stored};
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::check_records;
 
 use super::checkpoint::{self, EpochStart};
 use super::fault::{Fault, FileError};

@@ -2,8 +2,8 @@
 //! consumers with `read_committed`. An entry has a version (i16, 0), the producer id, the offsets of the first record and
 //! of the marker, and the last stable offset after the marker (each i64). (Kafka's `TransactionIndex`, `AbortedTxn`.)
 
-use crate::protocol::batch::BatchHeader;
-use crate::protocol::marker::TxnMarker;
+use tabmq_protocol::batch::BatchHeader;
+use tabmq_protocol::marker::TxnMarker;
 
 /// Follows the transactions of a partition, batch by batch.
 #[derive(Debug, Default)]

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::protocol::batch::{BatchError, BatchHeader, batches, validate_stored};
-use crate::types::{LeaderEpoch, Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, TopicName};
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches, validate_stored};
 
 use super::INDEX_INTERVAL_BYTES;
 use super::checkpoint::{self, EpochStart};

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::protocol::marker::TxnMarker;
-use crate::types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_base::types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::marker::TxnMarker;
 
 /// What a batch means for its producer's transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

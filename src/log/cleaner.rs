@@ -26,15 +26,15 @@ use super::open_transactions::AbortedTxn;
 use super::partition_log::{PartitionLog, facts_of};
 use super::seal::{SEAL_BYTES_EACH, seal, stored_batches};
 use super::segment::{Segment, SegmentFacts};
-use crate::log::io::{Chunk, IoOp, SegmentRow};
-use crate::protocol::batch::{BatchError, BatchHeader};
-use crate::protocol::compacted::{Compacted, Tombstones, compact_batch, compact_marker};
-use crate::protocol::compression::Meter;
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::records::decode_records;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant};
-use crate::types::{Offset, ProducerId};
+use crate::io::{Chunk, IoOp, SegmentRow};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{Offset, ProducerId};
+use tabmq_protocol::batch::{BatchError, BatchHeader};
+use tabmq_protocol::compacted::{Compacted, Tombstones, compact_batch, compact_marker};
+use tabmq_protocol::compression::Meter;
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::decode_records;
 
 /// The bytes that one slice reads.
 const SLICE_BYTES: usize = 256 * 1024;

@@ -2,7 +2,7 @@
 
 use super::cleaner::CompactionRules;
 use super::io::Claim;
-use crate::time::Duration;
+use tabmq_base::time::Duration;
 
 /// A partition log's configs, with Kafka's names.
 #[derive(Debug, Clone, PartialEq, Eq)]

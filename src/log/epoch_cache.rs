@@ -1,6 +1,6 @@
 //! The start offset of every leader epoch in the log (KIP-101, KIP-279, KIP-320; Kafka's `LeaderEpochFileCache`).
 
-use crate::types::{LeaderEpoch, Offset};
+use tabmq_base::types::{LeaderEpoch, Offset};
 
 /// One leader epoch and where it begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The errors of appends. The handlers turn them into Kafka's error codes.
 
-use crate::protocol::batch::BatchError;
-use crate::types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_base::types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch::BatchError;
 
 /// Why an append was refused. Nothing of it was appended.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,8 +9,8 @@
 
 use bytes::Bytes;
 
-use crate::sorted::SortedMap;
-use crate::types::{LogId, Offset};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LogId, Offset};
 
 /// Identifies a submitted operation; unique until the broker restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -12,8 +12,8 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use super::seal::{SEAL_BYTES_EACH, seal};
-use crate::log::io::{Chunk, Claim, IoOp, SegmentRow};
-use crate::types::{LogId, Offset};
+use crate::io::{Chunk, Claim, IoOp, SegmentRow};
+use tabmq_base::types::{LogId, Offset};
 
 /// The largest chunk made of several batches. Beyond 64 KiB IndexedDB on LevelDB stores a value as a file of its own,
 /// at a third of the speed.
@@ -290,7 +290,7 @@ impl PendingChunk {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::unsealed;
+    use crate::unsealed;
 
     fn queue() -> IoQueue {
         IoQueue::new(LogId::METADATA)

@@ -1,7 +1,7 @@
 //! Open and ended transactions of a log.
 
-use crate::sorted::SortedSet;
-use crate::types::{Offset, ProducerId};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{Offset, ProducerId};
 
 /// A transaction that a marker has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -26,13 +26,13 @@ use super::producer_state::ProducerState;
 use super::segment::{Segment, SegmentFacts};
 use super::tail::Tail;
 use super::truncation::Scan;
-use crate::log::io::{IoError, IoOp, IoResult, SegmentRow};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::batch::{self, BatchError, BatchHeader};
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::records::CheckedRecords;
-use crate::time::Instant;
-use crate::types::{LeaderEpoch, LogId, Offset};
+use crate::io::{IoError, IoOp, IoResult, SegmentRow};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset};
+use tabmq_protocol::batch::{self, BatchError, BatchHeader};
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::CheckedRecords;
 
 /// The result of an append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -37,10 +37,10 @@ use super::batch_facts::{BatchFacts, ProducerFacts, TxnRole};
 use super::codec::Reader;
 use super::error::AppendError;
 use super::open_transactions::{EndedTxn, Unstable};
-use crate::protocol::batch::sequence_after;
-use crate::sorted::SortedMap;
-use crate::time::Duration;
-use crate::types::{Offset, ProducerEpoch, ProducerId};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::batch::sequence_after;
 
 /// How many batches of each producer are kept: as many as an idempotent client may have in flight.
 pub const BATCHES_RETAINED: usize = 5;
@@ -339,7 +339,7 @@ fn check_one(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::LeaderEpoch;
+    use tabmq_base::types::LeaderEpoch;
 
     fn batch(epoch: i16, first_sequence: i32, base: i64, records: i64) -> BatchFacts {
         BatchFacts {

@@ -7,9 +7,9 @@ use bytes::Bytes;
 use super::partition_log::PartitionLog;
 use super::seal::stored_batches;
 use super::tail::join;
-use crate::log::io::Chunk;
-use crate::protocol::batch::{self, BatchHeader};
-use crate::types::Offset;
+use crate::io::Chunk;
+use tabmq_base::types::Offset;
+use tabmq_protocol::batch::{self, BatchHeader};
 
 /// Storage is damaged: a chunk is missing or has changed. Remedy: read it from another replica. Records after the
 /// damage can be read (`CORRUPT_MESSAGE`).

@@ -12,12 +12,12 @@ use super::producer_state::ProducerState;
 use super::seal::{stored_batches, unsealed};
 use super::segment::{DecodedRow, Segment, decode_row};
 use super::tail::{StateBefore, Tail};
-use crate::log::io::{Chunk, IoOp, Recovered, RecoveredLog, SegmentRow};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::batch::{self, BatchError};
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{LeaderEpoch, LogId, Offset};
+use crate::io::{Chunk, IoOp, Recovered, RecoveredLog, SegmentRow};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset};
+use tabmq_protocol::batch::{self, BatchError};
 
 /// How many bytes of a log's end are kept in memory while it is opened. Its configuration applies afterwards.
 const OPENING_TAIL_BYTES: usize = 64 * 1024;

@@ -3,8 +3,8 @@
 
 use super::partition_log::PartitionLog;
 use super::segment::Segment;
-use crate::time::Instant;
-use crate::types::Offset;
+use tabmq_base::time::Instant;
+use tabmq_base::types::Offset;
 
 /// Why segments were deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

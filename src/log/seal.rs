@@ -16,10 +16,10 @@ use std::ops::Range;
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-use crate::log::io::Chunk;
-use crate::protocol::batch::{self, BatchError, BatchHeader};
-use crate::protocol::checksum::crc32c;
-use crate::types::Offset;
+use crate::io::Chunk;
+use tabmq_base::types::Offset;
+use tabmq_protocol::batch::{self, BatchError, BatchHeader};
+use tabmq_protocol::checksum::crc32c;
 
 /// The bytes of a batch before its own checksum, which does not cover them.
 const COVERED: Range<usize> = 0..17;
@@ -109,7 +109,7 @@ fn sum(batch: impl AsRef<[u8]>) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::records::{BatchBuilder, BatchOptions};
+    use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
     fn batches() -> Vec<Bytes> {
         let batch = |n: usize| {

@@ -33,10 +33,10 @@ use super::codec::Reader;
 use super::epoch_cache::EpochEntry;
 use super::open_transactions::AbortedTxn;
 use super::producer_state::ProducerState;
-use crate::log::io::SegmentRow;
-use crate::protocol::checksum::crc32c;
-use crate::time::Instant;
-use crate::types::{LeaderEpoch, Offset, ProducerId};
+use crate::io::SegmentRow;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, Offset, ProducerId};
+use tabmq_protocol::checksum::crc32c;
 
 const ROW_VERSION: u8 = 3;
 /// The version without the offset up to which the segment is compacted.

@@ -12,8 +12,8 @@ use super::batch_facts::Batch;
 use super::producer_state::ProducerState;
 use super::seal::seal;
 use super::segment::SegmentFacts;
-use crate::log::io::Chunk;
-use crate::types::Offset;
+use crate::io::Chunk;
+use tabmq_base::types::Offset;
 
 /// Batches stored as one value.
 #[derive(Debug, Clone)]

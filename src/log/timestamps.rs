@@ -6,10 +6,10 @@ use bytes::Bytes;
 
 use super::partition_log::PartitionLog;
 use super::seal::stored_batches;
-use crate::log::io::{Chunk, IoOp};
-use crate::protocol::batch;
-use crate::protocol::records;
-use crate::types::{Compression, LeaderEpoch, Offset};
+use crate::io::{Chunk, IoOp};
+use tabmq_base::types::{Compression, LeaderEpoch, Offset};
+use tabmq_protocol::batch;
+use tabmq_protocol::records;
 
 /// How many bytes a look-up reads at a time.
 const LOOKUP_BYTES: usize = 512 * 1024;

@@ -5,8 +5,8 @@
 use super::batch_facts::BatchFacts;
 use super::open_transactions::{AbortedTxn, EndedTxn};
 use super::partition_log::PartitionLog;
-use crate::mutation::{Mutation, mutated};
-use crate::types::Offset;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::types::Offset;
 
 impl PartitionLog {
     /// The last stable offset: every transaction with records below it has ended, and the markers are below

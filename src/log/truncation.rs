@@ -16,9 +16,9 @@ use super::producer_state::ProducerState;
 use super::seal::stored_batches;
 use super::segment::Segment;
 use super::tail::{StateBefore, Tail, TailChunk};
-use crate::log::io::Chunk;
-use crate::time::Instant;
-use crate::types::Offset;
+use crate::io::Chunk;
+use tabmq_base::time::Instant;
+use tabmq_base::types::Offset;
 
 /// How many bytes a scan reads at a time.
 const SCAN_BYTES: usize = 1024 * 1024;

@@ -2,9 +2,9 @@
 
 use super::batch::BatchHeader;
 use super::messages::fetch_response::AbortedTransaction;
-use crate::mutation::{Mutation, mutated};
-use crate::sorted::{SortedSet, sort_short};
-use crate::types::ProducerId;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::{SortedSet, sort_short};
+use tabmq_base::types::ProducerId;
 
 /// The aborted transactions of a response, which a broker lists for `read_committed`. Each begins at its first offset, and
 /// ends at its producer's next marker.

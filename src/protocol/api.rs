@@ -195,7 +195,7 @@ macro_rules! apis {
                     *min = 0;
                 }
             }
-            crate::sorted::sort_short(&mut all, |a, b| (a.0 as i16) < b.0 as i16);
+            tabmq_base::sorted::sort_short(&mut all, |a, b| (a.0 as i16) < b.0 as i16);
             all
         }
     } };

@@ -21,7 +21,7 @@
 
 use std::ops::Range;
 
-use crate::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::ErrorCode;
 use super::checksum::crc32c;

@@ -91,7 +91,7 @@ enum Io {
     Write(BytesMut),
     /// Reads random values, for tests.
     #[cfg(test)]
-    Invent(crate::rng::Rng),
+    Invent(tabmq_base::rng::Rng),
 }
 
 /// The size of a length field in versions that are not flexible.
@@ -167,7 +167,7 @@ impl Codec {
 
     /// Sets each field of a message to a random value.
     #[cfg(test)]
-    pub fn invent(rng: crate::rng::Rng, message: &mut dyn Record, version: i16, flexible_since: i16) {
+    pub fn invent(rng: tabmq_base::rng::Rng, message: &mut dyn Record, version: i16, flexible_since: i16) {
         Codec::new(Io::Invent(rng), version, flexible_since).record(message);
     }
 

@@ -1,6 +1,6 @@
 //! Kafka's flexible encoding (KIP-482), for the records of internal logs that are written by hand.
 
-use crate::types::Uuid;
+use tabmq_base::types::Uuid;
 
 /// The bytes do not fit the schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

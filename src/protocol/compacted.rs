@@ -13,7 +13,7 @@ use super::batch::{
 };
 use super::compression::{compress, fits};
 use super::records::{Record, decode_records, put_record};
-use crate::types::Offset;
+use tabmq_base::types::Offset;
 
 /// The result of compacting a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -135,10 +135,10 @@ fn rewrite(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::batch::{set_base_offset, set_leader_epoch};
-    use crate::protocol::compression::DECOMPRESSED_BYTES_MAX;
-    use crate::protocol::records::{BatchBuilder, BatchOptions};
-    use crate::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
+    use crate::batch::{set_base_offset, set_leader_epoch};
+    use crate::compression::DECOMPRESSED_BYTES_MAX;
+    use crate::records::{BatchBuilder, BatchOptions};
+    use tabmq_base::types::{Compression, LeaderEpoch, ProducerEpoch, ProducerId};
 
     const TOMBSTONES: Tombstones = Tombstones { now: 10_000, retention_ms: 500, below: Offset(104) };
 

@@ -3,8 +3,8 @@
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-use crate::sorted::SortedMap;
-use crate::types::TopicName;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::TopicName;
 
 use super::StrBytes;
 use super::codec::{Codec, Message};

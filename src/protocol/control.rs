@@ -3,7 +3,7 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::types::{BrokerId, Offset, Uuid};
+use tabmq_base::types::{BrokerId, Offset, Uuid};
 
 use super::batch::BatchError;
 use super::codec::{Codec, Message};

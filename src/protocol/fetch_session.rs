@@ -11,7 +11,7 @@
 //! The epoch increases when a request is sent, so a second request can follow before the first response. Only the
 //! request that opens the session must be answered first, because its response has the session id.
 
-use crate::sorted::SortedMap;
+use tabmq_base::sorted::SortedMap;
 
 use super::ErrorCode;
 

@@ -4,7 +4,7 @@
 
 use bytes::Bytes;
 
-use crate::types::{ProducerEpoch, ProducerId};
+use tabmq_base::types::{ProducerEpoch, ProducerId};
 
 use super::batch::BatchHeader;
 use super::records::{BatchBuilder, BatchOptions, first_record};
@@ -60,10 +60,10 @@ impl TxnMarker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::batch::validate_stored;
-    use crate::protocol::codec::{Codec, Message};
-    use crate::protocol::messages::EndTxnMarker;
-    use crate::protocol::records::decode_records;
+    use crate::batch::validate_stored;
+    use crate::codec::{Codec, Message};
+    use crate::messages::EndTxnMarker;
+    use crate::records::decode_records;
 
     #[test]
     fn a_marker_is_read_as_it_was_written_and_has_kafkas_schema() {

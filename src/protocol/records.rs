@@ -7,7 +7,7 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 
-use crate::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::batch::{
     BATCH_HEADER_BYTES, BatchError, BatchHeader, renew_crc, set_compression, validate_batch, validate_stored,

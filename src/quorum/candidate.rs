@@ -1,8 +1,8 @@
 //! A node that wants to lead: who has granted it a vote.
 
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Instant, earliest};
-use crate::types::BrokerId;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::BrokerId;
 
 use super::node::Node;
 

@@ -1,13 +1,13 @@
 //! A change of the voters, from the request to the leader's response.
 
-use crate::effects::{ReplyToken, Turn};
-use crate::protocol::error::code_of;
-use crate::protocol::messages::{
+use tabmq_base::time::Instant;
+use tabmq_base::types::Offset;
+use tabmq_effects::{ReplyToken, Turn};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::{
     AddRaftVoterResponse, RemoveRaftVoterResponse, UpdateRaftVoterResponse, update_raft_voter_response,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::time::Instant;
-use crate::types::Offset;
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::node::Node;
 

@@ -5,14 +5,14 @@
 //! appended. The leader answers the request when the record is committed. If the new set leaves the leader out, it
 //! leads until then.
 
-use crate::effects::{Call, Turn};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::control::{ControlRecord, Voter, control_batch};
-use crate::protocol::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest};
-use crate::protocol::{ErrorCode, Serve};
-use crate::sorted::sort_short;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LeaderEpoch, Offset, Uuid};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::sort_short;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
+use tabmq_effects::{Call, Turn};
+use tabmq_protocol::control::{ControlRecord, Voter, control_batch};
+use tabmq_protocol::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest};
+use tabmq_protocol::{ErrorCode, Serve};
 
 use super::change::{Change, Kind, response};
 use super::leader::Leadership;

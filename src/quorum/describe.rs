@@ -1,16 +1,16 @@
 //! DescribeQuorum 0-2 (KIP-595, KIP-836, KIP-853): the leader lists voters and observers with their log end offsets.
 
-use crate::config::METADATA_TOPIC;
-use crate::effects::Call;
-use crate::protocol::Serve;
-use crate::protocol::control::Voter;
-use crate::protocol::error::code_of;
-use crate::protocol::messages::{
+use tabmq_base::config::METADATA_TOPIC;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_effects::Call;
+use tabmq_protocol::Serve;
+use tabmq_protocol::control::Voter;
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::{
     self, DescribeQuorumRequest, DescribeQuorumResponse, describe_quorum_response,
 };
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::time::Instant;
-use crate::types::{BrokerId, Uuid};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::leader::Replica;
 use super::node::Node;

@@ -1,14 +1,14 @@
 //! Elections: Vote 0-2. A node first asks for pre-votes (KIP-996), which change no state, and then for votes.
 
-use crate::effects::{Call, PeerResult, Turn};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::Serve;
-use crate::protocol::control::{ControlRecord, control_batch, leader_change};
-use crate::protocol::error::code_of;
-use crate::protocol::messages::{VoteRequest, VoteResponse, vote_request, vote_response};
-use crate::protocol::{ErrorCode, Response};
-use crate::time::Duration;
-use crate::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_effects::{Call, PeerResult, Turn};
+use tabmq_protocol::Serve;
+use tabmq_protocol::control::{ControlRecord, control_batch, leader_change};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::{VoteRequest, VoteResponse, vote_request, vote_response};
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::candidate::Candidacy;
 use super::leader::Leadership;

@@ -1,15 +1,15 @@
 //! BeginQuorumEpoch 0-1 and EndQuorumEpoch 0-1 (KIP-595): a leader announces the beginning and the end of its epoch to
 //! the voters.
 
-use crate::effects::{Call, PeerResult, Turn};
-use crate::protocol::error::code_of;
-use crate::protocol::messages::{
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LeaderEpoch};
+use tabmq_effects::{Call, PeerResult, Turn};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::{
     BeginQuorumEpochRequest, BeginQuorumEpochResponse, EndQuorumEpochRequest, EndQuorumEpochResponse,
     begin_quorum_epoch_response, end_quorum_epoch_response,
 };
-use crate::protocol::{ErrorCode, Response, Serve};
-use crate::time::Duration;
-use crate::types::{BrokerId, LeaderEpoch};
+use tabmq_protocol::{ErrorCode, Response, Serve};
 
 use super::node::Node;
 use super::role::Role;

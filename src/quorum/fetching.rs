@@ -1,9 +1,9 @@
 //! How a follower handles the leader's responses to Fetch and FetchSnapshot.
 
-use crate::effects::Turn;
-use crate::protocol::messages::{FetchResponse, FetchSnapshotResponse};
-use crate::time::Instant;
-use crate::types::{BrokerId, LeaderEpoch};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, LeaderEpoch};
+use tabmq_effects::Turn;
+use tabmq_protocol::messages::{FetchResponse, FetchSnapshotResponse};
 
 use super::RETRY;
 use super::follower::Following;

@@ -1,10 +1,10 @@
 //! A follower: it fetches the metadata log from the leader, and a snapshot when the leader no longer has the records.
 
-use crate::effects::{Lane, Turn};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::{fetch_response, fetch_snapshot_response};
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_effects::{Lane, Turn};
+use tabmq_protocol::messages::{fetch_response, fetch_snapshot_response};
 
 use super::node::Node;
 use super::outbox::Purpose;

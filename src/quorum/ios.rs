@@ -1,9 +1,9 @@
 //! The storage operations of the quorum that are under way.
 
-use crate::effects::{ReplyToken, StorageUser, Turn};
-use crate::log::io::{IoId, IoOp};
-use crate::sorted::SortedMap;
-use crate::types::Offset;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::Offset;
+use tabmq_effects::{ReplyToken, StorageUser, Turn};
+use tabmq_log::io::{IoId, IoOp};
 
 /// The purpose of a storage operation. It decides which part of the quorum gets the result.
 #[derive(Debug, Clone)]

@@ -1,10 +1,10 @@
 //! The leader of an epoch: what it knows of the nodes that fetch from it, and how it raises the high watermark.
 
-use crate::effects::{ReplyToken, Turn};
-use crate::mutation::{Mutation, mutated};
-use crate::sorted::{SortedMap, sort_short};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, Offset, Uuid};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::{SortedMap, sort_short};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, Offset, Uuid};
+use tabmq_effects::{ReplyToken, Turn};
 
 use super::change::Change;
 use super::node::Node;

@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 
-use crate::effects::Turn;
-use crate::log::AppendError;
-use crate::log::io::IoOp;
-use crate::types::{LeaderEpoch, Offset};
+use tabmq_base::types::{LeaderEpoch, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::AppendError;
+use tabmq_log::io::IoOp;
 
 use super::ios::{IoFor, LogRead};
 use super::node::Node;

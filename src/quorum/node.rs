@@ -1,18 +1,18 @@
 //! The state that all parts of the quorum share: this node's epoch and vote, the leader, the voters and the metadata
 //! log. Each part owns the work that waits for it, and is called with `&mut Node` and `&mut Turn`.
 
-use crate::config::{BrokerConfig, METADATA_TOPIC};
-use crate::effects::{Asker, Lane, Reply, ReplyToken, Turn};
-use crate::event::ClusterEvent;
-use crate::log::io::{Claim, IoOp};
-use crate::log::{LogConfig, Opened, PartitionLog};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::control::Voter;
-use crate::protocol::{Request, Response, StrBytes, messages};
-use crate::rng::Rng;
-use crate::sorted::SortedSet;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicName, Uuid};
+use tabmq_base::config::{BrokerConfig, METADATA_TOPIC};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicName, Uuid};
+use tabmq_effects::{Asker, Lane, Reply, ReplyToken, Turn};
+use tabmq_log::io::{Claim, IoOp};
+use tabmq_log::{LogConfig, Opened, PartitionLog};
+use tabmq_protocol::control::Voter;
+use tabmq_protocol::{Request, Response, StrBytes, messages};
 
 use super::ios::{IoFor, Ios};
 use super::outbox::{Held, Outbox, Purpose};

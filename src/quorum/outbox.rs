@@ -3,10 +3,10 @@
 
 use std::collections::VecDeque;
 
-use crate::effects::{Lane, Reply, ReplyToken, RequestId, Turn};
-use crate::protocol::{ErrorCode, Request};
-use crate::sorted::SortedMap;
-use crate::types::{BrokerId, LeaderEpoch};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{BrokerId, LeaderEpoch};
+use tabmq_effects::{Lane, Reply, ReplyToken, RequestId, Turn};
+use tabmq_protocol::{ErrorCode, Request};
 
 /// The purpose of a request that this node sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

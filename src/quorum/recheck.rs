@@ -7,11 +7,11 @@
 //! 2. The leader's high watermark has passed a record of the leader's own epoch. Before that, a new leader may know
 //!    only an old high watermark.
 
-use crate::effects::Turn;
-use crate::mutation::{Mutation, mutated};
-use crate::sorted::SortedSet;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, Offset};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Offset};
+use tabmq_effects::Turn;
 
 use super::node::{Node, Recheck};
 use super::outbox::Purpose;

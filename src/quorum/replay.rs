@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 
-use crate::effects::Turn;
-use crate::log::ReadOutcome;
-use crate::log::io::Chunk;
-use crate::protocol::batch::batches;
-use crate::types::Offset;
+use tabmq_base::types::Offset;
+use tabmq_effects::Turn;
+use tabmq_log::ReadOutcome;
+use tabmq_log::io::Chunk;
+use tabmq_protocol::batch::batches;
 
 use super::Snapshot;
 use super::ios::{IoFor, LogRead};

@@ -1,13 +1,13 @@
 //! The requests that a node sends to others of the quorum.
 
-use crate::effects::{Lane, Turn};
-use crate::protocol::StrBytes;
-use crate::protocol::messages::{
+use tabmq_base::types::{BrokerId, TopicId};
+use tabmq_effects::{Lane, Turn};
+use tabmq_protocol::StrBytes;
+use tabmq_protocol::messages::{
     self, BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchRequest, UpdateRaftVoterRequest, VoteRequest,
     begin_quorum_epoch_request, end_quorum_epoch_request, fetch_request, update_raft_voter_request,
     vote_request,
 };
-use crate::types::{BrokerId, TopicId};
 
 use super::node::Node;
 use super::outbox::Purpose;

@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 
-use crate::effects::Turn;
-use crate::log::ReadOutcome;
-use crate::protocol::ErrorCode;
-use crate::protocol::batch::batches;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::ReadOutcome;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::batches;
 
 use super::candidate::Candidacy;
 use super::follower::Following;

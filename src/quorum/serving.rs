@@ -3,18 +3,18 @@
 
 use bytes::Bytes;
 
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::log::ReadOutcome;
-use crate::log::io::Chunk;
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::error::code_of;
-use crate::protocol::messages::{
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicId};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_log::ReadOutcome;
+use tabmq_log::io::Chunk;
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::{
     FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse, fetch_response,
     fetch_snapshot_response,
 };
-use crate::protocol::{ErrorCode, Serve};
-use crate::time::Duration;
-use crate::types::{BrokerId, LeaderEpoch, Offset, TopicId};
+use tabmq_protocol::{ErrorCode, Serve};
 
 use super::ios::{IoFor, LogRead};
 use super::leader::{Leadership, ParkedFetch};

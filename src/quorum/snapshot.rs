@@ -17,12 +17,12 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::log::CHUNK_BYTES_MAX;
-use crate::protocol::batch::batches;
-use crate::protocol::compact::{Malformed, Reader, Writer};
-use crate::protocol::control::{ControlRecord, Voter, control_batch, read_control};
-use crate::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use crate::types::{LeaderEpoch, Offset};
+use tabmq_base::types::{LeaderEpoch, Offset};
+use tabmq_log::CHUNK_BYTES_MAX;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::compact::{Malformed, Reader, Writer};
+use tabmq_protocol::control::{ControlRecord, Voter, control_batch, read_control};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
 
 /// The largest snapshot, in bytes, that a node fetches.
 pub(super) const SNAPSHOT_BYTES_MAX: usize = 64 * 1024 * 1024;

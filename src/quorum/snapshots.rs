@@ -7,13 +7,13 @@ use std::collections::VecDeque;
 
 use bytes::BytesMut;
 
-use crate::config::BrokerConfig;
-use crate::effects::Turn;
-use crate::event::ClusterEvent;
-use crate::log::io::{Chunk, Claim, IoId, IoOp, IoResult, RecoveredLog, SegmentRow};
-use crate::log::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};
-use crate::time::{Duration, Instant};
-use crate::types::{LogId, Offset};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, RecoveredLog, SegmentRow};
+use tabmq_log::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};
 
 use super::ios::{IoFor, Ios};
 use super::snapshot::{read_row, row};

@@ -9,8 +9,8 @@
 
 use bytes::Bytes;
 
-use crate::protocol::compact::{Malformed, Reader, Writer};
-use crate::types::{BrokerId, LeaderEpoch, Uuid};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Uuid};
+use tabmq_protocol::compact::{Malformed, Reader, Writer};
 
 /// A node's epoch, its vote in that epoch, and its directory id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -5,10 +5,8 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::protocol::messages::{
-    self, FetchSnapshotRequest, fetch_snapshot_request, fetch_snapshot_response,
-};
-use crate::types::{LeaderEpoch, Offset};
+use tabmq_base::types::{LeaderEpoch, Offset};
+use tabmq_protocol::messages::{self, FetchSnapshotRequest, fetch_snapshot_request, fetch_snapshot_response};
 
 use super::node::Node;
 use super::snapshot::SNAPSHOT_BYTES_MAX;

@@ -3,11 +3,11 @@
 
 use bytes::Bytes;
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::batch::batches;
-use crate::protocol::control::{ControlRecord, Voter, read_control};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{BrokerId, Offset, Uuid};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{BrokerId, Offset, Uuid};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::control::{ControlRecord, Voter, read_control};
 
 use super::Snapshot;
 

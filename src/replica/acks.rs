@@ -1,11 +1,11 @@
 //! Responses that wait until appended batches are acknowledged: with acks=all by the high watermark, otherwise by the
 //! leader's storage.
 
-use crate::effects::Turn;
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{LeaderEpoch, LogId, Offset};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset};
+use tabmq_effects::Turn;
+use tabmq_protocol::ErrorCode;
 
 use super::purgatory::Purgatory;
 use super::replicas::Replicas;

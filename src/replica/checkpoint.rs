@@ -12,11 +12,11 @@ use std::fmt::Write;
 
 use bytes::Bytes;
 
-use crate::effects::Turn;
-use crate::log::io::{IoOp, IoResult};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{LogId, Offset};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::io::{IoOp, IoResult};
 
 use super::replicas::{Chore, IoFor, Replicas};
 
@@ -109,7 +109,7 @@ fn decode(bytes: &[u8]) -> SortedMap<LogId, Offset> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{PartitionIndex, TopicId};
+    use tabmq_base::types::{PartitionIndex, TopicId};
 
     #[test]
     fn a_checkpoint_reads_back_as_written() {

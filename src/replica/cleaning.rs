@@ -1,11 +1,11 @@
 //! The cleaning (compaction) of one log, and the events about its progress.
 
-use crate::config::TopicConfig;
-use crate::effects::Effects;
-use crate::event::ClusterEvent;
-use crate::log::{Dirt, PartitionLog};
-use crate::time::Instant;
-use crate::types::{Offset, TopicPartition};
+use tabmq_base::config::TopicConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_effects::Effects;
+use tabmq_log::{Dirt, PartitionLog};
 
 /// An event is emitted each time the cleaning advances by this much, in thousandths.
 const TOLD_EACH: u32 = 50;

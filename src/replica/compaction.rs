@@ -1,8 +1,8 @@
 //! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest first. Each replica
 //! compacts its own log.
 
-use crate::effects::Turn;
-use crate::types::LogId;
+use tabmq_base::types::LogId;
+use tabmq_effects::Turn;
 
 use super::cleaning::is_worth;
 use super::replicas::{Chore, Replicas};

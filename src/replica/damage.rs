@@ -8,10 +8,10 @@
 //! A follower's damage is found when it becomes leader. Damage at the end of a log is found, and cut off, when the log is
 //! opened.
 
-use crate::effects::Turn;
-use crate::log::Damaged;
-use crate::protocol::ErrorCode;
-use crate::types::LogId;
+use tabmq_base::types::LogId;
+use tabmq_effects::Turn;
+use tabmq_log::Damaged;
+use tabmq_protocol::ErrorCode;
 
 use super::replicas::Replicas;
 

@@ -1,20 +1,20 @@
 //! DescribeLogDirs 1-4 (KIP-113, KIP-827) and DescribeProducers 0 (KIP-664): the logs stored here, and their producers.
 //! AlterReplicaLogDirs 1-2 (KIP-113): a replica can only stay where it is, as on a Kafka broker with one log directory.
 
-use crate::protocol::error::code_of;
-use crate::protocol::messages::describe_log_dirs_response::{
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{TopicName, TopicPartition, check_topic_name};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::describe_log_dirs_response::{
     DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
-use crate::protocol::messages::describe_producers_response::{
+use tabmq_protocol::messages::describe_producers_response::{
     PartitionResponse, ProducerState, TopicResponse,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, DescribeLogDirsRequest,
     DescribeLogDirsResponse, DescribeProducersRequest, DescribeProducersResponse,
 };
-use crate::protocol::{ErrorCode, Refuse, StrBytes};
-use crate::sorted::SortedSet;
-use crate::types::{TopicName, TopicPartition, check_topic_name};
+use tabmq_protocol::{ErrorCode, Refuse, StrBytes};
 
 use super::replicas::Replicas;
 

@@ -1,14 +1,14 @@
 //! The partitions and live brokers of the cluster, as this broker knows them: names and ids of partitions, their
 //! leaders, and the brokers that may join an ISR.
 
-use crate::config::InternalTopic;
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::{ErrorCode, messages};
-use crate::sorted::SortedMap;
-use crate::types::{
+use tabmq_base::config::InternalTopic;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{
     BrokerEpoch, BrokerId, LeaderEpoch, LogId, PartitionEpoch, PartitionIndex, TopicId, TopicName,
     TopicPartition, Uuid,
 };
+use tabmq_protocol::{ErrorCode, messages};
 
 use super::spec::{LiveBroker, PartitionSpec};
 

@@ -20,17 +20,17 @@
 
 use bytes::Bytes;
 
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::log::io::{IoOp, IoResult};
-use crate::protocol::messages::fetch_response::{
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerEpoch, BrokerId, Compression, LogId};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_log::io::{IoOp, IoResult};
+use tabmq_protocol::messages::fetch_response::{
     FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData,
 };
-use crate::protocol::messages::{self, FetchRequest, FetchResponse};
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::rng::Rng;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerEpoch, BrokerId, Compression, LogId};
+use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::fetch_entry::{FetchEntry, Reader, StorageRead, end_of};
 use super::leader::FollowerFetch;

@@ -2,16 +2,16 @@
 
 use bytes::Bytes;
 
-use crate::log::io::{Chunk, IoOp, IoResult};
-use crate::log::{AbortedTxn, Damaged, ReadOutcome};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::protocol::batch::batches;
-use crate::protocol::messages::fetch_response::{
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, Uuid};
+use tabmq_log::io::{Chunk, IoOp, IoResult};
+use tabmq_log::{AbortedTxn, Damaged, ReadOutcome};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::messages::fetch_response::{
     AbortedTransaction, EpochEndOffset, LeaderIdAndEpoch, PartitionData,
 };
-use crate::protocol::messages::{self, fetch_request::FetchPartition};
-use crate::types::{BrokerId, LeaderEpoch, LogId, Offset, Uuid};
+use tabmq_protocol::messages::{self, fetch_request::FetchPartition};
 
 use super::directory::epoch_of;
 use super::partition::Partition;

@@ -16,14 +16,14 @@
 //!
 //! Everything that may change a partition's state marks it (`look_at`). A turn looks only at marked partitions.
 
-use crate::effects::{Asker, Lane, RequestId, Turn};
-use crate::protocol::ErrorCode;
-use crate::protocol::fetch_session::{FetchSession, SessionRequest};
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic, ReplicaState};
-use crate::protocol::messages::{self, FetchRequest};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant, Timers};
-use crate::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, TopicId};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, Timers};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, TopicId};
+use tabmq_effects::{Asker, Lane, RequestId, Turn};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::fetch_session::{FetchSession, SessionRequest};
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic, ReplicaState};
+use tabmq_protocol::messages::{self, FetchRequest};
 
 /// Maximum number of requests in flight to one leader. `FETCHES_UNTIL_BELIEVED` in `leader` depends on it.
 const IN_FLIGHT_MAX: usize = 2;
@@ -328,9 +328,9 @@ fn wire_request(
 mod tests {
     use super::*;
 
-    use crate::effects::Effects;
-    use crate::protocol::Request;
-    use crate::types::PartitionIndex;
+    use tabmq_base::types::PartitionIndex;
+    use tabmq_effects::Effects;
+    use tabmq_protocol::Request;
 
     const SETTINGS: FetchSettings = FetchSettings {
         node_id: BrokerId(2),

@@ -1,12 +1,12 @@
 //! The follower's side: applies a leader's fetch responses to the logs here.
 
-use crate::effects::{Effects, PeerResult, RequestId, Turn};
-use crate::event::ClusterEvent;
-use crate::protocol::messages::fetch_response::PartitionData;
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId};
+use tabmq_effects::{Effects, PeerResult, RequestId, Turn};
+use tabmq_protocol::messages::fetch_response::PartitionData;
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::fetcher::{FetchSettings, Fetcher, Position};
 use super::partition::{Partition, Role};

@@ -3,15 +3,15 @@
 
 use bytes::Bytes;
 
-use crate::config::{BATCH_BYTES_MAX, TopicConfig};
-use crate::effects::{Call, ReplyToken};
-use crate::protocol::ErrorCode;
-use crate::protocol::batch::{self, BatchError, BatchHeader};
-use crate::protocol::compression::Meter;
-use crate::protocol::messages::ProduceRequest;
-use crate::protocol::records::{CheckedRecords, check_records as check_batch_records, recompress};
-use crate::time::Instant;
-use crate::types::{Compression, LogId, Offset};
+use tabmq_base::config::{BATCH_BYTES_MAX, TopicConfig};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{Compression, LogId, Offset};
+use tabmq_effects::{Call, ReplyToken};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::{self, BatchError, BatchHeader};
+use tabmq_protocol::compression::Meter;
+use tabmq_protocol::messages::ProduceRequest;
+use tabmq_protocol::records::{CheckedRecords, check_records as check_batch_records, recompress};
 
 use super::directory::is_internal;
 use super::partition::Partition;

@@ -1,13 +1,13 @@
 //! Sends ISR changes to the controller (`AlterPartition`, KIP-497). One request is in flight at a time; it has all
 //! changes that waited, and is repeated until the controller has decided.
 
-use crate::effects::{Asker, Lane, PeerResult, RequestId, Turn};
-use crate::protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
-use crate::protocol::messages::{self, AlterPartitionRequest};
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, PartitionEpoch, PartitionIndex, TopicId};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, PartitionEpoch, PartitionIndex, TopicId};
+use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
+use tabmq_protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
+use tabmq_protocol::messages::{self, AlterPartitionRequest};
+use tabmq_protocol::{ErrorCode, Response};
 
 /// Time between two attempts while the controller is unknown, does not answer or refuses.
 const RETRY: Duration = Duration::from_millis(50);

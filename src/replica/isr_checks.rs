@@ -1,8 +1,8 @@
 //! The leader's side of ISR changes: proposes them, and applies the controller's decisions.
 
-use crate::effects::{PeerResult, RequestId, Turn};
-use crate::time::Instant;
-use crate::types::{BrokerId, LogId};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, LogId};
+use tabmq_effects::{PeerResult, RequestId, Turn};
 
 use super::isr::{IsrDecision, IsrProposal};
 use super::replicas::{Chore, Replicas};

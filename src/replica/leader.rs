@@ -4,9 +4,9 @@
 //! controller, and its outcome is unknown. Until it is known, the high watermark waits for the union of both (the *maximal*
 //! ISR), and `min.insync.replicas` counts only the committed one. Either outcome is then safe.
 
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerEpoch, BrokerId, Offset};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerEpoch, BrokerId, Offset};
 
 /// After a failed write, the leader trusts a follower's fetch offset again from this fetch on. A follower has at most two
 /// fetches in flight, so it sent the third one after it had processed every response from before the failure.

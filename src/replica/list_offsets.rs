@@ -12,21 +12,21 @@
 //! epoch, "latest" and look-ups that find nothing get OFFSET_NOT_AVAILABLE, so that offsets never seem to go back
 //! (KIP-207).
 
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::log::io::{IoOp, IoResult};
-use crate::log::{TimestampLookup, TimestampOffset};
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::list_offsets_response::{
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LeaderEpoch, LogId, Offset};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_log::io::{IoOp, IoResult};
+use tabmq_log::{TimestampLookup, TimestampOffset};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsTopicResponse,
 };
-use crate::protocol::messages::offset_for_leader_epoch_response::{
+use tabmq_protocol::messages::offset_for_leader_epoch_response::{
     EpochEndOffset, OffsetForLeaderTopicResult,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
 };
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{LeaderEpoch, LogId, Offset};
 
 use super::directory::epoch_of;
 use super::fetch::READ_COMMITTED;

@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 
-use crate::effects::Turn;
-use crate::log::ReadOutcome;
-use crate::log::io::IoResult;
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedMap;
-use crate::types::{LogId, Offset, TopicPartition};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LogId, Offset, TopicPartition};
+use tabmq_effects::Turn;
+use tabmq_log::ReadOutcome;
+use tabmq_log::io::IoResult;
+use tabmq_protocol::ErrorCode;
 
 use super::damage;
 use super::replicas::{IoFor, Replicas};

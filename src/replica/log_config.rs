@@ -1,7 +1,7 @@
 //! A log's configuration: its topic's configs, and how much of the log's end it may keep in memory.
 
-use crate::log::io::Claim;
-use crate::log::{CompactionRules, LogConfig};
+use tabmq_log::io::Claim;
+use tabmq_log::{CompactionRules, LogConfig};
 
 use super::directory::is_internal;
 use super::spec::PartitionSpec;

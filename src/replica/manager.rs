@@ -6,23 +6,23 @@
 
 use bytes::Bytes;
 
-use crate::config::BrokerConfig;
-use crate::effects::{Call, PeerResult, RequestId, Turn};
-use crate::log::io::{IoId, IoResult};
-use crate::log::{Opened, PartitionLog};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::compression::Meter;
-use crate::protocol::messages::{
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::{
+    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId, TopicPartition,
+};
+use tabmq_effects::{Call, PeerResult, RequestId, Turn};
+use tabmq_log::io::{IoId, IoResult};
+use tabmq_log::{Opened, PartitionLog};
+use tabmq_protocol::compression::Meter;
+use tabmq_protocol::messages::{
     AlterReplicaLogDirsRequest, DeleteRecordsRequest, DescribeLogDirsRequest, DescribeProducersRequest,
     FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest, ProduceRequest, WriteTxnMarkersRequest,
 };
-use crate::protocol::{ErrorCode, Serve};
-use crate::rng::Rng;
-use crate::sorted::SortedMap;
-use crate::time::{Instant, earliest};
-use crate::types::{
-    BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId, TopicPartition,
-};
+use tabmq_protocol::{ErrorCode, Serve};
 
 use super::checkpoint::{Checkpoint, HIGH_WATERMARK_CHECKPOINT_KEY};
 use super::describe::{self, Space};

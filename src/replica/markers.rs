@@ -1,14 +1,14 @@
 //! WriteTxnMarkers (key 27), versions 1-2: the transaction coordinator ends transactions in the partitions led here (KIP-98).
 
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::log::NewRecords;
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::messages::write_txn_markers_response::{
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_log::NewRecords;
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::messages::write_txn_markers_response::{
     WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult,
 };
-use crate::protocol::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
-use crate::protocol::{ErrorCode, messages};
-use crate::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq_protocol::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
+use tabmq_protocol::{ErrorCode, messages};
 
 use super::acks::{Acks, Answer, Awaited, PendingAppend};
 use super::directory::is_internal;

@@ -7,11 +7,11 @@
 
 use std::collections::VecDeque;
 
-use crate::log::STEP_BYTES;
-use crate::log::io::{IoId, IoResult};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::LogId;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::LogId;
+use tabmq_log::STEP_BYTES;
+use tabmq_log::io::{IoId, IoResult};
 
 use super::intake::Intake;
 use super::replicas::Replicas;

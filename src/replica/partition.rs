@@ -6,15 +6,15 @@
 //! | follower | no | yes | this broker, or none, as leader; or another leader, which it then follows |
 //! | offline | no | no | a leader |
 
-use crate::config::TopicConfig;
-use crate::effects::Effects;
-use crate::event::ClusterEvent;
-use crate::log::io::Claim;
-use crate::log::{AppendError, AppendInfo, Damaged, NewRecords, PartitionLog};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition};
+use tabmq_base::config::TopicConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition};
+use tabmq_effects::Effects;
+use tabmq_log::io::Claim;
+use tabmq_log::{AppendError, AppendInfo, Damaged, NewRecords, PartitionLog};
+use tabmq_protocol::ErrorCode;
 
 use super::cleaning::Cleaning;
 use super::directory::is_internal;

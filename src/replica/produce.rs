@@ -15,16 +15,16 @@
 
 use bytes::Bytes;
 
-use crate::effects::{Reply, ReplyToken, Turn};
-use crate::event::ClusterEvent;
-use crate::log::{AppendError, AppendInfo, NewRecords};
-use crate::protocol::messages::produce_response::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, TopicPartition};
+use tabmq_effects::{Reply, ReplyToken, Turn};
+use tabmq_log::{AppendError, AppendInfo, NewRecords};
+use tabmq_protocol::messages::produce_response::{
     BatchIndexAndErrorMessage, LeaderIdAndEpoch, PartitionProduceResponse, TopicProduceResponse,
 };
-use crate::protocol::messages::{self, ProduceResponse};
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::time::Duration;
-use crate::types::{LeaderEpoch, LogId, Offset, TopicPartition};
+use tabmq_protocol::messages::{self, ProduceResponse};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::acks::{Acks, Answer, Awaited, PendingAppend};
 use super::directory::Directory;

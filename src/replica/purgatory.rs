@@ -1,8 +1,8 @@
 //! Holds requests that wait for partitions, until they can be answered or their deadline has passed. Kafka's name for it.
 
-use crate::sorted::{SortedMap, SortedSet, sort_short};
-use crate::time::{Instant, Timers};
-use crate::types::LogId;
+use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
+use tabmq_base::time::{Instant, Timers};
+use tabmq_base::types::LogId;
 
 /// Identifies a waiting operation; unique.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -104,7 +104,7 @@ impl<T> Purgatory<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{PartitionIndex, TopicId};
+    use tabmq_base::types::{PartitionIndex, TopicId};
 
     fn log(partition: i32) -> LogId {
         LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(partition) }

@@ -7,11 +7,11 @@
 
 use std::collections::VecDeque;
 
-use crate::effects::Turn;
-use crate::log::io::{Chunk, IoOp, IoResult};
-use crate::log::{PartitionLog, ReadOutcome, stored_batches};
-use crate::protocol::batch::BatchHeader;
-use crate::types::{LogId, Offset};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::io::{Chunk, IoOp, IoResult};
+use tabmq_log::{PartitionLog, ReadOutcome, stored_batches};
+use tabmq_protocol::batch::BatchHeader;
 
 use super::replicas::{IoFor, Replicas};
 

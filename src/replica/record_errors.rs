@@ -2,10 +2,10 @@
 //! too old nor too far ahead. The response names the records that fail (KIP-467), so that a client can tell them from
 //! the others.
 
-use crate::protocol::ErrorCode;
-use crate::protocol::records::{CheckedRecords, Record, decode_records};
-use crate::time::Instant;
-use crate::types::Offset;
+use tabmq_base::time::Instant;
+use tabmq_base::types::Offset;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::records::{CheckedRecords, Record, decode_records};
 
 use super::partition::Partition;
 

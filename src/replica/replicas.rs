@@ -6,15 +6,15 @@
 
 use std::collections::BTreeMap;
 
-use crate::config::BrokerConfig;
-use crate::effects::{StorageUser, Turn};
-use crate::event::ClusterEvent;
-use crate::log::PartitionLog;
-use crate::log::io::{IoId, IoOp};
-use crate::protocol::ErrorCode;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Timers};
-use crate::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, TopicPartition};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Timers};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, TopicPartition};
+use tabmq_effects::{StorageUser, Turn};
+use tabmq_log::PartitionLog;
+use tabmq_log::io::{IoId, IoOp};
+use tabmq_protocol::ErrorCode;
 
 use super::directory::{Directory, is_internal};
 use super::isr::IsrChanges;

@@ -4,16 +4,16 @@
 //! offset. The response to DeleteRecords waits until the log start offset of every live replica has passed the deleted
 //! records.
 
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::event::ClusterEvent;
-use crate::log::RetentionReason;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::delete_records_response::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LogId, Offset};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_log::RetentionReason;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::delete_records_response::{
     DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
 };
-use crate::protocol::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LogId, Offset};
+use tabmq_protocol::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 
 use super::directory::is_internal;
 use super::leader::FollowerProgress;

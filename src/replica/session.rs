@@ -21,14 +21,14 @@
 
 use bytes::Bytes;
 
-use crate::protocol::ErrorCode;
-use crate::protocol::fetch_session::next_epoch;
-use crate::protocol::messages;
-use crate::protocol::messages::fetch_response::PartitionData;
-use crate::rng::Rng;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant};
-use crate::types::Uuid;
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::Uuid;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::fetch_session::next_epoch;
+use tabmq_protocol::messages;
+use tabmq_protocol::messages::fetch_response::PartitionData;
 
 use super::fetch_entry::{FetchEntry, Told};
 

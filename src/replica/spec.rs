@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 
-use crate::config::TopicConfig;
-use crate::types::{
+use tabmq_base::config::TopicConfig;
+use tabmq_base::types::{
     BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerId, TopicId, TopicPartition,
 };
 

@@ -1,6 +1,6 @@
 //! Read-only views of a replica, for the page, metrics and tests.
 
-use crate::types::{BrokerId, LeaderEpoch, Offset, PartitionEpoch};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, PartitionEpoch};
 
 use super::partition::{Partition, Role};
 

@@ -1,12 +1,12 @@
 //! Opens and deletes logs, takes the results of their storage operations, and tries again after failures.
 
-use crate::effects::Turn;
-use crate::event::ClusterEvent;
-use crate::log::io::{IoError, IoOp, IoResult};
-use crate::log::{IoOutcome, LogConfig, LogOpening, PartitionLog, RecoveryReport};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::Duration;
-use crate::types::{LogId, Offset};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_effects::Turn;
+use tabmq_log::io::{IoError, IoOp, IoResult};
+use tabmq_log::{IoOutcome, LogConfig, LogOpening, PartitionLog, RecoveryReport};
 
 use super::directory::is_internal;
 use super::log_config::new_log_config;

@@ -3,8 +3,8 @@
 //! Only large logs that are written to get a share. Most logs are small or idle, such as the 50 partitions of each
 //! internal topic, and would not use theirs.
 
-use crate::sorted::SortedSet;
-use crate::types::LogId;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::LogId;
 
 use super::log_config::TAIL_BYTES_MIN;
 use super::replicas::Replicas;

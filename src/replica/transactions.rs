@@ -2,11 +2,11 @@
 //! coordinator that the partition belongs to the transaction (KIP-890). Otherwise a late batch could begin a transaction
 //! that nobody ends, and consumers with `read_committed` would stop there for ever.
 
-use crate::protocol::ErrorCode;
-use crate::protocol::batch::batches;
-use crate::protocol::messages::ProduceRequest;
-use crate::sorted::SortedMap;
-use crate::types::{Offset, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{Offset, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::messages::ProduceRequest;
 
 use super::partition::Partition;
 use super::replicas::Replicas;

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::{
+use tabmq_base::time::Duration;
+use tabmq_base::types::{TopicName, TopicPartition};
+use tabmq_client::{
     CallId, ClientOptions, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, GroupProtocol,
 };
-use crate::time::Duration;
-use crate::types::{TopicName, TopicPartition};
 
 use super::clients::{Clients, Handle};
 use super::invariants::{Checked, Checker};

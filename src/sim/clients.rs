@@ -5,8 +5,8 @@ use std::cell::{Cell, Ref, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use crate::client::{CallId, Client, ClientError, ClientInput};
-use crate::time::{Duration, Instant, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::{CallId, Client, ClientError, ClientInput};
 
 use super::happening::ToClient;
 use super::wired::{Said, Wired};

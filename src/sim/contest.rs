@@ -4,13 +4,13 @@
 //!   membership. The leader may accept one, and may not commit it without the other voters.
 //! - `depose_unaware` also stops the leader's clock. The leader does not notice, and answers observers as before.
 
-use crate::broker::Broker;
-use crate::protocol::messages::{
+use tabmq_base::rng::Rng;
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_broker::Broker;
+use tabmq_protocol::messages::{
     AddRaftVoterRequest, RemoveRaftVoterRequest, add_raft_voter_request::Listener,
 };
-use crate::protocol::{Request, StrBytes, encode_request};
-use crate::rng::Rng;
-use crate::types::{BrokerId, Uuid};
+use tabmq_protocol::{Request, StrBytes, encode_request};
 
 use super::world::World;
 

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::log::io::IoError;
-use crate::rng::Rng;
-use crate::time::Duration;
-use crate::types::BrokerId;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_log::io::IoError;
 
 use super::contest;
 use super::run::VOTERS;

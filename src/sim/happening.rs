@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 
-use crate::broker::Input;
-use crate::effects::Lane;
-use crate::log::io::{IoId, IoOp};
-use crate::protocol::checksum::crc32c;
-use crate::time::Instant;
-use crate::types::BrokerId;
+use tabmq_base::time::Instant;
+use tabmq_base::types::BrokerId;
+use tabmq_broker::Input;
+use tabmq_effects::Lane;
+use tabmq_log::io::{IoId, IoOp};
+use tabmq_protocol::checksum::crc32c;
 
 use super::tap::ClientConn;
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::protocol::batch::{BatchHeader, batches};
-use crate::protocol::records::{Record, decode_records};
-use crate::types::{LeaderEpoch, LogId, Offset, TopicPartition};
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, TopicPartition};
+use tabmq_protocol::batch::{BatchHeader, batches};
+use tabmq_protocol::records::{Record, decode_records};
 
 /// A committed batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -137,8 +137,8 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::batch;
-    use crate::protocol::records::{BatchBuilder, BatchOptions};
+    use tabmq_protocol::batch;
+    use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
     #[test]
     fn a_batch_counts_for_the_epoch_that_committed_it_not_for_the_one_that_wrote_it() {

@@ -2,14 +2,14 @@
 //! `cluster.decommission`: its replicas move to other brokers, it has a controlled shutdown, and the cluster
 //! unregisters it.
 
-use crate::broker::Broker;
-use crate::client::{Admin, AdminCall, AdminReply, CallId, ClientError, FailureKind, NewReplicas};
-use crate::config::BrokerConfig;
-use crate::controller::MetadataImage;
-use crate::protocol::ErrorCode;
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, Offset};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Offset};
+use tabmq_broker::Broker;
+use tabmq_client::{Admin, AdminCall, AdminReply, CallId, ClientError, FailureKind, NewReplicas};
+use tabmq_controller::MetadataImage;
+use tabmq_protocol::ErrorCode;
 
 use super::clients::Handle;
 use super::world::World;

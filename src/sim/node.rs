@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 
-use crate::broker::{Broker, Input};
-use crate::config::BrokerConfig;
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_broker::{Broker, Input};
 
 use super::storage::FaultyStorage;
 

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use crate::time::Instant;
+use tabmq_base::time::Instant;
 
 /// The time of an event, and its number in the order of addition.
 type Due = (Instant, u64);

@@ -4,7 +4,7 @@ use std::fmt;
 
 use bytes::Bytes;
 
-use crate::time::Instant;
+use tabmq_base::time::Instant;
 
 /// The results that clients got, with their times.
 pub(super) type Told = Vec<(Instant, String)>;

@@ -8,13 +8,13 @@
 //! After each step a new process may take over the transactional id. The old process ends, or works on as a zombie. A
 //! process ends at its first error. The last process of a run ends within a transaction, which only the timeout aborts.
 
-use crate::client::{
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Compression, TopicName, TopicPartition};
+use tabmq_client::{
     CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, FetchedBatch, GroupProtocol, Producer,
     ProducerCall, ProducerOptions, ProducerRecord, TransactionalOptions,
 };
-use crate::rng::Rng;
-use crate::time::Duration;
-use crate::types::{Compression, TopicName, TopicPartition};
 
 use super::clients::{Clients, Handle};
 use super::invariants::{Checker, RESULTS};

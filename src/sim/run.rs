@@ -3,11 +3,11 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use crate::broker::Broker;
-use crate::config::{BrokerConfig, Profile};
-use crate::rng::Rng;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::BrokerId;
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::BrokerId;
+use tabmq_broker::Broker;
 
 use super::fault::{self, Fault, FaultKind};
 use super::invariants::{Checker, Violation, all_caught_up, metadata_caught_up};

@@ -8,17 +8,16 @@
 //! With `fill_after` it has a quota, like the storage of a browser (`storage::space`): deletions need no room, and a
 //! part of the quota is reserved for operations with a claim on it.
 
-use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Deref;
 
-use crate::log::io::{Chunk, Claim, IoError, IoId, IoOp, IoResult, Recovered, SegmentRow};
-use crate::quorum::{QUORUM_STATE_KEY, QuorumState};
-use crate::rng::Rng;
-pub use crate::storage::memory::MemoryStorage;
-use crate::storage::space::{PARTS, Remedy, Space};
-use crate::storage::{Inventory, Storage};
-use crate::types::{LogId, Offset};
+use tabmq_base::rng::Rng;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, Claim, IoError, IoOp, IoResult, Recovered, SegmentRow};
+use tabmq_quorum::{QUORUM_STATE_KEY, QuorumState};
+pub use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::space::{PARTS, Remedy, Space};
+use tabmq_storage::{Inventory, SyncStorage};
 
 /// The reserve, in bytes: released in `space::PARTS` parts.
 const RESERVE_BYTES: usize = 64 * 1024;
@@ -240,15 +239,13 @@ impl FaultyStorage {
     }
 }
 
-/// A storage as a host uses it.
-impl Storage for RefCell<FaultyStorage> {
-    async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
-        let mut storage = self.borrow_mut();
-        ops.into_iter().map(|(io, op)| (io, storage.execute(op))).collect()
+impl SyncStorage for FaultyStorage {
+    fn execute(&mut self, op: IoOp) -> IoResult {
+        FaultyStorage::execute(self, op)
     }
 
-    async fn inventory(&self) -> Result<Inventory, IoError> {
-        Ok(self.borrow_mut().recovered().into())
+    fn inventory(&mut self) -> Inventory {
+        self.recovered().into()
     }
 }
 
@@ -268,13 +265,15 @@ fn bytes_put(op: &IoOp) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::RefCell;
+
     use std::pin::pin;
     use std::task::{Context, Poll, Waker};
 
     use bytes::Bytes;
 
     use super::*;
-    use crate::storage::conformance::{self, Subject};
+    use tabmq_storage::conformance::{self, Subject};
 
     /// Runs a future that never waits, because the storage is in memory.
     fn at_once<T>(work: impl Future<Output = T>) -> T {

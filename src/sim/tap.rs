@@ -3,11 +3,11 @@
 
 use bytes::Bytes;
 
-use crate::effects::Lane;
-use crate::event::ClusterEvent;
-use crate::log::io::IoOp;
-use crate::time::Instant;
-use crate::types::BrokerId;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::Instant;
+use tabmq_base::types::BrokerId;
+use tabmq_effects::Lane;
+use tabmq_log::io::IoOp;
 
 /// Identifies a connection between a client and a broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

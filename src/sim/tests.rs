@@ -3,11 +3,11 @@
 
 use bytes::Bytes;
 
-use crate::client::*;
-use crate::config::{BrokerConfig, Profile};
-use crate::sorted::SEARCHES;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, Compression, TopicName};
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::sorted::SEARCHES;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Compression, TopicName};
+use tabmq_client::*;
 
 use super::audit::committed_reader;
 use super::clients::{Clients, Handle};

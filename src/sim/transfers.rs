@@ -4,14 +4,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::client::{
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{Compression, TopicName};
+use tabmq_client::{
     CallId, ClientError, FailureKind, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply,
     TransactionalOptions,
 };
-use crate::protocol::ErrorCode;
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
-use crate::types::{Compression, TopicName};
+use tabmq_protocol::ErrorCode;
 
 use super::clients::{Clients, Handle};
 use super::invariants::{Checked, Checker, Ended, Violation};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
-use crate::time::Instant;
-use crate::types::BrokerId;
+use tabmq_base::time::Instant;
+use tabmq_base::types::BrokerId;
+use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, NetOutput};
 
 use super::happening::ToClient;
 use super::tap::ClientConn;

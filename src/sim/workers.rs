@@ -5,14 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::client::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{Offset, TopicName, TopicPartition};
+use tabmq_client::{
     AdminCall, CallId, ClientOptions, ConsumerEvent, Outcome, ShareBatch, ShareCall, ShareConsumer,
     ShareOptions, ShareReply,
 };
-use crate::event::ClusterEvent;
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
-use crate::types::{Offset, TopicName, TopicPartition};
 
 use super::clients::{Clients, Handle};
 use super::invariants::{AcceptedIsFinal, Checked, Checker, DeadLetters, OneHolder, Violation};
@@ -231,7 +231,7 @@ impl Workers {
 
     /// The work that is still missing; `None` when the group has accepted every record.
     pub(super) fn waits_for(&self, checker: &Checker) -> Option<String> {
-        let named = |tp: &crate::types::TopicPartition| tp.topic.as_str() == LEDGER;
+        let named = |tp: &tabmq_base::types::TopicPartition| tp.topic.as_str() == LEDGER;
         let log = checker.history.partitions().find(|log| log.tp.as_ref().is_some_and(named))?;
         let is_done = |offset: &i64| match self.rejects {
             Rejects::WithDeadLetters => self.dead.has(*offset),

@@ -6,17 +6,17 @@
 
 use std::collections::BTreeMap;
 
-use crate::broker::Broker;
-use crate::client::{
+use tabmq_base::config::{BrokerConfig, OFFSETS_TOPIC};
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, Compression, Offset, TopicName, TopicPartition, Uuid};
+use tabmq_broker::Broker;
+use tabmq_client::{
     Admin, AdminCall, Assignor, CallId, ClientError, ClientOptions, Consumer, ConsumerCall, ConsumerEvent,
     ConsumerOptions, ConsumerReply, FailureKind, FetchedBatch, GroupProtocol, NewTopic, Partitioner,
     Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply, SendResult,
 };
-use crate::config::{BrokerConfig, OFFSETS_TOPIC};
-use crate::rng::Rng;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, Compression, Offset, TopicName, TopicPartition, Uuid};
 
 use super::audit::{Audit, committed_reader};
 use super::clients::{Clients, Handle};

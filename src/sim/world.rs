@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use crate::broker::{Broker, Conn, Input, Output, SEND_BUFFER_BYTES};
-use crate::config::BrokerConfig;
-use crate::effects::Lane;
-use crate::event::ClusterEvent;
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, Uuid};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_broker::{Broker, Conn, Input, Output, SEND_BUFFER_BYTES};
+use tabmq_effects::Lane;
 
 use super::happening::{Happening, Stream, ToClient, digest};
 use super::node::{ArmedCrash, Node};

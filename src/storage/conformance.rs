@@ -3,8 +3,8 @@
 use bytes::Bytes;
 
 use super::{Storage, recovered};
-use crate::log::io::{Chunk, Claim, IoId, IoOp, IoResult, Recovered, SegmentRow};
-use crate::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, Recovered, SegmentRow};
 
 /// The action of a step.
 #[derive(Debug, Clone)]

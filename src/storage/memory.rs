@@ -1,15 +1,14 @@
 //! A storage in memory. It starts empty, and its contents are lost with it.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use bytes::Bytes;
 
-use super::{Inventory, Storage};
-use crate::log::io::{Chunk, IoError, IoId, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
-use crate::sorted::SortedMap;
-use crate::types::{LogId, Offset};
+use super::{Inventory, SyncStorage};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
 
 #[derive(Debug, Clone, Default)]
 struct StoredLog {
@@ -122,15 +121,13 @@ impl MemoryStorage {
     }
 }
 
-/// For hosts.
-impl Storage for RefCell<MemoryStorage> {
-    async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
-        let mut storage = self.borrow_mut();
-        ops.into_iter().map(|(io, op)| (io, storage.execute(op))).collect()
+impl SyncStorage for MemoryStorage {
+    fn execute(&mut self, op: IoOp) -> IoResult {
+        MemoryStorage::execute(self, op)
     }
 
-    async fn inventory(&self) -> Result<Inventory, IoError> {
-        Ok(self.borrow().recovered().into())
+    fn inventory(&mut self) -> Inventory {
+        self.recovered().into()
     }
 }
 

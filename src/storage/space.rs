@@ -11,7 +11,7 @@
 //!
 //! A storage is open again as soon as it can reserve the whole reserve anew and still has room beside it.
 
-use crate::log::io::{Claim, IoOp};
+use tabmq_log::io::{Claim, IoOp};
 
 /// The number of parts in which the reserve is released.
 pub const PARTS: usize = 2;
@@ -73,8 +73,8 @@ impl Space {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::io::Chunk;
-    use crate::types::{LogId, Offset};
+    use tabmq_base::types::{LogId, Offset};
+    use tabmq_log::io::Chunk;
 
     fn append(claim: Claim) -> IoOp {
         let chunks = vec![Chunk { base: Offset(0), bytes: vec![1].into() }];

@@ -7,7 +7,7 @@ use serde::Serialize;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::client::{Admin, AdminCall, HangingTransaction, NewTopic, TransactionFilter};
+use tabmq_client::{Admin, AdminCall, HangingTransaction, NewTopic, TransactionFilter};
 
 use super::args::{FromJs, Misfit, field};
 use super::client::{Engine, ms};

@@ -6,9 +6,9 @@ use bytes::Bytes;
 use js_sys::{Array, Reflect, TypeError, Uint8Array};
 use wasm_bindgen::{JsCast, JsValue};
 
-use crate::client::ClientOptions;
-use crate::time::Duration;
-use crate::types::{TopicName, Uuid};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{TopicName, Uuid};
+use tabmq_client::ClientOptions;
 
 /// Why a value can't be read, with the way to it: `topics: 0: not a text`.
 #[derive(Debug)]

@@ -5,9 +5,9 @@ use js_sys::{Array, Object, Uint8Array, Uint32Array};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::protocol::batch::{BatchError, BatchHeader, batches};
-use crate::protocol::records;
-use crate::types::Compression;
+use tabmq_base::types::Compression;
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
+use tabmq_protocol::records;
 
 use super::client::set;
 use super::packed;

@@ -1,4 +1,4 @@
-//! Producer and consumer for JavaScript: connects the clients of `crate::client`, which do no I/O, with
+//! Producer and consumer for JavaScript: connects the clients of `tabmq_client`, which do no I/O, with
 //! MessagePorts, and turns each call into a promise. The public API is in `www/sdk/kafka.js`, which calls this module.
 
 use std::cell::{Cell, RefCell};
@@ -16,19 +16,19 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::future_to_promise;
 use web_sys::{MessageEvent, MessagePort};
 
-use crate::broker::SEND_BUFFER_BYTES;
-use crate::client::{
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Generation, TopicName, TopicPartition};
+use tabmq_broker::SEND_BUFFER_BYTES;
+use tabmq_client::{
     Assignor, CallId, Client, ClientError, ClientInput, ClientOutput, ConnId, Consumer, ConsumerCall,
     ConsumerEvent, ConsumerOptions, ConsumerReply, FailureKind, FetchedBatch, GroupProtocol, NetOutput,
     PartitionMeta, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerReply, Strategy,
     TransactionalOptions, partition_of_key,
 };
-use crate::protocol::error::wire_name;
-use crate::protocol::{ApiKey, ErrorCode};
-use crate::rng::Rng;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, Generation, TopicName, TopicPartition};
+use tabmq_protocol::error::wire_name;
+use tabmq_protocol::{ApiKey, ErrorCode};
 
 use super::args::{FromJs, field};
 use super::clock;

@@ -3,7 +3,7 @@
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::Performance;
 
-use crate::time::Instant;
+use tabmq_base::time::Instant;
 
 /// Milliseconds since the Unix epoch that never go back: `performance.timeOrigin + performance.now()`.
 pub fn now() -> Instant {

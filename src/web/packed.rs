@@ -11,10 +11,10 @@
 use bytes::Bytes;
 use js_sys::{Float64Array, Uint8Array};
 
-use crate::client::{ProducerCall, ProducerRecord};
-use crate::protocol::records::{Record, RecordHeader};
-use crate::time::Duration;
-use crate::types::{Compression, TopicName};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Compression, TopicName};
+use tabmq_client::{ProducerCall, ProducerRecord};
+use tabmq_protocol::records::{Record, RecordHeader};
 
 /// How many numbers a record without headers has.
 const NUMBERS: usize = 5;

@@ -6,11 +6,11 @@ use js_sys::{Array, Function, Object, Promise};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::client::{
+use tabmq_base::rng::Rng;
+use tabmq_base::types::TopicName;
+use tabmq_client::{
     CallId, Client, ClientInput, Outcome, ShareBatch, ShareCall, ShareConsumer, ShareOptions, ShareReply,
 };
-use crate::rng::Rng;
-use crate::types::TopicName;
 
 use super::args::{FromJs, field};
 use super::client::{Engine, Told, batch_object, event_object, ms, set};

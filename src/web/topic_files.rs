@@ -10,9 +10,9 @@ use js_sys::{Array, Float64Array, Function, Object, Promise, Uint8Array};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::client::{Copier, CopierCall, CopierReply, ReadBatches};
-use crate::files::{FileError, PartitionWriter, Piece, TopicReader, log_end, without};
-use crate::types::{Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{Offset, PartitionIndex, TopicName};
+use tabmq_client::{Copier, CopierCall, CopierReply, ReadBatches};
+use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader, log_end, without};
 
 use super::args::FromJs;
 use super::client::{Engine, ms, set};

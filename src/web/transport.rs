@@ -14,7 +14,7 @@ use wasm_bindgen::closure::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, MessagePort};
 
-use crate::effects::Lane;
+use tabmq_effects::Lane;
 
 /// The faults that the page has set for one direction of a link.
 #[derive(Debug, Clone, Copy, Default)]

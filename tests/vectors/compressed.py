@@ -2,7 +2,7 @@
 
 Needs, from PyPI: kafka-python 3.0.12, aiokafka 0.14.0, confluent-kafka 2.16.1 (librdkafka), python-snappy 0.7.3,
 cramjam 2.14.0, lz4 4.4.5, zstandard 0.25.0. The batches of librdkafka are fetched from the broker it has inside for
-tests. tests/compressed_batches_match_real_clients.rs knows `records` too.
+tests. tests/native/protocol/compressed_batches_match_real_clients.rs knows `records` too.
 """
 import socket
 import struct

@@ -1,7 +1,7 @@
 """Reads what our encoders write with other clients' decoders: kafka-python's and aiokafka's record readers, and a consumer
 of librdkafka behind its own test broker. By hand (packages: see compressed.py):
 
-    cargo test --test compression_is_bounded -- --ignored --nocapture | python3 tests/vectors/read_ours.py
+    cargo test --test native compression_is_bounded -- --ignored --nocapture | python3 tests/vectors/read_ours.py
 """
 import socket
 import struct

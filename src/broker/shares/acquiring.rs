@@ -14,10 +14,10 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 
-use crate::coordinator::ShareKey;
-use crate::effects::PeerResult;
-use crate::protocol::Response;
-use crate::time::Instant;
+use tabmq_base::time::Instant;
+use tabmq_coordinator::ShareKey;
+use tabmq_effects::PeerResult;
+use tabmq_protocol::Response;
 
 use super::super::Broker;
 use super::cache::{Cache, Demand, Stretch};

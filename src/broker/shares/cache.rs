@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use crate::protocol::Aborted;
-use crate::protocol::batch::batches;
-use crate::protocol::messages::fetch_response::AbortedTransaction;
+use tabmq_protocol::Aborted;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::messages::fetch_response::AbortedTransaction;
 
 /// A batch for members, and the offsets before it that have nothing for them: markers, aborted records and the gaps of
 /// compaction.
@@ -154,9 +154,9 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::protocol::batch::set_base_offset;
-    use crate::protocol::records::{BatchBuilder, BatchOptions};
-    use crate::types::Offset;
+    use tabmq_base::types::Offset;
+    use tabmq_protocol::batch::set_base_offset;
+    use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
     proptest! {
         /// Each batch has a gap before it and some records, and may be a control batch.

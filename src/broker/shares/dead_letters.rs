@@ -9,20 +9,20 @@
 
 use bytes::Bytes;
 
-use crate::config::{Creation, DeadLetterConfig, TopicConfig, topic_value};
-use crate::controller::Resource;
-use crate::coordinator::ShareKey;
-use crate::effects::PeerResult;
-use crate::event::ClusterEvent;
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::batch::{BatchHeader, batches};
-use crate::protocol::error::wire_name;
-use crate::protocol::messages::ProduceRequest;
-use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use crate::protocol::records::{BatchBuilder, BatchOptions, Record, RecordHeader, decode_records};
-use crate::protocol::{ErrorCode, Request, Response};
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LeaderEpoch, PartitionIndex, TopicId, TopicName};
+use tabmq_base::config::{Creation, DeadLetterConfig, TopicConfig, topic_value};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LeaderEpoch, PartitionIndex, TopicId, TopicName};
+use tabmq_controller::Resource;
+use tabmq_coordinator::ShareKey;
+use tabmq_effects::PeerResult;
+use tabmq_protocol::batch::{BatchHeader, batches};
+use tabmq_protocol::error::wire_name;
+use tabmq_protocol::messages::ProduceRequest;
+use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, RecordHeader, decode_records};
+use tabmq_protocol::{ErrorCode, Request, Response};
 
 use super::super::Broker;
 use super::RETRY;
@@ -338,7 +338,7 @@ fn batch(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{LogId, Offset};
+    use tabmq_base::types::{LogId, Offset};
 
     #[test]
     fn a_batch_has_as_many_dead_letters_as_fit_and_leaves_out_a_copy_that_is_too_large() {

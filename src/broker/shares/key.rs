@@ -1,8 +1,8 @@
 //! The key with which FindCoordinator asks for a share coordinator: `group:topic id:partition`.
 
-use crate::coordinator::ShareKey;
-use crate::protocol::ErrorCode;
-use crate::types::{LogId, PartitionIndex, TopicId, Uuid};
+use tabmq_base::types::{LogId, PartitionIndex, TopicId, Uuid};
+use tabmq_coordinator::ShareKey;
+use tabmq_protocol::ErrorCode;
 
 /// The first version of FindCoordinator that knows share coordinators.
 const SHARE_VERSION: i16 = 6;

@@ -29,14 +29,14 @@ mod sessions;
 
 use bytes::Bytes;
 
-use crate::config::ShareGroupConfig;
-use crate::controller::{Resource, SHARE_VERSION};
-use crate::coordinator::ShareKey;
-use crate::effects::{ReplyToken, RequestId};
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest, sweep_pause};
-use crate::types::{LeaderEpoch, LogId, TopicPartition};
+use tabmq_base::config::ShareGroupConfig;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest, sweep_pause};
+use tabmq_base::types::{LeaderEpoch, LogId, TopicPartition};
+use tabmq_controller::{Resource, SHARE_VERSION};
+use tabmq_coordinator::ShareKey;
+use tabmq_effects::{ReplyToken, RequestId};
+use tabmq_protocol::ErrorCode;
 
 use super::Broker;
 use super::connections::Conn;

@@ -11,32 +11,32 @@
 //!
 //! The share coordinators may have a state for any partition, so requests without partitions are about all.
 
-use crate::config::{KeyType, SHARES_TOPIC};
-use crate::controller::{SHARE_VERSION, Topic};
-use crate::coordinator::{ShareKey, partition_for};
-use crate::effects::{PeerResult, ReplyToken, Turn};
-use crate::protocol::messages::alter_share_group_offsets_response::{
+use tabmq_base::config::{KeyType, SHARES_TOPIC};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::{BrokerId, LogId, PartitionIndex, TopicId, TopicName};
+use tabmq_controller::{SHARE_VERSION, Topic};
+use tabmq_coordinator::{ShareKey, partition_for};
+use tabmq_effects::{PeerResult, ReplyToken, Turn};
+use tabmq_protocol::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,
 };
-use crate::protocol::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic;
-use crate::protocol::messages::delete_share_group_state_request as delete;
-use crate::protocol::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
-use crate::protocol::messages::describe_share_group_offsets_response::{
+use tabmq_protocol::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic;
+use tabmq_protocol::messages::delete_share_group_state_request as delete;
+use tabmq_protocol::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
+use tabmq_protocol::messages::describe_share_group_offsets_response::{
     DescribeShareGroupOffsetsResponseGroup, DescribeShareGroupOffsetsResponsePartition,
     DescribeShareGroupOffsetsResponseTopic,
 };
-use crate::protocol::messages::initialize_share_group_state_request as initialize;
-use crate::protocol::messages::read_share_group_state_summary_request as summary;
-use crate::protocol::messages::{
+use tabmq_protocol::messages::initialize_share_group_state_request as initialize;
+use tabmq_protocol::messages::read_share_group_state_summary_request as summary;
+use tabmq_protocol::messages::{
     self, AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, DeleteGroupsRequest,
     DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse, DeleteShareGroupStateRequest,
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse, InitializeShareGroupStateRequest,
     ReadShareGroupStateSummaryRequest,
 };
-use crate::protocol::{ErrorCode, Refuse, Request, Response, Serve, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Instant, earliest};
-use crate::types::{BrokerId, LogId, PartitionIndex, TopicId, TopicName};
+use tabmq_protocol::{ErrorCode, Refuse, Request, Response, Serve, StrBytes};
 
 use super::super::Broker;
 use super::super::dispatch::Asked;
@@ -412,7 +412,7 @@ impl Broker {
                 let error = (!exists).then_some(ErrorCode::UnknownTopicOrPartition);
                 AlterShareGroupOffsetsResponsePartition::default()
                     .with_partition_index(index.0)
-                    .with_error_code(crate::protocol::error::code_of(error))
+                    .with_error_code(tabmq_protocol::error::code_of(error))
             });
             AlterShareGroupOffsetsResponseTopic::default()
                 .with_topic_name(topic.topic_name.clone())

@@ -1,22 +1,22 @@
 //! The requests with which this part of the broker asks the others, and their answers.
 
-use crate::config::{KeyType, ShareStart};
-use crate::coordinator::{ShareKey, ShareState, StateBatch};
-use crate::effects::{Asker, Lane, PeerResult, ReplyToken, RequestId};
-use crate::protocol::messages::describe_share_group_offsets_request::{
+use tabmq_base::config::{KeyType, ShareStart};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, PartitionIndex, TopicName};
+use tabmq_coordinator::{ShareKey, ShareState, StateBatch};
+use tabmq_effects::{Asker, Lane, PeerResult, ReplyToken, RequestId};
+use tabmq_protocol::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
 };
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use crate::protocol::messages::read_share_group_state_request::{self as read, ReadStateData};
-use crate::protocol::messages::write_share_group_state_request::{self as write, WriteStateData};
-use crate::protocol::messages::{
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::read_share_group_state_request::{self as read, ReadStateData};
+use tabmq_protocol::messages::write_share_group_state_request::{self as write, WriteStateData};
+use tabmq_protocol::messages::{
     self, DescribeShareGroupOffsetsRequest, FetchRequest, ListOffsetsRequest, ReadShareGroupStateRequest,
     WriteShareGroupStateRequest,
 };
-use crate::protocol::{ErrorCode, Request, Response, StrBytes};
-use crate::time::Instant;
-use crate::types::{BrokerId, LeaderEpoch, LogId, PartitionIndex, TopicName};
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::super::Broker;
 use super::partition::{Dead, SharePartition};

@@ -3,22 +3,22 @@
 //!
 //! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
 
-use crate::coordinator::{SHARE_MEMBER_ID_MAX, ShareKey};
-use crate::effects::ReplyToken;
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::share_acknowledge_response::{
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LogId, PartitionIndex, TopicId};
+use tabmq_coordinator::{SHARE_MEMBER_ID_MAX, ShareKey};
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::messages::share_acknowledge_response::{
     self as acknowledged, ShareAcknowledgeTopicResponse,
 };
-use crate::protocol::messages::share_fetch_response::{
+use tabmq_protocol::messages::share_fetch_response::{
     self as fetched, AcquiredRecords, PartitionData, ShareFetchableTopicResponse,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, GroupId, ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest, ShareFetchResponse,
 };
-use crate::protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LogId, PartitionIndex, TopicId};
+use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
 
 use super::super::Broker;
 use super::super::dispatch::Asked;
@@ -332,7 +332,7 @@ impl Broker {
 
     fn endpoints(&self, leaders: &[BrokerId]) -> Vec<(messages::BrokerId, StrBytes, i32)> {
         let named = self.image.brokers().filter(|(id, _)| leaders.contains(id));
-        let endpoint = |(id, broker): (BrokerId, &crate::controller::BrokerRegistration)| {
+        let endpoint = |(id, broker): (BrokerId, &tabmq_controller::BrokerRegistration)| {
             (messages::BrokerId(id.0), StrBytes::from_string(broker.host.clone()), i32::from(broker.port))
         };
         named.map(endpoint).collect()

@@ -1,10 +1,10 @@
 //! Share sessions (KIP-932): the partitions that a member of a share group fetches from this broker, so that its requests have
 //! only the changes. A session ends with its member's connection.
 
-use crate::protocol::ErrorCode;
-use crate::protocol::fetch_session::next_epoch;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::LogId;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::LogId;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::fetch_session::next_epoch;
 
 use super::super::connections::Conn;
 
@@ -105,7 +105,7 @@ impl Sessions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::{PartitionIndex, TopicId};
+    use tabmq_base::types::{PartitionIndex, TopicId};
 
     fn log(index: i32) -> LogId {
         LogId { topic_id: TopicId(uuid::Uuid::from_u128(1)), partition: PartitionIndex(index) }

@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 
-use crate::protocol::consumer_protocol::{
+use tabmq_base::sorted::{SortedMap, sort_short};
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_protocol::consumer_protocol::{
     decode_assignment, decode_subscription, encode_assignment, encode_subscription,
 };
-use crate::protocol::error::wire_name;
-use crate::protocol::{ErrorCode, Response, StrBytes, messages};
-use crate::sorted::{SortedMap, sort_short};
-use crate::types::{BrokerId, TopicName};
+use tabmq_protocol::error::wire_name;
+use tabmq_protocol::{ErrorCode, Response, StrBytes, messages};
 
 use super::super::net::Net;
 use super::super::{ClientError, FailureKind};

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::types::Uuid;
+use tabmq_base::types::Uuid;
 
 /// A topic to create.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

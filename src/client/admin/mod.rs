@@ -4,12 +4,12 @@ mod answers;
 mod calls;
 mod requests;
 
-use crate::config::KeyType;
-use crate::protocol::messages::FindCoordinatorRequest;
-use crate::protocol::{ErrorCode, Request, Response, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, TopicName};
+use tabmq_base::config::KeyType;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_protocol::messages::FindCoordinatorRequest;
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, lack};
 use super::{

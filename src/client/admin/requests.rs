@@ -1,35 +1,35 @@
 //! Turns an admin's call into requests.
 
-use crate::config::METADATA_TOPIC;
-use crate::protocol::messages::alter_partition_reassignments_request::{
+use tabmq_base::config::METADATA_TOPIC;
+use tabmq_protocol::messages::alter_partition_reassignments_request::{
     ReassignablePartition, ReassignableTopic,
 };
-use crate::protocol::messages::alter_share_group_offsets_request::{
+use tabmq_protocol::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
-use crate::protocol::messages::create_partitions_request::{
+use tabmq_protocol::messages::create_partitions_request::{
     CreatePartitionsAssignment, CreatePartitionsTopic,
 };
-use crate::protocol::messages::create_topics_request::{
+use tabmq_protocol::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
 };
-use crate::protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
-use crate::protocol::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequestTopic;
-use crate::protocol::messages::delete_topics_request::DeleteTopicState;
-use crate::protocol::messages::describe_configs_request::DescribeConfigsResource;
-use crate::protocol::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
-use crate::protocol::messages::elect_leaders_request::TopicPartitions;
-use crate::protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use crate::protocol::messages::leave_group_request::MemberIdentity;
-use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use crate::protocol::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
-use crate::protocol::messages::metadata_request::MetadataRequestTopic;
-use crate::protocol::messages::offset_commit_request::{
+use tabmq_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
+use tabmq_protocol::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequestTopic;
+use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
+use tabmq_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use tabmq_protocol::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
+use tabmq_protocol::messages::elect_leaders_request::TopicPartitions;
+use tabmq_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq_protocol::messages::leave_group_request::MemberIdentity;
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
+use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
+use tabmq_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use crate::protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
-use crate::protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
-use crate::protocol::messages::{
+use tabmq_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
+use tabmq_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+use tabmq_protocol::messages::{
     self, AddRaftVoterRequest, AlterPartitionReassignmentsRequest, AlterShareGroupOffsetsRequest,
     ConsumerGroupDescribeRequest, CreatePartitionsRequest, CreateTopicsRequest, DeleteGroupsRequest,
     DeleteRecordsRequest, DeleteShareGroupOffsetsRequest, DeleteTopicsRequest, DescribeClusterRequest,
@@ -41,7 +41,7 @@ use crate::protocol::messages::{
     RemoveRaftVoterRequest, ShareGroupDescribeRequest, ShareGroupHeartbeatRequest, UnregisterBrokerRequest,
     WriteTxnMarkersRequest, add_raft_voter_request, describe_producers_request, describe_quorum_request,
 };
-use crate::protocol::{ErrorCode, Request, Response, StrBytes};
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::super::wire_topic;
 use super::calls::AdminCall;

@@ -2,9 +2,9 @@
 
 use bytes::Bytes;
 
-use crate::sorted::SortedMap;
-use crate::time::Duration;
-use crate::types::{Generation, TopicName};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Generation, TopicName};
 
 use super::super::assignor::Strategy;
 use super::super::fetcher::FetchedBatch;

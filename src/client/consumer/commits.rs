@@ -2,18 +2,18 @@
 
 use std::collections::VecDeque;
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::offset_commit_request::{
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{Generation, TopicName, TopicPartition};
+use tabmq_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use crate::protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
-use crate::protocol::messages::{
+use tabmq_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
+use tabmq_protocol::messages::{
     OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{Generation, TopicName, TopicPartition};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::super::coordinator::Turn;
 use super::super::membership::Member;
@@ -421,8 +421,8 @@ mod tests {
     use super::super::super::coordinator::{Coordinator, KeyType};
     use super::super::super::net::Net;
     use super::*;
-    use crate::protocol::Request;
-    use crate::types::BrokerId;
+    use tabmq_base::types::BrokerId;
+    use tabmq_protocol::Request;
 
     /// While a member waits for its next assignment, it is in a new generation already, and others have its partitions.
     #[test]

@@ -1,9 +1,9 @@
 //! Batches on their way to the host: its poll, which waits for batches, and the batches that it works on. The host has at
 //! most one batch of a partition at a time, so records stay in order; partitions are independent.
 
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::TopicPartition;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::TopicPartition;
 
 use super::super::CallId;
 use super::super::fetcher::Fetcher;

@@ -10,10 +10,10 @@ mod api;
 mod commits;
 mod deliveries;
 
-use crate::protocol::{ApiKey, Response, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest, sweep_pause};
-use crate::types::{Generation, TopicName, TopicPartition};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest, sweep_pause};
+use tabmq_base::types::{Generation, TopicName, TopicPartition};
+use tabmq_protocol::{ApiKey, Response, StrBytes};
 
 use super::assignor::Assignment;
 use super::closing::Closing;

@@ -1,10 +1,10 @@
 //! The producer that a copier writes as: its id and epoch, its sequence numbers, and the end of its transactions.
 
-use crate::protocol::messages::TransactionalId;
-use crate::protocol::{ApiKey, ErrorCode, Response, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{ProducerEpoch, ProducerId, TopicName};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName};
+use tabmq_protocol::messages::TransactionalId;
+use tabmq_protocol::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::super::NetError;
 use super::super::coordinator::{Coordinator, KeyType, Turn};

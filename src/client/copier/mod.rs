@@ -14,21 +14,21 @@ use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
 
-use crate::files::{is_producible, rewrite};
-use crate::protocol::batch::{
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicName};
+use tabmq_files::{is_producible, rewrite};
+use tabmq_protocol::batch::{
     BatchError, BatchHeader, batches, sequence_after, set_base_offset, set_leader_epoch, set_producer,
 };
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use crate::protocol::messages::{
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use tabmq_protocol::messages::{
     self, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest,
     ProduceResponse,
 };
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, LeaderEpoch, Offset, TopicName};
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag};
 use super::{

@@ -4,12 +4,12 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::Aborted;
-use crate::protocol::batch::{BatchError, BatchHeader, batches};
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::messages::fetch_response::AbortedTransaction;
-use crate::protocol::records::{Record, RecordHeader, decode_records};
-use crate::types::TopicName;
+use tabmq_base::types::TopicName;
+use tabmq_protocol::Aborted;
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::messages::fetch_response::AbortedTransaction;
+use tabmq_protocol::records::{Record, RecordHeader, decode_records};
 
 /// A consumer decodes no further batch ahead of the host while its decoded records take this much memory. A small response
 /// may hold gigabytes when it is decompressed.
@@ -32,7 +32,7 @@ pub struct FetchedBatch {
 
 impl FetchedBatch {
     /// Takes off all records after the first `count`. `None` if there are no more.
-    pub(in crate::client) fn split_off(&mut self, count: usize) -> Option<FetchedBatch> {
+    pub(crate) fn split_off(&mut self, count: usize) -> Option<FetchedBatch> {
         (count < self.records.len()).then(|| FetchedBatch {
             topic: self.topic.clone(),
             records: self.records.split_off(count),
@@ -41,7 +41,7 @@ impl FetchedBatch {
     }
 
     /// The offset of its first record, and the one after its last.
-    pub(crate) fn offsets(&self) -> (i64, i64) {
+    pub fn offsets(&self) -> (i64, i64) {
         let first = self.records.first().map_or(0, |record| record.offset.0);
         (first, self.records.last().map_or(first, |record| record.offset.0 + 1))
     }

@@ -7,15 +7,15 @@ mod pauses;
 mod positions;
 mod starts;
 
-use crate::protocol::batch::BatchError;
-use crate::protocol::fetch_session::FetchSession;
-use crate::protocol::messages::FetchRequest;
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
-use crate::protocol::messages::fetch_response::PartitionData;
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, TopicName, TopicPartition, Uuid};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
+use tabmq_protocol::batch::BatchError;
+use tabmq_protocol::fetch_session::FetchSession;
+use tabmq_protocol::messages::FetchRequest;
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
+use tabmq_protocol::messages::fetch_response::PartitionData;
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::net::{Lane, Net, RETRY, Tag};
 use super::{ClientError, FailureKind, NetError, wire_topic};

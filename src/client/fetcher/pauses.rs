@@ -1,8 +1,8 @@
 //! The partitions that the host has paused: whole topics, single partitions, and exceptions for partitions that were
 //! resumed while their topic is paused. They stay paused through rebalances.
 
-use crate::sorted::SortedSet;
-use crate::types::{TopicName, TopicPartition};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{TopicName, TopicPartition};
 
 /// See the module's head.
 #[derive(Debug, Clone, Default)]

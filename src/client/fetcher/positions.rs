@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 
-use crate::protocol::batch::BatchError;
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{TopicPartition, Uuid};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{TopicPartition, Uuid};
+use tabmq_protocol::batch::BatchError;
 
 use super::FetchedBatch;
 use super::batch::{Decoded, Unread};
@@ -69,9 +69,9 @@ impl Position {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::batch::set_base_offset;
-    use crate::protocol::records::{BatchBuilder, BatchOptions};
-    use crate::types::Offset;
+    use tabmq_base::types::Offset;
+    use tabmq_protocol::batch::set_base_offset;
+    use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 
     #[test]
     fn a_fetch_is_decoded_in_steps_and_the_position_stops_at_a_broken_batch() {

@@ -1,12 +1,12 @@
 //! Looks up where to start in partitions without a position: at the log start offset or at the end, by ListOffsets.
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::Response;
-use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use crate::protocol::messages::{self, ListOffsetsRequest};
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{BrokerId, TopicName, TopicPartition};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, TopicName, TopicPartition};
+use tabmq_protocol::Response;
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::{self, ListOffsetsRequest};
 
 use super::super::net::{Lane, Net, RETRY, Tag};
 use super::super::{NetError, wire_topic};

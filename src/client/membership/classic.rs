@@ -19,18 +19,16 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::consumer_protocol::{
-    decode_assignment, encode_owning_subscription, encode_subscription,
-};
-use crate::protocol::messages::join_group_request::JoinGroupRequestProtocol;
-use crate::protocol::messages::leave_group_request::MemberIdentity;
-use crate::protocol::messages::sync_group_request::SyncGroupRequestAssignment;
-use crate::protocol::messages::{
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{Generation, TopicName};
+use tabmq_protocol::consumer_protocol::{decode_assignment, encode_owning_subscription, encode_subscription};
+use tabmq_protocol::messages::join_group_request::JoinGroupRequestProtocol;
+use tabmq_protocol::messages::leave_group_request::MemberIdentity;
+use tabmq_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
+use tabmq_protocol::messages::{
     HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest, SyncGroupRequest,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{Generation, TopicName};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::super::NetError;
 use super::super::assignor::{Assignment, Assignor, Strategy};

@@ -17,14 +17,14 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
-use crate::protocol::messages::{
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{Generation, TopicName, Uuid};
+use tabmq_protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
+use tabmq_protocol::messages::{
     ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ShareGroupHeartbeatRequest,
     ShareGroupHeartbeatResponse, consumer_group_heartbeat_response,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{Generation, TopicName, Uuid};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::super::assignor::Assignment;
 use super::super::coordinator::Turn;

@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::consumer_protocol::{decode_owned, decode_subscription, encode_assignment};
-use crate::protocol::messages::join_group_response::JoinGroupResponseMember;
-use crate::sorted::SortedMap;
-use crate::types::{Generation, TopicName};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{Generation, TopicName};
+use tabmq_protocol::consumer_protocol::{decode_owned, decode_subscription, encode_assignment};
+use tabmq_protocol::messages::join_group_response::JoinGroupResponseMember;
 
 use super::super::assignor::{Assignment, Assignor};
 use super::super::net::Net;

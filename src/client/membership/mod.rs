@@ -15,9 +15,9 @@ mod tests;
 
 use bytes::Bytes;
 
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::time::{Duration, Instant};
-use crate::types::{Generation, TopicName};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{Generation, TopicName};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::NetError;
 use super::assignor::{Assignment, Strategy};

@@ -1,15 +1,15 @@
 //! A member of a group, alone: there is no consumer and no broker, and each test answers its requests.
 
-use crate::protocol::consumer_protocol::{
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::consumer_protocol::{
     decode_assignment, decode_owned, encode_assignment, encode_subscription,
 };
-use crate::protocol::messages::join_group_response::JoinGroupResponseMember;
-use crate::protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
-use crate::protocol::messages::{
+use tabmq_protocol::messages::join_group_response::JoinGroupResponseMember;
+use tabmq_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
+use tabmq_protocol::messages::{
     HeartbeatResponse, JoinGroupResponse, LeaveGroupResponse, MetadataResponse, SyncGroupResponse,
 };
-use crate::protocol::{ApiKey, Request};
-use crate::types::BrokerId;
+use tabmq_protocol::{ApiKey, Request};
 
 use super::super::assignor::Assignor;
 use super::super::coordinator::{Coordinator, KeyType};
@@ -323,7 +323,7 @@ fn a_cooperative_member_that_was_removed_while_it_joined_loses_its_partitions() 
 
 #[test]
 fn a_partition_whose_revocation_is_taken_back_is_assigned_anew() {
-    use crate::protocol::messages::{
+    use tabmq_protocol::messages::{
         ConsumerGroupHeartbeatResponse, consumer_group_heartbeat_response as wire,
     };
     let mut alone = Alone::subscribed();
@@ -349,8 +349,8 @@ fn a_partition_whose_revocation_is_taken_back_is_assigned_anew() {
 
 #[test]
 fn a_member_of_the_new_protocol_confirms_revocations_although_an_assigned_topic_was_deleted() {
-    use crate::protocol::messages::ConsumerGroupHeartbeatResponse;
-    use crate::protocol::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+    use tabmq_protocol::messages::ConsumerGroupHeartbeatResponse;
+    use tabmq_protocol::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
 
     let orders = |partitions: &[i32]| TopicPartitions::default().with_partitions(partitions.to_vec());
     let deleted = || orders(&[0]).with_topic_id(uuid::Uuid::max());

@@ -1,8 +1,8 @@
 //! The pauses between the attempts of something that keeps failing (KIP-144, KIP-580). Each pause is a share of all
 //! pauses before it. So pauses grow exponentially, and a recovery is noticed late by at most that share of the outage.
 
-use crate::rng::Rng;
-use crate::time::{Duration, Instant};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
 
 /// The shortest pause before a failed request or connection is tried again.
 pub const RETRY: Duration = Duration::from_millis(50);

@@ -5,10 +5,10 @@
 
 use std::collections::VecDeque;
 
-use crate::protocol::frame::{FRAME_BYTES_MAX_DEFAULT, FrameReader};
-use crate::protocol::{ApiKey, ErrorCode, Request, Response};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_protocol::frame::{FRAME_BYTES_MAX_DEFAULT, FrameReader};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response};
 
 use super::backoff::{Backoff, Pace};
 use super::timeouts::Timeouts;

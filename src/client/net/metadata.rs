@@ -1,12 +1,12 @@
 //! What a client knows of the cluster's brokers and topics, and when it asks again.
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::metadata_request::MetadataRequestTopic;
-use crate::protocol::messages::{self, MetadataRequest, MetadataResponse};
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, TopicName, TopicPartition, Uuid};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
+use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
+use tabmq_protocol::messages::{self, MetadataRequest, MetadataResponse};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::{Address, Net, Pace, RETRY};
 
@@ -261,7 +261,7 @@ impl Net {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::messages::metadata_response::{
+    use tabmq_protocol::messages::metadata_response::{
         MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
     };
 
@@ -269,7 +269,7 @@ mod tests {
     fn is_led(net: &mut Net, id: u128, epoch: Option<i32>) -> bool {
         let partition = epoch.map(|epoch| MetadataResponsePartition::default().with_leader_epoch(epoch));
         let topic = MetadataResponseTopic::default()
-            .with_name(Some(crate::client::wire_topic("t")))
+            .with_name(Some(crate::wire_topic("t")))
             .with_topic_id(Uuid::from_u128(id))
             .with_partitions(partition.into_iter().collect());
         let body = MetadataResponse::default().with_brokers(vec![MetadataResponseBroker::default()]);

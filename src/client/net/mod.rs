@@ -15,12 +15,12 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::messages::ProduceResponse;
-use crate::protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
-use crate::rng::Rng;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, TopicName, TopicPartition, Uuid};
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
+use tabmq_protocol::messages::ProduceResponse;
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
 
 use super::{CallId, ClientInput};
 use connection::{Connection, InFlight, Queued};

@@ -1,9 +1,9 @@
 //! How long a request may take. A part of a client may give a request less than `request.timeout.ms`, to get past a
 //! broker that hangs. On a slow link or with a slow broker such a request gets more, up to `request.timeout.ms`.
 
-use crate::protocol::ApiKey;
-use crate::sorted::SortedMap;
-use crate::time::Duration;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_protocol::ApiKey;
 
 /// See the file's head.
 #[derive(Debug, Clone)]

@@ -1,8 +1,8 @@
 //! What a broker serves, what a request needs, and the Kafka release that brings it.
 
-use crate::protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use crate::protocol::{ApiKey, Request, StrBytes, supported_versions};
-use crate::sorted::SortedMap;
+use tabmq_base::sorted::SortedMap;
+use tabmq_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
+use tabmq_protocol::{ApiKey, Request, StrBytes, supported_versions};
 
 /// The first version of ApiVersions whose response has the cluster's features (KIP-584).
 pub(super) const FEATURES_VERSION: i16 = 3;

@@ -1,10 +1,10 @@
 //! Handles responses and deadlines, and gives each call its result.
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::ProduceResponse;
-use crate::protocol::records::{BatchBuilder, BatchOptions};
-use crate::protocol::{ErrorCode, Response};
-use crate::time::Instant;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::Instant;
+use tabmq_protocol::messages::ProduceResponse;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::super::net::{Backoff, Pace, RETRY, Tag};
 use super::super::{CallId, ClientError, FailureKind, NetError};

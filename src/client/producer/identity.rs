@@ -1,9 +1,9 @@
 //! The producer id and epoch, with which brokers recognize duplicates (KIP-98), and how a producer gets new ones.
 
-use crate::protocol::messages::InitProducerIdRequest;
-use crate::protocol::{ApiKey, ErrorCode, Response};
-use crate::time::{Duration, Instant};
-use crate::types::{ProducerEpoch, ProducerId};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{ProducerEpoch, ProducerId};
+use tabmq_protocol::messages::InitProducerIdRequest;
+use tabmq_protocol::{ApiKey, ErrorCode, Response};
 
 use super::super::net::Pace;
 use super::super::transactional::error_of;
@@ -32,7 +32,7 @@ impl Producer {
         let body = InitProducerIdRequest::default()
             .with_transactional_id(None)
             .with_transaction_timeout_ms(i32::MAX)
-            .with_producer_id(crate::protocol::messages::ProducerId(-1))
+            .with_producer_id(tabmq_protocol::messages::ProducerId(-1))
             .with_producer_epoch(-1);
         // All sends wait for the producer id, and any other broker can give one.
         let timeout = self.options.client.request_timeout.min(Duration::from_secs(5));

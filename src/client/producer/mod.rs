@@ -17,12 +17,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use crate::protocol::ErrorCode;
-use crate::protocol::records::{BatchBuilder, RecordHeader};
-use crate::rng::Rng;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, Compression, ProducerEpoch, ProducerId, TopicName};
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, Compression, ProducerEpoch, ProducerId, TopicName};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::records::{BatchBuilder, RecordHeader};
 
 use super::net::{Backoff, Net, PartitionMeta, Tag};
 use super::partitioner::{Partitioner, Spread};

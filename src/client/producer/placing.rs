@@ -5,12 +5,12 @@ use std::mem::take;
 
 use bytes::Bytes;
 
-use crate::config::BATCH_BYTES_MAX;
-use crate::protocol::ErrorCode;
-use crate::protocol::records::{BatchBuilder, BatchOptions, RecordHeader};
-use crate::sorted::SortedSet;
-use crate::time::{Duration, Instant};
-use crate::types::TopicName;
+use tabmq_base::config::BATCH_BYTES_MAX;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::TopicName;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, RecordHeader};
 
 use super::super::partitioner::partition_of_key;
 use super::super::{CallId, ClientError};

@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 
-use crate::protocol::ApiKey;
-use crate::protocol::batch::sequence_after;
-use crate::protocol::messages::ProduceRequest;
-use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, TopicName};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_protocol::ApiKey;
+use tabmq_protocol::batch::sequence_after;
+use tabmq_protocol::messages::ProduceRequest;
+use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 
 use super::super::net::{Backoff, Lane};
 use super::super::wire_topic;

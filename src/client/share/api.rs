@@ -1,7 +1,7 @@
 //! What the host says to a share consumer, and what the share consumer answers. Its events are a consumer's.
 
-use crate::time::Duration;
-use crate::types::TopicName;
+use tabmq_base::time::Duration;
+use tabmq_base::types::TopicName;
 
 use super::super::ClientOptions;
 use super::super::fetcher::FetchedBatch;

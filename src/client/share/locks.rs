@@ -3,8 +3,8 @@
 
 use std::collections::VecDeque;
 
-use crate::time::{Instant, earliest};
-use crate::types::Uuid;
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::Uuid;
 
 /// A partition, by its topic's id.
 pub(super) type Partition = (Uuid, i32);

@@ -17,10 +17,10 @@ mod sessions;
 mod tests;
 mod unread;
 
-use crate::protocol::{ApiKey, Response};
-use crate::sorted::SortedSet;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::TopicName;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::TopicName;
+use tabmq_protocol::{ApiKey, Response};
 
 use super::assignor::Assignment;
 use super::closing::Closing;

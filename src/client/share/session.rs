@@ -15,14 +15,14 @@
 
 use std::collections::VecDeque;
 
-use crate::protocol::messages::{
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_protocol::messages::{
     GroupId, ShareAcknowledgeRequest, ShareFetchRequest, share_acknowledge_request as acknowledge,
     share_fetch_request as fetch,
 };
-use crate::protocol::{Request, StrBytes};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, Uuid};
+use tabmq_protocol::{Request, StrBytes};
 
 use super::super::CallId;
 use super::super::net::{Lane, Net, Tag};

@@ -2,24 +2,24 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::protocol::batch::set_base_offset;
-use crate::protocol::messages::metadata_response::{
+use tabmq_base::types::{BrokerId, Offset, Uuid};
+use tabmq_protocol::batch::set_base_offset;
+use tabmq_protocol::messages::metadata_response::{
     MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
-use crate::protocol::messages::share_acknowledge_response::{
+use tabmq_protocol::messages::share_acknowledge_response::{
     PartitionData as Acknowledged, ShareAcknowledgeTopicResponse,
 };
-use crate::protocol::messages::share_fetch_response::{
+use tabmq_protocol::messages::share_fetch_response::{
     AcquiredRecords, PartitionData, ShareFetchableTopicResponse,
 };
-use crate::protocol::messages::share_group_heartbeat_response::{Assignment as Assigned, TopicPartitions};
-use crate::protocol::messages::{
+use tabmq_protocol::messages::share_group_heartbeat_response::{Assignment as Assigned, TopicPartitions};
+use tabmq_protocol::messages::{
     self, MetadataResponse, ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest,
     ShareFetchResponse, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse,
 };
-use crate::protocol::records::{BatchBuilder, BatchOptions};
-use crate::protocol::{ErrorCode, Request, StrBytes};
-use crate::types::{BrokerId, Offset, Uuid};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Request, StrBytes};
 
 use super::super::{ClientOptions, wire_topic};
 use super::*;

@@ -5,10 +5,10 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::batch::{BatchError, BatchHeader, batches};
-use crate::protocol::messages::share_fetch_response::AcquiredRecords;
-use crate::protocol::records::{Record, decode_records};
-use crate::time::Instant;
+use tabmq_base::time::Instant;
+use tabmq_protocol::batch::{BatchError, BatchHeader, batches};
+use tabmq_protocol::messages::share_fetch_response::AcquiredRecords;
+use tabmq_protocol::records::{Record, decode_records};
 
 use super::super::fetcher::{DECODED_BYTES_MAX, memory_bytes};
 use super::locks::Partition;

@@ -1,7 +1,7 @@
 //! Topics, sessions, fencing, registrations, and brokers that unregister.
 
 use super::*;
-use crate::protocol::messages::{AlterConfigsRequest, UnregisterBrokerRequest, alter_configs_request};
+use tabmq_protocol::messages::{AlterConfigsRequest, UnregisterBrokerRequest, alter_configs_request};
 
 #[test]
 fn a_topic_is_one_record_and_one_per_partition() {

@@ -1,8 +1,8 @@
 //! Elections on request, periodic elections, and unclean elections.
 
 use super::*;
-use crate::protocol::messages::ElectLeadersRequest;
-use crate::protocol::messages::elect_leaders_request::TopicPartitions;
+use tabmq_protocol::messages::ElectLeadersRequest;
+use tabmq_protocol::messages::elect_leaders_request::TopicPartitions;
 
 const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;

@@ -1,8 +1,8 @@
 //! Eligible leader replicas (KIP-966), which are enabled in a new cluster.
 
 use super::*;
-use crate::protocol::messages::UpdateFeaturesRequest;
-use crate::protocol::messages::update_features_request::FeatureUpdateKey;
+use tabmq_protocol::messages::UpdateFeaturesRequest;
+use tabmq_protocol::messages::update_features_request::FeatureUpdateKey;
 
 /// Three brokers, and a topic with a replica on each of them and a `min.insync.replicas` of 2.
 fn bench() -> Bench {

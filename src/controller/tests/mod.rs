@@ -7,16 +7,16 @@ mod eligible;
 mod reassigning;
 
 use super::*;
-use crate::config::Profile;
-use crate::protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
-use crate::protocol::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
-use crate::protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
-use crate::protocol::messages::{
+use tabmq_base::config::Profile;
+use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, TopicId, TopicName, Uuid};
+use tabmq_protocol::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
+use tabmq_protocol::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
+use tabmq_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use tabmq_protocol::messages::{
     self, AlterPartitionRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest, CreateTopicsRequest,
     IncrementalAlterConfigsRequest, broker_registration_request,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::types::{LeaderEpoch, Offset, PartitionIndex, TopicId, TopicName, Uuid};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 struct Bench {
     controller: Controller,

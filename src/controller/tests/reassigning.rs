@@ -1,10 +1,10 @@
 //! Reassignments (KIP-455).
 
 use super::*;
-use crate::protocol::messages::alter_partition_reassignments_request::{
+use tabmq_protocol::messages::alter_partition_reassignments_request::{
     ReassignablePartition, ReassignableTopic,
 };
-use crate::protocol::messages::{AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest};
+use tabmq_protocol::messages::{AlterPartitionReassignmentsRequest, ListPartitionReassignmentsRequest};
 
 impl Bench {
     /// Reassigns partition 0 of a topic, or cancels its reassignment if `replicas` is `None`. Returns the error and the

@@ -1,8 +1,8 @@
 //! The assignors of consumer groups (KIP-848), `uniform` and `range`, which divide the partitions among the members; and that
 //! of share groups (KIP-932), `simple`.
 
-use crate::sorted::{SortedMap, SortedSet, sort_short};
-use crate::types::{LogId, TopicId};
+use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
+use tabmq_base::types::{LogId, TopicId};
 
 use super::consumer_group::{SIMPLE, Target};
 

@@ -20,12 +20,12 @@
 
 use bytes::Bytes;
 
-use crate::effects::ReplyToken;
-use crate::event::{ClusterEvent, GroupMember};
-use crate::protocol::ErrorCode;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant};
-use crate::types::Generation;
+use tabmq_base::event::{ClusterEvent, GroupMember};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::Generation;
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::ErrorCode;
 
 use super::responses::{join_error, sync_error};
 use super::schema::{GroupRecord, GroupValue, MemberValue};

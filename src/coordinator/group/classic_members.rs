@@ -7,16 +7,16 @@
 //! | Heartbeat | REBALANCE_IN_PROGRESS while there are partitions to give up or to get |
 //! | LeaveGroup | removes members |
 
-use crate::effects::ReplyToken;
-use crate::protocol::ErrorCode;
-use crate::protocol::consumer_protocol::{decode_owned, decode_subscription, encode_assignment};
-use crate::protocol::messages::leave_group_request::MemberIdentity;
-use crate::protocol::messages::leave_group_response::MemberResponse;
-use crate::protocol::messages::{
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::Duration;
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::consumer_protocol::{decode_owned, decode_subscription, encode_assignment};
+use tabmq_protocol::messages::leave_group_request::MemberIdentity;
+use tabmq_protocol::messages::leave_group_response::MemberResponse;
+use tabmq_protocol::messages::{
     HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse,
 };
-use crate::sorted::SortedSet;
-use crate::time::Duration;
 
 use super::classic_group::CONSUMER;
 use super::consumer_group::{ClassicClient, ConsumerGroup, Current, MemberState, Subscriber};

@@ -17,10 +17,10 @@
 
 use bytes::Bytes;
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{LogId, TopicId, TopicName};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LogId, TopicId, TopicName};
+use tabmq_protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
 
 use super::KnownTopic;
 

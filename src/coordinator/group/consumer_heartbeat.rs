@@ -6,13 +6,13 @@
 
 use std::rc::Rc;
 
-use crate::effects::ReplyToken;
-use crate::event::{ClusterEvent, GroupMember};
-use crate::protocol::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
-use crate::protocol::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::time::Duration;
-use crate::types::{Generation, TopicName};
+use tabmq_base::event::{ClusterEvent, GroupMember};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Generation, TopicName};
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+use tabmq_protocol::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::assignors::ASSIGNORS;
 use super::consumer_group::{

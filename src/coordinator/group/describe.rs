@@ -5,19 +5,17 @@
 //! - ListGroups 4: by state (KIP-518). 5: by type (KIP-848).
 //! - DeleteGroups: deletes groups without members, and their offsets (KIP-229).
 
-use crate::effects::{ReplyToken, Turn};
-use crate::protocol::messages::consumer_group_describe_response::{
-    self, Assignment, Member, TopicPartitions,
-};
-use crate::protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
-use crate::protocol::messages::list_groups_response::ListedGroup;
-use crate::protocol::messages::{
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LogId, PartitionIndex};
+use tabmq_effects::{ReplyToken, Turn};
+use tabmq_protocol::messages::consumer_group_describe_response::{self, Assignment, Member, TopicPartitions};
+use tabmq_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
+use tabmq_protocol::messages::list_groups_response::ListedGroup;
+use tabmq_protocol::messages::{
     ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, DeleteGroupsRequest, DeleteGroupsResponse,
     DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ListGroupsRequest, ListGroupsResponse,
 };
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::{LogId, PartitionIndex};
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::assignors::ASSIGNORS;
 use super::classic_group::{ClassicGroup, State};

@@ -3,10 +3,10 @@
 
 use std::rc::Rc;
 
-use crate::protocol::ErrorCode;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::Duration;
-use crate::types::{LogId, TopicId, TopicName};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{LogId, TopicId, TopicName};
+use tabmq_protocol::ErrorCode;
 
 use super::assignors::{ASSIGNORS, Candidate, assign};
 use super::consumer_group::{

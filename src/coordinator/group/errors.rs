@@ -1,7 +1,7 @@
 //! Errors of requests that don't depend on the group's state, and of writes.
 
-use crate::protocol::{ErrorCode, GroupRequest};
-use crate::time::Duration;
+use tabmq_base::time::Duration;
+use tabmq_protocol::{ErrorCode, GroupRequest};
 
 pub(super) use super::super::fits_schema;
 use super::Settings;

@@ -1,9 +1,9 @@
 //! Deletes expired offsets: `OFFSETS_RETENTION` after the group became empty (KIP-211), or after the commit if the
 //! offsets belong to no group; or together with their topic. A group without members and offsets is deleted, too.
 
-use crate::sorted::SortedSet;
-use crate::time::Duration;
-use crate::types::TopicName;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::Duration;
+use tabmq_base::types::TopicName;
 
 use super::classic_group::{ClassicGroup, State};
 use super::schema::{GroupRecord, OffsetValue, deletion, tombstone};

@@ -6,9 +6,9 @@
 
 use std::rc::Rc;
 
-use crate::mutation::{Mutation, mutated};
-use crate::sorted::SortedMap;
-use crate::types::{PartitionIndex, ProducerId, TopicName};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{PartitionIndex, ProducerId, TopicName};
 
 use super::classic_group::ClassicGroup;
 use super::consumer_group::{ConsumerGroup, GroupChange, GroupKind};

@@ -4,15 +4,15 @@ use bytes::{Bytes, BytesMut};
 
 use super::schema::GroupRecord;
 use super::*;
-use crate::config::Profile;
-use crate::coordinator::runtime::{Coordinator, PendingWrite};
-use crate::event::ClusterEvent;
-use crate::protocol::batch::set_base_offset;
-use crate::protocol::messages::*;
-use crate::protocol::{Response, StrBytes, encode_response};
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{BrokerId, LeaderEpoch, Offset, Uuid};
+use crate::runtime::{Coordinator, PendingWrite};
+use tabmq_base::config::Profile;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
+use tabmq_protocol::batch::set_base_offset;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{Response, StrBytes, encode_response};
 
 pub(super) const GROUP: &str = "g";
 pub(super) const SESSION_MS: i32 = 10_000;
@@ -138,7 +138,7 @@ impl Harness {
     /// The response, if there is one. Panics if the version can't encode it.
     pub(super) fn answer(&mut self, token: ReplyToken) -> Option<Response> {
         let at = self.fx.replies.iter().position(|(other, _)| *other == token)?;
-        let Some((_, crate::effects::Reply::Response(response))) = self.fx.replies.remove(at) else {
+        let Some((_, tabmq_effects::Reply::Response(response))) = self.fx.replies.remove(at) else {
             panic!("no response")
         };
         let again = self.fx.replies.iter().any(|(other, _)| *other == token);
@@ -436,7 +436,10 @@ impl Harness {
     /// Makes topics known, each with its number of partitions.
     pub(super) fn topics(&mut self, topics: &[(&str, usize)]) {
         let known = topics.iter().map(|(name, partitions)| {
-            (crate::types::TopicName::from(*name), KnownTopic { id: topic_id(name), partitions: *partitions })
+            (
+                tabmq_base::types::TopicName::from(*name),
+                KnownTopic { id: topic_id(name), partitions: *partitions },
+            )
         });
         self.coordinator.topics_changed(&mut Turn { now: self.now, fx: &mut self.fx }, known.collect(), &[]);
     }

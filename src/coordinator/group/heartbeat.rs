@@ -1,9 +1,9 @@
 //! Heartbeat 0-4: keeps a member's session alive; the response says whether the member must rejoin. 3: static members
 //! (KIP-345).
 
-use crate::effects::ReplyToken;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::{HeartbeatRequest, HeartbeatResponse};
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::{HeartbeatRequest, HeartbeatResponse};
 
 use super::ShardTurn;
 use super::classic_group::{ClassicGroup, State};

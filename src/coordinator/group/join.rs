@@ -9,11 +9,11 @@
 
 use bytes::Bytes;
 
-use crate::effects::ReplyToken;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::JoinGroupRequest;
-use crate::rng::Rng;
-use crate::types::Generation;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::Generation;
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::JoinGroupRequest;
 
 use super::classic_group::{ClassicGroup, Member, Protocol, State, Waiter};
 use super::errors::append_error;

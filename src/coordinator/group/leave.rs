@@ -3,11 +3,11 @@
 //! - 3: several members; a static one may be named by its instance id alone (KIP-345).
 //! - 5: a reason for each member (KIP-800).
 
-use crate::effects::ReplyToken;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::leave_group_request::MemberIdentity;
-use crate::protocol::messages::leave_group_response::MemberResponse;
-use crate::protocol::messages::{LeaveGroupRequest, LeaveGroupResponse};
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::leave_group_request::MemberIdentity;
+use tabmq_protocol::messages::leave_group_response::MemberResponse;
+use tabmq_protocol::messages::{LeaveGroupRequest, LeaveGroupResponse};
 
 use super::ShardTurn;
 use super::classic_group::{ClassicGroup, State};

@@ -1,7 +1,7 @@
 //! The topics that patterns match. Each heartbeat needs them, but they change only with the topics.
 
-use crate::sorted::{SortedMap, SortedSet};
-use crate::types::TopicName;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::TopicName;
 
 use super::super::pattern::{Invalid, Matcher};
 use super::Shared;

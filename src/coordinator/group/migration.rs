@@ -6,12 +6,12 @@
 
 use std::rc::Rc;
 
-use crate::protocol::ErrorCode;
-use crate::protocol::consumer_protocol::{
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{Generation, LogId, TopicName};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::consumer_protocol::{
     decode_assignment, decode_subscription, encode_assignment, has_user_data,
 };
-use crate::sorted::SortedMap;
-use crate::types::{Generation, LogId, TopicName};
 
 use super::classic_group::{CONSUMER, ClassicGroup, Protocol};
 use super::consumer_group::{

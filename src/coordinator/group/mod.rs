@@ -50,17 +50,17 @@ mod sync;
 #[cfg(test)]
 mod tests;
 
-use crate::config::{BrokerConfig, GroupConfig, OFFSETS_TOPIC};
-use crate::effects::{Effects, ReplyToken, Turn};
-use crate::protocol::messages::{
+use tabmq_base::config::{BrokerConfig, GroupConfig, OFFSETS_TOPIC};
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{PartitionIndex, TopicId, TopicName};
+use tabmq_effects::{Effects, ReplyToken, Turn};
+use tabmq_protocol::messages::{
     DeleteGroupsResponse, delete_groups_response::DeletableGroupResult,
     offset_fetch_response::OffsetFetchResponseGroup,
 };
-use crate::protocol::{ErrorCode, GroupRequest};
-use crate::rng::Rng;
-use crate::sorted::SortedMap;
-use crate::time::Duration;
-use crate::types::{PartitionIndex, TopicId, TopicName};
+use tabmq_protocol::{ErrorCode, GroupRequest};
 
 use super::runtime::{self, partition_for};
 use shard::Shard;

@@ -16,27 +16,27 @@
 //!   open transaction gets UNSTABLE_OFFSET_COMMIT (KIP-447).
 //! - 8: several groups (KIP-709). 9: member id and epoch, only for the groups of KIP-848. 10: topics have ids.
 
-use crate::coordinator::runtime::OpenTxn;
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::protocol::error::code_of;
-use crate::protocol::messages::offset_commit_request::{
+use crate::runtime::OpenTxn;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use crate::protocol::messages::offset_delete_response::{
+use tabmq_protocol::messages::offset_delete_response::{
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };
-use crate::protocol::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
-use crate::protocol::messages::offset_fetch_response::{OffsetFetchResponseGroup, OffsetFetchResponseTopics};
-use crate::protocol::messages::txn_offset_commit_response::{
+use tabmq_protocol::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
+use tabmq_protocol::messages::offset_fetch_response::{OffsetFetchResponseGroup, OffsetFetchResponseTopics};
+use tabmq_protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     OffsetCommitRequest, OffsetCommitResponse, OffsetDeleteRequest, OffsetDeleteResponse, OffsetFetchRequest,
     OffsetFetchResponse, TxnOffsetCommitRequest, TxnOffsetCommitResponse,
 };
-use crate::protocol::{ErrorCode, GroupRequest, Refuse, Response, messages};
-use crate::sorted::SortedMap;
-use crate::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName};
+use tabmq_protocol::{ErrorCode, GroupRequest, Refuse, Response, messages};
 
 use super::classic_group::State;
 use super::consumer_group::ConsumerGroup;

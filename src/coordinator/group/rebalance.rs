@@ -1,10 +1,10 @@
 //! A rebalance: the join phase (PreparingRebalance) and the sync phase (CompletingRebalance). Each ends when all
 //! members have sent their request, or by a timeout.
 
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::{JoinGroupResponse, join_group_response::JoinGroupResponseMember};
-use crate::time::Duration;
-use crate::types::Generation;
+use tabmq_base::time::Duration;
+use tabmq_base::types::Generation;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::{JoinGroupResponse, join_group_response::JoinGroupResponseMember};
 
 use super::classic_group::{ClassicGroup, InitialDelay, Member, State};
 use super::responses::{for_join_version, join_error, sync_error, wire};

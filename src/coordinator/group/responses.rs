@@ -1,24 +1,24 @@
 //! Builds responses and parts of them.
 
-use crate::protocol::messages::delete_groups_response::DeletableGroupResult;
-use crate::protocol::messages::describe_groups_response::DescribedGroup;
-use crate::protocol::messages::leave_group_request::MemberIdentity;
-use crate::protocol::messages::leave_group_response::MemberResponse;
-use crate::protocol::messages::offset_commit_request::OffsetCommitRequestTopic;
-use crate::protocol::messages::offset_commit_response::{
+use tabmq_base::types::Uuid;
+use tabmq_protocol::messages::delete_groups_response::DeletableGroupResult;
+use tabmq_protocol::messages::describe_groups_response::DescribedGroup;
+use tabmq_protocol::messages::leave_group_request::MemberIdentity;
+use tabmq_protocol::messages::leave_group_response::MemberResponse;
+use tabmq_protocol::messages::offset_commit_request::OffsetCommitRequestTopic;
+use tabmq_protocol::messages::offset_commit_response::{
     OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
-use crate::protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
-use crate::protocol::messages::offset_fetch_response::{
+use tabmq_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
+use tabmq_protocol::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartition, OffsetFetchResponsePartitions,
     OffsetFetchResponseTopic, OffsetFetchResponseTopics,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     GroupId, HeartbeatResponse, JoinGroupResponse, LeaveGroupResponse, OffsetCommitResponse,
     OffsetFetchResponse, SyncGroupResponse, TopicName,
 };
-use crate::protocol::{ErrorCode, GroupRequest, Response, StrBytes};
-use crate::types::Uuid;
+use tabmq_protocol::{ErrorCode, GroupRequest, Response, StrBytes};
 
 use super::schema::OffsetValue;
 

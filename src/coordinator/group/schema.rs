@@ -19,23 +19,23 @@
 
 use bytes::Bytes;
 
-use crate::protocol::messages::consumer_group_current_member_assignment_value::TopicPartitions;
-use crate::protocol::messages::consumer_group_member_metadata_value::{
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{Generation, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName};
+use tabmq_protocol::messages::consumer_group_current_member_assignment_value::TopicPartitions;
+use tabmq_protocol::messages::consumer_group_member_metadata_value::{
     ClassicMemberMetadata, ClassicProtocol,
 };
-use crate::protocol::messages::consumer_group_target_assignment_member_value::TopicPartition;
-use crate::protocol::messages::group_metadata_value::MemberMetadata;
-use crate::protocol::messages::share_group_current_member_assignment_value as share_current;
-use crate::protocol::messages::{
+use tabmq_protocol::messages::consumer_group_target_assignment_member_value::TopicPartition;
+use tabmq_protocol::messages::group_metadata_value::MemberMetadata;
+use tabmq_protocol::messages::share_group_current_member_assignment_value as share_current;
+use tabmq_protocol::messages::{
     ConsumerGroupCurrentMemberAssignmentValue, ConsumerGroupMemberMetadataValue, ConsumerGroupMetadataValue,
     ConsumerGroupRegularExpressionValue, ConsumerGroupTargetAssignmentMemberValue,
     ConsumerGroupTargetAssignmentMetadataValue, GroupKey, GroupMetadataValue, GroupPartKey, OffsetCommitKey,
     OffsetCommitValue, ShareGroupCurrentMemberAssignmentValue, ShareGroupMemberMetadataValue,
     ShareGroupMetadataValue, ShareGroupStatePartitionMetadataValue,
 };
-use crate::protocol::{StrBytes, decode_numbered, encode_numbered};
-use crate::sorted::SortedMap;
-use crate::types::{Generation, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicName};
+use tabmq_protocol::{StrBytes, decode_numbered, encode_numbered};
 
 use super::consumer_group::{
     ClassicClient, ConsumerGroup, Current, Epoch, GroupChange, GroupKind, MemberState, Owned, Pattern,
@@ -240,7 +240,7 @@ fn text(text: &str) -> StrBytes {
 }
 
 /// Reads a value that may be a tombstone. The outer `None` if it is malformed.
-fn read<M: crate::protocol::Message, T>(
+fn read<M: tabmq_protocol::Message, T>(
     value: Option<&Bytes>,
     newest: i16,
     decode: impl FnOnce(M) -> T,

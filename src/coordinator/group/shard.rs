@@ -7,11 +7,11 @@
 
 use bytes::Bytes;
 
-use crate::event::ClusterEvent;
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedMap;
-use crate::time::Duration;
-use crate::types::{Offset, PartitionIndex, ProducerId, TopicName};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{Offset, PartitionIndex, ProducerId, TopicName};
+use tabmq_protocol::ErrorCode;
 
 use super::classic_group::ClassicGroup;
 use super::consumer_group::GroupChange;

@@ -5,16 +5,16 @@
 
 use std::rc::Rc;
 
-use crate::coordinator::SHARE_MEMBER_ID_MAX;
-use crate::effects::{ReplyToken, Turn};
-use crate::protocol::messages::share_group_describe_response::{self as described, DescribedGroup, Member};
-use crate::protocol::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
-use crate::protocol::messages::{
+use crate::SHARE_MEMBER_ID_MAX;
+use tabmq_base::types::TopicName;
+use tabmq_effects::{ReplyToken, Turn};
+use tabmq_protocol::messages::share_group_describe_response::{self as described, DescribedGroup, Member};
+use tabmq_protocol::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
+use tabmq_protocol::messages::{
     AlterShareGroupOffsetsResponse, ShareGroupDescribeRequest, ShareGroupDescribeResponse,
     ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse,
 };
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::types::TopicName;
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::consumer_group::{ConsumerGroup, GroupKind, by_topic};
 use super::describe::ALL_OPERATIONS;

@@ -1,10 +1,10 @@
 //! The size of each topic when a share group first subscribed to it. `share.auto.offset.reset` applies only to those
 //! partitions. One that is added later is read from its beginning, since all its records came after the group (KAFKA-20742).
 
-use crate::effects::Turn;
-use crate::protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
-use crate::sorted::SortedSet;
-use crate::types::{LogId, TopicId};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{LogId, TopicId};
+use tabmq_effects::Turn;
+use tabmq_protocol::messages::share_group_state_partition_metadata_value::TopicPartitionsInfo;
 
 use super::consumer_group::{FirstPartitions, GroupChange};
 use super::draft::Draft;

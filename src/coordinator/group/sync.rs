@@ -6,11 +6,11 @@
 
 use bytes::Bytes;
 
-use crate::effects::ReplyToken;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::{SyncGroupRequest, SyncGroupResponse};
-use crate::sorted::SortedMap;
-use crate::types::Generation;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::Generation;
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::{SyncGroupRequest, SyncGroupResponse};
 
 use super::ShardTurn;
 use super::classic_group::{ClassicGroup, State, Waiter};
@@ -58,7 +58,7 @@ impl ClassicGroup {
             return Err(ErrorCode::IllegalGeneration);
         }
         let contradicts = |said: &Option<_>, known: Option<&str>| {
-            said.as_ref().is_some_and(|said: &crate::protocol::StrBytes| Some(said.as_str()) != known)
+            said.as_ref().is_some_and(|said: &tabmq_protocol::StrBytes| Some(said.as_str()) != known)
         };
         if contradicts(&request.protocol_type, self.protocol_type())
             || contradicts(&request.protocol_name, self.protocol.as_deref())
@@ -118,7 +118,7 @@ impl ClassicGroup {
         }
         if let Err(error) = written.map_err(append_error) {
             self.drop_assignments(turn, error);
-            let name = crate::protocol::error::wire_name(error);
+            let name = tabmq_protocol::error::wire_name(error);
             return self.prepare_rebalance(turn, format!("the assignment could not be written: {name}"));
         }
         for id in self.member_ids() {

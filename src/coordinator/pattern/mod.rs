@@ -16,7 +16,7 @@ mod syntax;
 #[cfg(test)]
 mod tests;
 
-use crate::sorted::SortedMap;
+use tabmq_base::sorted::SortedMap;
 
 use class::{Class, Folds};
 

@@ -1,6 +1,6 @@
 //! Reads the tokens of RE2/J's syntax: <https://github.com/google/re2/wiki/Syntax>.
 
-use crate::sorted::{SortedMap, SortedSet};
+use tabmq_base::sorted::{SortedMap, SortedSet};
 
 use super::Invalid;
 use super::class::{self, Class, Member, Ranges};

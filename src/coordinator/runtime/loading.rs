@@ -3,11 +3,11 @@
 
 use bytes::Bytes;
 
-use crate::effects::Turn;
-use crate::protocol::ErrorCode;
-use crate::protocol::batch::batches;
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{LeaderEpoch, Offset, PartitionIndex, ProducerId};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, ProducerId};
+use tabmq_effects::Turn;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::batches;
 
 use super::{Due, PendingWrite, Runtime, Shard};
 

@@ -24,12 +24,12 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use dyn_clone::{DynClone, clone_trait_object};
 
-use crate::effects::{Effects, ReplyToken, Turn};
-use crate::protocol::records::{BatchBuilder, BatchOptions};
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant, Timers};
-use crate::types::{LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, Timers};
+use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, ProducerId};
+use tabmq_effects::{Effects, ReplyToken, Turn};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Response};
 
 pub use loading::{Coordinator, Log};
 

@@ -16,12 +16,12 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::protocol::batch::batches;
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::records::decode_records;
-use crate::types::{LeaderEpoch, Offset, ProducerId};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::types::{LeaderEpoch, Offset, ProducerId};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::decode_records;
 
 use super::{Due, PendingWrite, Shard, ShardTurn, StableRead, Then, WriteId};
 

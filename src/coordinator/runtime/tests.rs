@@ -3,7 +3,7 @@
 use bytes::{Bytes, BytesMut};
 
 use super::*;
-use crate::protocol::batch::set_base_offset;
+use tabmq_protocol::batch::set_base_offset;
 
 const PARTITION: PartitionIndex = PartitionIndex(3);
 
@@ -99,7 +99,7 @@ impl FakeLog {
     fn found(&self, from: Offset) -> Bytes {
         let at = self.batches.iter().scan(Offset::ZERO, |next, batch| {
             let base = *next;
-            *next = crate::protocol::batch::batches(batch).next()?.ok()?.0.next_offset();
+            *next = tabmq_protocol::batch::batches(batch).next()?.ok()?.0.next_offset();
             Some((base, batch))
         });
         // One batch per read, so that loading takes several.

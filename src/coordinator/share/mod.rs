@@ -16,12 +16,12 @@ mod shard;
 
 use std::fmt;
 
-use crate::config::BrokerConfig;
-use crate::effects::Turn;
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedSet;
-use crate::time::Duration;
-use crate::types::{LogId, PartitionIndex, TopicId};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{LogId, PartitionIndex, TopicId};
+use tabmq_effects::Turn;
+use tabmq_protocol::ErrorCode;
 
 use super::runtime::{self, partition_for};
 use shard::Shard;

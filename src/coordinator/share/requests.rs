@@ -2,12 +2,14 @@
 //! ReadShareGroupStateSummary 0-1. As in Kafka, a partition's leader reads or writes the state of one partition. The other
 //! requests may name all partitions that have their state in one partition of the topic.
 
-use crate::effects::{Call, ReplyToken};
-use crate::protocol::error::code_of;
-use crate::protocol::messages::read_share_group_state_response::{
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{LogId, PartitionIndex, TopicId};
+use tabmq_effects::{Call, ReplyToken};
+use tabmq_protocol::error::code_of;
+use tabmq_protocol::messages::read_share_group_state_response::{
     PartitionResult, ReadStateResult, StateBatch,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     DeleteShareGroupStateRequest, DeleteShareGroupStateResponse, InitializeShareGroupStateRequest,
     InitializeShareGroupStateResponse, ReadShareGroupStateRequest, ReadShareGroupStateResponse,
     ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse, WriteShareGroupStateRequest,
@@ -15,9 +17,7 @@ use crate::protocol::messages::{
     initialize_share_group_state_response as initialized, read_share_group_state_summary_response as summary,
     write_share_group_state_response as written,
 };
-use crate::protocol::{ErrorCode, Refuse, Response, Serve, ShareRequest};
-use crate::sorted::SortedSet;
-use crate::types::{LogId, PartitionIndex, TopicId};
+use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, ShareRequest};
 
 use super::{ShardTurn, ShareCoordinator, ShareKey, ShareState};
 

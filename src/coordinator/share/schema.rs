@@ -4,10 +4,10 @@
 
 use bytes::Bytes;
 
-use crate::protocol::messages::share_snapshot_value::StateBatch as Batch;
-use crate::protocol::messages::{ShareSnapshotKey, ShareSnapshotValue};
-use crate::protocol::{StrBytes, decode_numbered, encode_numbered};
-use crate::types::{LogId, PartitionIndex, TopicId};
+use tabmq_base::types::{LogId, PartitionIndex, TopicId};
+use tabmq_protocol::messages::share_snapshot_value::StateBatch as Batch;
+use tabmq_protocol::messages::{ShareSnapshotKey, ShareSnapshotValue};
+use tabmq_protocol::{StrBytes, decode_numbered, encode_numbered};
 
 use super::{ShareKey, ShareState, StateBatch};
 

@@ -2,9 +2,9 @@
 
 use bytes::Bytes;
 
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedMap;
-use crate::time::Duration;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_protocol::ErrorCode;
 
 use super::schema::ShareRecord;
 use super::{ShardTurn, ShareKey, ShareState, Shared, runtime};

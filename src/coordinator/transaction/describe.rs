@@ -1,14 +1,14 @@
 //! DescribeTransactions 0, ListTransactions 0-2 (KIP-664; from version 1 by duration, KIP-994; from version 2 by a regular
 //! expression for the transactional id, KIP-1152).
 
-use crate::effects::Call;
-use crate::protocol::messages::describe_transactions_response::{TopicData, TransactionState};
-use crate::protocol::messages::{
+use tabmq_base::sorted::SortedSet;
+use tabmq_effects::Call;
+use tabmq_protocol::messages::describe_transactions_response::{TopicData, TransactionState};
+use tabmq_protocol::messages::{
     self, DescribeTransactionsRequest, DescribeTransactionsResponse, ListTransactionsRequest,
     ListTransactionsResponse, TransactionalId, list_transactions_response,
 };
-use crate::protocol::{ErrorCode, Serve, StrBytes};
-use crate::sorted::SortedSet;
+use tabmq_protocol::{ErrorCode, Serve, StrBytes};
 
 use super::super::pattern::Matcher;
 use super::TransactionCoordinator;

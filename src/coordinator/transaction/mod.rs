@@ -24,12 +24,12 @@ mod tests;
 use std::cell::Cell;
 use std::collections::VecDeque;
 
-use crate::config::BrokerConfig;
-use crate::effects::{ReplyToken, Turn};
-use crate::protocol::ErrorCode;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::Duration;
-use crate::types::{LeaderEpoch, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::Duration;
+use tabmq_base::types::{LeaderEpoch, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_effects::{ReplyToken, Turn};
+use tabmq_protocol::ErrorCode;
 
 use super::runtime::{self, partition_for};
 use requests::Gather;

@@ -7,25 +7,25 @@
 //! - EndTxn 5: the response has the producer id and epoch of the next transaction (KIP-890).
 //! - Below version 2 (4 for InitProducerId), PRODUCER_FENCED is INVALID_PRODUCER_EPOCH (KIP-588).
 
-use crate::config::OFFSETS_TOPIC;
-use crate::effects::{Call, ReplyToken, Turn};
-use crate::protocol::messages::add_partitions_to_txn_request::{
+use tabmq_base::config::OFFSETS_TOPIC;
+use tabmq_base::types::{PartitionIndex, ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use tabmq_effects::{Call, ReplyToken, Turn};
+use tabmq_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
-use crate::protocol::messages::add_partitions_to_txn_response::{
+use tabmq_protocol::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResult, AddPartitionsToTxnTopicResult,
 };
-use crate::protocol::messages::{
+use tabmq_protocol::messages::{
     self, AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, AddPartitionsToTxnRequest,
     AddPartitionsToTxnResponse, EndTxnRequest, EndTxnResponse, InitProducerIdRequest, InitProducerIdResponse,
 };
-use crate::protocol::{ErrorCode, Serve};
-use crate::types::{PartitionIndex, ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use tabmq_protocol::{ErrorCode, Serve};
 
 use super::shard::Shard;
 use super::state::{EPOCH_PER_TRANSACTION, End, Init, Producer, Status, Transaction};
 use super::{ShardTurn, Shared, TransactionCoordinator};
-use crate::coordinator::runtime::partition_for;
+use crate::runtime::partition_for;
 
 /// The first version of AddPartitionsToTxn for several transactions.
 const BATCHED_VERSION: i16 = 4;

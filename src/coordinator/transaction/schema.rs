@@ -14,11 +14,11 @@
 
 use bytes::Bytes;
 
-use crate::protocol::messages::transaction_log_value::PartitionsSchema;
-use crate::protocol::messages::{TransactionLogKey, TransactionLogValue};
-use crate::protocol::{StrBytes, decode_numbered, encode_numbered};
-use crate::sorted::SortedMap;
-use crate::types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use tabmq_protocol::messages::transaction_log_value::PartitionsSchema;
+use tabmq_protocol::messages::{TransactionLogKey, TransactionLogValue};
+use tabmq_protocol::{StrBytes, decode_numbered, encode_numbered};
 
 use super::state::{Status, Transaction};
 
@@ -103,7 +103,7 @@ fn decode(value: TransactionLogValue) -> Option<Transaction> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sorted::SortedSet;
+    use tabmq_base::sorted::SortedSet;
 
     fn transaction() -> Transaction {
         let partitions = [("a", 0), ("a", 2), ("b", 1)];

@@ -3,12 +3,12 @@
 
 use bytes::Bytes;
 
-use crate::event::ClusterEvent;
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{ProducerEpoch, ProducerId};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{ProducerEpoch, ProducerId};
+use tabmq_protocol::ErrorCode;
 
 use super::schema::TxnRecord;
 use super::state::{Producer, Status, Transaction};

@@ -8,10 +8,10 @@
 //!
 //! A *prepared* transaction is decided: its markers are being written, and cannot be undone.
 
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::sorted::SortedSet;
-use crate::types::{ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_protocol::ErrorCode;
 
 /// The transaction version in which each transaction has an epoch of its own (KIP-890).
 pub(super) const EPOCH_PER_TRANSACTION: i16 = 2;

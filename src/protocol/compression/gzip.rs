@@ -18,8 +18,8 @@ use std::io::Write;
 use flate2::bufread::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 
-use crate::protocol::batch::BatchError;
-use crate::protocol::checksum::crc32;
+use crate::batch::BatchError;
+use crate::checksum::crc32;
 
 const BROKEN: BatchError = BatchError::Records("the gzip data is broken");
 /// No optional fields, no time, an unknown operating system.

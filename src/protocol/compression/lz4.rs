@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 
 use lz4_flex::frame::{BlockMode, BlockSize, FrameDecoder, FrameEncoder, FrameInfo};
 
-use crate::protocol::batch::BatchError;
+use crate::batch::BatchError;
 
 const BROKEN: BatchError = BatchError::Records("the lz4 data is broken");
 const MAGIC: [u8; 4] = [0x04, 0x22, 0x4d, 0x18];

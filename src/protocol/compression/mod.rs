@@ -12,7 +12,7 @@ mod zstd;
 use std::borrow::Cow;
 use std::cell::Cell;
 
-use crate::types::Compression;
+use tabmq_base::types::Compression;
 
 use super::batch::BatchError;
 
@@ -33,14 +33,16 @@ thread_local! {
 
 /// Measures the work of the codecs from its start on, in decompressed bytes. Read it within the turn that has started it:
 /// then it does not depend on other brokers in the thread.
-pub(crate) struct Meter(u64);
+pub struct Meter(u64);
 
 impl Meter {
-    pub(crate) fn start() -> Self {
+    /// Starts to measure.
+    pub fn start() -> Self {
         Self(WORK.get())
     }
 
-    pub(crate) fn work(&self) -> usize {
+    /// The work since the start.
+    pub fn work(&self) -> usize {
         usize::try_from(WORK.get() - self.0).unwrap_or(usize::MAX)
     }
 }

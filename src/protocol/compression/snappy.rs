@@ -11,7 +11,7 @@
 
 use snap::raw::{Decoder, Encoder, decompress_len};
 
-use crate::protocol::batch::BatchError;
+use crate::batch::BatchError;
 
 const BROKEN: BatchError = BatchError::Records("the snappy data is broken");
 const MAGIC: [u8; 8] = *b"\x82SNAPPY\0";

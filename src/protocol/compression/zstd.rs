@@ -3,7 +3,7 @@
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 use ruzstd::encoding::{CompressionLevel, compress_to_vec};
 
-use crate::protocol::batch::BatchError;
+use crate::batch::BatchError;
 
 use super::DECOMPRESSED_BYTES_MAX;
 

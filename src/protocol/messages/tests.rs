@@ -11,7 +11,7 @@ use super::super::{
     supported_versions,
 };
 use super::*;
-use crate::rng::Rng;
+use tabmq_base::rng::Rng;
 
 /// Versions that Kafka 4.4 has and `kafka-protocol` 0.18 does not know.
 const NEWER: &[(ApiKey, i16)] = &[

@@ -1,13 +1,13 @@
 //! Voters that are added and removed (KIP-853).
 
-use crate::config::METADATA_TOPIC;
-use crate::protocol::messages::{
+use tabmq_base::config::METADATA_TOPIC;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, Uuid};
+use tabmq_protocol::messages::{
     self, AddRaftVoterRequest, DescribeQuorumRequest, DescribeQuorumResponse, RemoveRaftVoterRequest,
     add_raft_voter_request, describe_quorum_request,
 };
-use crate::protocol::{ErrorCode, Response, StrBytes};
-use crate::time::Duration;
-use crate::types::{BrokerId, Uuid};
+use tabmq_protocol::{ErrorCode, Response, StrBytes};
 
 use super::harness::{Nodes, id};
 
@@ -77,7 +77,7 @@ fn voters_of_the_configuration_are_written_into_the_log_with_their_storage() {
     let (mut all, leader) = settled(3, 4);
     let described = describe(&mut all, leader);
     let partition = &described.topics[0].partitions[0];
-    let named = |states: &[crate::protocol::messages::describe_quorum_response::ReplicaState]| {
+    let named = |states: &[tabmq_protocol::messages::describe_quorum_response::ReplicaState]| {
         states.iter().map(|state| (state.replica_id.0, state.replica_directory_id)).collect::<Vec<_>>()
     };
     let expected =

@@ -1,9 +1,9 @@
 //! Elections with pre-votes.
 
-use crate::protocol::Request;
-use crate::protocol::messages::{VoteRequest, vote_request};
-use crate::time::Duration;
-use crate::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::Request;
+use tabmq_protocol::messages::{VoteRequest, vote_request};
 
 use super::harness::{Nodes, id};
 

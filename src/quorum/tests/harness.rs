@@ -5,17 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use crate::config::{BrokerConfig, Profile};
-use crate::effects::{Call, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn};
-use crate::log::io::{IoError, IoId, IoOp, IoResult};
-use crate::protocol::batch::batches;
-use crate::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use crate::protocol::{PartRequest, Request, Response, newest_version};
-use crate::quorum::{Committed, Quorum};
-use crate::rng::Rng;
-use crate::sim::storage::FaultyStorage;
-use crate::time::{Duration, Instant};
-use crate::types::{BrokerId, LogId};
+use crate::{Committed, Quorum};
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LogId};
+use tabmq_effects::{Call, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn};
+use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_protocol::{PartRequest, Request, Response, newest_version};
+use tabmq_sim::storage::FaultyStorage;
 
 const HOP: Duration = Duration::from_millis(1);
 const STORAGE: Duration = Duration::from_millis(2);

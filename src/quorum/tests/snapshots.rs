@@ -1,10 +1,10 @@
 //! Snapshots of the log: writing, fetching, and crashes in between.
 
-use crate::protocol::messages::{FetchSnapshotRequest, fetch_snapshot_request};
-use crate::protocol::{ErrorCode, Response};
-use crate::rng::Rng;
-use crate::time::Duration;
-use crate::types::{BrokerId, LogId, Offset};
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Duration;
+use tabmq_base::types::{BrokerId, LogId, Offset};
+use tabmq_protocol::messages::{FetchSnapshotRequest, fetch_snapshot_request};
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::harness::{Nodes, id};
 
@@ -72,8 +72,8 @@ fn who_is_behind_the_leaders_log_fetches_its_snapshot_in_pieces() {
     for node in [late, id(4)] {
         assert_eq!(all.nodes[&node].values, numbers(61));
         assert!(start(&all, node) > Offset(10));
-        let asked = |(from, _, request): &&(BrokerId, BrokerId, crate::protocol::Request)| {
-            *from == node && matches!(request, crate::protocol::Request::FetchSnapshot(_))
+        let asked = |(from, _, request): &&(BrokerId, BrokerId, tabmq_protocol::Request)| {
+            *from == node && matches!(request, tabmq_protocol::Request::FetchSnapshot(_))
         };
         assert!(all.arrived[before..].iter().filter(asked).count() > 3, "in pieces");
     }

@@ -1,11 +1,11 @@
 //! Changes of leadership.
 
 use super::harness::*;
-use crate::event::ClusterEvent;
-use crate::log::io::IoError;
-use crate::protocol::ErrorCode;
-use crate::replica::RoleChange;
-use crate::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch};
+use crate::RoleChange;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch};
+use tabmq_log::io::IoError;
+use tabmq_protocol::ErrorCode;
 
 #[test]
 fn a_new_leader_has_every_acknowledged_record_and_the_old_one_truncates_the_others() {

@@ -3,11 +3,11 @@
 use bytes::Bytes;
 
 use super::harness::*;
-use crate::protocol::batch::{BatchHeader, set_base_offset, set_leader_epoch};
-use crate::protocol::compression::DECOMPRESSED_BYTES_MAX;
-use crate::protocol::records::{BatchBuilder, BatchOptions, recompress};
-use crate::protocol::{ErrorCode, Response};
-use crate::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition};
+use tabmq_protocol::batch::{BatchHeader, set_base_offset, set_leader_epoch};
+use tabmq_protocol::compression::DECOMPRESSED_BYTES_MAX;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, recompress};
+use tabmq_protocol::{ErrorCode, Response};
 
 const VALUES: [&str; 3] = ["a", "b", "c"];
 

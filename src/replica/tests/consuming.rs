@@ -1,13 +1,13 @@
 //! Responses to consumers, and when they are sent.
 
 use super::harness::*;
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use crate::protocol::messages::offset_for_leader_epoch_request::{
+use tabmq_base::types::{BrokerId, Offset, TopicPartition};
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
-use crate::protocol::messages::{FetchRequest, OffsetForLeaderEpochRequest};
-use crate::protocol::{ErrorCode, Response};
-use crate::types::{BrokerId, Offset, TopicPartition};
+use tabmq_protocol::messages::{FetchRequest, OffsetForLeaderEpochRequest};
+use tabmq_protocol::{ErrorCode, Response};
 
 #[test]
 fn consumers_see_only_what_is_committed() {
@@ -331,6 +331,6 @@ fn a_coordinator_reads_its_partition_to_the_end() {
         manager.append_as_leader(turn, &tp, batch_of(&["a"]), true).unwrap();
         manager.read_local(turn, &tp, Offset(0), 1 << 20)
     });
-    let Ok(crate::replica::LocalRead::Batches(bytes)) = read else { panic!("{read:?}") };
+    let Ok(crate::LocalRead::Batches(bytes)) = read else { panic!("{read:?}") };
     assert_eq!(values(&bytes), ["a"]);
 }

@@ -4,11 +4,11 @@
 use bytes::Bytes;
 
 use super::harness::*;
-use crate::event::ClusterEvent;
-use crate::log::io::{Chunk, IoOp};
-use crate::log::unsealed;
-use crate::protocol::ErrorCode;
-use crate::types::{BrokerId, LeaderEpoch, Offset, TopicPartition};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicPartition};
+use tabmq_log::io::{Chunk, IoOp};
+use tabmq_log::unsealed;
+use tabmq_protocol::ErrorCode;
 
 const RECORDS: usize = 40;
 

@@ -4,31 +4,31 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use crate::config::{BrokerConfig, Profile, TopicConfig};
-use crate::effects::{Asker, Call, Effects, Lane, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn};
-use crate::event::ClusterEvent;
-use crate::log::io::{IoId, IoOp};
-use crate::log::unsealed;
-use crate::protocol::messages::alter_partition_response::{PartitionData, TopicData};
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic};
-use crate::protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use crate::protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use crate::protocol::messages::produce_response::PartitionProduceResponse;
-use crate::protocol::messages::{self, *};
-use crate::protocol::records::{BatchBuilder, BatchOptions, decode_records};
-use crate::protocol::{
-    ErrorCode, PartRequest, Request, Response, StrBytes, batch, decode_request, decode_response,
-    encode_request, encode_response, supported_versions,
-};
-use crate::replica::{LiveBroker, PartitionSpec, ReplicaManager, ReplicaStatus, Verified};
-use crate::rng::Rng;
-use crate::sim::storage::FaultyStorage;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Instant};
-use crate::types::{
+use crate::{LiveBroker, PartitionSpec, ReplicaManager, ReplicaStatus, Verified};
+use tabmq_base::config::{BrokerConfig, Profile, TopicConfig};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{
     BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerEpoch, ProducerId, TopicId,
     TopicPartition, Uuid,
 };
+use tabmq_effects::{Asker, Call, Effects, Lane, PeerError, PeerResult, Reply, ReplyToken, RequestId, Turn};
+use tabmq_log::io::{IoId, IoOp};
+use tabmq_log::unsealed;
+use tabmq_protocol::messages::alter_partition_response::{PartitionData, TopicData};
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use tabmq_protocol::messages::produce_response::PartitionProduceResponse;
+use tabmq_protocol::messages::{self, *};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
+use tabmq_protocol::{
+    ErrorCode, PartRequest, Request, Response, StrBytes, batch, decode_request, decode_response,
+    encode_request, encode_response, supported_versions,
+};
+use tabmq_sim::storage::FaultyStorage;
 
 pub const HOP: Duration = Duration::from_millis(1);
 pub const STORAGE: Duration = Duration::from_millis(2);
@@ -385,7 +385,7 @@ impl Cluster {
             for asked in topic.partitions {
                 let log = LogId {
                     topic_id: TopicId(topic.topic_id),
-                    partition: crate::types::PartitionIndex(asked.partition_index),
+                    partition: tabmq_base::types::PartitionIndex(asked.partition_index),
                 };
                 let answer = PartitionData::default().with_partition_index(asked.partition_index);
                 let spec = self.specs.get_mut(&log).unwrap();

@@ -3,13 +3,13 @@
 use bytes::{Bytes, BytesMut};
 
 use super::harness::*;
-use crate::effects::Reply;
-use crate::log::io::IoError;
-use crate::log::stored_batches;
-use crate::protocol::messages;
-use crate::protocol::records::{BatchBuilder, BatchOptions};
-use crate::protocol::{ErrorCode, Response};
-use crate::types::{BrokerId, Offset, TopicPartition};
+use tabmq_base::types::{BrokerId, Offset, TopicPartition};
+use tabmq_effects::Reply;
+use tabmq_log::io::IoError;
+use tabmq_log::stored_batches;
+use tabmq_protocol::messages;
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_protocol::{ErrorCode, Response};
 
 #[test]
 fn a_produce_with_acks_0_is_stored_and_gets_no_response() {
@@ -251,8 +251,10 @@ fn a_failed_write_fails_its_produces_and_the_next_one_is_accepted() {
     cluster.run_for(5);
     assert_eq!(cluster.produce_and_wait(1, &tp, 1, &["c"]), 1);
     assert_eq!(cluster.stored(1, &tp), ["a", "c"]);
-    let told =
-        cluster.events.iter().filter(|(_, e)| matches!(e, crate::event::ClusterEvent::StorageFailed { .. }));
+    let told = cluster
+        .events
+        .iter()
+        .filter(|(_, e)| matches!(e, tabmq_base::event::ClusterEvent::StorageFailed { .. }));
     assert_eq!(told.count(), 1);
 }
 

@@ -1,12 +1,12 @@
 //! Replication from leaders to followers.
 
 use super::harness::*;
-use crate::event::ClusterEvent;
-use crate::log::io::IoError;
-use crate::protocol::messages::DescribeLogDirsRequest;
-use crate::protocol::{ErrorCode, Response};
-use crate::replica::Space;
-use crate::types::{BrokerId, Offset, PartitionEpoch};
+use crate::Space;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{BrokerId, Offset, PartitionEpoch};
+use tabmq_log::io::IoError;
+use tabmq_protocol::messages::DescribeLogDirsRequest;
+use tabmq_protocol::{ErrorCode, Response};
 
 #[test]
 fn followers_get_the_leaders_records_and_its_high_watermark() {
@@ -53,7 +53,7 @@ fn a_follower_whose_metadata_is_ahead_of_its_leaders_does_not_wait_long() {
     let log = log_of(&tp);
     let spec = cluster.specs.get_mut(&log).unwrap();
     spec.leader_epoch = spec.leader_epoch.next();
-    spec.partition_epoch = crate::types::PartitionEpoch(1);
+    spec.partition_epoch = tabmq_base::types::PartitionEpoch(1);
     let spec = spec.clone();
     cluster.with(BrokerId(2), |manager, turn| {
         manager.apply(turn, vec![spec.clone()], Vec::new(), None);

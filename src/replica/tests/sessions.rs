@@ -1,11 +1,11 @@
 //! Fetch sessions (KIP-227): responses contain only changes.
 
 use super::harness::*;
-use crate::effects::ReplyToken;
-use crate::protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
-use crate::protocol::messages::{FetchRequest, FetchResponse};
-use crate::protocol::{ErrorCode, Response};
-use crate::types::{BrokerId, TopicPartition};
+use tabmq_base::types::{BrokerId, TopicPartition};
+use tabmq_effects::ReplyToken;
+use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
+use tabmq_protocol::messages::{FetchRequest, FetchResponse};
+use tabmq_protocol::{ErrorCode, Response};
 
 /// A fetch of version 12, by names, in a session.
 fn request(session: (i32, i32), named: &[(&TopicPartition, i64)], max_wait_ms: i32) -> FetchRequest {
@@ -38,7 +38,7 @@ fn fetch(cluster: &mut Cluster, request: FetchRequest) -> (i16, i32, Vec<(String
     let response = response(cluster, token).expect("an answer at once");
     let told = response.responses.iter().flat_map(|topic| {
         let name = topic.topic.to_string();
-        let records = |data: &crate::protocol::messages::fetch_response::PartitionData| {
+        let records = |data: &tabmq_protocol::messages::fetch_response::PartitionData| {
             values(data.records.as_ref().unwrap())
         };
         topic.partitions.iter().map(move |data| (name.clone(), records(data)))

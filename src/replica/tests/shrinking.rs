@@ -1,10 +1,10 @@
 //! The ISR shrinks and grows by the controller's decisions.
 
 use super::harness::*;
-use crate::protocol::ErrorCode;
-use crate::types::{BrokerId, Offset, PartitionEpoch};
+use tabmq_base::types::{BrokerId, Offset, PartitionEpoch};
+use tabmq_protocol::ErrorCode;
 
-fn isr(cluster: &Cluster, tp: &crate::types::TopicPartition) -> Vec<i32> {
+fn isr(cluster: &Cluster, tp: &tabmq_base::types::TopicPartition) -> Vec<i32> {
     cluster.status(1, tp).isr.iter().map(|id| id.0).collect()
 }
 

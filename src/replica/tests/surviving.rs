@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::harness::*;
-use crate::effects::ReplyToken;
-use crate::log::io::IoError;
-use crate::protocol::records::decode_records;
-use crate::protocol::{Response, batch};
-use crate::rng::Rng;
-use crate::types::{BrokerId, LeaderEpoch, LogId, PartitionEpoch, TopicPartition};
+use tabmq_base::rng::Rng;
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, PartitionEpoch, TopicPartition};
+use tabmq_effects::ReplyToken;
+use tabmq_log::io::IoError;
+use tabmq_protocol::records::decode_records;
+use tabmq_protocol::{Response, batch};
 
 /// One run: the workload, the faults, and what must hold.
 struct Run {
@@ -106,7 +106,7 @@ impl Run {
         });
     }
 
-    fn change(&mut self, change: impl FnOnce(&mut crate::replica::PartitionSpec, &BTreeSet<BrokerId>)) {
+    fn change(&mut self, change: impl FnOnce(&mut crate::PartitionSpec, &BTreeSet<BrokerId>)) {
         let log: LogId = log_of(&self.tp);
         let up: BTreeSet<BrokerId> = self.cluster.nodes.keys().copied().collect();
         let spec = self.cluster.specs.get_mut(&log).unwrap();

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::coordinator::ShareState;
-use crate::event::HeldRecords;
-use crate::types::LeaderEpoch;
+use tabmq_base::event::HeldRecords;
+use tabmq_base::types::LeaderEpoch;
+use tabmq_coordinator::ShareState;
 
 use super::{Checked, Violation};
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::types::{Offset, TopicPartition};
+use tabmq_base::types::{Offset, TopicPartition};
 
 use super::super::records::RecordName;
 use super::{Checked, Checker, Violation};

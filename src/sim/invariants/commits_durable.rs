@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::config::topic_value;
-use crate::controller::Resource;
-use crate::log::stored_batches;
-use crate::quorum::snapshot_end;
-use crate::replica::ReplicaStatus;
-use crate::types::{BrokerId, LogId, Offset};
+use tabmq_base::config::topic_value;
+use tabmq_base::types::{BrokerId, LogId, Offset};
+use tabmq_controller::Resource;
+use tabmq_log::stored_batches;
+use tabmq_quorum::snapshot_end;
+use tabmq_replica::ReplicaStatus;
 
 use super::{Checked, FaultyStorage, Look, Losses, Violation, World};
 

@@ -2,8 +2,8 @@
 //! Logs"; Maelstrom's names: unseen and skip). After a rebalance it begins at the group's committed offset or before
 //! it.
 
-use crate::client::FetchedBatch;
-use crate::types::{Offset, TopicPartition};
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_client::FetchedBatch;
 
 use super::{Checked, History, Violation};
 

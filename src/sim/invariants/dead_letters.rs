@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::protocol::records::Record;
-use crate::types::Offset;
+use tabmq_base::types::Offset;
+use tabmq_protocol::records::Record;
 
 use super::super::history::Committed;
 use super::{Checked, Violation};

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::quorum::Quorum;
-use crate::time::Instant;
-use crate::types::{BrokerId, LeaderEpoch};
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, LeaderEpoch};
+use tabmq_quorum::Quorum;
 
 use super::{Checked, Violation};
 

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::quorum::QuorumState;
-use crate::types::{BrokerId, LeaderEpoch, LogId};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId};
+use tabmq_quorum::QuorumState;
 
 use super::{Checked, FaultyStorage, Look, Violation};
 

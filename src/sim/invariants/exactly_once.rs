@@ -1,8 +1,8 @@
 //! A program that reads records, and writes its results and its offsets in one transaction, has exactly one committed
 //! result for each record, in the order of the records (KIP-98, "consume-transform-produce"). The program is `relay`.
 
-use crate::protocol::records::Record;
-use crate::types::Offset;
+use tabmq_base::types::Offset;
+use tabmq_protocol::records::Record;
 
 use super::{Checked, Violation};
 

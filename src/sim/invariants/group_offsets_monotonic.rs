@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::coordinator::group::schema::GroupRecord;
-use crate::protocol::records::Record;
-use crate::types::{Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{Offset, PartitionIndex, TopicName};
+use tabmq_coordinator::group::schema::GroupRecord;
+use tabmq_protocol::records::Record;
 
 use super::{Checked, Violation};
 

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::types::{BrokerId, LogId, Offset};
+use tabmq_base::types::{BrokerId, LogId, Offset};
 
 use super::{Checked, Look, Violation};
 

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::controller::{Changes, MetadataImage, MetadataRecord};
-use crate::protocol::batch::batches;
-use crate::protocol::records::decode_records;
-use crate::quorum::{Snapshot, SnapshotId};
-use crate::types::{BrokerId, Offset};
+use tabmq_base::types::{BrokerId, Offset};
+use tabmq_controller::{Changes, MetadataImage, MetadataRecord};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::decode_records;
+use tabmq_quorum::{Snapshot, SnapshotId};
 
 use super::{Checked, Violation};
 

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::controller::MetadataImage;
-use crate::types::{LogId, Offset, PartitionEpoch};
+use tabmq_base::types::{LogId, Offset, PartitionEpoch};
+use tabmq_controller::MetadataImage;
 
 use super::commits_durable::stored_end;
 use super::{Checked, History, Losses, Violation, World};

@@ -6,8 +6,8 @@
 
 use bytes::Bytes;
 
-use crate::protocol::batch::batches;
-use crate::types::Offset;
+use tabmq_base::types::Offset;
+use tabmq_protocol::batch::batches;
 
 use super::{BatchMark, Checked, History, Look, Violation};
 

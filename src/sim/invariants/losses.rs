@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::broker::Broker;
-use crate::controller::MetadataImage;
-use crate::types::{BrokerEpoch, BrokerId, LogId};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LogId};
+use tabmq_broker::Broker;
+use tabmq_controller::MetadataImage;
 
 use super::World;
 

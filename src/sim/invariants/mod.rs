@@ -33,15 +33,15 @@ use std::fmt;
 
 use bytes::{Bytes, BytesMut};
 
-use crate::broker::Broker;
-use crate::config::{OFFSETS_TOPIC, SHARES_TOPIC};
-use crate::coordinator::ShareState;
-use crate::coordinator::share::schema::ShareRecord;
-use crate::log::{PartitionLog, ReadOutcome};
-use crate::protocol::batch::batches;
-use crate::protocol::records::Record;
-use crate::replica::{Glance, ReplicaStatus};
-use crate::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicPartition};
+use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, TopicPartition};
+use tabmq_broker::Broker;
+use tabmq_coordinator::ShareState;
+use tabmq_coordinator::share::schema::ShareRecord;
+use tabmq_log::{PartitionLog, ReadOutcome};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::Record;
+use tabmq_replica::{Glance, ReplicaStatus};
 
 use super::history::{BatchMark, History};
 use super::storage::FaultyStorage;

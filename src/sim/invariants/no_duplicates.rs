@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::protocol::records::Record;
-use crate::types::{Offset, TopicPartition};
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_protocol::records::Record;
 
 use super::super::records::RecordName;
 use super::{Checked, Violation};

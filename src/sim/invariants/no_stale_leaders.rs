@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::types::{BrokerId, LeaderEpoch, LogId, Offset};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset};
 
 use super::{Checked, Look, Violation, World};
 

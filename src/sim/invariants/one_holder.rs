@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::event::HeldRecords;
-use crate::types::LeaderEpoch;
+use tabmq_base::event::HeldRecords;
+use tabmq_base::types::LeaderEpoch;
 
 use super::{Checked, Violation};
 

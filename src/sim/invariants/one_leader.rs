@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::broker::Broker;
-use crate::types::{BrokerId, LeaderEpoch, LogId};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId};
+use tabmq_broker::Broker;
 
 use super::{Checked, FaultyStorage, Look, Violation, World};
 

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::sorted::SortedMap;
-use crate::types::{Generation, TopicName};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{Generation, TopicName};
 
 use super::{Checked, Violation};
 

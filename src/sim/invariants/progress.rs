@@ -2,7 +2,7 @@
 //! record, and all brokers have the same metadata (openraft's turmoil tests: heal, then require progress). The
 //! functions here return what is still missing; `run` sets the virtual time within which nothing may be missing.
 
-use crate::broker::Broker;
+use tabmq_broker::Broker;
 
 use super::{History, World};
 
@@ -37,8 +37,8 @@ pub fn all_caught_up(world: &World, history: &History) -> Option<String> {
             if !state.replicas.contains(&id) {
                 continue;
             }
-            let tp = crate::types::TopicPartition { topic: topic.name.clone(), partition };
-            let log = crate::types::LogId { topic_id, partition };
+            let tp = tabmq_base::types::TopicPartition { topic: topic.name.clone(), partition };
+            let log = tabmq_base::types::LogId { topic_id, partition };
             let end = history.log(log).map(|log| log.end()).unwrap_or_default();
             let status = broker.replicas().status(&tp);
             let caught_up = status.as_ref().is_some_and(|status| {

@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::controller::{MetadataImage, PartitionState};
-use crate::types::{BrokerId, LogId, Offset, PartitionEpoch};
+use tabmq_base::types::{BrokerId, LogId, Offset, PartitionEpoch};
+use tabmq_controller::{MetadataImage, PartitionState};
 
 use super::{Checked, Violation};
 

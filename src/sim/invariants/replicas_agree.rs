@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 
-use crate::protocol::batch::{batches, validate_stored};
+use tabmq_protocol::batch::{batches, validate_stored};
 
 use super::{BatchMark, Checked, History, Look, Violation};
 

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::coordinator::group::consumer_group::{GroupChange, GroupKind};
-use crate::coordinator::group::schema::GroupRecord;
-use crate::protocol::records::Record;
-use crate::types::LogId;
+use tabmq_base::types::LogId;
+use tabmq_coordinator::group::consumer_group::{GroupChange, GroupKind};
+use tabmq_coordinator::group::schema::GroupRecord;
+use tabmq_protocol::records::Record;
 
 use super::{Checked, Violation};
 

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use crate::protocol::batch::batches;
-use crate::protocol::marker::TxnMarker;
-use crate::protocol::records::{Record, decode_records};
-use crate::types::{BrokerId, LogId, Offset, ProducerId, TopicPartition};
+use tabmq_base::types::{BrokerId, LogId, Offset, ProducerId, TopicPartition};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::{Record, decode_records};
 
 use super::super::records::RecordName;
 use super::{Checked, Look, Violation};

@@ -5,8 +5,8 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 use web_sys::IdbObjectStore;
 
-use crate::log::io::IoError;
-use crate::storage::Storage;
+use tabmq_log::io::IoError;
+use tabmq_storage::Storage;
 
 use super::IndexedDb;
 use super::connection::thrown;

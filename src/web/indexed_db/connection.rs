@@ -18,7 +18,7 @@ use web_sys::{
     DomException, Event, IdbDatabase, IdbFactory, IdbOpenDbRequest, IdbTransaction, IdbVersionChangeEvent,
 };
 
-use crate::log::io::IoError;
+use tabmq_log::io::IoError;
 
 use super::migrations::{VERSION, migrate};
 use super::webkit::keeps_what_workers_leave;

@@ -28,11 +28,11 @@ use rexie::{KeyRange, ObjectStore, Rexie, Store, Transaction, TransactionMode};
 use wasm_bindgen::JsValue;
 use web_sys::IdbTransaction;
 
-use crate::log::io::{Chunk, IoError, IoId, IoOp, IoResult, SegmentRow};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::space::{Remedy, Space};
-use crate::storage::{Inventory, Storage};
-use crate::types::{LogId, Offset};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult, SegmentRow};
+use tabmq_storage::space::{Remedy, Space};
+use tabmq_storage::{Inventory, Storage};
 
 use connection::{Connection, Mode, delete_database, io_error};
 use migrations::{CHUNKS, META, SEGMENTS, VERSION};

@@ -4,9 +4,9 @@ use js_sys::Array;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{IdbCursor, IdbCursorDirection, IdbObjectStore, IdbRequest};
 
-use crate::log::io::{Chunk, IoError, IoOp};
-use crate::sorted::SortedMap;
-use crate::types::{LogId, Offset};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoError, IoOp};
 
 use super::connection::thrown;
 use super::rows::{Assembly, after, log_key, range, span};

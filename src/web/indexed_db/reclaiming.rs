@@ -16,9 +16,9 @@ use js_sys::Array;
 use wasm_bindgen::JsValue;
 use web_sys::IdbTransaction;
 
-use crate::log::io::{IoError, IoOp};
-use crate::sorted::SortedSet;
-use crate::types::LogId;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::LogId;
+use tabmq_log::io::{IoError, IoOp};
 
 use super::connection::{Connection, Mode, delete_database};
 use super::migrations::CHUNKS;

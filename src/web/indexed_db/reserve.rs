@@ -6,7 +6,7 @@
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-use crate::storage::space::{PARTS, Space};
+use tabmq_storage::space::{PARTS, Space};
 
 #[wasm_bindgen]
 extern "C" {

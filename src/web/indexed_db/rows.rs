@@ -13,8 +13,8 @@ use js_sys::{Array, Uint8Array};
 use rexie::KeyRange;
 use wasm_bindgen::{JsCast, JsValue};
 
-use crate::log::io::{Chunk, IoError};
-use crate::types::{LogId, Offset};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoError};
 
 use super::connection::io_error;
 

@@ -29,7 +29,7 @@ use wasm_bindgen::closure::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Event, IdbObjectStore, IdbRequest, IdbTransaction};
 
-use crate::log::io::IoError;
+use tabmq_log::io::IoError;
 
 use super::connection::{Connection, Mode, thrown};
 use super::migrations::META;

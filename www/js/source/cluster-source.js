@@ -7,7 +7,7 @@
  * @typedef {import('../../sdk/model.js').Group} Group
  * @typedef {import('../../sdk/model.js').Transaction} Transaction
  * @typedef {{ cut: boolean, delayMs: number, lossRatio: number }} LinkFaults of one direction
- * @typedef {{ type: string, broker: number | null, at: number, [field: string]: any }} ClusterEvent src/event.rs lists
+ * @typedef {{ type: string, broker: number | null, at: number, [field: string]: any }} ClusterEvent src/base/event.rs lists
  *   them; the page adds `workerState` and `linkChanged`, and without a broker `ownerGone`, `ownerChanged` and
  *   `ownerFailed`. The Lab adds `secondPassed`, `clockStopped` and `rewound` (forget everything: all events follow again)
  *

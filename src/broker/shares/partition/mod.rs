@@ -19,13 +19,13 @@
 
 use std::rc::Rc;
 
-use crate::config::ShareGroupConfig;
-use crate::coordinator::{ShareState, StateBatch};
-use crate::event::{ClusterEvent, HeldRecords};
-use crate::mutation::{Mutation, mutated};
-use crate::protocol::ErrorCode;
-use crate::time::{Instant, earliest};
-use crate::types::{LeaderEpoch, Offset, TopicPartition};
+use tabmq_base::config::ShareGroupConfig;
+use tabmq_base::event::{ClusterEvent, HeldRecords};
+use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::time::{Instant, earliest};
+use tabmq_base::types::{LeaderEpoch, Offset, TopicPartition};
+use tabmq_coordinator::{ShareState, StateBatch};
+use tabmq_protocol::ErrorCode;
 
 /// The type of an acknowledgement of an offset without a record.
 const GAP: i8 = 0;

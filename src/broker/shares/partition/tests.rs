@@ -3,10 +3,10 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 
 use super::*;
-use crate::config::{BrokerConfig, Profile};
-use crate::sorted::SortedMap;
-use crate::time::Duration;
-use crate::types::BrokerId;
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
 
 fn config() -> ShareGroupConfig {
     let broker = BrokerConfig::new(Profile::Kafka, BrokerId(1), vec![BrokerId(1)]);

@@ -11,8 +11,8 @@
 //!   makes the coordinator abort that transaction with the next epoch, and the participant refuses the write. No
 //!   producer ever gets that epoch, so the request can name it as the producer's own.
 
-use crate::protocol::messages::GroupId;
-use crate::sorted::SortedSet;
+use tabmq_base::sorted::SortedSet;
+use tabmq_protocol::messages::GroupId;
 
 use super::Place;
 

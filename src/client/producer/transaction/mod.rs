@@ -15,10 +15,10 @@ mod steps;
 
 use std::collections::VecDeque;
 
-use crate::protocol::messages::TransactionalId;
-use crate::protocol::{ErrorCode, StrBytes};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::TopicName;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::TopicName;
+use tabmq_protocol::messages::TransactionalId;
+use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::super::coordinator::{Coordinator, KeyType};
 use super::super::net::{Backoff, Tag, TransactionProtocol};

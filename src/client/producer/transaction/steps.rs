@@ -1,13 +1,13 @@
 //! The requests of a transaction, one at a time, and what their responses mean.
 
-use crate::protocol::messages::txn_offset_commit_request::{
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName};
+use tabmq_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
-use crate::protocol::messages::{self, AddOffsetsToTxnRequest, TxnOffsetCommitRequest};
-use crate::protocol::{ErrorCode, Request, Response, StrBytes};
-use crate::sorted::SortedMap;
-use crate::time::Instant;
-use crate::types::{ProducerEpoch, ProducerId, TopicName};
+use tabmq_protocol::messages::{self, AddOffsetsToTxnRequest, TxnOffsetCommitRequest};
+use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
 use super::super::super::coordinator::Turn;
 use super::super::super::net::{Backoff, Lane, Pace, RETRY, Tag, TransactionProtocol};

@@ -1,7 +1,7 @@
 //! The way of acquired records to the host: they are decoded, get the numbers of their deliveries, and wait for a poll.
 
-use crate::client::fetcher::{DECODED_BYTES_MAX, FetchedBatch, unreadable};
-use crate::time::Instant;
+use crate::fetcher::{DECODED_BYTES_MAX, FetchedBatch, unreadable};
+use tabmq_base::time::Instant;
 
 use super::super::Out;
 use super::super::api::ShareBatch;

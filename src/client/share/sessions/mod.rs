@@ -6,12 +6,12 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::protocol::fetch_session::next_epoch;
-use crate::protocol::messages::share_fetch_response::AcquiredRecords;
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::time::{Duration, Instant, earliest};
-use crate::types::{BrokerId, TopicName, Uuid};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, TopicName, Uuid};
+use tabmq_protocol::fetch_session::next_epoch;
+use tabmq_protocol::messages::share_fetch_response::AcquiredRecords;
+use tabmq_protocol::{ErrorCode, Response};
 
 use super::super::assignor::Assignment;
 use super::super::consumer::ConsumerEvent;

@@ -1,8 +1,8 @@
 use super::super::harness::*;
 use super::super::schema::GroupRecord;
-use crate::protocol::messages::*;
-use crate::protocol::{ErrorCode, Response};
-use crate::types::PartitionIndex;
+use tabmq_base::types::PartitionIndex;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 fn describe(h: &mut Harness, version: i16) -> describe_groups_response::DescribedGroup {
     match h.call(version, "admin", DescribeGroupsRequest::default().with_groups(vec![group()])) {

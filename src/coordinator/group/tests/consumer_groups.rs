@@ -1,14 +1,14 @@
 use super::super::consumer_group::{GroupChange, Pattern, Subscriber};
 use super::super::harness::*;
 use super::super::schema::GroupRecord;
-use crate::effects::Turn;
-use crate::protocol::consumer_protocol::{decode_assignment, encode_assignment, encode_subscription};
-use crate::protocol::messages::consumer_group_describe_response::DescribedGroup;
-use crate::protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
-use crate::protocol::messages::join_group_request::JoinGroupRequestProtocol;
-use crate::protocol::messages::*;
-use crate::protocol::{ErrorCode, Response};
-use crate::sorted::SortedMap;
+use tabmq_base::sorted::SortedMap;
+use tabmq_effects::Turn;
+use tabmq_protocol::consumer_protocol::{decode_assignment, encode_assignment, encode_subscription};
+use tabmq_protocol::messages::consumer_group_describe_response::DescribedGroup;
+use tabmq_protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
+use tabmq_protocol::messages::join_group_request::JoinGroupRequestProtocol;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 /// Partitions by topic, in short: `t0 t1 u0`.
 type Places = String;

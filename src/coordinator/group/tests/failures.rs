@@ -1,9 +1,9 @@
 use super::super::harness::*;
-use crate::coordinator::Coordinator;
-use crate::effects::Turn;
-use crate::protocol::messages::*;
-use crate::protocol::{ErrorCode, Response};
-use crate::types::LeaderEpoch;
+use crate::Coordinator;
+use tabmq_base::types::LeaderEpoch;
+use tabmq_effects::Turn;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 #[test]
 fn after_a_failover_members_continue_in_their_generation() {

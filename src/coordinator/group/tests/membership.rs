@@ -1,6 +1,6 @@
 use super::super::harness::*;
-use crate::protocol::messages::*;
-use crate::protocol::{ErrorCode, Response};
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 fn two(ids: &[String]) -> Vec<(String, String)> {
     let mut members: Vec<_> = ids.iter().map(|id| (id.clone(), id.clone())).collect();

@@ -1,12 +1,12 @@
 use super::super::KnownTopic;
 use super::super::harness::*;
 use super::super::schema::{GroupRecord, OffsetValue};
-use crate::effects::Turn;
-use crate::event::ClusterEvent;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::*;
-use crate::sorted::SortedMap;
-use crate::types::{Offset, PartitionIndex};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{Offset, PartitionIndex};
+use tabmq_effects::Turn;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::*;
 
 fn offset(partition: i32, offset: i64, at: i64) -> GroupRecord {
     GroupRecord::Offset {
@@ -188,9 +188,7 @@ fn every_version_of_fetch_and_commit_is_served() {
             .with_name(TopicName(text("t")))
             .with_partition_indexes(vec![0, 1]);
         let request = OffsetFetchRequest::default().with_group_id(group()).with_topics(Some(vec![topic]));
-        let crate::protocol::Response::OffsetFetch(response) = h.call(version, "s", request) else {
-            panic!()
-        };
+        let tabmq_protocol::Response::OffsetFetch(response) = h.call(version, "s", request) else { panic!() };
         let partitions = &response.topics[0].partitions;
         assert_eq!((partitions[0].committed_offset, partitions[1].committed_offset), (9, -1));
         assert_eq!(
@@ -199,7 +197,7 @@ fn every_version_of_fetch_and_commit_is_served() {
         );
     }
     let all = OffsetFetchRequest::default().with_group_id(group()).with_topics(None);
-    let crate::protocol::Response::OffsetFetch(response) = h.call(5, "s", all) else { panic!() };
+    let tabmq_protocol::Response::OffsetFetch(response) = h.call(5, "s", all) else { panic!() };
     assert_eq!(response.topics[0].partitions.len(), 1);
     for version in 8..=9 {
         assert_eq!(fetched(h.call(version, "s", fetch_all(version == 9))), [("t".into(), 0, 9)]);
@@ -214,7 +212,7 @@ fn from_version_10_on_topics_have_ids_and_an_unknown_id_is_refused_alone() {
     let topic = request.topics.remove(0);
     let ids = [topic_id("t"), topic_id("nowhere")].map(|id| id.0);
     request.topics = ids.map(|id| topic.clone().with_topic_id(id)).to_vec();
-    let crate::protocol::Response::OffsetCommit(answer) = h.call(10, "s", request) else { panic!() };
+    let tabmq_protocol::Response::OffsetCommit(answer) = h.call(10, "s", request) else { panic!() };
     let errors = answer.topics.iter().map(|topic| (topic.topic_id, topic.partitions[0].error_code));
     let unknown = ErrorCode::UnknownTopicId.code();
     assert_eq!(errors.collect::<Vec<_>>(), [(ids[0], 0), (ids[1], unknown)]);
@@ -230,7 +228,7 @@ fn from_version_10_on_topics_have_ids_and_an_unknown_id_is_refused_alone() {
         request
     };
     let mut found = |request| {
-        let crate::protocol::Response::OffsetFetch(answer) = h.call(10, "s", request) else { panic!() };
+        let tabmq_protocol::Response::OffsetFetch(answer) = h.call(10, "s", request) else { panic!() };
         let topics = answer.groups[0].topics.iter();
         let first = topics.map(|topic| (topic.topic_id, &topic.partitions[0]));
         first.map(|(id, found)| (id, found.committed_offset, found.error_code)).collect::<Vec<_>>()
@@ -249,7 +247,7 @@ fn an_offset_fetch_of_several_groups_has_a_result_for_each() {
     let mut request = fetch_all(true);
     let other = request.groups[0].clone().with_group_id(GroupId(text(&elsewhere.unwrap())));
     request.groups.push(other);
-    let crate::protocol::Response::OffsetFetch(response) = h.call(8, "s", request) else { panic!() };
+    let tabmq_protocol::Response::OffsetFetch(response) = h.call(8, "s", request) else { panic!() };
     assert_eq!(response.groups[0].topics.len(), 1);
     assert_eq!(response.groups[1].error_code, ErrorCode::NotCoordinator.code());
 }

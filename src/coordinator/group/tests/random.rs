@@ -2,11 +2,11 @@
 //! that of the log.
 
 use super::super::harness::*;
-use crate::effects::Reply;
-use crate::protocol::messages::*;
-use crate::protocol::{ErrorCode, Response};
-use crate::rng::Rng;
-use crate::types::Offset;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::Offset;
+use tabmq_effects::Reply;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 /// What the clients know: their member ids and the last generation.
 #[derive(Default)]

@@ -2,10 +2,10 @@
 //! read by two members, and in the end each is read by one (KIP-848).
 
 use super::super::harness::*;
-use crate::protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
-use crate::protocol::messages::*;
-use crate::protocol::{ErrorCode, Response};
-use crate::rng::Rng;
+use tabmq_base::rng::Rng;
+use tabmq_protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
+use tabmq_protocol::messages::*;
+use tabmq_protocol::{ErrorCode, Response};
 
 const PARTITIONS: usize = 5;
 

@@ -1,7 +1,7 @@
 use super::super::harness::*;
 use super::super::schema::GroupRecord;
-use crate::protocol::ErrorCode;
-use crate::protocol::messages::*;
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::messages::*;
 
 fn static_join(member: &str, instance: &str) -> JoinGroupRequest {
     join(member).with_group_instance_id(Some(text(instance)))

@@ -9,7 +9,7 @@ import { ClusterModel } from '../../../sdk/model.js'
 
 /** What brokers' clocks show at the start of a run (lab/src/fact.rs). */
 const ORIGIN = Date.UTC(2027, 0, 1)
-/** As `state_key` in src/event.rs. */
+/** As `state_key` in src/base/event.rs. */
 const FREQUENT = new Set([
   'partitionProgress',
   'logSegments',

@@ -1,0 +1,542 @@
+//! The broker: a state machine that does no I/O. `handle` takes an input, `poll_output` returns what the host must do.
+//! Time and the random seed are arguments.
+//!
+//! In each turn, `handle` passes one input to the part that it concerns (the quorum, the replicas, a coordinator…). The
+//! parts leave requests, replies and storage operations in `Effects`. `settle` delivers these until none is left. Parts
+//! never call each other.
+
+// Unit tests run natively only.
+#![cfg(not(all(test, target_arch = "wasm32")))]
+
+mod api_versions;
+mod connections;
+mod control;
+mod coordinators;
+mod describe;
+mod describe_topic_partitions;
+mod dispatch;
+mod endpoints;
+mod forward;
+mod lifecycle;
+mod markers;
+mod metadata;
+mod metrics;
+mod pause;
+mod producer_ids;
+mod quotas;
+mod repeats;
+mod replay;
+mod shares;
+mod verifier;
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+
+pub use connections::{Conn, SEND_BUFFER_BYTES};
+pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
+
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, Offset, TopicName};
+use tabmq_controller::{Changes, Controller, MetadataImage};
+use tabmq_coordinator::{GroupCoordinator, ShareCoordinator, TransactionCoordinator};
+use tabmq_effects::{Asker, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn};
+use tabmq_log::Opened;
+use tabmq_log::io::{IoId, IoOp, IoResult};
+use tabmq_protocol::newest_version;
+use tabmq_quorum::Quorum;
+use tabmq_replica::{ReplicaManager, Space};
+
+use connections::{ConnOutput, Connections, Place};
+use control::ControlPlane;
+use coordinators::Coordinators;
+use forward::Forwarder;
+use lifecycle::{CLEAN_SHUTDOWN_KEY, Lifecycle};
+use markers::Markers;
+use metrics::Metrics;
+use producer_ids::ProducerIds;
+use quotas::Quotas;
+use shares::Shares;
+use verifier::Verifier;
+
+/// What a host reports to its broker.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Input {
+    /// Bytes received: from a client a piece of any size, from a peer one whole frame.
+    Frame {
+        /// The connection that they came in on.
+        from: Conn,
+        /// The bytes. A frame begins with its length.
+        bytes: Bytes,
+    },
+    /// A client has taken bytes of its responses. A host may report them in sums of at most half of `SEND_BUFFER_BYTES`.
+    Taken {
+        /// The client's connection.
+        by: Conn,
+        /// Number of bytes since the last report.
+        bytes: usize,
+    },
+    /// A connection was opened.
+    Opened {
+        /// The connection's id from now on.
+        conn: Conn,
+        /// The client's address as Java writes it (`/127.0.0.1`): DescribeGroups shows it for group members. Empty for
+        /// a peer.
+        host: String,
+    },
+    /// A client has reached this broker through TCP at the address `host`. Responses then name each broker by this address
+    /// and its port in `Ports`.
+    Reached {
+        /// The client's connection, just opened.
+        conn: Conn,
+        /// The address, without a port.
+        host: String,
+    },
+    /// The TCP port of each broker.
+    Ports(Vec<(BrokerId, u16)>),
+    /// A connection was closed by its other end, or lost.
+    Closed(Conn),
+    /// A storage operation ended, successfully or not.
+    Completed {
+        /// The operation, as named in `Output::Submit`.
+        io: IoId,
+        /// The data read, or the error.
+        result: IoResult,
+    },
+    /// The size of the storage as the host knows it. The host may report it again when it changes.
+    Measured(Space),
+    /// The storage begins (true) or ceases to refuse clients' records because it is full. The broker then refuses them
+    /// before it writes anything: each refused write would need another one that cuts the log back.
+    StorageFull(bool),
+    /// How long the previous turn kept this broker's thread busy. The host reports it after each turn while
+    /// `Broker::counts_time` is true: clients may have quotas for it.
+    Worked(Duration),
+    /// Shut down cleanly. First the controller moves leadership to other brokers; then the broker emits
+    /// `ClusterEvent::ReadyToStop`.
+    ShutDown,
+    /// Time has passed.
+    Tick,
+}
+
+/// An instruction for the host.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Output {
+    /// Send a frame.
+    Send {
+        /// The connection to send it on.
+        to: Conn,
+        /// The frame, beginning with its length.
+        bytes: Bytes,
+    },
+    /// Close a connection; no `Closed` follows.
+    Close(Conn),
+    /// Perform a storage operation and report its end with `Input::Completed`.
+    Submit {
+        /// Names the operation in `Input::Completed`.
+        io: IoId,
+        /// The operation.
+        op: IoOp,
+    },
+    /// Show this event on the page.
+    Event(ClusterEvent),
+    /// There are no more outputs. Call `handle` with `Input::Tick` at this time, unless a later `Wait` replaces it.
+    Wait(Option<Instant>),
+}
+
+/// The receiver of a response.
+#[derive(Debug, Clone)]
+enum Origin {
+    /// A connection.
+    Conn(Place),
+    /// The forwarded request in the envelope of `outer`.
+    Envelope { outer: ReplyToken, version: i16, correlation_id: i32 },
+    /// This broker itself: it sent the request to its own address.
+    Loopback(RequestId),
+    /// No receiver: this broker creates topics that a client's Metadata request named.
+    Creating(Vec<TopicName>),
+}
+
+/// One broker of a cluster, in combined mode: broker and, if it is one of the voters, controller.
+#[derive(Clone)]
+pub struct Broker {
+    config: BrokerConfig,
+    fx: Effects,
+    outputs: VecDeque<Output>,
+    connections: Connections,
+    origins: SortedMap<ReplyToken, Origin>,
+    next_token: u64,
+    /// Storage operations under way.
+    ios: SortedMap<IoId, StorageUser>,
+    /// This broker's responses to its own requests.
+    loopback: VecDeque<(RequestId, PeerResult)>,
+    quorum: Quorum,
+    /// The committed metadata that this broker has replayed.
+    image: MetadataImage,
+    /// The next offset of the metadata log to replay.
+    replayed: Offset,
+    /// Changes that were replayed and not yet acted on.
+    unapplied: Changes,
+    /// True once this broker has replayed its own registration.
+    caught_up: bool,
+    control: ControlPlane,
+    replicas: ReplicaManager,
+    coordinators: Coordinators,
+    lifecycle: Lifecycle,
+    forwarder: Forwarder,
+    producer_ids: ProducerIds,
+    verifier: Verifier,
+    markers: Markers,
+    shares: Shares,
+    metrics: Metrics,
+    quotas: Quotas,
+    /// The controller that the other parts of this broker were last informed of.
+    known_controller: Option<BrokerId>,
+    /// Topics that a client's Metadata request named, and that are being created.
+    creating: SortedSet<TopicName>,
+    /// True once the controlled shutdown is complete.
+    stopped: bool,
+    /// The time of the last `Output::Wait`.
+    wake_at: Option<Instant>,
+    /// The time of the last input.
+    turn_at: Instant,
+}
+
+impl Broker {
+    /// Starts a broker with the contents of its storage. `seed` determines its random numbers.
+    pub fn new(config: BrokerConfig, found: impl Into<Opened>, seed: u64, now: Instant) -> Self {
+        let mut recovered: Opened = found.into();
+        let mut rng = Rng::new(seed);
+        let mut fx = Effects::default();
+        let clean_shutdown = recovered.meta.remove(CLEAN_SHUTDOWN_KEY);
+        let mut turn = Turn { now, fx: &mut fx };
+        let quorum = Quorum::open(&mut turn, &config, &mut recovered, Rng::new(rng.next_u64()));
+        let replicas_rng = Rng::new(rng.next_u64());
+        let replicas = ReplicaManager::new(&config, recovered, replicas_rng, &mut turn);
+        let mut broker = Self {
+            connections: Connections::new(config.socket_request_max_bytes() as usize),
+            control: ControlPlane::new(Controller::new(&config, Rng::new(rng.next_u64()))),
+            coordinators: Coordinators::new(
+                GroupCoordinator::new(&config, Rng::new(rng.next_u64())),
+                TransactionCoordinator::new(&config),
+                ShareCoordinator::new(&config),
+            ),
+            lifecycle: Lifecycle::new(rng, now, clean_shutdown),
+            config,
+            fx,
+            outputs: VecDeque::new(),
+            origins: SortedMap::new(),
+            next_token: 0,
+            ios: SortedMap::new(),
+            loopback: VecDeque::new(),
+            quorum,
+            image: MetadataImage::default(),
+            replayed: Offset::ZERO,
+            unapplied: Changes::default(),
+            caught_up: false,
+            replicas,
+            forwarder: Forwarder::default(),
+            producer_ids: ProducerIds::default(),
+            verifier: Verifier::default(),
+            markers: Markers::default(),
+            shares: Shares::default(),
+            metrics: Metrics::default(),
+            quotas: Quotas::default(),
+            known_controller: None,
+            creating: SortedSet::new(),
+            stopped: false,
+            wake_at: None,
+            turn_at: now,
+        };
+        broker.settle(now);
+        broker
+    }
+
+    /// Takes one input. Bytes from outside never cause a panic; a broken invariant of this code does.
+    pub fn handle(&mut self, now: Instant, input: Input) {
+        if let Input::Frame { .. } = &input {
+            self.metrics.frame_in();
+        }
+        self.notice_pause(now);
+        match input {
+            Input::Frame { from: Conn::Peer { broker, lane, outbound: true }, bytes } => {
+                if let Some((id, result)) = self.connections.response(broker, lane, bytes) {
+                    self.peer_answered(now, broker, id, result);
+                }
+            }
+            Input::Frame { from, bytes } => {
+                self.connections.received(from, bytes);
+                self.serve_waiting(now);
+            }
+            Input::Taken { by, bytes } => {
+                self.connections.taken(by, bytes);
+                self.serve_waiting(now);
+            }
+            Input::Opened { conn, host } => self.connections.opened(conn, host),
+            Input::Reached { conn, host } => self.connections.reached(conn, host),
+            Input::Ports(ports) => self.connections.set_ports(ports),
+            Input::Closed(conn) => {
+                let unanswered = self.connections.closed(conn);
+                self.shares.disconnected(conn);
+                self.serve_waiting(now);
+                if let Conn::Peer { broker, .. } = conn {
+                    for id in unanswered {
+                        self.peer_answered(now, broker, id, Err(PeerError::Disconnected));
+                    }
+                }
+            }
+            Input::Completed { io, result } => match self.ios.remove(&io) {
+                Some(StorageUser::Quorum) => {
+                    self.quorum.handle_io(&mut Turn { now, fx: &mut self.fx }, io, result);
+                }
+                Some(StorageUser::Replicas) => {
+                    self.replicas.handle_io(&mut Turn { now, fx: &mut self.fx }, io, result);
+                }
+                // The event follows even if the write failed. The next start then counts as one after a crash.
+                Some(StorageUser::Lifecycle) => self.fx.event(ClusterEvent::ReadyToStop),
+                None => panic!("storage completed {io:?}, which was not under way"),
+            },
+            Input::Measured(space) => self.replicas.set_space(space),
+            Input::StorageFull(full) => self.replicas.set_storage_full(full),
+            Input::Worked(took) => self.quotas.worked(now, &self.image, took),
+            Input::ShutDown => self.lifecycle.shut_down(now),
+            Input::Tick => self.replicas.step(&mut Turn { now, fx: &mut self.fx }),
+        }
+        self.settle(now);
+    }
+
+    /// True while a request of the client may not be served yet. Until then a host should read no more bytes from the
+    /// client, if it can.
+    pub fn is_behind(&self, conn: Conn) -> bool {
+        self.connections.is_behind(conn)
+    }
+
+    /// True while a client has a quota for the time that its requests take. See `Input::Worked`.
+    pub fn counts_time(&self) -> bool {
+        quotas::counts_time(&self.image)
+    }
+
+    /// The next instruction for the host. Call it until it returns `Wait`.
+    pub fn poll_output(&mut self) -> Output {
+        self.outputs.pop_front().unwrap_or_else(|| {
+            self.wake_at = self.next_deadline();
+            Output::Wait(self.wake_at)
+        })
+    }
+
+    /// The metadata this broker has replayed.
+    pub fn image(&self) -> &MetadataImage {
+        &self.image
+    }
+
+    /// The offset of the next metadata record to replay. The image reflects all records before it.
+    pub fn replayed(&self) -> Offset {
+        self.replayed
+    }
+
+    /// The quorum as this node knows it.
+    pub fn quorum(&self) -> &Quorum {
+        &self.quorum
+    }
+
+    /// This broker's replicas.
+    pub fn replicas(&self) -> &ReplicaManager {
+        &self.replicas
+    }
+
+    /// True while the controller lets this broker lead partitions.
+    pub fn is_running(&self) -> bool {
+        self.lifecycle.is_running()
+    }
+
+    fn token(&mut self, origin: Origin) -> ReplyToken {
+        self.next_token += 1;
+        let token = ReplyToken(self.next_token);
+        self.origins.insert(token, origin);
+        token
+    }
+
+    /// Performs the work that is due, and then delivers the contents of `Effects` until nothing is left.
+    fn settle(&mut self, now: Instant) {
+        for (broker, id) in self.connections.expire(now) {
+            self.peer_answered(now, broker, id, Err(PeerError::TimedOut));
+        }
+        self.quorum.tick(&mut Turn { now, fx: &mut self.fx });
+        self.replicas.tick(&mut Turn { now, fx: &mut self.fx });
+        self.coordinators.tick(&mut Turn { now, fx: &mut self.fx });
+        loop {
+            self.follow_quorum(now);
+            self.tick_controller(now);
+            self.replay_committed(now);
+            self.end_recheck(now);
+            self.drive_coordinators(now);
+            self.end_transactions(now);
+            self.serve_shares(now);
+            let controller = self.quorum.leader();
+            let turn = &mut Turn { now, fx: &mut self.fx };
+            if self.known_controller != controller {
+                self.known_controller = controller;
+                self.replicas.set_controller(turn, controller);
+                self.lifecycle.controller_changed(now);
+            }
+            if self.replicas.take_steps_aside() {
+                self.lifecycle.register_anew(now);
+            }
+            let epoch = self.lifecycle.broker_epoch();
+            self.lifecycle.tick(turn, &self.config, controller, self.replayed);
+            self.forwarder.tick(turn, controller);
+            self.producer_ids.tick(turn, &self.config, controller, epoch);
+            if self.lifecycle.has_stopped() && !self.stopped {
+                self.stopped = true;
+                self.replicas.shut_down(turn);
+                self.quorum.resign(turn);
+                // Submitted last, because it confirms that everything before it is in storage.
+                let value = self.lifecycle.clean_shutdown().unwrap_or_default();
+                let op = IoOp::WriteMeta { key: CLEAN_SHUTDOWN_KEY.to_owned(), value, flush: true };
+                turn.fx.submit(StorageUser::Lifecycle, op);
+            }
+            let came_back = self.carry_out(now);
+            if !self.serve_waiting(now) && !came_back {
+                break;
+            }
+        }
+    }
+
+    /// Serves the requests that may be served now. Returns false if there was none.
+    fn serve_waiting(&mut self, now: Instant) -> bool {
+        let mut served = false;
+        while let Some((place, request)) = self.connections.next_request() {
+            let token = self.token(Origin::Conn(place));
+            self.metrics.request(now, token, request.key);
+            self.serve(now, token, place.conn, request);
+            served = true;
+        }
+        served
+    }
+
+    /// Delivers the contents of `Effects`. Returns true if a part got a response, because it may have left more work.
+    fn carry_out(&mut self, now: Instant) -> bool {
+        let mut came_back = false;
+        while let Some((token, reply)) = self.fx.replies.pop_front() {
+            self.answer(now, token, reply);
+        }
+        while let Some((io, user, op)) = self.fx.ios.pop_front() {
+            self.ios.insert(io, user);
+            self.outputs.push_back(Output::Submit { io, op });
+        }
+        while let Some(request) = self.fx.requests.pop_front() {
+            let (to, id) = (request.to, request.id);
+            if to == self.config.node_id {
+                came_back = true;
+                let token = self.token(Origin::Loopback(id));
+                let version = newest_version(request.body.key());
+                self.serve_peer(now, token, version, request.body);
+            } else if let Err(error) = self.connections.send(now, request) {
+                came_back = true;
+                self.peer_answered(now, to, id, Err(error));
+            }
+        }
+        while let Some((id, result)) = self.loopback.pop_front() {
+            came_back = true;
+            self.peer_answered(now, self.config.node_id, id, result);
+        }
+        while let Some(output) = self.connections.pop_output() {
+            self.outputs.push_back(match output {
+                ConnOutput::Send(to, bytes) => {
+                    self.metrics.frame_out();
+                    Output::Send { to, bytes }
+                }
+                ConnOutput::Close(conn) => Output::Close(conn),
+            });
+        }
+        while let Some(reason) = self.connections.pop_refusal() {
+            self.outputs.push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
+        }
+        while let Some(event) = self.fx.events.pop_front() {
+            self.outputs.push_back(Output::Event(event));
+        }
+        came_back || !self.fx.is_empty()
+    }
+
+    /// Passes a reply to the sender of the request.
+    fn answer(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) {
+        self.metrics.answered(now, token);
+        if let Some(Origin::Conn(place)) = self.origins.get(&token).cloned() {
+            self.throttle(now, place, &mut reply);
+        }
+        if let (Reply::Response(response), Some(Origin::Conn(place))) = (&reply, self.origins.get(&token)) {
+            self.metrics.served(response, matches!(place.conn, Conn::Client(_)));
+        }
+        match self.origins.remove(&token) {
+            Some(Origin::Conn(place)) => self.connections.reply(place, reply),
+            Some(Origin::Envelope { outer, version, correlation_id }) => {
+                let reply = forward::wrap(reply, version, correlation_id);
+                self.answer(now, outer, reply);
+            }
+            Some(Origin::Loopback(id)) => {
+                let result = match reply {
+                    Reply::Response(response) => Ok(response),
+                    Reply::None | Reply::Close(_) => Err(PeerError::Disconnected),
+                };
+                self.loopback.push_back((id, result));
+            }
+            Some(Origin::Creating(topics)) => {
+                for topic in &topics {
+                    self.creating.remove(topic);
+                }
+            }
+            None => {}
+        }
+    }
+
+    /// Throttles a client that exceeds its quotas.
+    fn throttle(&mut self, now: Instant, place: Place, reply: &mut Reply) {
+        let Some(asked) = self.connections.asked(place) else { return };
+        let time = self.quotas.throttle(now, &self.image, &asked, reply);
+        if time > Duration::ZERO {
+            self.connections.throttle(place.conn, now + time);
+        }
+    }
+
+    /// Passes a peer's response to the part that sent the request.
+    fn peer_answered(&mut self, now: Instant, from: BrokerId, id: RequestId, result: PeerResult) {
+        let turn = &mut Turn { now, fx: &mut self.fx };
+        match id.asker {
+            Asker::Quorum => self.quorum.handle_response(turn, id, from, result),
+            Asker::Followers => {
+                if let Ok(response) = &result {
+                    self.metrics.replicated(response);
+                }
+                self.replicas.leader_answered(turn, id, from, result);
+            }
+            Asker::Leaders => self.replicas.controller_answered(turn, id, &result),
+            Asker::Lifecycle => self.lifecycle.on_response(turn, &self.config, id, &result),
+            Asker::ProducerIds => self.producer_ids.on_response(turn, id, &result),
+            Asker::Forwarder => self.forwarder.on_response(turn, id, result),
+            Asker::Verifier => self.coordinator_answered(now, id, &result),
+            Asker::Markers => self.markers.answered(now, id, &result),
+            Asker::Shares => self.share_answered(now, id, result),
+        }
+    }
+
+    fn next_deadline(&mut self) -> Option<Instant> {
+        [
+            self.connections.next_deadline(),
+            self.quorum.next_deadline(),
+            self.control.next_deadline(),
+            self.replicas.next_deadline(),
+            self.coordinators.next_deadline(),
+            self.lifecycle.next_deadline(),
+            self.forwarder.next_deadline(),
+            self.producer_ids.next_deadline(),
+            self.verifier.next_deadline(),
+            self.markers.next_deadline(),
+            self.shares.next_deadline(),
+        ]
+        .into_iter()
+        .fold(None, earliest)
+    }
+}

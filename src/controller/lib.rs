@@ -1,0 +1,245 @@
+//! The metadata image, which every broker replays, and the controller, which decides its changes.
+
+// Unit tests run natively only.
+#![cfg(not(all(test, target_arch = "wasm32")))]
+
+mod brokers;
+mod change;
+mod configs;
+mod elections;
+mod features;
+mod image;
+mod limits;
+mod mutations;
+mod partition;
+mod partitions;
+mod placement;
+mod producer_ids;
+mod quotas;
+mod reassignments;
+mod record;
+mod snapshot;
+#[cfg(test)]
+mod tests;
+mod topics;
+
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, Offset, PartitionIndex, TopicName};
+use tabmq_protocol::Response;
+
+use brokers::Session;
+pub use features::{ELR_FEATURE, FEATURES, Feature, GROUP_VERSION, KRAFT_FEATURE, SHARE_VERSION};
+pub use image::{BrokerRegistration, Changes, MetadataImage, Topic};
+use mutations::Bucket;
+pub use partition::{PartitionChange, PartitionState};
+pub use quotas::{QuotaEntity, QuotaValue};
+pub use record::{MetadataRecord, Resource};
+pub use tabmq_base::types::check_topic_name;
+
+/// A decision of the controller: records to append, a response, and events. The response and the events are sent when
+/// the records are committed.
+#[derive(Debug, Default, PartialEq)]
+pub struct Decision {
+    /// The records, which are appended as one batch.
+    pub records: Vec<MetadataRecord>,
+    /// The response; `None` for a decision without a request.
+    pub response: Option<Response>,
+    /// Events for the page.
+    pub events: Vec<ClusterEvent>,
+}
+
+/// The circumstances of a request.
+#[derive(Debug, Clone)]
+pub struct Moment {
+    /// The time at which the request arrived.
+    pub now: Instant,
+    /// The end of the metadata log: the offset of the next record.
+    pub log_end: Offset,
+    /// The request's version.
+    pub version: i16,
+    /// The client id; `None` for a request of a broker.
+    pub client_id: Option<String>,
+}
+
+/// The controller. Its image includes its decisions at once, so it is ahead of the committed image.
+#[derive(Clone)]
+pub struct Controller {
+    config: BrokerConfig,
+    rng: Rng,
+    image: MetadataImage,
+    sessions: SortedMap<BrokerId, Session>,
+    balance_at: Option<Instant>,
+    /// True from the activation until every feature has a level.
+    begins: bool,
+    /// True while topics have not yet followed a change of the broker configs that they inherit.
+    follows_configs: bool,
+    /// The token buckets for `controller_mutation_rate`, by client.
+    mutations: SortedMap<QuotaEntity, Bucket>,
+}
+
+impl Controller {
+    /// A new controller, which is not active yet.
+    pub fn new(config: &BrokerConfig, rng: Rng) -> Self {
+        Self {
+            config: config.clone(),
+            rng,
+            image: MetadataImage::default(),
+            sessions: SortedMap::new(),
+            balance_at: None,
+            begins: false,
+            follows_configs: false,
+            mutations: SortedMap::new(),
+        }
+    }
+
+    /// Becomes the active controller, on the committed image. Every unfenced broker gets a whole new session, as in
+    /// Kafka: heartbeats are not in the metadata log, so only the previous controller knew when the last one came. A
+    /// broker that dies together with that controller is therefore fenced later, by the time of the election.
+    pub fn activate(&mut self, now: Instant, image: MetadataImage) {
+        let timeout = self.config.broker_session_timeout();
+        self.sessions = image
+            .brokers()
+            .filter(|(_, broker)| !broker.fenced)
+            .map(|(id, _)| (id, Session { ends_at: now + timeout, heard: false }))
+            .collect();
+        self.begins = true;
+        // The previous controller may have ended after it changed configs, but before it applied them to the topics.
+        self.follows_configs = !image.is_empty();
+        self.image = image;
+        self.balance_at = self.config.auto_leader_rebalance_enable().then(|| now + self.balance_interval());
+    }
+
+    /// Stops being the active controller, and forgets decisions that are not committed.
+    pub fn deactivate(&mut self) {
+        self.sessions.clear();
+        self.image = MetadataImage::default();
+        self.balance_at = None;
+        self.begins = false;
+        self.follows_configs = false;
+        self.mutations.clear();
+    }
+
+    /// Extends all sessions by the length of a pause, during which this controller received no heartbeats.
+    pub fn time_jumped(&mut self, late: Duration) {
+        for session in self.sessions.values_mut() {
+            session.ends_at = session.ends_at + late;
+        }
+    }
+
+    /// Applies changed configs of this broker.
+    pub fn set_config(&mut self, config: &BrokerConfig) {
+        self.config = config.clone();
+        self.follows_configs = true;
+    }
+
+    /// The controller's image.
+    pub fn image(&self) -> &MetadataImage {
+        &self.image
+    }
+
+    /// Fences brokers whose session is over, and elects preferred leaders when that is due.
+    pub fn tick(&mut self, now: Instant) -> Decision {
+        let mut decision = Decision::default();
+        if std::mem::take(&mut self.begins) {
+            self.begin_features(&mut decision);
+        }
+        if std::mem::take(&mut self.follows_configs) {
+            let topics: Vec<TopicName> = self.image.topics().map(|(_, topic)| topic.name.clone()).collect();
+            topics.iter().for_each(|topic| self.follow_configs(topic, &mut decision));
+        }
+        self.fence_silent(now - self.image.session_grace(), &mut decision);
+        if self.balance_at.is_some_and(|at| at <= now) {
+            self.balance_at = Some(now + self.balance_interval());
+            self.balance_leaders(&mut decision);
+        }
+        decision
+    }
+
+    /// When `tick` is to be called next.
+    pub fn next_deadline(&self) -> Option<Instant> {
+        let session = self.sessions.values().map(|session| session.ends_at).min();
+        let session = session.map(|ends_at| ends_at + self.image.session_grace());
+        let at_once = (self.begins || self.follows_configs).then_some(Instant(0));
+        earliest(at_once, earliest(session, self.balance_at))
+    }
+
+    fn balance_interval(&self) -> Duration {
+        Duration::from_secs(self.config.leader_imbalance_check_interval_seconds().unsigned_abs())
+    }
+
+    /// Adds a record to a decision and replays it in the controller's image.
+    fn decide(&mut self, record: MetadataRecord, decision: &mut Decision) {
+        let mut changes = Changes::default();
+        let unclean = self.elects_uncleanly(&record);
+        self.image.replay(&record, &mut changes);
+        if let Some(event) = self.event_of(&record, &changes, unclean) {
+            decision.events.push(event);
+        }
+        decision.records.push(record);
+    }
+
+    /// True if the record elects a leader that was neither in sync nor eligible. Call it before the record is replayed.
+    fn elects_uncleanly(&self, record: &MetadataRecord) -> bool {
+        let MetadataRecord::PartitionChange { topic, partition, change } = record else { return false };
+        let state = self.image.partition(*topic, *partition);
+        let has_all = |id, state: &PartitionState| state.isr.contains(&id) || state.elr.contains(&id);
+        let elected = change.leader.flatten().zip(state);
+        // A replica that the record adds to the ISR is in sync.
+        let completes = change.adding.iter().chain(&change.removing).any(Vec::is_empty);
+        elected.is_some_and(|(id, state)| !completes && !has_all(id, state))
+    }
+
+    /// The events for a record that was just replayed.
+    fn event_of(&self, record: &MetadataRecord, changes: &Changes, unclean: bool) -> Option<ClusterEvent> {
+        match record {
+            MetadataRecord::RegisterBroker { id, .. } => Some(ClusterEvent::BrokerRegistered { id: *id }),
+            MetadataRecord::BrokerRegistrationChange { id, fenced: Some(true), .. } => {
+                Some(ClusterEvent::BrokerFenced { id: *id })
+            }
+            MetadataRecord::BrokerRegistrationChange { id, fenced: Some(false), .. } => {
+                Some(ClusterEvent::BrokerUnfenced { id: *id })
+            }
+            MetadataRecord::UnregisterBroker { id, .. } => Some(ClusterEvent::BrokerUnregistered { id: *id }),
+            MetadataRecord::RemoveTopic { id } => {
+                let topic = changes.removed.get(id)?.name.clone();
+                Some(ClusterEvent::TopicDeleted { topic })
+            }
+            MetadataRecord::Config { resource: Resource::Topic(topic), name, value } => {
+                // The config records of a new topic precede its partitions, and cause no event.
+                self.image.partition(self.image.topic_id(topic)?, PartitionIndex(0))?;
+                Some(ClusterEvent::ConfigChanged {
+                    topic: topic.clone(),
+                    name: name.clone(),
+                    value: value.clone(),
+                })
+            }
+            MetadataRecord::Partition { topic, partition, .. }
+            | MetadataRecord::PartitionChange { topic, partition, .. } => {
+                let state = self.image.partition(*topic, *partition)?;
+                let elected = match record {
+                    MetadataRecord::PartitionChange { change, .. } => change.leader.is_some(),
+                    _ => true,
+                };
+                Some(ClusterEvent::PartitionChanged {
+                    topic: self.image.topic(*topic)?.name.clone(),
+                    partition: *partition,
+                    leader: state.leader,
+                    leader_epoch: state.leader_epoch,
+                    partition_epoch: state.partition_epoch,
+                    replicas: state.replicas.clone(),
+                    adding: state.adding.clone(),
+                    removing: state.removing.clone(),
+                    isr: state.isr.clone(),
+                    elr: state.elr.clone(),
+                    elected,
+                    unclean,
+                })
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! The Kafka protocol: frames, API keys and versions, requests and responses, error codes, record batches.
+//!
+//! `messages` has Kafka's schemas in short, `codec` reads and writes them, and `api` says which APIs and versions are served.
+
+// Unit tests run natively only.
+#![cfg(not(all(test, target_arch = "wasm32")))]
+
+mod aborted;
+mod api;
+pub mod batch;
+pub mod checksum;
+mod codec;
+pub mod compact;
+pub mod compacted;
+pub mod compression;
+pub mod consumer_protocol;
+pub mod control;
+pub mod error;
+pub mod fetch_session;
+pub mod frame;
+pub mod marker;
+pub mod messages;
+pub mod records;
+mod refusals;
+mod str_bytes;
+mod wire;
+
+pub use aborted::Aborted;
+pub use api::{
+    ApiKey, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part, PartRequest, QuorumRequest, Refuse,
+    ReplicaRequest, Request, Response, Serve, ShareRequest, advertised_versions, caller_of, newest_version,
+    supported_versions,
+};
+pub use codec::Message;
+pub use error::ErrorCode;
+pub use str_bytes::StrBytes;
+pub use wire::{
+    DecodeError, RequestFrame, decode_numbered, decode_request, decode_response, encode_numbered,
+    encode_request, encode_response,
+};

@@ -1,0 +1,146 @@
+//! The interface of a broker's storage. The core only describes operations (`log::io`), and a host executes them in a
+//! `Storage`: in memory (`memory`), in memory with faults (`sim::storage`), or in IndexedDB (`web::indexed_db`). A new
+//! storage needs no change of the core, but has to pass `conformance`.
+
+// Unit tests run natively only.
+#![cfg(not(all(test, target_arch = "wasm32")))]
+
+pub mod conformance;
+pub mod memory;
+pub mod space;
+
+use std::cell::RefCell;
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
+use tabmq_log::{LogOpening, Opened};
+
+/// Approximate number of bytes of chunks in memory at once while logs are opened.
+const OPENING_BYTES: usize = 4 * 1024 * 1024;
+/// The number of logs that are read at the same time.
+const OPENING_LOGS: usize = 16;
+
+/// A broker's storage. `log::io` has its rules, and `conformance` checks them.
+pub trait Storage {
+    /// Executes operations in order, and returns their results in the same order.
+    #[expect(async_fn_in_trait, reason = "hosts have one thread")]
+    async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)>;
+
+    /// All small values, and the segment rows of each log.
+    #[expect(async_fn_in_trait, reason = "hosts have one thread")]
+    async fn inventory(&self) -> Result<Inventory, IoError>;
+}
+
+/// A storage that completes each operation at once. In a `RefCell` it is a `Storage`.
+pub trait SyncStorage {
+    /// Executes one operation.
+    fn execute(&mut self, op: IoOp) -> IoResult;
+
+    /// What a broker that starts now finds.
+    fn inventory(&mut self) -> Inventory;
+}
+
+impl<S: SyncStorage> Storage for RefCell<S> {
+    async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
+        let mut storage = self.borrow_mut();
+        ops.into_iter().map(|(io, op)| (io, storage.execute(op))).collect()
+    }
+
+    async fn inventory(&self) -> Result<Inventory, IoError> {
+        Ok(self.borrow_mut().inventory())
+    }
+}
+
+/// The contents of a storage except for the chunks.
+#[derive(Debug, Clone, Default)]
+pub struct Inventory {
+    /// All small values.
+    pub meta: SortedMap<String, bytes::Bytes>,
+    /// Each log's segment rows, ascending by base.
+    pub rows: SortedMap<LogId, Vec<SegmentRow>>,
+}
+
+impl From<Recovered> for Inventory {
+    fn from(Recovered { meta, logs }: Recovered) -> Self {
+        Self { meta, rows: logs.into_iter().map(|(id, log)| (id, log.rows)).collect() }
+    }
+}
+
+/// Opens every log in a storage. It scans the chunks of the last segments one after another, so that hundreds of logs
+/// need little more memory than one.
+pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, IoError> {
+    let Inventory { meta, rows } = storage.inventory().await?;
+    let mut logs: SortedMap<LogId, LogOpening> = SortedMap::new();
+    for (id, rows) in &rows {
+        logs.insert(*id, LogOpening::from(RecoveredLog { rows: rows.clone(), tail: Vec::new() }));
+    }
+    let scan = |id: LogId, chunks: Vec<Chunk>| {
+        if let Some(opening) = logs.get_mut(&id) {
+            opening.scan(id, chunks, now);
+        }
+    };
+    read_last_segments(storage, &rows, scan).await?;
+    Ok(Opened { meta, logs })
+}
+
+/// The complete contents of a storage, in memory at once. For tests and tools that inspect a storage.
+pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
+    let Inventory { meta, rows } = storage.inventory().await?;
+    let mut tails: SortedMap<LogId, Vec<Chunk>> = SortedMap::new();
+    read_last_segments(storage, &rows, |id, chunks| tails.entry(id).or_default().extend(chunks)).await?;
+    let found = |(id, rows)| (id, RecoveredLog { rows, tail: tails.remove(&id).unwrap_or_default() });
+    Ok(Recovered { meta, logs: rows.into_iter().map(found).collect() })
+}
+
+/// The progress of reading a log's last segment.
+struct Progress {
+    log: LogId,
+    at: Offset,
+}
+
+/// Passes on the chunks from each log's last row to its end, in slices. The chunks of a log come in order; slices of
+/// several logs alternate.
+async fn read_last_segments(
+    storage: &impl Storage,
+    rows: &SortedMap<LogId, Vec<SegmentRow>>,
+    mut take: impl FnMut(LogId, Vec<Chunk>),
+) -> Result<(), IoError> {
+    let start = |(id, rows): (&LogId, &Vec<SegmentRow>)| {
+        let at = rows.last().map_or(Offset::ZERO, |row| row.base);
+        Progress { log: *id, at }
+    };
+    let mut waiting = rows.iter().map(start);
+    let mut reading: Vec<Progress> = Vec::new();
+    loop {
+        reading.extend(waiting.by_ref().take(OPENING_LOGS - reading.len()));
+        if reading.is_empty() {
+            return Ok(());
+        }
+        let bytes_max = OPENING_BYTES / reading.len();
+        let reads = reading
+            .iter()
+            .zip(0..)
+            .map(|(progress, io)| (IoId(io), IoOp::Read { log: progress.log, from: progress.at, bytes_max }));
+        let results = storage.execute(reads.collect()).await;
+        let mut unfinished = Vec::new();
+        for (mut progress, (_, result)) in reading.into_iter().zip(results) {
+            let mut chunks = match result {
+                IoResult::Read(chunks) => chunks,
+                IoResult::Failed(error) => return Err(error),
+                IoResult::Done => unreachable!("a read gives chunks"),
+            };
+            // The first chunk may begin before the requested offset.
+            chunks.retain(|chunk| chunk.base >= progress.at);
+            let Some(last) = chunks.last() else { continue };
+            let whole = chunks.iter().map(|chunk| chunk.bytes.len()).sum::<usize>() < bytes_max;
+            progress.at = last.base.plus(1);
+            take(progress.log, chunks);
+            if !whole {
+                unfinished.push(progress);
+            }
+        }
+        reading = unfinished;
+    }
+}

@@ -1,0 +1,25 @@
+//! The browser layer: a broker's host in its worker, storage in IndexedDB, transport over MessagePorts, and the clients
+//! in the page. Only this layer uses a clock, a random source or a browser type.
+
+#![cfg(target_arch = "wasm32")]
+
+mod admin;
+mod args;
+mod batch_view;
+mod client;
+mod clock;
+mod host;
+pub mod indexed_db;
+mod packed;
+mod share;
+mod topic_files;
+mod transport;
+
+pub use admin::AdminHost;
+pub use batch_view::{decode_batches, inspect_batch};
+pub use client::{ConsumerHost, ProducerHost, partition_of};
+pub use host::BrokerHost;
+pub use indexed_db as storage;
+pub use indexed_db::keeps_what_workers_leave;
+pub use share::ShareConsumerHost;
+pub use topic_files::{CopierHost, FilesReader, PartitionExport};

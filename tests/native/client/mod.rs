@@ -1,0 +1,13 @@
+//! Tests the Rust clients with real brokers, in virtual time. A failure prints its seed.
+
+mod admin;
+mod all_clients;
+mod consumers;
+mod link;
+mod load;
+mod old_kafka;
+mod patience;
+mod producers;
+mod rig;
+mod shares;
+mod transactions;

@@ -1,0 +1,165 @@
+//! Share consumers: several members handle the records of the same partitions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq::client::*;
+use tabmq::rng::Rng;
+use tabmq::sim::clients::Handle;
+use tabmq::types::{BrokerId, TopicName};
+
+use super::load::*;
+use super::rig::*;
+
+/// A member that polls for single records, and has each for one turn.
+struct Worker {
+    consumer: Handle<ShareConsumer>,
+    poll: Option<CallId>,
+    in_hand: Vec<(u64, Outcome)>,
+    accepted: Vec<String>,
+    /// The highest delivery count of each record.
+    counts: BTreeMap<String, i16>,
+}
+
+impl Worker {
+    fn start(rig: &mut Rig, name: &str) -> Self {
+        let options = ShareOptions {
+            client: client_options(name),
+            group_id: "workers".to_owned(),
+            member_id: Rng::new(rig.seed ^ u64::from(name.as_bytes()[0])).uuid().to_string(),
+            records_max: 3,
+            strict_limit: true,
+            fetch_wait: ms(500),
+            create_topics: false,
+            extends_locks: true,
+        };
+        let consumer = rig.clients.add(ShareConsumer::new(options));
+        let world = &mut rig.bench.world;
+        consumer.call(world, ShareCall::Subscribe(vec![TopicName::from(TOPIC)]));
+        consumer.call(world, ShareCall::Start);
+        Worker { consumer, poll: None, in_hand: Vec::new(), accepted: Vec::new(), counts: BTreeMap::new() }
+    }
+
+    /// Rejects each record whose number ends with 3, releases each whose number ends with 7 at its first delivery, and accepts
+    /// all others.
+    fn turn(&mut self, rig: &mut Rig) {
+        let world = &mut rig.bench.world;
+        for (delivery, outcome) in self.in_hand.drain(..) {
+            self.consumer.call(world, ShareCall::Finish { delivery, outcome });
+        }
+        for (_, call, result) in self.consumer.take_replies() {
+            self.poll = self.poll.filter(|poll| *poll != call);
+            let Ok(ShareReply::Batches(batches)) = result else { continue };
+            for batch in batches {
+                for (at, record) in batch.batch.records.iter().enumerate() {
+                    let value = String::from_utf8(record.value.clone().unwrap().to_vec()).unwrap();
+                    let count = self.counts.entry(value.clone()).or_default();
+                    *count = batch.delivery_count.max(*count);
+                    let outcome = match value.chars().last() {
+                        Some('3') => Outcome::Reject,
+                        Some('7') if batch.delivery_count == 1 => Outcome::Release,
+                        _ => Outcome::Accept,
+                    };
+                    if outcome == Outcome::Accept {
+                        self.accepted.push(value);
+                    }
+                    self.in_hand.push((batch.first_delivery + at as u64, outcome));
+                }
+            }
+        }
+        if self.poll.is_none() {
+            let call = ShareCall::Poll { records_max: 1, wait: ms(1000) };
+            self.poll = Some(self.consumer.call(world, call));
+        }
+    }
+
+    fn is_in_group(&self) -> bool {
+        let client = self.consumer.look();
+        client.events.iter().any(|(_, event)| matches!(event, ConsumerEvent::Assigned { .. }))
+    }
+}
+
+fn work(rig: &mut Rig, load: &mut Load, loads: bool, workers: &mut [Worker], turns: usize) {
+    for turn in 0..turns {
+        if loads && turn % 4 == 0 {
+            load.send_one(&mut rig.bench.world);
+        }
+        load.gather();
+        for worker in workers.iter_mut() {
+            worker.turn(rig);
+        }
+        rig.run_for(ms(5));
+    }
+}
+
+/// The topic for dead letters. It has one partition.
+const DEAD: &str = "dlq.orders";
+
+#[test]
+fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_second_reader_only_after_a_crash()
+{
+    for seed in 0..6 {
+        let mut rig =
+            Rig::with_configs(seed, &[("errors.deadletterqueue.auto.create.topics.enable", "true")]);
+        rig.create_topic(2);
+        let producer = rig.producer(producer_options());
+        let mut load = Load::new(producer);
+        let configs = [
+            ("share.auto.offset.reset", "earliest"),
+            ("errors.deadletterqueue.topic.name", DEAD),
+            ("errors.deadletterqueue.copy.record.enable", "true"),
+        ];
+        let configs = configs.map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
+        let admin = rig.admin();
+        let resources = vec![(32, "workers".to_owned(), configs.into())];
+        rig.answer(&admin, AdminCall::AlterConfigs { resources, validate_only: false }, ms(5000)).unwrap();
+        let mut workers: Vec<Worker> = ["a", "b", "c"].map(|name| Worker::start(&mut rig, name)).into();
+        work(&mut rig, &mut load, false, &mut workers, 600);
+        assert!(workers.iter().all(Worker::is_in_group), "seed {seed}");
+        work(&mut rig, &mut load, true, &mut workers, 400);
+        let crashes = seed % 3 == 2;
+        if crashes {
+            let broker = BrokerId((seed / 3 % 3) as i32 + 1);
+            rig.bench.world.crash(broker);
+            work(&mut rig, &mut load, true, &mut workers, 400);
+            rig.bench.world.start(broker);
+        }
+        work(&mut rig, &mut load, true, &mut workers, 400);
+        // One of the members leaves; the others get what it had not finished.
+        let call = workers[0].consumer.call(&mut rig.bench.world, ShareCall::Close);
+        let mut left = vec![workers.remove(0)];
+        work(&mut rig, &mut load, true, &mut workers, 400);
+        for (delivery, outcome) in std::mem::take(&mut left[0].in_hand) {
+            left[0].consumer.call(&mut rig.bench.world, ShareCall::Finish { delivery, outcome });
+        }
+        load.finish(&mut rig);
+        work(&mut rig, &mut load, false, &mut workers, 3000);
+        assert!(!left[0].consumer.look().unanswered().contains(&call), "seed {seed}: close");
+        workers.append(&mut left);
+
+        let accepted: Vec<&String> = workers.iter().flat_map(|worker| &worker.accepted).collect();
+        let unique: BTreeSet<&String> = accepted.iter().copied().collect();
+        let leader = rig.bench.leader(DEAD, 0);
+        let dead =
+            rig.bench.fetch(leader, DEAD, 0).into_iter().map(|value| String::from_utf8(value).unwrap());
+        let dead: Vec<String> = dead.collect();
+        for value in &load.acked {
+            if value.ends_with('3') {
+                let letters = dead.iter().filter(|letter| *letter == value).count();
+                assert!(
+                    letters > 0 && (crashes || letters == 1),
+                    "seed {seed}: {letters} letters for {value}"
+                );
+                continue;
+            }
+            assert!(unique.contains(value), "seed {seed}: {value} was never accepted");
+            let counts = workers.iter().filter_map(|worker| worker.counts.get(value));
+            let count = counts.max().copied().unwrap_or_default();
+            assert!(!value.ends_with('7') || count > 1, "seed {seed}: {value} was not delivered again");
+        }
+        assert!(dead.iter().all(|value| value.ends_with('3')), "seed {seed}: {dead:?}");
+        if !crashes {
+            assert_eq!(accepted.len(), unique.len(), "seed {seed}: accepted twice");
+        }
+        assert!(workers.iter().all(|worker| !worker.accepted.is_empty()), "seed {seed}");
+    }
+}

@@ -1,0 +1,5 @@
+//! The log, on a storage and beside a model.
+
+mod compacted_log_agrees_with_a_model;
+mod partition_log_agrees_with_a_model;
+mod partition_log_on_storage;

@@ -1,0 +1,53 @@
+//! Tests the simulator itself: it finds each known bug (`src/base/mutation.rs`), when that is switched on, within the seeds that
+//! `simulation.rs` runs. `scripts/test.sh bugs`
+
+use super::seeds;
+
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use tabmq::mutation::{Mutation, switch_on};
+use tabmq::sim::{Plan, run};
+
+/// Bugs that only a late seed finds. That seed is tried first, to save time.
+const LATE: [(Mutation, u64); 3] = [
+    (Mutation::SureByNewLeader, 268),
+    (Mutation::CommitsOutliveGeneration, 215),
+    (Mutation::FollowerCommitsUnflushedTail, 642),
+];
+
+/// The first seed that finds the bug, and the invariant that failed.
+fn found_by(bug: Mutation) -> Option<(u64, String)> {
+    switch_on(Some(bug));
+    let finds = |seed| Some((seed, run(&Plan::draw(seed)).violation?.to_string()));
+    let mut seeds = seeds::fixed();
+    seeds.sort_by_key(|seed| !LATE.contains(&(bug, *seed)));
+    let found = seeds.into_iter().find_map(finds);
+    switch_on(None);
+    found
+}
+
+#[test]
+#[ignore = "takes minutes: make test-more"]
+fn each_known_bug_is_found_within_the_fixed_seeds() {
+    // Some bugs are found by assertions in the core, whose panic messages need not be printed.
+    std::panic::set_hook(Box::new(|_| {}));
+    let (next, results) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    std::thread::scope(|scope| {
+        for _ in 0..threads {
+            scope.spawn(|| {
+                while let Some(bug) = Mutation::ALL.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    let found = found_by(*bug);
+                    println!("{bug:?}: {found:?}");
+                    results.lock().unwrap().push((*bug, found));
+                }
+            });
+        }
+    });
+    let _ = std::panic::take_hook();
+    let results = results.into_inner().unwrap();
+    let missed: Vec<Mutation> =
+        results.iter().filter(|(_, found)| found.is_none()).map(|(bug, _)| *bug).collect();
+    assert!(missed.is_empty(), "not found by the fixed seeds: {missed:?}");
+}

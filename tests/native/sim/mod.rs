@@ -1,0 +1,5 @@
+//! The simulator: its seeds, and the known bugs that it must find.
+
+mod known_bugs_are_found;
+mod seeds;
+mod simulation;

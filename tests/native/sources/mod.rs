@@ -1,0 +1,4 @@
+//! Checks of the source text.
+
+mod events_are_typed;
+mod rules;
