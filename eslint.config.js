@@ -1,6 +1,7 @@
 // ESLint finds mistakes that the type checker does not see, and checks which folder may import which. Prettier checks the layout.
+import { readdirSync } from 'node:fs'
 import js from '@eslint/js'
-import importX from 'eslint-plugin-import-x'
+import importX, { createNodeResolver } from 'eslint-plugin-import-x'
 import globals from 'globals'
 
 /** The page's folders, lowest first. Each may import from itself and from the folders before it. */
@@ -13,6 +14,44 @@ const upwards = PAGE_LAYERS.flatMap((layer, at) => {
     : [{ target: `./www/js/${layer}`, from: above, message: `${layer}/ is below it (PAGE_LAYERS in eslint.config.js)` }]
 })
 
+/** The package's folders, lowest first. The comment of each index.js says what its folder is for. */
+const SDK_LAYERS = [
+  'base',
+  'platform',
+  'zip',
+  'events',
+  'broker',
+  'net',
+  'kafka',
+  'files',
+  'outbox',
+  'remote',
+  'cluster',
+  'tabs',
+  'node',
+]
+const KAFKA_LAYERS = ['common', 'admin', 'producer', 'consumer', 'share']
+
+/**
+ * The rules for the folders in `root`: each imports only from those before it, and only their index.js. The files of
+ * `root` itself are above all of them. Types in JSDoc are no imports, and name the file that defines them.
+ * @param {string} root @param {string[]} layers @param {string} [wrapper] the last layer, if it imports the files of `root`
+ */
+function layered(root, layers, wrapper) {
+  const entries = readdirSync(new URL(root, import.meta.url), { withFileTypes: true })
+  const unlisted = entries.find((entry) => entry.isDirectory() && !layers.includes(entry.name))
+  if (unlisted) throw new Error(`Give ${root}/${unlisted.name} its place among the layers in eslint.config.js`)
+  const files = entries.filter((entry) => entry.isFile()).map(({ name }) => name)
+  const paths = (/** @type {string[]} */ names) => names.map((name) => `${root}/${name}`)
+  return layers.flatMap((layer, at) => {
+    const folder = `${root}/${layer}`
+    const above = paths([...layers.slice(at + 1), ...files])
+    const entry = { target: above, from: folder, except: ['./index.js'], message: `import it from ${layer}/index.js` }
+    const order = { target: folder, from: above, message: `${layer}/ is below it (the layers in eslint.config.js)` }
+    return layer === wrapper ? [entry] : [entry, order]
+  })
+}
+
 export default [
   { ignores: ['dist', 'dist-dev', 'dist-test', 'target', 'node_modules', 'test-results'] },
   js.configs.recommended,
@@ -23,6 +62,8 @@ export default [
       globals: { ...globals.browser, ...globals.worker, ...globals.node },
     },
     plugins: { 'import-x': importX },
+    // The default looks for a resolver called `node` beside package.json, and would run www/sdk/node/index.js.
+    settings: { 'import-x/resolver-next': [createNodeResolver()] },
     rules: {
       'no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_', ignoreRestSiblings: true }],
       eqeqeq: ['error', 'always', { null: 'ignore' }],
@@ -32,6 +73,13 @@ export default [
         {
           zones: [
             { target: './www/sdk', from: './www/js', message: 'the package knows nothing of the page' },
+            ...layered('./www/sdk', SDK_LAYERS, 'node'),
+            ...layered('./www/sdk/kafka', KAFKA_LAYERS),
+            {
+              target: './www/js',
+              from: SDK_LAYERS.map((layer) => `./www/sdk/${layer}`),
+              message: 'the page has only the bundles',
+            },
             ...upwards,
           ],
         },

@@ -9,6 +9,9 @@
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
 //   elements.js   <tabmq-lab> and <tabmq-cluster>
 //   model.js and archive.js   other parts that only the page (www/js) uses
+//
+// A bundle gets only the files whose exports it uses, not all that a folder's index.js names, because package.json
+// declares them free of side effects.
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -25,8 +28,8 @@ const out = resolve(process.argv[2])
 const replacing = (texts) => ({
   name: 'replacing',
   setup(/** @type {import('esbuild').PluginBuild} */ { onLoad, onResolve }) {
-    onResolve({ filter: /^\.\/tabmq\.js$/ }, () => ({ path: join(out, 'tabmq.js') }))
-    onLoad({ filter: /(beside|embedded)\.js$/ }, ({ path }) => {
+    onResolve({ filter: /^(\.\.?\/)+tabmq\.js$/ }, () => ({ path: join(out, 'tabmq.js') }))
+    onLoad({ filter: /(file-urls|embedded)\.js$/ }, ({ path }) => {
       const name = path.slice(dirname(path).length + 1)
       return name in texts ? { contents: texts[name] } : undefined
     })
@@ -45,7 +48,12 @@ const [Response, Request] = []
 const forNode = {
   name: 'for-node',
   setup(/** @type {import('esbuild').PluginBuild} */ { onLoad, onResolve }) {
-    onResolve({ filter: /^\.\/platform\.js$/ }, () => ({ path: join(sources, 'node/platform.js') }))
+    onResolve({ filter: /^\.\/browser\.js$/ }, () => ({ path: join(sources, 'node/index.js'), sideEffects: false }))
+    // By package.json these two have no side effects, but they are what thread.js does.
+    onResolve({ filter: /^(\.\/thread|\.\.\/worker)\.js$/ }, ({ resolveDir, path }) => ({
+      path: join(resolveDir, path),
+      sideEffects: true,
+    }))
     onResolve({ filter: /^\.\.\/index\.js$/ }, () => ({ path: './node.js', external: true }))
     onResolve({ filter: /^\.\/ui\.js$/ }, () => ({ path: './ui.js', external: true }))
     onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/masks.js') }))
@@ -75,8 +83,6 @@ async function bundle(name, { format, texts = {}, source = name, node = false, e
     legalComments: 'none',
     logLevel: 'warning',
     platform: node ? 'node' : 'browser',
-    // package.json says `sideEffects: false`, but the parts of thread.js have some.
-    ignoreAnnotations: node,
     plugins: node ? [forNode, replacing(texts)] : [replacing(texts)],
     write: false,
     ...(format === 'cjs' && {
@@ -124,7 +130,7 @@ await bundle('inline.js', {
   source: 'index.js',
   texts: {
     'embedded.js': exporting({ workerText, hubText, wasmText }),
-    'beside.js': ['wasmFile', 'workerFile', 'hubFile']
+    'file-urls.js': ['wasmFile', 'workerFile', 'hubFile']
       .map((name) => `export const ${name} = () => undefined\n`)
       .join(''),
   },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { DATABASE_VERSION } from '../../www/sdk/versions.js'
+import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
 import { RELEASES, inTab, startRelease, storedBy } from './harness.mjs'
 import { fromRoot, openChromium, resultFile } from '../support/browser.mjs'

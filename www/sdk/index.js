@@ -1,7 +1,8 @@
 // tabmq: a Kafka-compatible cluster in a browser tab. Importing this file does nothing else.
-export { createCluster, joinCluster } from './tab.js'
-export { decodeBatches, inspectBatch } from './batches.js'
 export {
+  CompressionTypes,
+  ConfigResourceTypes,
+  ConfigSource,
   KafkaJSAggregateError,
   KafkaJSConnectionError,
   KafkaJSCreateTopicError,
@@ -20,16 +21,21 @@ export {
   TabmqSnapshotError,
   TabmqStartError,
   TabmqStorageDeletedError,
+  Value,
   flattened,
   restored,
   typed,
-} from './errors.js'
-export { AssignerProtocol, PartitionAssigners } from './assigners.js'
-export { CompressionTypes, ConfigResourceTypes, ConfigSource } from './constants.js'
-export { logLevel } from './logger.js'
-export { Partitioners, partitionOfKey } from './partitioners.js'
-export { clientOf } from './lent.js'
-export { connectKafka } from './remote.js'
-export { mirror } from './mirror.js'
-export { Value } from './value.js'
-export { checkTopicFiles } from './files.js'
+} from './base/index.js'
+export {
+  AssignerProtocol,
+  PartitionAssigners,
+  Partitioners,
+  clientOf,
+  decodeBatches,
+  inspectBatch,
+  logLevel,
+  partitionOfKey,
+} from './kafka/index.js'
+export { checkTopicFiles } from './files/index.js'
+export { connectKafka, mirror } from './remote/index.js'
+export { createCluster, joinCluster } from './tabs/index.js'

@@ -1,5 +1,5 @@
 // The messages between the page that owns a cluster, its brokers' workers, the tabs that joined, and workers with a
-// lent client. If a message transfers a port, the port is `ports[0]`. For `version` see versions.js.
+// lent client. If a message transfers a port, the port is `ports[0]`. For `version` see base/versions.js.
 
 /** The sending end of a port or worker, for messages of one table. */
 export interface To<Message> {
@@ -13,7 +13,7 @@ export type ToBroker =
   | { type: 'connectPeer'; broker: number }
   | { type: 'disconnectPeer'; broker: number }
   /**
-   * With the broker's end of a client's connection; `host` as in hosts.js. For a client that came through TCP: its
+   * With the broker's end of a client's connection; `host` as in tabs/client-hosts.js. For a client that came through TCP: its
    * address, and the address at which it has `reached` the broker.
    */
   | { type: 'connectClient'; host: string; reached?: string | undefined }
@@ -22,7 +22,7 @@ export type ToBroker =
   /** Closes the connections of a tab or worker that has ended. */
   | { type: 'disconnectHost'; host: string }
   | { type: 'setLink'; broker: number; cut: boolean; delayMs: number; lossRatio: number }
-  /** See freezing.js. */
+  /** See broker/freeze.js. */
   | { type: 'freeze'; state: Int32Array }
   /** Asks for a controlled shutdown. The response is `stopped`. */
   | { type: 'shutDown' }
@@ -31,7 +31,7 @@ export type ToBroker =
 
 /** From a broker's worker to the owner's page. */
 export type FromBroker =
-  /** The worker's script runs: see scripts.js. */
+  /** The worker's script runs: see platform/workers.js. */
   | { type: 'loaded' }
   | { type: 'ready'; version: number }
   | { type: 'failed'; version: number; reason: string }
@@ -39,7 +39,7 @@ export type FromBroker =
   | { type: 'crashed'; reason: string; fenced?: boolean; dataDeleted?: boolean }
   | { type: 'stopped' }
   | { type: 'ended' }
-  | { type: 'metrics'; report: import('./metrics.js').Report }
+  | { type: 'metrics'; report: import('./events/metrics.js').Report }
   | { type: 'events'; events: any[]; memoryBytes: number }
 
 /**
@@ -68,7 +68,7 @@ export type ToOwner =
 export type FromOwner =
   | { type: 'welcome'; version: string; tab: string; epoch: number; known: any; reach: Reach }
   /** All brokers are running. `created`: the number of brokers when the cluster was created. */
-  | { type: 'ready'; created: number; pulse: string | null; settings: import('./settings.js').Settings | null }
+  | { type: 'ready'; created: number; pulse: string | null; settings: import('./cluster/settings.js').Settings | null }
   | { type: 'events'; events: any[]; memory: Map<number, number>; reach: Reach }
   | { type: 'result'; id: number; value?: any; error?: any }
   | { type: 'pong' }

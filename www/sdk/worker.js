@@ -1,11 +1,8 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
 import init, { BrokerHost } from './tabmq.js'
-import { standStill } from './freezing.js'
-import { headroom } from './headroom.js'
-import { answerPulse } from './pulse.js'
-import { Reserve } from './reserve.js'
-import { MESSAGES_VERSION, otherScript } from './versions.js'
+import { MESSAGES_VERSION, otherScript } from './base/index.js'
+import { Reserve, answerPulse, headroom, standStill } from './broker/index.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
   self.postMessage(message)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inspect } from 'node:util'
-import { offsetOf, partitionOf, timeOf, wholeOf } from '../../../www/sdk/options.js'
+import { offsetOf, partitionOf, timeOf, wholeOf } from '../../../www/sdk/base/options.js'
 
 /** @param {(value: any) => unknown} gate @param {any[]} values @param {string} option */
 function refused(gate, values, option) {

@@ -94,7 +94,7 @@ test('a directory that lies is refused', () => {
 
 test('500,000 files are packed and unpacked, and one more is refused', () =>
   capped(
-    { ...MODULES, format: './www/sdk/zip.js' },
+    { ...MODULES, format: './www/sdk/zip/format.js' },
     ({ archive, format }) => {
       const empty = new Uint8Array()
       const files = Object.fromEntries(Array.from({ length: 500_000 }, (_, n) => [n, empty]))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Pace } from '../../../www/sdk/pace.js'
+import { Pace } from '../../../www/sdk/kafka/share/fetch-size.js'
 
 /** What each fetch reserves from an endless backlog. @param {number[]} times of a record in each round, in ms */
 function reserved(times, concurrency = 1, pace = new Pace()) {

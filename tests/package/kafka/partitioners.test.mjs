@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import kafkajs from 'kafkajs'
-import { LegacyPartitioner } from '../../../www/sdk/legacy-partitioner.js'
+import { LegacyPartitioner } from '../../../www/sdk/kafka/producer/legacy-partitioner.js'
 
 const partitionMetadata = Array.from({ length: 997 }, (_, partitionId) => ({
   partitionErrorCode: 0,

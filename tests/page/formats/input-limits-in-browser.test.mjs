@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'
-import { zip } from '../../../www/sdk/zip.js'
+import { zip } from '../../../www/sdk/zip/format.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { visit } from '../lab/tools.mjs'
 import { openPage, says } from '../../support/page.mjs'

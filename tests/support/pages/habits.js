@@ -556,8 +556,8 @@ const CASES = {
   async 'sends that are made while the first one waits go into Rust together'({ topic, cluster }) {
     const t = await topic()
     // The bundle does not export this class, so the client is made from the sources.
-    const { Kafka } = await import('/sources/kafka.js')
-    const { openModule } = await import('/sources/module.js')
+    const { Kafka } = await import('/sources/kafka/kafka.js')
+    const { openModule } = await import('/sources/platform/wasm.js')
     await openModule('/sdk/tabmq_bg.wasm')
     // The build creates this file, so the type checker must not look for it.
     const glue = '/sources/tabmq.js'

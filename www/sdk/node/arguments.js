@@ -1,6 +1,6 @@
 // The options of `npx tabmq` and its commands.
 import { parseArgs } from 'node:util'
-import { PORT_MAX } from '../listening.js'
+import { PORT_MAX } from '../base/index.js'
 
 /** The options of the commands that wait for pages. */
 export const FOR_PAGES = /** @type {const} */ ({

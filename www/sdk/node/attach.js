@@ -1,8 +1,8 @@
 // `npx tabmq attach`: Kafka clients outside the browser reach a cluster that runs in a page. This process has the TCP
-// ports, and a page has the brokers. It says which ports to open (../attach.js), and gets the bytes of their
+// ports, and a page has the brokers. It says which ports to open (cluster/attach.js), and gets the bytes of their
 // connections. So this process knows nothing of Kafka but the lengths of frames.
-import { addressOf } from '../addresses.js'
-import { Tunnel, VERSION } from '../tunnel.js'
+import { addressOf } from '../base/index.js'
+import { Tunnel, VERSION } from '../net/index.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
 import { Entrance, isLoopback, whyClosed } from './entrance.js'
 import { frames } from './frames.js'

@@ -7,9 +7,8 @@ import { createServer } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { WebSocketServer } from 'ws'
-import { inUrl } from '../addresses.js'
-import { TabmqListenError } from '../errors.js'
-import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../tunnel.js'
+import { TabmqListenError, inUrl } from '../base/index.js'
+import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../net/index.js'
 
 /** A page that has not answered for this time is gone, in ms. */
 const SILENCE_MS = 20000

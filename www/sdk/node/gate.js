@@ -1,7 +1,7 @@
 // A broker's TCP port, and the connections to it.
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { TabmqListenError } from '../errors.js'
+import { TabmqListenError } from '../base/index.js'
 import { splice } from './splice.js'
 
 /** The pause before another attempt to open a port that is in use, in ms. */

@@ -1,6 +1,6 @@
 // `cluster.listen` in Node: the brokers' ports are this process's own.
-import { Listening, PORT_MAX } from '../listening.js'
-import { by, check, text, whole } from '../options.js'
+import { PORT_MAX, by, check, text, whole } from '../base/index.js'
+import { Listening } from '../net/index.js'
 import { Gate } from './gate.js'
 
 const OPTIONS = {
@@ -8,7 +8,7 @@ const OPTIONS = {
   host: by(text, '127.0.0.1'),
 }
 
-/** Opens the ports of all brokers, or none. @param {import('../listening.js').Door} door @param {any} given */
+/** Opens the ports of all brokers, or none. @param {import('../net/listeners.js').Door} door @param {any} given */
 export async function listen(door, given) {
   const { port, host } = check(given, OPTIONS)
   const listening = new Listening(door, port, host, (_id, connect) => new Gate(host, connect))

@@ -1,9 +1,8 @@
-// `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (../pipe.js), this
+// `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (remote/pipe.js), this
 // process opens a TCP connection, and passes the bytes on unread.
-import { addressOf, placeAt } from '../addresses.js'
 import { connectKafka } from '../index.js'
-import { PORT_MAX } from '../listening.js'
-import { AHEAD_BYTES, Tunnel, VERSION } from '../tunnel.js'
+import { PORT_MAX, addressOf, placeAt } from '../base/index.js'
+import { AHEAD_BYTES, Tunnel, VERSION } from '../net/index.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
 import { Entrance, isLoopback } from './entrance.js'
 import { site } from './site.js'
@@ -143,7 +142,7 @@ class Pipes {
 
   /**
    * Connects a page's client to a broker.
-   * @param {import('../tunnel.js').Line} line @param {string} host @param {number} port
+   * @param {import('../net/tunnel.js').Line} line @param {string} host @param {number} port
    * @param {(reason: string | null) => void} tell the page, as in `Route`
    */
   async #connect(line, host, port, tell) {

@@ -1,12 +1,11 @@
-// Node's part of the package: takes the place of ../platform.js, and exports the same names. Brokers are worker
+// Node's part of the package: takes the place of platform/browser.js, and exports the same names. Brokers are worker
 // threads, which run the same script and the same wasm as in a browser.
 import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { setInterval } from 'node:timers'
 import { Worker } from 'node:worker_threads'
-import { wasmFile } from '../beside.js'
-import { workerText } from '../embedded.js'
-import { TabmqStartError, flattened, restored } from '../errors.js'
+import { TabmqStartError, flattened, restored } from '../base/index.js'
+import { wasmFile, workerText } from '../platform/index.js'
 import { onmessage } from './ports.js'
 
 export { listen } from './listen.js'
@@ -16,7 +15,7 @@ export { tcp } from './tcp.js'
 /** @param {string} name */
 export const closedHere = (name) => `The cluster '${name}' is closed in this process`
 
-/** @type {import('../options.js').Rule<'indexeddb' | 'memory'>} */
+/** @type {import('../base/options.js').Rule<'indexeddb' | 'memory'>} */
 export const storageRule = {
   default: 'memory',
   check: (v) => v === 'memory',
@@ -44,12 +43,12 @@ export async function compile(given) {
 /**
  * Starts a broker's thread. `workerUrl` is for browsers only.
  * @param {unknown} _given @param {string} name
- * @returns {Promise<import('../cluster.js').BrokerWorker>}
+ * @returns {Promise<import('../cluster/cluster.js').BrokerWorker>}
  */
 export async function startWorker(_given, name) {
   // `execArgv`: the program's own loaders are no help here, and cost time.
   const thread = new Worker(workerText ?? '', { eval: true, name, execArgv: [], stdin: false })
-  /** @type {import('../cluster.js').BrokerWorker} */
+  /** @type {import('../cluster/cluster.js').BrokerWorker} */
   const worker = {
     onmessage: null,
     onerror: null,

@@ -4,10 +4,10 @@
 // paused. A broker also wants to know the bytes that its client has taken, and serves no further request of a client
 // that is too far behind; a page that uses `npx tabmq pipe` waits with further bytes. So a connection costs a bounded
 // amount of memory, whatever its ends do.
-import { AHEAD_BYTES } from '../tunnel.js'
+import { AHEAD_BYTES } from '../net/index.js'
 
 /**
- * What is used of a MessagePort. A connection through a WebSocket (tunnel.js) has the same.
+ * What is used of a MessagePort. A connection through a WebSocket (net/tunnel.js) has the same.
  * @typedef {{ onmessage: ((event: any) => any) | null, postMessage(data: any, transfer?: any[]): void, close(): void }}
  *   PortLike
  */

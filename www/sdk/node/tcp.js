@@ -1,9 +1,8 @@
 // Connections to Kafka brokers, over TCP or TLS.
 import { connect, isIP } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { addressOf } from '../addresses.js'
-import { clientPort } from '../client-port.js'
-import { TabmqOptionError } from '../errors.js'
+import { TabmqOptionError, addressOf } from '../base/index.js'
+import { clientPort } from '../net/index.js'
 import { splice } from './splice.js'
 
 /**
@@ -38,7 +37,7 @@ const reasonOf = (error) => error.message || error.errors?.[0]?.message || error
 
 /**
  * How the clients of this process reach brokers.
- * @param {string[] | undefined} servers @param {Tls} tls @returns {import('../remote.js').Route}
+ * @param {string[] | undefined} servers @param {Tls} tls @returns {import('../remote/remote-kafka.js').Route}
  */
 export function tcp(servers, tls) {
   if (!servers) throw new TabmqOptionError('brokers', "is required, such as ['localhost:9092']")

@@ -1,7 +1,6 @@
-// `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process (../visit.js).
+// `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process (tabs/websocket-join.js).
 import { randomUUID } from 'node:crypto'
-import { FarPort } from '../far-port.js'
-import { Tunnel, VERSION } from '../tunnel.js'
+import { FarPort, Tunnel, VERSION } from '../net/index.js'
 import { Entrance } from './entrance.js'
 import { site } from './site.js'
 

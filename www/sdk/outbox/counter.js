@@ -1,8 +1,7 @@
 // Counts the records that the server does not have yet, in every tab: those that the group's commits name, and those after
 // them in the log. A tab reads each record once at most for that.
-import { sleep } from '../asking.js'
-import { BatchReader, decodeBatches } from '../batches.js'
-import { topicIdOf } from '../topic-id.js'
+import { sleep } from '../platform/index.js'
+import { BatchReader, decodeBatches, topicIdOf } from '../kafka/index.js'
 import { Backlog } from './backlog.js'
 import { NOTHING_COMMITTED, commitsOf, groupFor, noProgress, progressOf } from './progress.js'
 
@@ -14,10 +13,10 @@ const CHANGES = ['partitionProgress', 'topicCreated', 'topicDeleted']
 /**
  * @typedef {import('./progress.js').Progress} Progress
  * @typedef {Object} Parts
- * @property {import('../kafka.js').Kafka} kafka
- * @property {import('../admin.js').Admin} admin
+ * @property {import('../kafka/kafka.js').Kafka} kafka
+ * @property {import('../kafka/admin/admin.js').Admin} admin
  * @property {string} topic
- * @property {NonNullable<import('../kafka.js').Shared['watch']>} watch
+ * @property {NonNullable<import('../kafka/kafka.js').Shared['watch']>} watch
  * @property {AbortSignal} signal ends it
  * @property {() => void} counted
  * @property {(error: Error) => void} failed

@@ -1,8 +1,6 @@
 // Keeps the records of the outbox and its dead letters from expiring, also in a topic that was deleted and created again.
-import { BATCH_BYTES_MAX, ConfigResourceTypes } from '../constants.js'
-import { KEEP } from '../dead-letters.js'
-import { ownConfigs } from '../snapshot.js'
-import { topicIdOf } from '../topic-id.js'
+import { BATCH_BYTES_MAX, ConfigResourceTypes } from '../base/index.js'
+import { KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 
 const FOR_LETTERS = [
   ...KEEP,
@@ -16,7 +14,7 @@ export class Keeping {
   #admin
   /** The id that each topic had when this tab set its configs. @type {Map<string, string>} */ #ids = new Map()
 
-  /** @param {import('../admin.js').Admin} admin */
+  /** @param {import('../kafka/admin/admin.js').Admin} admin */
   constructor(admin) {
     this.#admin = admin
   }

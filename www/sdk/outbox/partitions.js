@@ -1,7 +1,7 @@
 // The partitions of an outbox that this tab sends: finds out where to go on, reads their records, commits the progress,
 // and deletes what the server has accepted.
-import { sleep } from '../asking.js'
-import { topicIdOf } from '../topic-id.js'
+import { sleep } from '../platform/index.js'
+import { topicIdOf } from '../kafka/index.js'
 import { NOTHING_COMMITTED, commitsOf, noProgress, progressOf } from './progress.js'
 import { Undelivered } from './undelivered.js'
 
@@ -13,12 +13,12 @@ const EARLIEST = '-2'
 /**
  * @typedef {{ topicId: string, commits: Map<number, import('./progress.js').Committed> }} Stored
  * @typedef {Object} Parts
- * @property {import('../admin.js').Admin} admin
- * @property {import('../consumer.js').Consumer} consumer
+ * @property {import('../kafka/admin/admin.js').Admin} admin
+ * @property {import('../kafka/consumer/consumer.js').Consumer} consumer
  * @property {import('./keeping.js').Keeping} keeping
  * @property {import('./hold.js').Hold} hold
  * @property {string} topic
- * @property {import('../logger.js').Logger} log
+ * @property {import('../kafka/common/logger.js').Logger} log
  * @property {AbortSignal} signal aborted when the outbox stops
  * @property {() => void} changed is called when there may be records to send
  * @property {(error: Error) => void} failed is called when it is not known where to go on; that is asked again

@@ -12,7 +12,7 @@
 //
 // Metadata without a version has only `upTo` and `tries`, or is empty. Its readers take these two fields from any version,
 // so they must keep their meaning or get other names.
-import { fieldsOf } from '../commit-metadata.js'
+import { fieldsOf } from '../base/index.js'
 
 const VERSION = 1
 
@@ -35,7 +35,7 @@ const isCount = (value) => Number.isSafeInteger(value) && Number(value) >= 0
 
 /**
  * The commits of the outbox, by partition. Throws if one has an unknown version.
- * @param {import('../admin.js').Admin} admin @param {string} topic @returns {Promise<Map<number, Committed>>}
+ * @param {import('../kafka/admin/admin.js').Admin} admin @param {string} topic @returns {Promise<Map<number, Committed>>}
  */
 export async function commitsOf(admin, topic) {
   const groupId = groupFor(topic)

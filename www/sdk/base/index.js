@@ -1,0 +1,56 @@
+// What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
+export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
+export { NewerStateError, fieldsOf } from './commit-metadata.js'
+export { BATCH_BYTES_MAX, CompressionTypes, ConfigResourceTypes, ConfigSource } from './constants.js'
+export {
+  KafkaJSAggregateError,
+  KafkaJSConnectionError,
+  KafkaJSCreateTopicError,
+  KafkaJSDeleteGroupsError,
+  KafkaJSError,
+  KafkaJSNonRetriableError,
+  KafkaJSNumberOfRetriesExceeded,
+  KafkaJSProtocolError,
+  KafkaJSRequestTimeoutError,
+  KafkaJSTimeout,
+  RejectError,
+  TabmqClusterInUseError,
+  TabmqFileError,
+  TabmqListenError,
+  TabmqOptionError,
+  TabmqSnapshotError,
+  TabmqStartError,
+  TabmqStorageDeletedError,
+  creationError,
+  flattened,
+  groupError,
+  messageOf,
+  restored,
+  topicExists,
+  typed,
+} from './errors.js'
+export {
+  DAY_MS,
+  INT_MAX,
+  abortSignal,
+  anything,
+  brokerOf,
+  by,
+  check,
+  checkGroupId,
+  flag,
+  func,
+  givenPartitionOf,
+  list,
+  offsetOf,
+  oneOf,
+  partitionOf,
+  text,
+  timeOf,
+  topicOf,
+  whole,
+  wholeOf,
+} from './options.js'
+export { breaks } from './time-slicing.js'
+export { Value } from './value.js'
+export { DATABASE_VERSION, MESSAGES_VERSION, RELOAD_BOTH, RELOAD_OTHER, TAB_VERSION, otherScript } from './versions.js'

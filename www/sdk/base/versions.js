@@ -1,0 +1,20 @@
+// The version of the messages between tabs (tabs/presence.js), and between a page and its workers (messages.d.ts). After a
+// site's update, an open tab or a cached script may still be of the previous release.
+
+/** Raise it when a message changes so that the other side would misread it. A tab or script that sends none counts as another version. */
+export const MESSAGES_VERSION = 1
+
+/** As in src/web/indexed_db/migrations.rs. */
+export const DATABASE_VERSION = 4
+
+/** Tabs share a cluster only if this is equal: each must also be able to open the data when the owner ends. */
+export const TAB_VERSION = `${MESSAGES_VERSION}.${DATABASE_VERSION}`
+
+/** Why this tab can't join an owner of another version. */
+export const RELOAD_OTHER = 'that tab has another version of tabmq: reload the other tab'
+/** What the owner tells a tab of another version, which shows it as it is. */
+export const RELOAD_BOTH = 'that tab has another version of tabmq: reload this tab, or else reload the other tab'
+
+/** Why a worker can't use the wasm module that the page has given it. @param {string} script */
+export const otherScript = (script) =>
+  `${script} has another version of tabmq than the page: use the files of one version, and reload the page`

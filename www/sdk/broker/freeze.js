@@ -1,0 +1,32 @@
+// Freezes a broker's thread, as a long garbage collection or SIGSTOP would. The thread and its owner share one number.
+import { KafkaJSNonRetriableError } from '../base/index.js'
+
+const [ASKED, FROZEN, FREE] = [0, 1, 2]
+
+/** @typedef {import('../cluster/cluster.js').BrokerWorker} BrokerWorker */
+/** @type {WeakMap<BrokerWorker, Int32Array>} */ const states = new WeakMap()
+
+/** Resolves when the thread stands still, or has ended. @param {BrokerWorker} worker @param {() => boolean} isRunning */
+export async function freeze(worker, isRunning) {
+  if (typeof SharedArrayBuffer === 'undefined')
+    throw new KafkaJSNonRetriableError('pause needs shared memory, which this page lacks: use it in Node')
+  const state = states.get(worker) ?? new Int32Array(new SharedArrayBuffer(4))
+  states.set(worker, state)
+  worker.postMessage({ type: 'freeze', state })
+  while (Atomics.load(state, 0) === ASKED && isRunning()) await new Promise((resolve) => setTimeout(resolve, 1))
+}
+
+/** @param {BrokerWorker} worker */
+export function thaw(worker) {
+  const state = states.get(worker)
+  if (!state) return
+  states.delete(worker)
+  Atomics.store(state, 0, FREE)
+  Atomics.notify(state, 0)
+}
+
+/** In the broker's thread: returns after `thaw`. @param {Int32Array} state */
+export function standStill(state) {
+  Atomics.compareExchange(state, 0, ASKED, FROZEN)
+  Atomics.wait(state, 0, FROZEN)
+}

@@ -1,0 +1,92 @@
+// Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
+// (node/gate.js); this page tells it which to open, and passes its connections to the brokers.
+import { KafkaJSConnectionError, TabmqListenError } from '../base/index.js'
+import { Listening, dial, relay } from '../net/index.js'
+
+/**
+ * Opens a port for each broker. Resolves when all are open.
+ * @param {import('../net/listeners.js').Door} door @param {string} url that the command has printed
+ * @param {(reason: string) => void} detached is called when the command, or the connection with it, has ended
+ *   after that
+ */
+export async function attach(door, url, detached) {
+  /** Ports that the command is opening. @type {Map<number, (answer: any) => void>} */
+  const calls = new Map()
+  let next = 0
+  let isAttached = false
+  const { tunnel, hello, hangUp } = await dial(
+    'attach',
+    url,
+    (message) => {
+      if (message.type === 'connect') connected(message)
+      else calls.get(message.call)?.(message)
+    },
+    (reason) => {
+      const error = new KafkaJSConnectionError(`${reason} (npx tabmq attach)`)
+      for (const answer of [...calls.values()]) answer({ error })
+      listening.end()
+      door.closed.removeEventListener('abort', over)
+      if (isAttached) detached(reason)
+    },
+  )
+  /** By broker. @type {Map<number, import('../net/listeners.js').Connect>} */
+  const connects = new Map()
+
+  /**
+   * A client has reached a broker's port.
+   * @param {{ id: number, broker: number, client: string, reached: string }} message
+   */
+  function connected({ id, broker, client, reached }) {
+    const line = tunnel.line(id)
+    try {
+      const port = /** @type {import('../net/listeners.js').Connect} */ (connects.get(broker))(client, reached)
+      relay(line, port)
+    } catch {
+      // The broker has just ended.
+      line.close()
+    }
+  }
+
+  /**
+   * @param {number} id
+   * @param {import('../net/listeners.js').Connect} connect @returns {import('../net/listeners.js').BrokerGate}
+   */
+  function newGate(id, connect) {
+    connects.set(id, connect)
+    const gate = {
+      port: 0,
+      isOpen: false,
+      /** @param {number} port */
+      async open(port, patience = 0) {
+        gate.isOpen = true
+        const call = ++next
+        const { error, ...answer } = await new Promise((resolve) => {
+          calls.set(call, resolve)
+          tunnel.say({ type: 'open', call, broker: id, port, patience })
+        })
+        calls.delete(call)
+        if (!error) return void (gate.port = answer.port)
+        gate.isOpen = false
+        throw error instanceof Error ? error : new TabmqListenError(hello.host, port, error)
+      },
+      shut() {
+        gate.isOpen = false
+        tunnel.say({ type: 'shut', broker: id })
+      },
+    }
+    return gate
+  }
+
+  const listening = new Listening(door, hello.port, hello.host, newGate)
+  const over = () => hangUp(door.closed.reason.message)
+  door.closed.addEventListener('abort', over)
+  try {
+    await listening.open()
+  } catch (error) {
+    tunnel.close(error.message)
+    throw error
+  }
+  isAttached = true
+  tunnel.say({ type: 'ready' })
+  return { listening, detach: () => hangUp('disconnected on this page') }
+}

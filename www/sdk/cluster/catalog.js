@@ -1,0 +1,255 @@
+// The catalog: the stored list of a cluster's brokers, which can be added and removed, and its settings. Only the tab
+// that owns the cluster writes it.
+import { beginOwnership, deleteDatabase, readCatalog, writeCatalog } from '../tabmq.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from '../base/index.js'
+import { within } from '../platform/index.js'
+import { released, withReserve } from '../broker/index.js'
+
+/** The time for which another tab may keep a database open before its deletion fails, in ms. */
+const DELETE_WAIT_MS = 10000
+/** Version 1 has no settings. */
+const VERSION = 2
+
+/**
+ * @typedef {Object} Stored
+ * @property {number} version
+ * @property {string} clusterId
+ * @property {number[]} brokers
+ * @property {number[]} voters the voters that a new broker asks for the quorum's leader
+ * @property {number} created the number of brokers when the cluster was created
+ * @property {number} next the lowest id that no broker has ever had
+ * @property {number[]} gone brokers that have left, whose databases are still to be deleted
+ * @property {Settings | null} settings null if no program has opened the cluster since they are stored
+ */
+
+/** @typedef {import('./settings.js').Settings} Settings */
+
+export class Catalog {
+  #name
+  #epoch
+  /** @type {Stored} */ #stored
+
+  /**
+   * @param {string} name @param {number | null} epoch the number of the ownership that writes; null for a cluster in
+   *   memory
+   */
+  constructor(name, epoch) {
+    this.#name = name
+    this.#epoch = epoch
+  }
+
+  /** Reads the catalog. A new cluster gets the requested number of brokers. @param {number | undefined} asked */
+  async open(asked) {
+    const catalog = this.#epoch === null ? null : ((await read(this.#name)) ?? (await rebuilt(this.#name)))
+    if (!catalog) return this.#save(newCluster(Array.from({ length: asked ?? 1 }, (_, index) => index + 1)))
+    checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
+    this.#stored = catalog
+    // A database that can't be deleted now is deleted when the cluster is opened again.
+    await this.deleteGone().catch(() => {})
+  }
+
+  get clusterId() {
+    return this.#stored.clusterId
+  }
+  get brokers() {
+    return this.#stored.brokers
+  }
+  get voters() {
+    return this.#stored.voters
+  }
+  get created() {
+    return this.#stored.created
+  }
+
+  get settings() {
+    return this.#stored.settings
+  }
+
+  /** Stores the settings, if they have changed. @param {Settings} settings */
+  async keep(settings) {
+    if (JSON.stringify(settings) !== JSON.stringify(this.settings)) await this.#save({ ...this.#stored, settings })
+  }
+
+  /**
+   * Calls `deleted` when a script of this origin deletes the catalog, until the signal is aborted. The brokers would
+   * not notice, and would go on with a cluster that can't be opened again.
+   * @param {() => void} deleted @param {AbortSignal} signal
+   */
+  watch(deleted, signal) {
+    if (this.#epoch === null) return
+    const request = indexedDB.open(`tabmq/${this.#name}`)
+    request.onupgradeneeded = () => {
+      request.transaction?.abort()
+      if (!signal.aborted) deleted()
+    }
+    request.onerror = (event) => event.preventDefault()
+    request.onsuccess = () => {
+      const database = request.result
+      if (signal.aborted) return database.close()
+      signal.addEventListener('abort', () => database.close())
+      database.onversionchange = ({ newVersion }) => {
+        database.close()
+        if (newVersion === null) deleted()
+      }
+    }
+  }
+
+  /** The name of a broker's database; null for a cluster in memory. @param {number} id */
+  database(id) {
+    return this.#epoch === null ? null : databaseOf(this.#name, id)
+  }
+
+  /** Adds a broker. Returns its id, which no broker had before. */
+  async add() {
+    const { brokers, next } = this.#stored
+    await this.#save({ ...this.#stored, brokers: [...brokers, next], next: next + 1 })
+    return next
+  }
+
+  /**
+   * Removes a broker that has left, and deletes its database.
+   * @param {number} id @param {number[]} voters the remaining voters
+   */
+  async remove(id, voters) {
+    const { brokers, gone } = this.#stored
+    await this.#save({
+      ...this.#stored,
+      voters,
+      brokers: brokers.filter((other) => other !== id),
+      gone: [...gone, id],
+    })
+  }
+
+  /** Deletes the databases of brokers that have left. */
+  async deleteGone() {
+    if (this.#stored.gone.length === 0) return
+    for (const id of this.#stored.gone)
+      if (this.#epoch !== null) await deleted(databaseOf(this.#name, id), `broker ${id}, which has left,`)
+    await this.#save({ ...this.#stored, gone: [] })
+  }
+
+  /** @param {Stored} catalog */
+  async #save(catalog) {
+    const epoch = this.#epoch
+    if (epoch !== null) {
+      const write = () => writeCatalog(`tabmq/${this.#name}`, JSON.stringify(catalog), epoch)
+      await withReserve(this.#name, write).catch(storageRefused)
+    }
+    this.#stored = catalog
+  }
+}
+
+/**
+ * The number of a new ownership. A catalog that this version can't read is refused before anything is written.
+ * @param {string} name @returns {Promise<number>}
+ */
+export async function nextEpoch(name) {
+  await read(name)
+  return withReserve(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
+}
+
+/** The stored catalog in the current version; null if there is none. @param {string} name @returns {Promise<Stored | null>} */
+async function read(name) {
+  const text = await withReserve(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused)
+  if (!text) return null
+  const catalog = parsed(text)
+  if (catalog?.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
+  if (!(catalog?.version >= 1) || !Array.isArray(catalog.brokers) || !Array.isArray(catalog.voters))
+    throw new TabmqStartError(`The list of the brokers of cluster '${name}' is damaged. Its data stays as it is.`)
+  const { brokers } = catalog
+  const added = { created: brokers.length, next: Math.max(...brokers) + 1, gone: [], settings: null }
+  return { ...added, ...catalog, version: VERSION }
+}
+
+/**
+ * A catalog for brokers whose databases have outlived theirs; null if there are none. A new cluster with other brokers
+ * would find their data, and could not form a quorum.
+ * @param {string} name
+ */
+async function rebuilt(name) {
+  const prefix = `tabmq/${name}/`
+  const databases = (await indexedDB.databases?.().catch(() => [])) ?? []
+  const ids = databases.map(({ name = '' }) => (name.startsWith(prefix) ? Number(name.slice(prefix.length)) : NaN))
+  const brokers = ids.filter(Number.isInteger).sort((a, b) => a - b)
+  return brokers.length > 0 ? newCluster(brokers) : null
+}
+
+/** @param {string} text */
+function parsed(text) {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
+  }
+}
+
+/** @param {string} detail @param {unknown} [cause] */
+function newer(detail, cause) {
+  return new TabmqStartError(
+    `The cluster was written by a newer version of tabmq, and stays as it is. Reload the page, or update tabmq: ${detail}`,
+    { cause },
+  )
+}
+
+/** @param {string} name @param {number} id */
+const databaseOf = (name, id) => `tabmq/${name}/${id}`
+
+/** @param {number[]} brokers @returns {Stored} */
+function newCluster(brokers) {
+  const [count, next] = [brokers.length, Math.max(...brokers) + 1]
+  const voters = brokers.slice(0, count >= 5 ? 5 : count >= 3 ? 3 : 1)
+  const clusterId = randomClusterId()
+  return { version: VERSION, clusterId, brokers, voters, created: count, next, gone: [], settings: null }
+}
+
+/**
+ * Checks the option `brokers` for an existing cluster. It may be the cluster's current number of brokers, or the number
+ * at its creation.
+ * @param {string} name @param {number | undefined} asked @param {number} count @param {number} created
+ */
+export function checkBrokers(name, asked, count, created) {
+  if (asked === undefined || asked === count || asked === created) return
+  const first = created === count ? '' : ` and was created with ${created}`
+  throw new TabmqOptionError(
+    'brokers',
+    `cluster '${name}' has ${count}${first}; leave it out, or destroy the cluster first`,
+  )
+}
+
+/** Deletes all data of a cluster that is open nowhere. @param {string} name */
+export async function deleteData(name) {
+  const { brokers = [], gone = [] } = (await read(name)) ?? (await rebuilt(name)) ?? {}
+  for (const database of [...[...brokers, ...gone].map((id) => `tabmq/${name}/${id}`), `tabmq/${name}`]) {
+    await deleted(database, `'${name}'`)
+  }
+  await released(name)
+}
+
+/** Deletes a database. @param {string} database @param {string} whose */
+function deleted(database, whose) {
+  return within(
+    DELETE_WAIT_MS,
+    deleteDatabase(database),
+    () =>
+      new KafkaJSNonRetriableError(
+        `The data of ${whose} can't be deleted: another tab still has it open, or the browser has not closed it yet for a worker that ended`,
+      ),
+  )
+}
+
+/** @param {any} error @returns {never} */
+function storageRefused(error) {
+  if (/written by a newer version/.test(error?.message)) throw newer(error.message, error)
+  throw new TabmqStartError(
+    `The browser refuses storage (private mode, or no space left): ${error?.message ?? error}`,
+    { cause: error },
+  )
+}
+
+function randomClusterId() {
+  const bytes = crypto.getRandomValues(new Uint8Array(16))
+  return btoa(String.fromCharCode(...bytes))
+    .replace(/\+/g, '-')
+    .replace(/\//g, '_')
+    .replace(/=/g, '')
+}

@@ -1,0 +1,58 @@
+// The options of `createCluster`.
+import { anything, by, check, flag, whole } from '../base/index.js'
+import { configTexts, settle } from './settings.js'
+
+/** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
+
+/** @param {any} value */
+const isUrl = (value) => value === undefined || typeof value === 'string' || value instanceof URL
+/** @type {Rule<string | URL | undefined>} */ const url = { check: isUrl, want: 'a URL' }
+/** @type {Rule<'kafka' | 'lab' | undefined>} */
+const profile = { check: (v) => v === undefined || v === 'lab' || v === 'kafka', want: "'lab' or 'kafka'" }
+/** @type {Rule<Record<string, unknown>>} */
+const config = {
+  default: {},
+  check: (v) => v !== null && typeof v === 'object',
+  want: "an object of broker configs by Kafka's names",
+}
+
+/**
+ * @type {{ name: Rule<string>, brokers: Rule<number | undefined>, profile: typeof profile,
+ *   defaults: Rule<object | undefined>,
+ *   storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' | 'exclusive'>,
+ *   wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
+ *   hubUrl: Rule<string | URL | undefined> }}
+ */
+const CLUSTER = {
+  name: {
+    default: 'default',
+    check: (v) => typeof v === 'string' && /^[A-Za-z0-9._-]{1,100}$/.test(v),
+    want: '1 to 100 letters, digits, dots, dashes or underscores',
+  },
+  brokers: whole(1, 9),
+  profile,
+  storage: anything,
+  config,
+  defaults: { check: (v) => v === undefined || typeof v === 'object', want: 'an object with profile and config' },
+  wait: by(flag, false),
+  tabs: { default: 'shared', check: (v) => v === 'shared' || v === 'exclusive', want: "'shared' or 'exclusive'" },
+  takeOver: by(flag, false),
+  wasmUrl: url,
+  workerUrl: url,
+  hubUrl: url,
+}
+
+/** @typedef {ReturnType<typeof checkOptions>} ClusterOptions a cluster's, checked; `config` as text */
+/** @param {any} given @param {Rule<'indexeddb' | 'memory'>} storage the platform's */
+export function checkOptions(given, storage) {
+  const options = check(given, { ...CLUSTER, storage })
+  return { ...options, config: configTexts(options.config), defaults: checkDefaults(options.defaults) }
+}
+
+/** @param {object | undefined} given @returns {import('./settings.js').Asked['defaults']} */
+function checkDefaults(given) {
+  if (!given) return undefined
+  const checked = check(given, { profile, config, store: by(flag, true) })
+  const { settings } = settle(null, { profile: checked.profile, config: configTexts(checked.config) })
+  return { ...settings, store: checked.store }
+}

@@ -1,0 +1,154 @@
+// Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
+import { ConfigResourceTypes, KafkaJSTimeout } from '../base/index.js'
+import { sleep } from '../platform/index.js'
+import { Kafka, ownConfigs } from '../kafka/index.js'
+import { HOST_PREFIX, PORT } from './connections.js'
+
+/** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
+
+/** The time in which the members of a group must be gone, and all brokers must have deleted the topics, in ms. */
+const WAIT_MS = 10000
+const PAUSE_MS = 1
+/** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
+const CALLS_MAX = 50
+
+export class Reset {
+  #end
+  #model
+  #resume
+  #admin
+  /** A client for each broker, which asks only this broker. @type {Map<number, Admin>} */ #each = new Map()
+
+  /**
+   * @param {import('../kafka/kafka.js').ClusterEnd} end @param {import('../events/model.js').ClusterModel} model
+   * @param {(broker: number) => Promise<void>} resume
+   */
+  constructor(end, model, resume) {
+    this.#resume = resume
+    this.#end = end
+    this.#model = model
+    this.#admin = this.#open(end)
+  }
+
+  /** @param {import('../kafka/kafka.js').ClusterEnd} end */
+  #open(end) {
+    return new Kafka(end, { clientId: 'tabmq-reset' }).admin()
+  }
+
+  get #running() {
+    return [...this.#model.brokers.values()].filter(({ state }) => state === 'running').map(({ id }) => id)
+  }
+
+  /** @param {number} id */
+  #adminOf(id) {
+    const connect = () => this.#end.connect(HOST_PREFIX + id, PORT)
+    const admin = this.#each.get(id) ?? this.#open({ ...this.#end, connect })
+    this.#each.set(id, admin)
+    return admin
+  }
+
+  /** Deletes all groups, and all topics but the internal ones. Resolves when no running broker has such a topic. */
+  async run() {
+    // A test that fails may leave a broker paused, and each request to that broker would wait.
+    await Promise.allSettled(this.#running.map(this.#resume))
+    const { groups } = await this.#admin.listGroups()
+    const idsOf = (/** @type {boolean} */ isShare) =>
+      groups.filter(({ protocolType }) => (protocolType === 'share') === isShare).map(({ groupId }) => groupId)
+    // First, because this may fail: Kafka has no request that removes the members of a share group.
+    await forEach(idsOf(true), (id) => this.#admin.deleteGroups([id]).catch(unless('GROUP_ID_NOT_FOUND')))
+    await this.#abortTransactions()
+    await Promise.all([
+      forEach(idsOf(false), (id) => this.#deleteGroup(id)),
+      this.#deleteTopics(),
+      this.#deleteConfigs(),
+    ])
+    // A broker that was paused is fenced until its next heartbeat.
+    await this.#untilEach('seen all running brokers', async (id) => {
+      const { brokers } = await this.#adminOf(id).describeCluster()
+      return this.#running.every((running) => brokers.some(({ nodeId }) => nodeId === running))
+    })
+  }
+
+  /** A later commit would write its offsets for the topics of the next test. */
+  async #abortTransactions() {
+    const { transactions } = await this.#admin.listTransactions({ states: ['Ongoing'] })
+    await forEach(transactions, ({ transactionalId }) => this.#admin.forceTerminateTransaction(transactionalId))
+  }
+
+  /** Removes the members of a group, and deletes it. @param {string} group */
+  async #deleteGroup(group) {
+    const until = performance.now() + WAIT_MS
+    for (;;) {
+      // The model does not learn the id with which a static member has come back.
+      const members = (await this.#admin.describeGroups([group])).groups[0].members.map(({ memberId }) => memberId)
+      if (members.length > 0)
+        await this.#admin.removeMembers(group, members, 'the cluster is reset').catch(unless('UNKNOWN_MEMBER_ID'))
+      try {
+        await this.#admin.deleteGroups([group])
+        return
+      } catch (error) {
+        if (error.type === 'GROUP_ID_NOT_FOUND') return
+        // A member has joined meanwhile.
+        if (error.type !== 'NON_EMPTY_GROUP' || performance.now() > until) throw error
+      }
+      await sleep(PAUSE_MS, this.#end.closed)
+    }
+  }
+
+  async #deleteTopics() {
+    // A broker that was paused does not know which topics were created or deleted since.
+    const lists = await Promise.all(this.#running.map((id) => this.#topicsOf(id)))
+    // By id, because a client that still runs may create a topic again at once.
+    const names = new Map(lists.flat().map(({ topicId, name }) => [topicId, name]))
+    if (names.size === 0) return
+    const topics = [...new Set(names.values())]
+    await this.#admin.deleteTopics({ topics }).catch(unless('UNKNOWN_TOPIC_OR_PARTITION'))
+    // A broker that still has a topic would accept records for it, and lose them.
+    await this.#untilEach('deleted the topics', async (id) =>
+      (await this.#topicsOf(id)).every(({ topicId }) => !names.has(topicId)),
+    )
+  }
+
+  /** @param {number} id */
+  async #topicsOf(id) {
+    return (await this.#adminOf(id).describeTopics()).topics.filter(({ internal }) => !internal)
+  }
+
+  /** As in Kafka, the configs of a group stay when the group is deleted. */
+  async #deleteConfigs() {
+    const type = ConfigResourceTypes.GROUP
+    await this.#untilEach('deleted the configs of groups', async (id) => {
+      let isClean = true
+      for (const name of await this.#adminOf(id).listConfigResources({ type })) {
+        const own = Object.keys(await ownConfigs(this.#adminOf(id), type, name))
+        if (own.length === 0) continue
+        isClean = false
+        const configEntries = own.map((config) => ({ name: config, value: null }))
+        await this.#admin.alterConfigs({ resources: [{ type, name, configEntries }] })
+      }
+      return isClean
+    })
+  }
+
+  /** Waits for each running broker. @param {string} what @param {(id: number) => Promise<boolean>} has */
+  async #untilEach(what, has) {
+    const until = performance.now() + WAIT_MS
+    const waits = this.#running.map(async (id) => {
+      while (!(await has(id))) {
+        if (performance.now() > until) throw new KafkaJSTimeout(`Broker ${id} has not ${what} in time`)
+        await sleep(PAUSE_MS, this.#end.closed)
+      }
+    })
+    await Promise.all(waits)
+  }
+}
+
+/** @template T @param {T[]} items @param {(item: T) => Promise<unknown>} call */
+async function forEach(items, call) {
+  for (let at = 0; at < items.length; at += CALLS_MAX) await Promise.all(items.slice(at, at + CALLS_MAX).map(call))
+}
+
+/** Throws an error again, unless it is of this type. @param {string} type */
+const unless = (type) => (/** @type {any} */ error) => {
+  if (error.type !== type) throw error
+}

@@ -1,0 +1,51 @@
+// A cluster's settings: its profile and its broker configs. They are stored in its catalog, because they decide which
+// records are deleted, and whoever opens the cluster next may not know them.
+import { TabmqOptionError } from '../base/index.js'
+
+/** @typedef {import('../index.js').ClusterSettings} Settings */
+/**
+ * What the options of `createCluster` say of the settings. A config that is null goes back to its default.
+ * @typedef {{ profile?: Settings['profile'], config: Record<string, string | null>,
+ *   defaults?: Settings & { store: boolean } }} Asked
+ */
+
+/** For a tab that continues with the stored settings. @type {Asked} */
+export const UNCHANGED = Object.freeze({ profile: undefined, config: {} })
+
+/** The most characters in the names and values of all configs. */
+const CONFIG_CHARACTERS_MAX = 1_000_000
+
+/** Names that differ only in their unit, such as log.retention.ms and log.retention.hours, are one setting. @param {string} name */
+const withoutUnit = (name) => name.replace(/\.(ms|minutes|hours)$/, '')
+
+/**
+ * The settings with which the brokers start, and whether to store them.
+ * @param {Settings | null} stored @param {Asked} asked @returns {{ settings: Settings, store: boolean }}
+ */
+export function settle(stored, { profile, config, defaults }) {
+  const base = stored ?? defaults ?? { profile: 'kafka', config: {} }
+  const given = Object.entries(config).flatMap(([name, value]) => (value === null ? [] : [[name, value]]))
+  const replaced = new Set(given.map(([name]) => withoutUnit(name)))
+  const kept = Object.entries(base.config).filter(([name]) => config[name] !== null && !replaced.has(withoutUnit(name)))
+  return {
+    settings: { profile: profile ?? base.profile, config: Object.fromEntries([...kept, ...given]) },
+    store: stored !== null || defaults?.store !== false,
+  }
+}
+
+/** The names of the settings that a tab has asked for, and the cluster does not have. @param {Settings | null} stored @param {Asked} asked */
+export function unmet(stored, { profile, config }) {
+  const names = Object.keys(config).filter((name) => config[name] !== (stored?.config[name] ?? null))
+  return profile && profile !== stored?.profile ? ['profile', ...names] : names
+}
+
+/**
+ * The values of the option `config`, as text.
+ * @param {Record<string, unknown>} config @returns {Asked['config']}
+ */
+export function configTexts(config) {
+  const entries = Object.entries(config).map(([name, value]) => [name, value === null ? null : String(value)])
+  if (entries.flat().join('').length > CONFIG_CHARACTERS_MAX)
+    throw new TabmqOptionError('config', 'must have at most 1,000,000 characters in all')
+  return Object.fromEntries(entries)
+}

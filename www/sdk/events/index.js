@@ -1,0 +1,4 @@
+// A cluster's events, and the model and metrics that are built from them.
+export { Feed } from './feed.js'
+export { withMemberPairs } from './member-pairs.js'
+export { ClusterModel } from './model.js'

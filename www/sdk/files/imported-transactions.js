@@ -1,0 +1,109 @@
+// Imports a partition with its transactions. Only a coordinator can write a marker, so each transaction is made again:
+// a transactional copier writes its batches, and commits or aborts it where the file has the marker.
+import { asking } from '../platform/index.js'
+import { Kafka, decodeBatches } from '../kafka/index.js'
+import { batchesOf } from './segments.js'
+
+const NOTHING_LEFT_OUT = new Float64Array()
+
+/** @typedef {import('../tabmq.js').CopierHost} Copier */
+/**
+ * Bytes of a file. `producer`: set for a transaction. `commits`: set for its marker.
+ * @typedef {{ from: number, to: number, producer?: number, commits?: boolean }} Part
+ */
+
+export class ImportedTransactions {
+  #parts
+  /** @type {ReturnType<typeof Kafka.openCopier>[]} */ #all = []
+  /** The copiers without an open transaction. @type {Copier[]} */ #idle = []
+  /** The others, by the producer id in the files. @type {Map<number, Copier>} */ #open = new Map()
+
+  /**
+   * @param {{ kafka: Kafka, copier: Copier, topic: string, partition: number, timeout: number, signal?: AbortSignal }}
+   *   parts `copier`: for records outside transactions
+   */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  /**
+   * Writes the partition's next .log file. Resolves with true if each record got its old offset.
+   * @param {Uint8Array} log @param {(bytes: number) => void} wrote called after each part of the file
+   */
+  async write(log, wrote) {
+    const { topic, partition, signal } = this.#parts
+    let [offsetsKept, done] = [true, 0]
+    for (const { from, to, producer, commits } of partsOf(log)) {
+      if (commits !== undefined) await this.#end(/** @type {number} */ (producer), commits)
+      else {
+        const copier = producer === undefined ? this.#parts.copier : this.#copierOf(producer)
+        const append = () => copier.append(topic, partition, log.subarray(from, to), NOTHING_LEFT_OUT)
+        if (!(await asking(append, signal))) offsetsKept = false
+      }
+      wrote(to - done)
+      done = to
+    }
+    if (done < log.length) wrote(log.length - done)
+    return offsetsKept
+  }
+
+  /** Call it after the last file. Nobody could end these transactions later, and consumers would stop at them. */
+  async abortOpen() {
+    for (const producer of this.#open.keys()) await this.#end(producer, false)
+  }
+
+  /** Closes the copiers. Resolves with the transactional ids that may have an open transaction. */
+  async close() {
+    await Promise.all(this.#all.map(({ close }) => close()))
+    return this.#all.flatMap(({ copier }, number) => (this.#idle.includes(copier) ? [] : [this.#id(number)]))
+  }
+
+  /** @param {number} number */
+  #id(number) {
+    return `tabmq-import:${this.#parts.topic}:${this.#parts.partition}:${number}`
+  }
+
+  /** @param {number} producer */
+  #copierOf(producer) {
+    let copier = this.#open.get(producer) ?? this.#idle.pop()
+    if (!copier) {
+      const opened = Kafka.openCopier(this.#parts.kafka, this.#parts.timeout, this.#id(this.#all.length))
+      this.#all.push(opened)
+      copier = opened.copier
+    }
+    this.#open.set(producer, copier)
+    return copier
+  }
+
+  /** Leaves out a marker without records. @param {number} producer @param {boolean} commits */
+  async #end(producer, commits) {
+    const { topic, partition, signal } = this.#parts
+    const copier = this.#open.get(producer)
+    if (!copier) return
+    await asking(() => copier.endTransaction(topic, partition, commits), signal)
+    this.#open.delete(producer)
+    this.#idle.push(copier)
+  }
+}
+
+/**
+ * Splits a checked .log file into markers, and rows of batches that one append can write.
+ * @param {Uint8Array} log @returns {Generator<Part>}
+ */
+function* partsOf(log) {
+  /** @type {Part | undefined} */ let row
+  for (const { from, to, producer, isControl, records } of batchesOf(log)) {
+    if (row && (isControl || row.producer !== producer)) {
+      yield row
+      row = undefined
+    }
+    if (!isControl) row = { from: row?.from ?? from, to, producer }
+    // Compaction may have removed the record of a marker.
+    else if (records > 0) {
+      const [{ messages }] = decodeBatches(log.subarray(from, to))
+      // The last byte of its key is 1 for a commit.
+      yield { from, to, producer, commits: messages[0].key.at(-1) === 1 }
+    }
+  }
+  if (row) yield row
+}

@@ -1,0 +1,198 @@
+// The file of a snapshot, a .zip:
+//
+//   manifest.json                       the contents, with a version; see below
+//   topics/<topic>/<topic>-<p>/….log    the records of a topic, as Kafka's own files (cluster.exportTopic)
+//
+//   { "format": "tabmq cluster", "version": 3, "name": "shop", "brokers": 3,
+//     "topics": [{ "topic": "orders", "replicationFactor": 3, "configs": { "retention.ms": "60000" },
+//                  "partitions": [{ "start": 0, "end": 12, "records": 12, "bytes": 840 }] }],
+//     "groups": [{ "group": "billing", "type": "consumer", "configs": {}, "offsets": { "orders": { "0": 7 } },
+//                  "metadata": { "orders": { "0": "the text of the commit" } } }] }
+//
+// start: the first offset; end: that of the next record; records: the committed ones in the .log files; bytes: of these files.
+// type: `consumer`, or `share` for a share group. An unknown field is an error that names its place.
+//
+// Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
+// have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
+import { TabmqSnapshotError } from '../base/index.js'
+import { CHECKPOINT, directoryOf } from './segments.js'
+
+const FORMAT = 'tabmq cluster'
+const VERSION = 3
+const MANIFEST = 'manifest.json'
+const MANIFEST_BYTES_MAX = 64e6
+const FOLDER = 'topics/'
+/** The fields of a partition and of a group, by version. */
+const FIELDS = [
+  { partition: ['start', 'end'], group: ['group', 'offsets'] },
+  { partition: ['start', 'end'], group: ['group', 'offsets', 'type', 'configs'] },
+  { partition: ['start', 'end', 'records', 'bytes'], group: ['group', 'offsets', 'type', 'configs', 'metadata'] },
+]
+
+/**
+ * @typedef {{ topic: string, replicationFactor: number, configs: Record<string, string>, partitions: { start: number,
+ *   end: number, records?: number, bytes?: number }[] }} TopicEntry
+ * @typedef {{ group: string, type: 'consumer' | 'share', configs: Record<string, string>, offsets: Record<string,
+ *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
+ * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[] }} Manifest
+ */
+
+/** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
+export function written(manifest) {
+  const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, version: VERSION, ...manifest }, null, 2))
+  parse(bytes)
+  return { [MANIFEST]: bytes }
+}
+
+/** The folder of a topic's files. @param {string} topic */
+export const folderOf = (topic) => `${FOLDER}${topic}/`
+
+/**
+ * Reads the manifest, and returns it with each topic's files, by their path in the topic.
+ * @param {Record<string, Uint8Array>} files
+ * @returns {{ manifest: Manifest, files: Record<string, Record<string, Uint8Array>> }}
+ */
+export function read(files) {
+  // Windows and macOS put an unpacked .zip into a folder, and pack that folder with it.
+  const found = Object.keys(files).find((path) => path === MANIFEST || path.endsWith(`/${MANIFEST}`))
+  if (!found) throw failure('', 'wrong')
+  const root = directoryOf(found)
+  const manifest = parse(files[found])
+  /** @type {Record<string, Record<string, Uint8Array>>} */
+  const byTopic = Object.fromEntries(manifest.topics.map(({ topic }) => [topic, {}]))
+  for (const [path, bytes] of Object.entries(files)) {
+    if (path === found) continue
+    const topic = path.startsWith(root + FOLDER) ? path.slice((root + FOLDER).length).split('/')[0] : ''
+    if (!Object.hasOwn(byTopic, topic)) throw new TabmqSnapshotError('stray', { file: path })
+    byTopic[topic][path.slice((root + folderOf(topic)).length)] = bytes
+  }
+  for (const { topic } of manifest.topics)
+    if (Object.keys(byTopic[topic]).length === 0) throw failure(topic, 'noFiles', folderOf(topic))
+  return { manifest, files: byTopic }
+}
+
+/**
+ * Throws unless a topic's files have what the manifest says.
+ * @param {TopicEntry} entry @param {number} index of the entry @param {Record<string, Uint8Array>} files
+ * @param {import('./topic-files.js').Facts} facts of the files
+ */
+export function compare({ topic, partitions }, index, files, facts) {
+  const isExact = partitions[0].records !== undefined
+  /** @type {(place: string, said: number | undefined, found: number, fits?: boolean) => void} */
+  const expect = (place, said, found, fits = said === found) => {
+    if (!fits) throw failure(`topics[${index}].${place}`, 'differs', `${topic}: ${said} ≠ ${found}`)
+  }
+  const count = facts.partitions.length
+  expect('partitions', partitions.length, count, isExact ? undefined : count >= partitions.length)
+  partitions.forEach(({ start, end, records, bytes }, partition) => {
+    const [at, found] = [`partitions[${partition}]`, facts.partitions[partition]]
+    // Missing segments show by it.
+    const checkpoint = directoryOf(found.logs[0]) + CHECKPOINT
+    if (!Object.hasOwn(files, checkpoint)) throw failure(topic, 'noFiles', folderOf(topic) + checkpoint)
+    const isInFirstBatch = start === found.start || start < found.firstEnd
+    expect(`${at}.start`, start, found.start, isInFirstBatch && (!isExact || start >= found.start))
+    expect(`${at}.end`, end, found.end, isExact ? undefined : end <= found.end)
+    if (!isExact) return
+    expect(`${at}.records`, records, found.records)
+    expect(`${at}.bytes`, bytes, found.bytes)
+  })
+}
+
+/** @param {string} place @param {ConstructorParameters<typeof TabmqSnapshotError>[0]} why @param {string} [detail] */
+const failure = (place, why, detail) => new TabmqSnapshotError(why, { file: MANIFEST, place, detail })
+
+/** @param {Uint8Array} bytes @returns {Manifest} */
+function parse(bytes) {
+  if (bytes.length > MANIFEST_BYTES_MAX) throw failure('', 'large', `${MANIFEST_BYTES_MAX / 1e6} MB`)
+  let found
+  try {
+    found = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+  } catch (error) {
+    throw failure('', 'json', error.message)
+  }
+  // Before the other fields, which a newer version may have changed.
+  if (object(found, '').format !== FORMAT) throw failure('format', 'format')
+  if (whole(found.version, 'version', 1) > VERSION) throw failure('version', 'version', String(found.version))
+  const known = FIELDS[found.version - 1]
+  const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups'])
+  /** The number of partitions of each topic. @type {Map<string, number>} */
+  const counts = new Map()
+  const topics = list(fields.topics, 'topics').map((one, index) => {
+    const at = `topics[${index}]`
+    const { topic, replicationFactor, configs, partitions } = object(one, at, [
+      'topic',
+      'replicationFactor',
+      'configs',
+      'partitions',
+    ])
+    text(topic, `${at}.topic`)
+    if (counts.has(topic)) throw failure(`${at}.topic`, 'twice', topic)
+    if (list(partitions, `${at}.partitions`).length === 0) throw failure(`${at}.partitions`, 'wrong')
+    counts.set(topic, partitions.length)
+    for (const [number, partition] of partitions.entries())
+      for (const [name, value] of Object.entries(object(partition, `${at}.partitions[${number}]`, known.partition)))
+        whole(value, `${at}.partitions[${number}].${name}`)
+    whole(replicationFactor, `${at}.replicationFactor`, 1)
+    return { topic, configs: texts(configs, `${at}.configs`), replicationFactor, partitions }
+  })
+  const ids = new Set()
+  const groups = list(fields.groups, 'groups').map((one, index) => {
+    const at = `groups[${index}]`
+    const { group, offsets, type = 'consumer', configs = {}, metadata = {} } = object(one, at, known.group)
+    // Kafka takes commits of the group ''.
+    if (typeof group !== 'string' || ids.has(group)) throw failure(`${at}.group`, 'wrong')
+    ids.add(group)
+    if (type !== 'consumer' && type !== 'share') throw failure(`${at}.type`, 'wrong')
+    /** @type {(byTopic: unknown, field: string, check: (value: unknown, place: string) => void) => void} */
+    const checkEach = (byTopic, field, check) => {
+      for (const [topic, partitions] of Object.entries(object(byTopic, `${at}.${field}`))) {
+        const [place, count] = [`${at}.${field}.${topic}`, counts.get(topic)]
+        if (!count) throw failure(place, 'missing', topic)
+        for (const [partition, value] of Object.entries(object(partitions, place))) {
+          const exists = /^(0|[1-9]\d*)$/.test(partition) && Number(partition) < count
+          if (!exists) throw failure(`${place}.${partition}`, 'wrong')
+          check(value, `${place}.${partition}`)
+        }
+      }
+    }
+    checkEach(offsets, 'offsets', whole)
+    checkEach(metadata, 'metadata', text)
+    return { group, type, configs: texts(configs, `${at}.configs`), offsets, metadata }
+  })
+  return { name: text(fields.name, 'name'), brokers: whole(fields.brokers, 'brokers'), topics, groups }
+}
+
+/** @param {any} value @param {string} place @param {string[]} [fields] those there are; all when it is left out */
+function object(value, place, fields) {
+  if (value === null || typeof value !== 'object' || Array.isArray(value)) throw failure(place, 'wrong')
+  const strange = fields && Object.keys(value).find((name) => !fields.includes(name))
+  if (strange) throw failure(place ? `${place}.${strange}` : strange, 'unknown')
+  const gone = fields?.find((name) => !Object.hasOwn(value, name))
+  if (gone) throw failure(place ? `${place}.${gone}` : gone, 'wrong')
+  return value
+}
+
+/** @param {any} value @param {string} place @returns {any[]} */
+function list(value, place) {
+  if (!Array.isArray(value)) throw failure(place, 'wrong')
+  return value
+}
+
+/** @param {any} value @param {string} place @returns {string} */
+function text(value, place) {
+  if (typeof value !== 'string' || value === '') throw failure(place, 'wrong')
+  return value
+}
+
+/** @param {any} value @param {string} place @returns {Record<string, string>} */
+function texts(value, place) {
+  for (const [name, one] of Object.entries(object(value, place)))
+    if (typeof one !== 'string') throw failure(`${place}.${name}`, 'wrong')
+  return value
+}
+
+/** @param {any} value @param {string} place @returns {number} */
+function whole(value, place, min = 0) {
+  if (!Number.isSafeInteger(value) || value < min) throw failure(place, 'wrong')
+  return value
+}

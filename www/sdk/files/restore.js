@@ -1,0 +1,212 @@
+// Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
+import {
+  BATCH_BYTES_MAX,
+  ConfigResourceTypes,
+  TabmqFileError,
+  TabmqOptionError,
+  TabmqSnapshotError,
+  messageOf,
+} from '../base/index.js'
+import { sleep } from '../platform/index.js'
+import { unpackInSteps } from '../zip/index.js'
+import { Admin, KEEP, ownConfigs } from '../kafka/index.js'
+import { compare, folderOf, read } from './manifest.js'
+import { renumbering } from './segments.js'
+import { withAdmin } from './snapshot.js'
+import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js'
+
+/** @typedef {import('./topic-files.js').Facts} Facts */
+/** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
+/** @typedef {Record<string, string>} Configs */
+/** @typedef {import('./manifest.js').TopicEntry & { files: Record<string, Uint8Array>, facts: Facts }} Topic */
+
+const { TOPIC, GROUP } = ConfigResourceTypes
+/** With these a topic takes each record as it was stored, and keeps it. It gets its own configs when it has all records. */
+const WHILE_WRITING = {
+  ...Object.fromEntries(KEEP.map(({ name, value }) => [name, value])),
+  'compression.type': 'producer',
+  'max.message.bytes': String(BATCH_BYTES_MAX),
+  'message.timestamp.type': 'CreateTime',
+  'message.timestamp.before.max.ms': FOREVER,
+  'message.timestamp.after.max.ms': FOREVER,
+}
+/** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
+const [LEARN_MS, LOOK_MS] = [2000, 1]
+
+/** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array} file @param {unknown} given */
+export function restore(cluster, file, given) {
+  if (!(file instanceof Uint8Array)) throw new TabmqOptionError('file', 'must be a Uint8Array')
+  return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
+    const { manifest, files } = read(await unzipped(file, signal))
+    const existing = new Set(await admin.listTopics())
+    const taken = manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic))
+    if (taken.length) throw new TabmqSnapshotError('topicsExist', { names: taken })
+    const busy = manifest.groups
+      .map(({ group }) => group)
+      .filter((group) => cluster.model.groups.get(group)?.members.length)
+    if (busy.length) throw new TabmqSnapshotError('groupsHaveMembers', { names: busy })
+    const count = manifest.topics.length
+    /** @type {Topic[]} */
+    const topics = []
+    for (const [index, entry] of manifest.topics.entries()) {
+      const { topic, configs, partitions } = entry
+      tell('checking', topic, index, 2 * count)
+      // Before version 3, only a gap shows that a segment is missing.
+      const isDense = partitions[0].bytes === undefined && !configs['cleanup.policy']?.includes('compact')
+      const facts = await checkFiles(files[topic], { signal, isDense }).catch((error) => {
+        // A person can open the .zip, and find the file by this path.
+        if (error instanceof TabmqFileError) error.message = folderOf(topic) + error.message
+        throw error
+      })
+      compare(entry, index, files[topic], facts)
+      topics.push({ ...entry, files: files[topic], facts })
+    }
+    const restoring = new Restoring(cluster, admin, signal)
+    try {
+      for (const [index, topic] of topics.entries()) {
+        tell('writing', topic.topic, count + index, 2 * count)
+        await restoring.topic(topic)
+      }
+      await restoring.groups(manifest.groups)
+      return await restoring.finish()
+    } catch (error) {
+      await restoring.undo(error)
+      throw error
+    }
+  })
+}
+
+/** @param {Uint8Array} file @param {AbortSignal} [signal] */
+function unzipped(file, signal) {
+  return unpackInSteps('the file', file, signal).catch((error) => {
+    signal?.throwIfAborted()
+    throw new TabmqSnapshotError('zip', { detail: error.message })
+  })
+}
+
+/** Writes checked topics and groups, and remembers how to undo that. */
+class Restoring {
+  #cluster
+  #admin
+  #signal
+  /** @type {import('../index.js').RestoreSummary} */ #summary = { topics: 0, records: 0, groups: 0, renumbered: [] }
+  /** What has changed, and how to change it back. @type {[name: string, undo: () => Promise<unknown>][]} */ #changes =
+    []
+  /** @type {Map<string, (partition: number, offset: number) => number>} */ #newOffsets = new Map()
+  /** @type {{ topic: string, configs: Configs } | undefined} */ #configuredLast
+
+  /** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Admin} admin @param {AbortSignal} [signal] */
+  constructor(cluster, admin, signal) {
+    this.#cluster = cluster
+    this.#admin = admin
+    this.#signal = signal
+  }
+
+  /** @param {Topic} entry */
+  async topic({ topic, replicationFactor, configs: own, partitions, files, facts }) {
+    const admin = this.#admin
+    const alive = [...this.#cluster.model.brokers.values()].filter(({ state }) => state === 'running').length
+    const configs = { ...neededConfigs(facts), ...own }
+    // The topic's configs may have changed since it took its records.
+    const roomy = facts.batchBytesMax > Number(configs['segment.bytes']) && {
+      'segment.bytes': String(facts.batchBytesMax),
+    }
+    const meanwhile = { ...WHILE_WRITING, ...roomy }
+    const { records, offsetsKept } = await writeTopic(this.#cluster, topic, files, facts, {
+      signal: this.#signal,
+      // A coordinator may write a marker twice, and then the offsets of groups would not fit.
+      committedOnly: true,
+      configs: { ...configs, ...meanwhile },
+      replicationFactor: Math.min(replicationFactor, alive),
+      created: () => this.#changes.push([topic, () => admin.deleteTopics({ topics: [topic] })]),
+    })
+    /** @type {ReturnType<typeof renumbering>[]} */
+    const known = []
+    const newOffset = (/** @type {number} */ partition, /** @type {number} */ offset) =>
+      offsetsKept ? offset : (known[partition] ??= renumbering(files, facts.partitions[partition]))(offset)
+    this.#newOffsets.set(topic, newOffset)
+    // Files have whole batches, so they may begin with deleted records.
+    const deleted = partitions.flatMap(({ start }, partition) => {
+      const offset = start > facts.partitions[partition].start ? newOffset(partition, start) : 0
+      return offset > 0 ? [{ partition, offset: String(offset) }] : []
+    })
+    if (deleted.length > 0) await admin.deleteTopicRecords({ topic, partitions: deleted })
+    await this.#configure(TOPIC, topic, Object.keys(meanwhile), configs)
+    this.#configuredLast = { topic, configs }
+    this.#summary.topics++
+    this.#summary.records += deleted.reduce((rest, { offset }) => rest - Number(offset), records)
+    if (!offsetsKept) this.#summary.renumbered.push(topic)
+  }
+
+  /** Deleting the topics undoes the offsets. @param {GroupEntry[]} groups */
+  async groups(groups) {
+    const admin = this.#admin
+    const existing = new Set((await admin.listGroups()).groups.map(({ groupId }) => groupId))
+    for (const { group, type, configs, offsets, metadata } of groups) {
+      this.#signal?.throwIfAborted()
+      const names = Object.keys(configs)
+      if (names.length > 0) {
+        const before = await ownConfigs(admin, GROUP, group)
+        await this.#configure(GROUP, group, names, configs)
+        this.#changes.push([group, () => this.#configure(GROUP, group, names, before)])
+      }
+      if (!existing.has(group)) this.#changes.push([group, () => admin.deleteGroups([group])])
+      for (const [topic, committed] of Object.entries(offsets)) {
+        const partitions = Object.entries(committed).map(([partition, offset]) => ({
+          partition: Number(partition),
+          offset: String(this.#newOffsets.get(topic)?.(Number(partition), offset)),
+          metadata: metadata[topic]?.[partition],
+        }))
+        const position = { groupId: group, topic, partitions }
+        if (partitions.length > 0)
+          await (type === 'share' ? admin.setShareOffsets(position) : admin.setOffsets(position))
+      }
+      this.#summary.groups++
+    }
+  }
+
+  /** Waits until the brokers apply the topics' own configs. A broker that has the last change has all before it. */
+  async finish() {
+    if (this.#configuredLast) {
+      const { topic, configs } = this.#configuredLast
+      const learns = async (/** @type {{ host: string, port: number }} */ broker) => {
+        const signal = AbortSignal.timeout(LEARN_MS)
+        const admin = Admin.ofBroker(this.#admin, broker, signal)
+        while (!signal.aborted) {
+          const found = await ownConfigs(admin, TOPIC, topic).catch(() => null)
+          if (found && Object.keys(WHILE_WRITING).every((name) => found[name] === configs[name])) break
+          await sleep(LOOK_MS, signal)
+        }
+        await admin.disconnect().catch(() => {})
+      }
+      await Promise.all((await this.#admin.describeCluster()).brokers.map(learns))
+    }
+    this.#signal?.throwIfAborted()
+    return this.#summary
+  }
+
+  /** @param {unknown} reason */
+  async undo(reason) {
+    const gone = ['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND']
+    /** @type {Set<string>} */
+    const left = new Set()
+    let isReachable = true
+    for (const [name, undo] of this.#changes.reverse()) {
+      if (!isReachable) left.add(name)
+      else
+        await undo().catch((error) => {
+          if (gone.includes(error.type)) return
+          left.add(name)
+          // Each further call would wait for its timeout, too.
+          isReachable = !error.retriable
+        })
+    }
+    if (left.size > 0) throw new TabmqSnapshotError('leftOver', { names: [...left], detail: messageOf(reason) })
+  }
+
+  /** Unsets those of the names that `configs` lacks. @param {number} type @param {string} name @param {string[]} names @param {Configs} configs */
+  #configure(type, name, names, configs) {
+    const configEntries = names.map((config) => ({ name: config, value: configs[config] ?? null }))
+    return this.#admin.alterConfigs({ resources: [{ type, name, configEntries }] })
+  }
+}

@@ -1,0 +1,199 @@
+// Saves a cluster in one file: topics with their configs and records, and how far groups have read. restore.js reads it.
+import {
+  ConfigResourceTypes,
+  KafkaJSError,
+  KafkaJSTimeout,
+  TabmqSnapshotError,
+  abortSignal,
+  check,
+  func,
+} from '../base/index.js'
+import { sleep } from '../platform/index.js'
+import { checkSize, pack } from '../zip/index.js'
+import { ownConfigs, topicIdOf } from '../kafka/index.js'
+import { folderOf, written } from './manifest.js'
+import { checkFiles, exportTopic } from './topic-files.js'
+
+/** An export of a small topic mostly waits. */
+const TOPICS_AT_ONCE = 16
+const NAME = 'the snapshot'
+const OPTIONS = { signal: abortSignal, onProgress: func }
+/** The time in which a committed transaction must have its markers, and the pause between two looks, in ms. */
+const [MARKERS_MS, LOOK_MS] = [30000, 2]
+
+/** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
+/** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
+/** @typedef {{ partition: number, offset: string, metadata?: string | null }} Commit */
+
+/**
+ * Runs `work` with an admin, and tells the caller about each topic.
+ * @template T @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given
+ * @param {(tools: { admin: Admin, signal?: AbortSignal, tell: (phase: 'exporting' | 'checking' | 'writing', topic: string,
+ *   done: number, of: number) => void }) => Promise<T>} work
+ */
+export async function withAdmin(cluster, given, work) {
+  const { signal, onProgress } = check(given, OPTIONS)
+  cluster.closed.throwIfAborted()
+  const admin = cluster.kafka({ clientId: 'tabmq-snapshot' }).admin()
+  try {
+    return await work({
+      admin,
+      signal,
+      tell: (phase, topic, done, of) => {
+        signal?.throwIfAborted()
+        onProgress?.({ phase, topic, done, of })
+      },
+    })
+  } finally {
+    await admin.disconnect().catch(() => {})
+  }
+}
+
+/** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given */
+export function takeSnapshot(cluster, given) {
+  return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
+    const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
+    // Offsets come before records. Then the file has all that a group has read, and all that it has made of that.
+    await markersWritten(admin, signal ?? cluster.closed)
+    const groups = await groupsOf(admin)
+    await markersWritten(admin, signal ?? cluster.closed)
+    const names = (await admin.listTopics()).sort()
+    /** @type {Record<string, Uint8Array>} */
+    const files = {}
+    /** @type {import('./manifest.js').TopicEntry[]} */
+    const topics = []
+    let [size, count] = [0, 0]
+    for (let first = 0; first < names.length; first += TOPICS_AT_ONCE) {
+      const some = names.slice(first, first + TOPICS_AT_ONCE)
+      const sizes = some.map(() => 0)
+      const exports = some.map(async (topic, at) => {
+        tell('exporting', topic, first + at, names.length)
+        return exportEntry(cluster, { topic, id: ids.get(topic), signal }, (bytes) => {
+          sizes[at] = bytes
+          const total = sizes.reduce((sum, one) => sum + one, size)
+          withinLimits(() => checkSize(NAME, total, count))
+        })
+      })
+      // No export goes on after a failure has been reported.
+      await Promise.allSettled(exports)
+      for (const { entry, own } of await Promise.all(exports)) {
+        topics.push(entry)
+        for (const [path, bytes] of Object.entries(own)) {
+          files[folderOf(entry.topic) + path] = bytes
+          size += bytes.length
+          count++
+        }
+      }
+    }
+    const saved = new Set(names)
+    for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
+      for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
+    const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, topics, groups })
+    return withinLimits(() => pack({ ...manifest, ...files }, NAME))
+  })
+}
+
+/**
+ * A topic's files, and its entry in the manifest. It has an admin of its own, because an admin keeps asking for the metadata
+ * of all topics that it has used.
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster
+ * @param {{ topic: string, id: string | undefined, signal?: AbortSignal }} which id: the topic's when the snapshot began
+ * @param {(bytes: number) => void} grown
+ */
+function exportEntry(cluster, { topic, id, signal }, grown) {
+  return withAdmin(cluster, {}, async ({ admin }) => {
+    const found = await admin.listOffsets({ topic, at: 'logStart' })
+    const starts = new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))
+    const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
+    const onProgress = (/** @type {{ bytes: number }} */ { bytes }) => grown(bytes)
+    const own = await exportTopic(cluster, topic, { signal, onProgress })
+    // What `restore` would refuse is refused here, while the cluster still exists.
+    const facts = await checkFiles(own, { signal })
+    /** @type {import('./manifest.js').TopicEntry} */
+    const entry = {
+      topic,
+      replicationFactor: partitions[0].replicas.length,
+      configs: await ownConfigs(admin, ConfigResourceTypes.TOPIC, topic),
+      partitions: facts.partitions.map(({ start, end, records, bytes }, partition) => ({
+        start: Math.max(start, starts.get(partition) ?? 0),
+        end,
+        records,
+        bytes,
+      })),
+    }
+    if (id !== undefined && id !== (await topicIdOf(admin, topic)))
+      throw new KafkaJSError(`Topic '${topic}' was deleted during the snapshot: take another one`)
+    return { entry, own }
+  })
+}
+
+/** @template T @param {() => T} work with the .zip */
+function withinLimits(work) {
+  try {
+    return work()
+  } catch (error) {
+    throw new TabmqSnapshotError('zip', { detail: error.message })
+  }
+}
+
+/**
+ * Waits for the markers of the transactions that are committed by now. Without a marker, records count as open.
+ * @param {Admin} admin @param {AbortSignal} signal
+ */
+async function markersWritten(admin, signal) {
+  const until = performance.now() + MARKERS_MS
+  const committing = async () =>
+    (await admin.listTransactions({ states: ['PrepareCommit'] })).transactions.map((one) => one.transactionalId)
+  let ids = await committing()
+  while (ids.length > 0) {
+    if (performance.now() > until) throw new KafkaJSTimeout(`The commit of '${ids[0]}' has not ended in time`)
+    await sleep(LOOK_MS, signal)
+    signal.throwIfAborted()
+    ids = (await committing()).filter((id) => ids.includes(id))
+  }
+}
+
+/** Also the groups that have only configs. @param {Admin} admin */
+async function groupsOf(admin) {
+  /** @type {GroupEntry[]} */
+  const groups = []
+  for (const { groupId, protocolType } of (await admin.listGroups()).groups) {
+    const type = protocolType === 'share' ? 'share' : 'consumer'
+    /** @type {{ topic: string, partitions: Commit[] }[]} */
+    const found = await (type === 'share' ? admin.fetchShareOffsets({ groupId }) : admin.fetchOffsets({ groupId }))
+    const commits = found.map(({ topic, partitions }) => ({
+      topic,
+      partitions: partitions.filter(({ offset }) => Number(offset) >= 0),
+    }))
+    groups.push({
+      group: groupId,
+      type,
+      configs: await ownConfigs(admin, ConfigResourceTypes.GROUP, groupId),
+      offsets: byPlace(commits, ({ offset }) => Number(offset)),
+      metadata: byPlace(commits, ({ metadata }) => metadata || undefined),
+    })
+  }
+  const listed = new Set(groups.map(({ group }) => group))
+  for (const group of await admin.listConfigResources({ type: ConfigResourceTypes.GROUP })) {
+    if (listed.has(group)) continue
+    const configs = await ownConfigs(admin, ConfigResourceTypes.GROUP, group)
+    if (Object.keys(configs).length > 0) groups.push({ group, type: 'consumer', configs, offsets: {}, metadata: {} })
+  }
+  return groups.sort((a, b) => (a.group < b.group ? -1 : 1))
+}
+
+/**
+ * One part of each commit that has it, by topic and partition.
+ * @template T @param {{ topic: string, partitions: Commit[] }[]} commits @param {(commit: Commit) => T | undefined} partOf
+ * @returns {Record<string, Record<string, T>>}
+ */
+function byPlace(commits, partOf) {
+  return Object.fromEntries(
+    commits.flatMap(({ topic, partitions }) => {
+      const parts = partitions
+        .map((commit) => [commit.partition, partOf(commit)])
+        .filter(([, part]) => part !== undefined)
+      return parts.length > 0 ? [[topic, Object.fromEntries(parts)]] : []
+    }),
+  )
+}

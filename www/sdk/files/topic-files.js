@@ -1,0 +1,281 @@
+// Export and import of a topic: Kafka's own files, over Kafka's protocol.
+import { FilesReader } from '../tabmq.js'
+import {
+  DAY_MS,
+  TabmqFileError,
+  TabmqOptionError,
+  abortSignal,
+  breaks,
+  by,
+  check,
+  flag,
+  func,
+  list,
+  topicExists,
+  whole,
+} from '../base/index.js'
+import { asking, needsModule } from '../platform/index.js'
+import { Kafka } from '../kafka/index.js'
+import { ImportedTransactions } from './imported-transactions.js'
+import { baseOf, countBelow, extentOf, partsOf } from './segments.js'
+
+const TOPIC_CONFIG = 2
+/** Partitions written at a time: each has a file in the wasm's memory. */
+const WRITERS = 4
+/** Kafka's default of max.message.bytes. */
+const BATCH_BYTES_DEFAULT = 1048588
+/** Kafka's default of segment.bytes. */
+const SEGMENT_BYTES_DEFAULT = 1 << 30
+/** The smallest default of segment.bytes, that of the profile `lab`. A segment takes no larger batch. */
+const SEGMENT_BYTES_LEAST = 4 << 20
+/** Kafka's default of message.timestamp.after.max.ms. */
+const AHEAD_MS_DEFAULT = 3_600_000
+/** The largest value of a config in ms. */
+export const FOREVER = '9223372036854775807'
+const TIMEOUT_MS = 30000
+const COMMON = { timeout: by(whole(100, DAY_MS), TIMEOUT_MS), signal: abortSignal, onProgress: func }
+const IMPORT = {
+  ...COMMON,
+  replicationFactor: by(whole(-1, 32767), -1),
+  configEntries: by(list, []),
+  committedOnly: by(flag, false),
+}
+
+/**
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {any} given
+ * @returns {Promise<Record<string, Uint8Array>>}
+ */
+export async function exportTopic(cluster, topic, given) {
+  const options = check(given, COMMON)
+  checkName(topic)
+  return withClients(cluster, options, async (admin, copier) => {
+    const { signal, onProgress } = options
+    const {
+      topics: [{ partitions }],
+    } = await admin.fetchTopicMetadata({ topics: [topic] })
+    const {
+      resources: [{ configEntries }],
+    } = await admin.describeConfigs({ resources: [{ type: TOPIC_CONFIG, name: topic }] })
+    const segmentBytes = configEntries.find(({ configName }) => configName === 'segment.bytes')?.configValue
+    /** @type {Map<string, Uint8Array[]>} */
+    const files = new Map()
+    let bytes = 0
+    for (let partition = 0; partition < partitions.length; partition++) {
+      const source = copier.export(topic, partition, Number(segmentBytes ?? SEGMENT_BYTES_DEFAULT))
+      for (let pieces; (pieces = await asking(() => source.next(), signal));) {
+        for (const [path, piece] of pieces) {
+          const file = files.get(path) ?? []
+          files.set(path, file)
+          file.push(piece)
+          bytes += piece.length
+        }
+        onProgress?.({ partition, partitions: partitions.length, bytes })
+      }
+      source.free()
+    }
+    return Object.fromEntries([...files].map(([path, pieces]) => [path, joined(pieces)]))
+  })
+}
+
+/**
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {Record<string, Uint8Array>} files
+ * @param {any} given
+ */
+export async function importTopic(cluster, topic, files, given) {
+  const options = check(given, IMPORT)
+  checkName(topic)
+  /** @type {{ name: string, value: string }[]} */
+  const configEntries = options.configEntries
+  const own = Object.fromEntries(configEntries.map(({ name, value }) => [name, value]))
+  const facts = await checkFiles(files, options)
+  return writeTopic(cluster, topic, files, facts, { ...options, configs: { ...neededConfigs(facts), ...own } })
+}
+
+/** The configs with which a topic takes the records of its files, and keeps them. @param {Facts} facts */
+export function neededConfigs({ batchBytesMax, partitions }) {
+  /** @type {Record<string, string>} */
+  const configs = { 'retention.ms': '-1' }
+  if (batchBytesMax > BATCH_BYTES_DEFAULT) configs['max.message.bytes'] = String(batchBytesMax)
+  if (batchBytesMax > SEGMENT_BYTES_LEAST) configs['segment.bytes'] = String(batchBytesMax)
+  if (partitions.some(({ newest }) => newest > Date.now() + AHEAD_MS_DEFAULT))
+    configs['message.timestamp.after.max.ms'] = FOREVER
+  return configs
+}
+
+/**
+ * Creates a topic from checked files. After a failure it deletes the topic again, unless the caller asks to hear when the
+ * topic is `created`.
+ * @param {{ kafka: (options: object) => Kafka }} cluster @param {string} topic @param {Record<string, Uint8Array>} files
+ * @param {Facts} facts
+ * @param {{ configs: Record<string, string>, replicationFactor: number, committedOnly: boolean, timeout?: number,
+ *   signal?: AbortSignal, onProgress?: (progress: object) => void, created?: () => void }} options
+ */
+export function writeTopic(cluster, topic, files, facts, options) {
+  const { signal, timeout = TIMEOUT_MS, replicationFactor, configs, committedOnly, onProgress, created } = options
+  return withClients(cluster, { timeout }, async (admin, copier, kafka) => {
+    signal?.throwIfAborted()
+    // Without the signal: a request that is no longer awaited would still create the topic.
+    const isNew = await admin.createTopics({
+      topics: [
+        {
+          topic,
+          numPartitions: facts.partitions.length,
+          replicationFactor,
+          configEntries: Object.entries(configs).map(([name, value]) => ({ name, value })),
+        },
+      ],
+      // The copier waits for leaders.
+      waitForLeaders: false,
+    })
+    if (!isNew) throw topicExists(topic)
+    created?.()
+    const of = sum(facts.partitions.flatMap(({ logs }) => logs.map((path) => files[path].length)))
+    let bytes = 0
+    const wrote = (/** @type {number} */ more) => onProgress?.({ phase: 'writing', bytes: (bytes += more), of })
+    let offsetsKept = facts.partitions.every(({ start, leftOut }) => start === 0 && !(committedOnly && leftOut.length))
+    const write = async (/** @type {number} */ partition) => {
+      const { logs, leftOut } = facts.partitions[partition]
+      if (leftOut.length > 0 && !committedOnly) return writeTransactions(partition)
+      const firsts = logs.map((path) => countBelow(leftOut, baseOf(path)))
+      for (const [index, path] of logs.entries()) {
+        const without = leftOut.subarray(firsts[index], firsts[index + 1])
+        if (!(await asking(() => copier.append(topic, partition, files[path], without), signal))) offsetsKept = false
+        wrote(files[path].length)
+      }
+    }
+    const writeTransactions = async (/** @type {number} */ partition) => {
+      const transactions = new ImportedTransactions({ kafka, copier, topic, partition, timeout, signal })
+      try {
+        for (const path of facts.partitions[partition].logs)
+          if (!(await transactions.write(files[path], wrote))) offsetsKept = false
+        await transactions.abortOpen()
+      } finally {
+        await Promise.allSettled((await transactions.close()).map((id) => admin.forceTerminateTransaction(id)))
+      }
+    }
+    try {
+      await inTurn(facts.partitions.map((_, partition) => () => write(partition)))
+    } catch (error) {
+      // An incomplete topic would block the next attempt.
+      if (!created) await admin.deleteTopics({ topics: [topic] }).catch(() => {})
+      throw error
+    }
+    return {
+      partitions: facts.partitions.length,
+      records: sum(facts.partitions.map(({ records }) => records)),
+      offsetsKept,
+    }
+  })
+}
+
+/**
+ * Checks the files of a topic and counts its partitions and records.
+ * @param {Record<string, Uint8Array>} files @param {any} [given]
+ */
+export async function checkTopicFiles(files, given = {}) {
+  needsModule('checkTopicFiles')
+  const { partitions } = await checkFiles(files, check(given, { signal: abortSignal, onProgress: func }))
+  return { partitions: partitions.length, records: sum(partitions.map(({ records }) => records)) }
+}
+
+/**
+ * Runs `work` with its own admin and copier, and closes them afterwards.
+ * @template T @param {{ kafka: (options: object) => Kafka }} cluster @param {{ timeout: number }} options
+ * @param {(admin: import('../kafka/admin/admin.js').Admin, copier: import('../tabmq.js').CopierHost, kafka: Kafka) => Promise<T>} work
+ * @returns {Promise<T>}
+ */
+async function withClients(cluster, { timeout }, work) {
+  const kafka = cluster.kafka({ clientId: 'tabmq-files', requestTimeout: Math.min(timeout, 10000) })
+  const admin = kafka.admin({ timeout })
+  const { copier, close } = Kafka.openCopier(kafka, timeout)
+  try {
+    return await work(admin, copier, kafka)
+  } finally {
+    await admin.disconnect().catch(() => {})
+    await close()
+  }
+}
+
+/**
+ * The contents of a topic's .log files, one entry for each partition. leftOut: the first offsets of the batches that
+ * `committedOnly` leaves out, because they are markers or belong to aborted or open transactions.
+ * @typedef {{ partitions: ({ start: number, records: number, logs: string[], leftOut: Float64Array } &
+ *   import('./segments.js').Extent)[], batchBytesMax: number }} Facts
+ */
+/**
+ * Checks all files before anything is created, and returns what they contain.
+ * @param {Record<string, Uint8Array>} files
+ * @param {{ signal?: AbortSignal, onProgress?: (progress: any) => void, isDense?: boolean }} options `isDense`: see `extentOf`
+ * @returns {Promise<Facts>}
+ */
+export async function checkFiles(files, { signal, onProgress, isDense }) {
+  if (files === null || typeof files !== 'object' || Array.isArray(files))
+    throw new TabmqOptionError('files', 'must be an object of bytes by path')
+  const entries = Object.entries(files)
+  const wrong = entries.find(([, bytes]) => !(bytes instanceof Uint8Array))
+  if (wrong) throw new TabmqOptionError('files', `'${wrong[0]}' must be a Uint8Array`)
+  const reader = new FilesReader()
+  const of = sum(entries.map(([, bytes]) => bytes.length))
+  const pause = breaks(signal)
+  let done = 0
+  try {
+    // The reader takes files fastest in the order of their offsets.
+    for (const [path, bytes] of entries.sort(([a], [b]) => (a < b ? -1 : 1))) {
+      for (const [from, to] of path.endsWith('.log') ? partsOf(bytes) : [[0, bytes.length]]) {
+        await pause()
+        reader.read(path, bytes.subarray(from, to), from)
+      }
+      done += bytes.length
+      onProgress?.({ phase: 'checking', bytes: done, of })
+    }
+    /** @type {Facts} */
+    const facts = reader.finish()
+    for (const partition of facts.partitions) Object.assign(partition, extentOf(files, partition.logs, isDense))
+    return facts
+  } catch (error) {
+    throw error?.at === undefined ? error : new TabmqFileError(error)
+  } finally {
+    reader.free()
+  }
+}
+
+/**
+ * Runs the jobs, a few at a time. After a failure no further job is started.
+ * @param {(() => Promise<void>)[]} jobs
+ */
+async function inTurn(jobs) {
+  const waiting = jobs.values()
+  let failed = false
+  const run = async () => {
+    for (const job of waiting) {
+      if (failed) return
+      try {
+        await job()
+      } catch (error) {
+        failed = true
+        throw error
+      }
+    }
+  }
+  const ends = await Promise.allSettled(Array.from({ length: WRITERS }, run))
+  const failure = ends.find(({ status }) => status === 'rejected')
+  if (failure) throw /** @type {PromiseRejectedResult} */ (failure).reason
+}
+
+/** @param {unknown} topic */
+function checkName(topic) {
+  if (typeof topic !== 'string' || topic === '') throw new TabmqOptionError('topic', 'must be a text')
+}
+
+/** @param {Uint8Array[]} pieces */
+function joined(pieces) {
+  const whole = new Uint8Array(sum(pieces.map(({ length }) => length)))
+  let at = 0
+  for (const piece of pieces) {
+    whole.set(piece, at)
+    at += piece.length
+  }
+  return whole
+}
+
+const sum = (/** @type {number[]} */ numbers) => numbers.reduce((total, number) => total + number, 0)

@@ -1,0 +1,678 @@
+// An admin in kafkajs's shape.
+import { AdminHost } from '../../tabmq.js'
+import {
+  DAY_MS,
+  INT_MAX,
+  KafkaJSAggregateError,
+  KafkaJSDeleteGroupsError,
+  KafkaJSError,
+  KafkaJSTimeout,
+  TabmqOptionError,
+  abortSignal,
+  anything,
+  brokerOf,
+  by,
+  check,
+  creationError,
+  flag,
+  list,
+  offsetOf,
+  oneOf,
+  partitionOf,
+  text,
+  timeOf,
+  whole,
+  wholeOf,
+} from '../../base/index.js'
+import { asking, endWith } from '../../platform/index.js'
+import { ClientEvents, eventNames } from '../common/index.js'
+import { ensureTopics } from './ensure-topics.js'
+import { groupOf } from './group-description.js'
+
+/** @template T @typedef {import('../../base/options.js').Rule<T>} Rule */
+
+const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT']))
+
+/**
+ * @typedef {import('../../index.js').Admin} Api what each call takes and gives is declared there
+ * @typedef {{ partition: number, offset: string }[]} Offsets
+ * @typedef {import('../../index.js').OngoingReassignment} OngoingReassignment
+ */
+/**
+ * The results of the Rust client that this file converts. All others are returned as they are (src/web/admin.rs).
+ * @typedef {Object} Answers
+ * @property {import('../../index.js').TopicDescription[]} fetchTopicMetadata
+ * @property {[topic: string, partition: number, bytes: number][]} describeLogDirs
+ * @property {Offsets} listOffsets
+ * @property {{ topic: string, partitions: (Offsets[0] & { metadata: string | null })[] }[]} fetchOffsets
+ * @property {{ topic: string, partitions: (Offsets[0] & { lag: string | null })[] }[]} fetchShareOffsets
+ * @property {{ resourceType: number, resourceName: string, configEntries: import('../../index.js').ConfigEntry[] }[]}
+ *   describeConfigs
+ * @property {{ topic: string, partitions: Omit<OngoingReassignment, 'partition'>[] }[]} listPartitionReassignments
+ * @property {string[]} listConfigResources
+ * @property {{ groupId: string, protocolType: string }[]} listGroups
+ * @property {import('../../index.js').TransactionListing[]} listTransactions
+ * @property {Omit<import('../../index.js').TransactionDescription, 'topics'> & { topics: [string, number[]][] }}
+ *   describeTransaction
+ * @property {{ partition: number, activeProducers: import('../../index.js').ProducerState[] }[]} describeProducers
+ */
+
+export class Admin {
+  #shared
+  /** @type {AdminHost | null} `null` unless the admin is open. */ #host = null
+  #unlisten = () => {}
+  #isDisconnected = false
+  #timeout
+  /** @type {AbortSignal | undefined} */ #signal
+  #events
+  #log
+  events = EVENTS
+
+  /** @param {import('../kafka.js').Shared} shared @param {any} given */
+  constructor(shared, given) {
+    const { timeout, signal } = check(given, {
+      timeout: by(whole(1, DAY_MS), 30000),
+      retry: anything,
+      signal: abortSignal,
+    })
+    this.#shared = shared
+    this.#timeout = timeout
+    this.#signal = signal
+    this.#log = shared.log.namespace('Admin')
+    this.#events = new ClientEvents(EVENTS, this.#log)
+  }
+
+  /** Needed only after `disconnect`. Otherwise the first call opens the connections. */
+  async connect() {
+    this.#isDisconnected = false
+    this.#events.emit(EVENTS.CONNECT)
+  }
+
+  async disconnect() {
+    const host = this.#host
+    this.#host = null
+    this.#isDisconnected = true
+    await asking(async () => host?.call({ call: 'close' }))
+    this.#unlisten()
+    this.#events.emit(EVENTS.DISCONNECT)
+  }
+
+  /** @type {ClientEvents['on']} */
+  on(name, listener) {
+    return this.#events.on(name, listener)
+  }
+
+  logger() {
+    return this.#log
+  }
+
+  get #open() {
+    if (this.#isDisconnected) throw new KafkaJSError('The admin is disconnected')
+    if (!this.#host) {
+      const { client, connect, closed } = this.#shared
+      this.#host = new AdminHost(client, this.#timeout, connect)
+      this.#unlisten = endWith(closed, this.#host)
+    }
+    return this.#host
+  }
+
+  /**
+   * @template {string} Call @param {Call} call @param {object} args @param {AbortSignal} [signal]
+   * @returns {Promise<Call extends keyof Answers ? Answers[Call] : any>}
+   */
+  #call(call, args = {}, signal = this.#signal) {
+    return asking(() => this.#open.call({ call, ...args }), signal)
+  }
+
+  /** True if all topics were created, false if one existed already. @type {Api['createTopics']} */
+  async createTopics(given) {
+    const { topics, validateOnly, waitForLeaders, signal } = check(given, {
+      topics: by(list, []),
+      validateOnly: by(flag, false),
+      waitForLeaders: by(flag, true),
+      timeout: anything,
+      signal: by(abortSignal, this.#signal),
+    })
+    const specs = topics.map((/** @type {unknown} */ topic) =>
+      check(topic, {
+        topic: text,
+        numPartitions: by(whole(-1, INT_MAX), -1),
+        replicationFactor: by(whole(-1, 32767), -1),
+        configEntries: by(list, []),
+        replicaAssignment: by(list, []),
+      }),
+    )
+    const call = {
+      call: 'createTopics',
+      validateOnly,
+      topics: specs.map(({ topic, numPartitions, replicationFactor, replicaAssignment, configEntries }) => ({
+        topic,
+        partitions: numPartitions,
+        replicationFactor,
+        replicas: replicaAssignment.map(({ partition, replicas }) => [
+          partitionOf(partition),
+          replicasOf(replicas, 'replicaAssignment'),
+        ]),
+        configs: configEntries.map(configOf),
+      })),
+    }
+    const created = await asking(async () => {
+      try {
+        await this.#open.call(call)
+        return true
+      } catch (failure) {
+        const error = creationError(failure)
+        // As in kafkajs, so that a program can create its topics on each start.
+        if (error instanceof KafkaJSAggregateError && error.errors.every(isKnown)) return false
+        throw error
+      }
+    }, signal)
+    if (waitForLeaders && !validateOnly)
+      await this.#leaders(
+        specs.map(({ topic }) => topic),
+        signal,
+      )
+    return created
+  }
+
+  /** Creates the topics that are missing, and changes the others to match. @type {Api['ensureTopics']} */
+  async ensureTopics(given) {
+    const { topics, signal } = check(given, { topics: list, signal: by(abortSignal, this.#signal) })
+    await asking(() => ensureTopics(this, { topics, timeout: this.#timeout, signal }), signal)
+  }
+
+  /**
+   * Resolves when every partition has a leader, according to the brokers.
+   * @param {string[]} topics @param {AbortSignal} [signal]
+   */
+  async #leaders(topics, signal) {
+    const deadline = Date.now() + this.#timeout
+    for (;;) {
+      const ready = await this.#call('fetchTopicMetadata', { topics }, signal).then(
+        (found) => found.every(({ partitions }) => partitions.every(({ leader }) => leader >= 0)),
+        (error) => {
+          if (error.type !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+          return false
+        },
+      )
+      if (ready) return
+      if (Date.now() > deadline)
+        throw new KafkaJSTimeout(`Topics ${topics.join(', ')} had no leaders within ${this.#timeout} ms`)
+      await new Promise((resolve) => setTimeout(resolve, 10))
+    }
+  }
+
+  /** @type {Api['deleteTopics']} */
+  async deleteTopics({ topics }) {
+    await this.#call('deleteTopics', { topics })
+  }
+
+  /** @type {Api['createPartitions']} */
+  async createPartitions(given) {
+    const { topicPartitions, validateOnly } = check(given, {
+      topicPartitions: list,
+      validateOnly: by(flag, false),
+      timeout: anything,
+    })
+    await this.#call('createPartitions', {
+      validateOnly,
+      topics: topicPartitions.map(({ topic, count, assignments = [] }) => [
+        topic,
+        wholeOf(count, 'count', 0, INT_MAX),
+        assignments.map((/** @type {unknown} */ ids) => replicasOf(ids, 'assignments')),
+      ]),
+    })
+    return true
+  }
+
+  /** @type {Api['listTopics']} */
+  async listTopics() {
+    return (await this.#call('fetchTopicMetadata')).filter(({ internal }) => !internal).map(({ name }) => name)
+  }
+
+  /** @type {Api['fetchTopicMetadata']} */
+  async fetchTopicMetadata({ topics = undefined } = {}) {
+    const found = await this.#call('fetchTopicMetadata', { topics })
+    return {
+      topics: found.map(({ name, internal, partitions }) => ({
+        name,
+        internal,
+        partitions: partitions.map(({ leaderEpoch, ...asInKafkajs }) => asInKafkajs),
+      })),
+    }
+  }
+
+  /** @type {Api['describeTopics']} */
+  async describeTopics(given = {}) {
+    return { topics: await this.#call('fetchTopicMetadata', check(given, { topics: anything })) }
+  }
+
+  /** @type {Api['listOffsets']} */
+  async listOffsets(given) {
+    const { topic, partitions, at } = check(given, {
+      topic: text,
+      partitions: anything,
+      at: by(oneOf('logStart', 'lastStable', 'highWatermark'), 'highWatermark'),
+    })
+    const asked = partitions && partitionsOf([{ topic, partitions }])[0][1]
+    if (asked?.length === 0) return []
+    const timestamp = at === 'logStart' ? -2 : -1
+    return this.#call('listOffsets', { topic, partitions: asked, timestamp, readCommitted: at === 'lastStable' })
+  }
+
+  /** @type {Api['describeLogDirs']} */
+  async describeLogDirs(broker) {
+    const found = await this.#call('describeLogDirs', { id: brokerOf(broker, 'broker') })
+    return { replicas: found.map(([topic, partition, bytes]) => ({ topic, partition, bytes })) }
+  }
+
+  /** @type {Api['fetchTopicOffsets']} */
+  async fetchTopicOffsets(topic) {
+    const high = await this.#call('listOffsets', { topic, timestamp: -1 })
+    const low = await this.#call('listOffsets', { topic, timestamp: -2 })
+    return high.map(({ partition, offset }) => ({
+      partition,
+      offset,
+      high: offset,
+      low: low.find((other) => other.partition === partition)?.offset ?? '0',
+    }))
+  }
+
+  /** -1 is the end, -2 the start. @type {Api['fetchTopicOffsetsByTimestamp']} */
+  async fetchTopicOffsetsByTimestamp(topic, timestamp) {
+    const time = timestamp === -1 || timestamp === -2 ? timestamp : timeOf(timestamp)
+    if (!(time >= 0)) return this.#call('listOffsets', { topic, timestamp: time || -1 })
+    const found = await this.#call('listOffsets', { topic, timestamp: time })
+    if (found.every(({ offset }) => offset !== '-1')) return found
+    // As in kafkajs, a partition without a record that new gets its end offset.
+    const high = await this.#call('listOffsets', { topic, timestamp: -1 })
+    return found.map((one) =>
+      one.offset === '-1' ? (high.find(({ partition }) => partition === one.partition) ?? one) : one,
+    )
+  }
+
+  /**
+   * With `resolveOffsets`, a partition without a committed offset gets its end offset, which is then committed, too.
+   * @type {Api['fetchOffsets']}
+   */
+  async fetchOffsets({ groupId, topics, resolveOffsets = false }) {
+    const asked =
+      topics &&
+      (await Promise.all(
+        topics.map(async (topic) => {
+          const {
+            topics: [{ partitions }],
+          } = await this.fetchTopicMetadata({ topics: [topic] })
+          return [topic, partitions.map(({ partitionId }) => partitionId)]
+        }),
+      ))
+    const committed = await this.#call('fetchOffsets', { group: groupId, topics: asked }).catch((error) => {
+      // A group that does not exist has no offsets, and no error.
+      if (error.type === 'GROUP_ID_NOT_FOUND')
+        error.message = `Group '${groupId}' is a share group: use fetchShareOffsets`
+      throw error
+    })
+    const found = committed.map(({ topic, partitions }) => ({
+      topic,
+      partitions: partitions.map(({ partition, offset, metadata }) => ({
+        partition,
+        offset,
+        metadata: metadata || null,
+      })),
+    }))
+    if (!resolveOffsets) return found
+    for (const { topic, partitions } of found) {
+      const missing = partitions.filter(({ offset }) => offset === '-1')
+      if (missing.length > 0) await this.setOffsets({ groupId, topic, partitions: missing })
+    }
+    return this.fetchOffsets({ groupId, topics })
+  }
+
+  /** Offsets may be -1 (the end) and -2 (the start). @type {Api['setOffsets']} */
+  async setOffsets({ groupId, topic, partitions }) {
+    const offsets = await this.#offsets(topic, partitions)
+    const commits = offsets.map((offset, at) => [...offset, partitions[at].metadata ?? undefined])
+    await this.#call('setOffsets', { group: groupId, topic, partitions: commits })
+  }
+
+  /**
+   * Looks up the offsets -1 and -2.
+   * @param {string} topic @param {{ partition: number, offset: any }[]} partitions @returns {Promise<[number, number][]>}
+   */
+  async #offsets(topic, partitions) {
+    const asked = partitions.map(({ partition, offset }) => ({
+      partition: partitionOf(partition),
+      offset: offsetOf(offset, 'offset', { special: true }),
+    }))
+    /** @type {Map<number, Offsets>} */
+    const found = new Map()
+    for (const special of new Set(asked.map(({ offset }) => offset).filter((offset) => offset < 0))) {
+      found.set(special, await this.#call('listOffsets', { topic, timestamp: special }))
+    }
+    return asked.map(({ partition, offset }) => {
+      const special = found.get(offset)
+      return [partition, special ? offsetIn(special, partition) : offset]
+    })
+  }
+
+  /** @type {Api['fetchShareOffsets']} */
+  async fetchShareOffsets({ groupId, topics }) {
+    const found = await this.#call('fetchShareOffsets', { group: groupId })
+    return found
+      .filter(({ topic }) => !topics || topics.includes(topic))
+      .map(({ topic, partitions }) => ({
+        topic,
+        partitions: partitions.map(({ partition, offset, lag }) => ({ partition, offset, lag: lag ?? '-1' })),
+      }))
+  }
+
+  /** @type {Api['setShareOffsets']} */
+  async setShareOffsets({ groupId, topic, partitions }) {
+    await this.#call('setShareOffsets', { group: groupId, topic, partitions: await this.#offsets(topic, partitions) })
+  }
+
+  /** @type {Api['deleteShareOffsets']} */
+  async deleteShareOffsets({ groupId, topics }) {
+    await this.#call('deleteShareOffsets', { group: groupId, topics })
+  }
+
+  /** @type {Api['resetOffsets']} */
+  async resetOffsets({ groupId, topic, earliest = false }) {
+    const partitions = await this.#call('listOffsets', { topic, timestamp: earliest ? -2 : -1 })
+    await this.setOffsets({ groupId, topic, partitions })
+  }
+
+  /** @type {Api['deleteTopicRecords']} */
+  async deleteTopicRecords({ topic, partitions }) {
+    await this.#call('deleteRecords', {
+      topic,
+      partitions: partitions.map(({ partition, offset }) => [partitionOf(partition), upTo(offset)]),
+    })
+  }
+
+  /** @type {Api['describeCluster']} */
+  async describeCluster() {
+    return this.#call('describeCluster')
+  }
+
+  /**
+   * Describes the quorum of the metadata log: its voters and observers, and the progress of each.
+   * @type {Api['describeQuorum']}
+   */
+  async describeQuorum() {
+    return this.#call('describeQuorum')
+  }
+
+  /**
+   * Makes a broker a voter (KIP-853). Until the timeout, the call is repeated while the broker has not caught up.
+   * @type {Api['addRaftVoter']}
+   */
+  async addRaftVoter({ voterId, voterDirectoryId, host, port }) {
+    await this.#call('addRaftVoter', {
+      id: brokerOf(voterId, 'voterId'),
+      directory: voterDirectoryId,
+      host,
+      port: wholeOf(port, 'port', 1, 65535),
+    })
+  }
+
+  /** Makes a voter an observer. @type {Api['removeRaftVoter']} */
+  async removeRaftVoter({ voterId, voterDirectoryId }) {
+    await this.#call('removeRaftVoter', { id: brokerOf(voterId, 'voterId'), directory: voterDirectoryId })
+  }
+
+  /** Without `configNames`, returns all configs of a resource. @type {Api['describeConfigs']} */
+  async describeConfigs({ resources, includeSynonyms = true }) {
+    const found = await this.#call('describeConfigs', {
+      resources: resources.map(({ type, name }) => [resourceTypeOf(type), name]),
+    })
+    return {
+      resources: found.map((resource) => {
+        const asked = resources.find(
+          ({ type, name }) => type === resource.resourceType && name === resource.resourceName,
+        )?.configNames
+        const entries = resource.configEntries.filter(({ configName }) => !asked || asked.includes(configName))
+        return {
+          errorCode: 0,
+          errorMessage: null,
+          ...resource,
+          configEntries: includeSynonyms ? entries : entries.map((entry) => ({ ...entry, configSynonyms: [] })),
+        }
+      }),
+    }
+  }
+
+  /** @type {Api['alterConfigs']} */
+  async alterConfigs(given) {
+    const { resources, validateOnly } = check(given, {
+      resources: list,
+      validateOnly: by(flag, false),
+      timeout: anything,
+    })
+    /** @type {Parameters<Api['alterConfigs']>[0]['resources']} */
+    const changes = resources
+    await this.#call('alterConfigs', {
+      validateOnly,
+      resources: changes.map(({ type, name, configEntries }) => [
+        resourceTypeOf(type),
+        name,
+        configEntries.map(({ name, value }) =>
+          // Without a value the config is unset.
+          value === null || value === undefined ? [name, undefined] : configOf({ name, value }),
+        ),
+      ]),
+    })
+    return {
+      resources: changes.map(({ type, name }) => ({
+        errorCode: 0,
+        errorMessage: null,
+        resourceType: type,
+        resourceName: name,
+      })),
+    }
+  }
+
+  /**
+   * Moves partitions to other replicas, preferred leader first; `replicas: null` cancels a move (KIP-455).
+   * @type {Api['alterPartitionReassignments']}
+   */
+  async alterPartitionReassignments(given) {
+    const { topics } = check(given, { topics: list, timeout: anything })
+    /** @type {Parameters<Api['alterPartitionReassignments']>[0]['topics']} */
+    const moves = topics
+    await this.#call('alterPartitionReassignments', {
+      topics: moves.map(({ topic, partitionAssignment }) => {
+        if (typeof topic !== 'string') throw new TabmqOptionError('topics', 'must name each topic')
+        if (!Array.isArray(partitionAssignment)) throw new TabmqOptionError('partitionAssignment', 'must be a list')
+        return [
+          topic,
+          partitionAssignment.map(({ partition, replicas }) => {
+            return [partitionOf(partition), replicas === null ? undefined : replicasOf(replicas)]
+          }),
+        ]
+      }),
+    })
+  }
+
+  /**
+   * The reassignments in progress. (kafkajs returns `name` and `partition` where its types have `topic` and
+   * `partitionIndex`.)
+   * @type {Api['listPartitionReassignments']}
+   */
+  async listPartitionReassignments(given = {}) {
+    const { topics } = check(given, { topics: anything, timeout: anything })
+    const found = await this.#call('listPartitionReassignments', {
+      topics: topics && partitionsOf(topics),
+    })
+    return {
+      topics: found.map(({ topic, partitions }) => ({
+        topic,
+        name: topic,
+        partitions: partitions.map((one) => ({ partition: one.partitionIndex, ...one })),
+      })),
+    }
+  }
+
+  /**
+   * Elects leaders at once: the preferred replicas, or with `electionType: 'unclean'` any replica where there is no
+   * leader.
+   * @type {Api['electLeaders']}
+   */
+  async electLeaders(given = {}) {
+    const { electionType, topics } = check(given, {
+      electionType: /** @type {Rule<'preferred' | 'unclean'>} */ ({
+        default: 'preferred',
+        check: (v) => v === 'preferred' || v === 'unclean',
+        want: "'preferred' or 'unclean'",
+      }),
+      topics: anything,
+      timeout: anything,
+    })
+    const partitions = topics && partitionsOf(topics)
+    return { topics: await this.#call('electLeaders', { unclean: electionType === 'unclean', partitions }) }
+  }
+
+  /** Unregisters a broker that has left permanently. @type {Api['unregisterBroker']} */
+  async unregisterBroker(id) {
+    await this.#call('unregisterBroker', { id })
+  }
+
+  /**
+   * An admin whose requests all go to one broker.
+   * @param {Admin} admin @param {{ host: string, port: number }} broker @param {AbortSignal} signal
+   */
+  static ofBroker(admin, { host, port }, signal) {
+    return new Admin({ ...admin.#shared, connect: () => admin.#shared.connect(host, port) }, { signal })
+  }
+
+  /** @type {Api['listConfigResources']} */
+  async listConfigResources(given) {
+    const { type } = check(given, { type: anything })
+    return this.#call('listConfigResources', { type: wholeOf(type, 'type', 0, 127) })
+  }
+
+  /** @type {Api['listGroups']} */
+  async listGroups() {
+    return { groups: (await this.#call('listGroups')).map(({ groupId, protocolType }) => ({ groupId, protocolType })) }
+  }
+
+  /** @type {Api['describeGroups']} */
+  async describeGroups(groupIds) {
+    const groups = await Promise.all(groupIds.map((group) => this.#call('describeGroup', { group })))
+    return { groups: groups.flat().map(groupOf) }
+  }
+
+  /** @type {Api['deleteGroups']} */
+  async deleteGroups(groupIds) {
+    const ended = await Promise.allSettled(groupIds.map((group) => this.#call('deleteGroup', { group })))
+    const errors = ended.flatMap((one, n) =>
+      one.status === 'rejected' ? [{ groupId: groupIds[n], errorCode: one.reason.code, error: one.reason }] : [],
+    )
+    for (const { errorCode, error } of errors) if (errorCode === undefined) throw error
+    if (errors.length > 0) throw new KafkaJSDeleteGroupsError(errors)
+    return groupIds.map((groupId) => ({ groupId, errorCode: 0 }))
+  }
+
+  /**
+   * Removes members from a group, as Java's `removeMembersFromConsumerGroup`. They may join again.
+   * @param {string} group @param {string[]} members their ids @param {string} reason
+   */
+  async removeMembers(group, members, reason) {
+    await this.#call('removeMembers', { group, members, reason })
+  }
+
+  /** @type {Api['listTransactions']} */
+  async listTransactions(given = {}) {
+    const { states, producerIds, duration, transactionalIdPattern } = check(given, {
+      states: by(list, []),
+      producerIds: by(list, []),
+      duration: by(whole(0, Number.MAX_SAFE_INTEGER), undefined),
+      transactionalIdPattern: /** @type {Rule<string | undefined>} */ ({
+        check: (v) => v === undefined || typeof v === 'string',
+        want: 'a text',
+      }),
+    })
+    const filter = { states, producerIds, duration, pattern: transactionalIdPattern }
+    return { transactions: await this.#call('listTransactions', { filter }) }
+  }
+
+  /** @type {Api['describeTransactions']} */
+  async describeTransactions(transactionalIds) {
+    const found = await Promise.all(transactionalIds.map((id) => this.#call('describeTransaction', { id })))
+    return {
+      transactions: found.map((one) => ({
+        ...one,
+        topics: one.topics.map(([topic, partitions]) => ({ topic, partitions })),
+      })),
+    }
+  }
+
+  /** @type {Api['describeProducers']} */
+  async describeProducers(given) {
+    const { topic, partitions } = check(given, { topic: text, partitions: anything })
+    const asked = partitions && partitionsOf([{ topic, partitions }])[0][1]
+    return { partitions: await this.#call('describeProducers', { topic, partitions: asked }) }
+  }
+
+  /** As `kafka-transactions.sh abort`. @type {Api['abortTransaction']} */
+  async abortTransaction(given) {
+    const { topic, startOffset, ...rest } = check(given, { topic: text, partition: anything, startOffset: anything })
+    const partition = partitionOf(rest.partition)
+    const start = String(offsetOf(startOffset, 'startOffset'))
+    const { partitions } = await this.describeProducers({ topic, partitions: [partition] })
+    const hanging = partitions[0].activeProducers.find((one) => one.currentTransactionStartOffset === start)
+    if (!hanging) throw new TabmqOptionError('startOffset', `no open transaction begins at offset ${start}`)
+    const { producerId, producerEpoch, coordinatorEpoch } = hanging
+    await this.#call('abortTransaction', {
+      transaction: { topic, partition, producerId, producerEpoch, coordinatorEpoch: coordinatorEpoch ?? 0 },
+    })
+  }
+
+  /** @type {Api['forceTerminateTransaction']} */
+  async forceTerminateTransaction(transactionalId) {
+    const { transactionalId: id } = check({ transactionalId }, { transactionalId: text })
+    await this.#call('forceTerminateTransaction', { id })
+  }
+
+  async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
+    await this.disconnect()
+  }
+}
+
+/** @param {import('../../base/errors.js').KafkaJSCreateTopicError} error */
+const isKnown = ({ type }) => type === 'TOPIC_ALREADY_EXISTS'
+
+/** @param {Offsets} found @param {number} partition */
+function offsetIn(found, partition) {
+  const one = found.find((each) => each.partition === partition)
+  if (!one) throw new TabmqOptionError('partition', `there is no partition ${partition}`)
+  return Number(one.offset)
+}
+
+/** @param {{ topic: string, partitions: number[] }[]} topics @returns {[string, number[]][]} */
+function partitionsOf(topics) {
+  return topics.map(({ topic, partitions }) => {
+    if (!Array.isArray(partitions)) throw new TabmqOptionError('partitions', 'must be a list')
+    return [topic, partitions.map((partition) => partitionOf(partition, 'partitions'))]
+  })
+}
+
+/** @param {any} ids of brokers, preferred leader first @param {string} [option] @returns {number[]} */
+function replicasOf(ids, option = 'replicas') {
+  if (!Array.isArray(ids)) throw new TabmqOptionError(option, 'must be a list of broker ids')
+  return ids.map((id) => brokerOf(id, option))
+}
+
+/** Kafka's number for the type of a resource. @param {any} type */
+const resourceTypeOf = (type) => wholeOf(type, 'type', 0, 127)
+
+/** @param {{ name: string, value: any }} entry @returns {[string, string]} */
+function configOf({ name, value }) {
+  if (value === undefined || value === null) throw new TabmqOptionError('value', `of the config '${name}' is missing`)
+  return [name, String(value)]
+}
+
+/** The offset at which the deletion ends; -1 is the high watermark. @param {any} offset */
+function upTo(offset) {
+  return String(offset) === '-1' ? -1 : offsetOf(offset)
+}

@@ -1,0 +1,89 @@
+// Brings topics into the form that a program wants: creates those that are missing, and changes others where Kafka can.
+import { TabmqOptionError } from '../../base/index.js'
+
+/** Kafka's number for topics among resources. */
+const TOPIC = 2
+
+/** What brokers answer while one of them knows less than the controller. */
+const BEHIND = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_PARTITIONS']
+/** The pause before the next look, in ms. */
+const PAUSE_MS = 10
+
+/**
+ * @typedef {import('../../index.js').TopicSpec} TopicSpec
+ * @typedef {Pick<import('../../index.js').Admin, 'createTopics' | 'fetchTopicMetadata' | 'createPartitions' | 'alterConfigs'>}
+ *   Admin
+ */
+
+/**
+ * Checks all topics before it changes any.
+ * @param {Admin} admin
+ * @param {{ topics: TopicSpec[], timeout: number, signal: AbortSignal | undefined }} wanted timeout: for brokers that are
+ *   behind the controller, in ms
+ */
+export async function ensureTopics(admin, { topics, timeout, signal }) {
+  // Other tabs may do the same at this moment, so it is not asked first which topics exist.
+  if (await admin.createTopics({ topics, signal })) return
+  const deadline = Date.now() + timeout
+  let areConfigured = false
+  for (;;) {
+    try {
+      const grown = await growing(admin, topics)
+      signal?.throwIfAborted()
+      if (!areConfigured) await configure(admin, topics)
+      areConfigured = true
+      if (grown.length === 0) return
+      await admin.createPartitions({ topicPartitions: grown })
+    } catch (error) {
+      if (!BEHIND.includes(error.type) || Date.now() > deadline) throw error
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
+    }
+  }
+}
+
+/**
+ * The topics that need more partitions, according to one of the brokers.
+ * @param {Admin} admin @param {TopicSpec[]} topics
+ */
+async function growing(admin, topics) {
+  const known = (await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) })).topics
+  const grown = topics.filter((spec) => {
+    const partitions = known.find(({ name }) => name === spec.topic)?.partitions ?? []
+    checkReplicas(spec, partitions)
+    return mustGrow(spec, partitions.length)
+  })
+  return grown.map(({ topic, numPartitions = 0 }) => ({ topic, count: numPartitions }))
+}
+
+/** @param {Admin} admin @param {TopicSpec[]} topics */
+async function configure(admin, topics) {
+  const resources = topics.flatMap(({ topic, configEntries = [] }) =>
+    configEntries.length > 0 ? [{ type: TOPIC, name: topic, configEntries }] : [],
+  )
+  if (resources.length > 0) await admin.alterConfigs({ resources })
+}
+
+/** @param {TopicSpec} spec @param {number} partitions those that the topic has */
+function mustGrow({ topic, numPartitions = -1 }, partitions) {
+  if (numPartitions !== -1 && numPartitions < partitions) {
+    throw new TabmqOptionError(
+      'numPartitions',
+      `topic '${topic}' has ${partitions} partitions, not ${numPartitions}, and Kafka can't remove any: create another topic`,
+    )
+  }
+  return numPartitions > partitions
+}
+
+/** @param {TopicSpec} spec @param {import('../../index.js').PartitionMetadata[]} partitions */
+function checkReplicas({ topic, replicationFactor = -1, replicaAssignment = [] }, partitions) {
+  const different = partitions.find(({ partitionId, replicas }) => {
+    const wanted = replicaAssignment.find(({ partition }) => partition === partitionId)?.replicas
+    if (wanted) return String(wanted) !== String(replicas)
+    return replicationFactor !== -1 && replicas.length !== replicationFactor
+  })
+  if (!different) return
+  throw new TabmqOptionError(
+    replicaAssignment.length > 0 ? 'replicaAssignment' : 'replicationFactor',
+    `partition ${different.partitionId} of topic '${topic}' has its replicas on brokers ${different.replicas}: move them with alterPartitionReassignments`,
+  )
+}

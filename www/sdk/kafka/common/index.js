@@ -1,0 +1,5 @@
+// What all clients use: their events, the logger, retries, and the packing of records for the wasm.
+export { ClientEvents, eventNames } from './client-events.js'
+export { createLogger, logLevel } from './logger.js'
+export { Calls, unpack } from './packed.js'
+export { Backoff, isRecoverable, ratio, retryOptions } from './retry.js'

@@ -1,0 +1,159 @@
+// Packs records for the Rust clients, and unpacks records from them: all bytes in one array, all numbers in another.
+// src/web/packed.rs has the other side, and describes the layout.
+import { TabmqOptionError, Value, givenPartitionOf, timeOf } from '../../base/index.js'
+
+const utf8 = new TextEncoder()
+const fromUtf8 = new TextDecoder()
+/** @type {readonly [string, any][]} */ const NONE = []
+
+/**
+ * One call of a producer.
+ * @typedef {Object} Call
+ * @property {{ topic: string, messages: any[], choose?: (message: any) => number }[]} topics `choose`: the program's
+ *   partitioner
+ * @property {number} acks
+ * @property {number} compression
+ * @property {number} [timeout] ms
+ */
+
+/** kafkajs's messages for `ProducerHost.send`. */
+export class Calls {
+  /** @type {Uint8Array[]} */ #pieces = []
+  /** @type {number[]} */ #numbers = []
+  /** @type {string[]} */ #names = []
+  #size = 0
+
+  get isEmpty() {
+    return this.#numbers.length === 0
+  }
+
+  /** Adds a call. If it is invalid, this throws and adds nothing. @param {number} id @param {Call} call */
+  add(id, call) {
+    const [pieces, numbers, size] = [this.#pieces.length, this.#numbers.length, this.#size]
+    try {
+      this.#numbers.push(id, call.acks, call.compression, call.timeout ?? NaN, call.topics.length)
+      for (const { topic, messages, choose } of call.topics) {
+        this.#numbers.push(this.#place(topic), messages.length)
+        for (const message of messages) this.#put(message, choose)
+      }
+    } catch (error) {
+      this.#pieces.length = pieces
+      this.#numbers.length = numbers
+      this.#size = size
+      throw error
+    }
+  }
+
+  /**
+   * Takes everything that was added, in the form that `ProducerHost.send` needs.
+   * @returns {[Uint8Array, Float64Array, string[]]}
+   */
+  take() {
+    const bytes = new Uint8Array(this.#size)
+    let at = 0
+    for (const piece of this.#pieces) {
+      bytes.set(piece, at)
+      at += piece.length
+    }
+    const numbers = Float64Array.from(this.#numbers)
+    const names = this.#names
+    this.#pieces = []
+    this.#numbers = []
+    this.#names = []
+    this.#size = 0
+    return [bytes, numbers, names]
+  }
+
+  /** @param {string} topic */
+  #place(topic) {
+    const place = this.#names.indexOf(topic)
+    return place >= 0 ? place : this.#names.push(topic) - 1
+  }
+
+  /** @param {any} message @param {((message: any) => number) | undefined} choose */
+  #put(message, choose) {
+    if (message === null || typeof message !== 'object')
+      throw new TabmqOptionError('messages', 'must be a list of objects')
+    const { key, value, headers, timestamp } = message
+    if (value === undefined) throw new TabmqOptionError('value', 'must be a text, bytes or null')
+    const partition = message.partition ?? choose?.(message)
+    this.#numbers.push(
+      partition === undefined || partition === null ? NaN : givenPartitionOf(partition),
+      timeOf(timestamp),
+    )
+    this.#piece('key', key)
+    this.#piece('value', value)
+    const flat = headers ? flatten(headers) : NONE
+    this.#numbers.push(flat.length)
+    for (const [name, one] of flat) {
+      this.#piece('headers', name)
+      this.#piece('headers', one)
+    }
+  }
+
+  /** @param {string} option the option's name, for an error @param {any} value */
+  #piece(option, value) {
+    if (value === null || value === undefined) return this.#numbers.push(-1)
+    const piece = typeof value === 'string' ? utf8.encode(value) : value
+    if (!(piece instanceof Uint8Array)) throw new TabmqOptionError(option, 'must be a text, bytes or null')
+    this.#pieces.push(piece)
+    this.#size += piece.length
+    this.#numbers.push(piece.length)
+  }
+}
+
+/** @param {Record<string, any>} headers @returns {[string, any][]} */
+function flatten(headers) {
+  return Object.entries(headers).flatMap(([name, values]) =>
+    (Array.isArray(values) ? values : [values]).map((one) => /** @type {[string, any]} */ ([name, one])),
+  )
+}
+
+/**
+ * Sets a property whose name comes from a record. Plain assignment would not work for `__proto__`.
+ * @param {any} object @param {string} name @param {any} value
+ */
+function own(object, name, value) {
+  if (name === '__proto__')
+    Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true })
+  else object[name] = value
+}
+
+/**
+ * Converts the result of `ConsumerHost.poll` to kafkajs's messages. Their bytes are views of the batch's memory, as in
+ * kafkajs.
+ * @param {Uint8Array} bytes @param {Float64Array} numbers
+ */
+export function unpack(bytes, numbers) {
+  const messages = []
+  let at = 0
+  const { buffer, byteOffset } = bytes
+  const bytesOf = (/** @type {number} */ length) => {
+    const value = new Value(/** @type {ArrayBuffer} */ (buffer), byteOffset + at, length)
+    at += length
+    return value
+  }
+  const take = (/** @type {number} */ length) => (length < 0 ? null : bytesOf(length))
+  // Most records of a batch have the same timestamp as the previous one.
+  let time = NaN
+  let timestamp = ''
+  for (let n = 0; n < numbers.length;) {
+    const offset = String(numbers[n++])
+    if (numbers[n] !== time) timestamp = String((time = numbers[n]))
+    n++
+    const key = take(numbers[n++])
+    const value = take(numbers[n++])
+    /** @type {Record<string, Value | null | (Value | null)[]>} */
+    const headers = {}
+    for (let left = numbers[n++]; left > 0; left--) {
+      const name = fromUtf8.decode(bytesOf(numbers[n++]))
+      const one = take(numbers[n++])
+      // As in kafkajs, a repeated name gives a list.
+      const known = Object.hasOwn(headers, name) ? headers[name] : undefined
+      if (Array.isArray(known)) known.push(one)
+      else own(headers, name, known === undefined ? one : [known, one])
+    }
+    messages.push({ key, value, timestamp, offset, headers, magicByte: 2, attributes: 0, isControlRecord: false })
+  }
+  return messages
+}

@@ -1,0 +1,382 @@
+// A consumer in kafkajs's shape. It keeps the subscription, starts runs (run.js), and passes calls to the
+// current one.
+import { AdminHost } from '../../tabmq.js'
+import {
+  DAY_MS,
+  KafkaJSNonRetriableError,
+  TabmqOptionError,
+  abortSignal,
+  anything,
+  by,
+  check,
+  checkGroupId,
+  flag,
+  func,
+  givenPartitionOf,
+  offsetOf,
+  oneOf,
+  partitionOf,
+  topicOf,
+  whole,
+} from '../../base/index.js'
+import { asking, endWith } from '../../platform/index.js'
+import { ClientEvents, retryOptions } from '../common/index.js'
+import { groupOf } from '../admin/index.js'
+import { READER_OF } from '../producer/index.js'
+import { Assigners } from './assigners.js'
+import { decoder } from './decoding.js'
+import { EVENTS } from './events.js'
+import { Handlers } from './handlers.js'
+import { Runs } from './lifecycle.js'
+import { Failures } from './on-failure.js'
+import { ConsumerRun } from './run.js'
+import { beginnings, checkFrom, isFromStart } from './start-offsets.js'
+
+/** @template T @typedef {import('../../base/options.js').Rule<T>} Rule */
+
+/** The default of heartbeatInterval, in ms, unless the session is too short for it. */
+const HEARTBEAT_MS = 1000
+
+const OPTIONS = {
+  groupId: /** @type {Rule<string | undefined>} */ ({
+    check: (v) => v === undefined || (typeof v === 'string' && v.length > 0),
+    want: 'a text: the name of the group',
+  }),
+  groupInstanceId: anything,
+  topic: anything,
+  from: anything,
+  partitionAssigners: /** @type {Rule<any[] | undefined>} */ ({
+    check: (v) => v === undefined || Array.isArray(v),
+    want: 'a list',
+  }),
+  groupProtocol: by(oneOf('classic', 'consumer'), 'classic'),
+  remoteAssignor: by(oneOf('uniform', 'range'), undefined),
+  sessionTimeout: by(whole(1, DAY_MS), 30000),
+  rebalanceTimeout: by(whole(1, DAY_MS), 60000),
+  maxPollInterval: by(whole(1, DAY_MS), undefined),
+  maxPollRecords: by(whole(1, 1 << 30), undefined),
+  heartbeatInterval: by(whole(1, DAY_MS), undefined),
+  minBytes: by(whole(0, 1 << 30), 1),
+  maxBytes: by(whole(1, 1 << 30), 10 << 20),
+  maxBytesPerPartition: by(whole(1, 1 << 30), 1 << 20),
+  maxWaitTimeInMs: by(whole(0, 600000), 500),
+  allowAutoTopicCreation: by(flag, true),
+  retry: anything,
+  metadataMaxAge: anything,
+  maxInFlightRequests: anything,
+  readUncommitted: by(flag, false),
+  isolationLevel: by(oneOf('read_committed', 'read_uncommitted'), undefined),
+  rackId: anything,
+  decode: decoder,
+  onFailure: by(oneOf('retry', 'skip', 'deadLetter'), 'retry'),
+  deadLetterTopic: anything,
+  signal: abortSignal,
+}
+
+const RUN = {
+  eachMessage: by(func, undefined),
+  eachBatch: by(func, undefined),
+  autoCommit: by(flag, true),
+  autoCommitInterval: by(whole(1, DAY_MS), undefined),
+  autoCommitThreshold: by(whole(0, Number.MAX_SAFE_INTEGER), undefined),
+  partitionsConsumedConcurrently: by(whole(1, 1000), 1),
+  eachBatchAutoResolve: by(flag, true),
+}
+
+/**
+ * @typedef {import('../../index.js').Consumer} Api what each call takes and gives is declared there
+ * @typedef {import('../../base/options.js').OptionsOf<typeof RUN> & { inBody?: (hasRecord: boolean) => void }} RunOptions of
+ *   `run`, checked. A loop has `inBody` instead of eachMessage or eachBatch
+ * @typedef {import('../../base/options.js').OptionsOf<typeof OPTIONS>} ConsumerOptions checked
+ */
+
+export class Consumer {
+  #shared
+  #options
+  #events
+  /**
+   * The subscribed topics; true for a topic that is read from its beginning.
+   * @type {Map<string, boolean>}
+   */
+  #topics = new Map()
+  /**
+   * Without a group: where to continue after a crash, by partition.
+   * @type {Map<number, import('./start-offsets.js').Place>}
+   */
+  #reached = new Map()
+  /** @type {Runs<ConsumerRun, RunOptions>} */ #runs
+  #hasRun = false
+  #handlers
+  #log
+  #assigners
+  events = EVENTS
+
+  /** @param {import('../kafka.js').Shared} shared @param {any} given */
+  constructor(shared, given) {
+    const options = check(given ?? {}, OPTIONS)
+    options.retry = retryOptions({ ...shared.retry, ...options.retry })
+    const { groupId, groupInstanceId, topic, from, sessionTimeout } = options
+    options.heartbeatInterval ??= sessionTimeout > HEARTBEAT_MS ? HEARTBEAT_MS : Math.ceil(sessionTimeout / 3)
+    if (options.heartbeatInterval >= sessionTimeout)
+      throw new TabmqOptionError('heartbeatInterval', `must be lower than sessionTimeout (${sessionTimeout})`)
+    if (groupId === undefined && topic === undefined)
+      throw new TabmqOptionError('groupId', 'is required, or topic, to read without a group')
+    if (groupId !== undefined && (topic ?? from) !== undefined)
+      throw new TabmqOptionError('topic', 'is for reading without a group: leave out groupId, or call subscribe')
+    if (groupInstanceId !== undefined) {
+      // Kafka has one rule for both names.
+      topicOf(groupInstanceId, 'groupInstanceId')
+      if (groupId === undefined) throw new TabmqOptionError('groupInstanceId', 'needs a groupId')
+    }
+    checkFrom(from)
+    if (options.deadLetterTopic !== undefined) {
+      topicOf(options.deadLetterTopic, 'deadLetterTopic')
+      if (options.onFailure !== 'deadLetter')
+        throw new TabmqOptionError('deadLetterTopic', "needs onFailure: 'deadLetter'")
+    }
+    if (groupId === undefined) this.#topics.set(topicOf(topic), isFromStart(from))
+    this.#shared = shared
+    this.#options = options
+    this.#log = shared.log.namespace('Consumer')
+    this.#assigners = new Assigners(options.partitionAssigners, { groupId: options.groupId, logger: this.#log })
+    this.#events = new ClientEvents(EVENTS, this.#log)
+    this.#runs = new Runs({
+      make: (options, crashed) => this.#make(options, crashed),
+      groupId,
+      retry: options.retry,
+      patience: options.rebalanceTimeout + shared.client.requestTimeoutMs,
+      closed: shared.closed,
+      signal: options.signal,
+      log: this.#log,
+      events: this.#events,
+    })
+    this.#handlers = new Handlers({
+      closed: shared.closed,
+      stop: () => this.#runs.stop(),
+      abandonLoop: () => this.#runs.current?.abandonLoop(),
+    })
+  }
+
+  /** Does nothing: connections open when they are needed. Programs for kafkajs call this first. */
+  async connect() {
+    this.#events.emit(EVENTS.CONNECT)
+  }
+
+  /** A regular expression stands for the topics that match it now, without internal topics. @type {Api['subscribe']} */
+  async subscribe(given) {
+    const { topic, topics, fromBeginning } = check(given, {
+      topic: anything,
+      topics: anything,
+      fromBeginning: by(flag, false),
+    })
+    if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
+    const asked = topics ?? (topic === undefined ? [] : [topic])
+    if (!Array.isArray(asked) || asked.length === 0)
+      throw new TabmqOptionError('topics', 'must be a list of topic names or regular expressions')
+    const patterns = asked.filter((one) => one instanceof RegExp)
+    const names = asked.filter((one) => !(one instanceof RegExp)).map((name) => topicOf(name))
+    if (patterns.length > 0) {
+      for (const name of await this.#ask((admin) => topicNames(admin))) {
+        if (patterns.some((pattern) => new RegExp(pattern.source, pattern.flags.replace(/[gy]/g, '')).test(name)))
+          names.push(name)
+      }
+    }
+    for (const name of names) this.#topics.set(name, fromBeginning)
+  }
+
+  /**
+   * Opens an admin client for one request.
+   * @template T @param {(admin: AdminHost) => Promise<T>} question
+   */
+  async #ask(question) {
+    const { client, connect, closed } = this.#shared
+    const admin = new AdminHost(client, client.requestTimeoutMs, connect)
+    const unlisten = endWith(closed, admin)
+    try {
+      return await asking(() => question(admin), this.#options.signal)
+    } finally {
+      unlisten()
+      admin.call({ call: 'close' }).catch(() => {})
+    }
+  }
+
+  /**
+   * Resolves with the first assignment. Rejects if the group refuses this consumer, or does not respond in time.
+   * @type {Api['run']}
+   */
+  async run(given) {
+    const options = check(given ?? {}, RUN)
+    if (!options.eachMessage === !options.eachBatch)
+      throw new TabmqOptionError('eachMessage', 'or eachBatch is required, but not both')
+    this.#options.signal?.throwIfAborted()
+    // A handler may stop its consumer and run it again.
+    if (this.#runs.current && !this.#runs.isRunning)
+      return this.#handlers.settle(() => this.#runs.afterStop(() => this.run(given)))
+    if (this.#runs.current)
+      return this.#log.warn('run was called, but the consumer is running already', { groupId: this.#options.groupId })
+    this.#reached.clear()
+    await this.#runs.begin(options)
+  }
+
+  /** @param {RunOptions} options @param {(error: any) => void} crashed */
+  #make(options, crashed) {
+    const { groupId, topic, from } = this.#options
+    checkGroupId(groupId)
+    this.#hasRun = true
+    const failures = new Failures(this.#shared, this.#options, { log: this.#log, events: this.#events })
+    for (const name of this.#topics.keys()) failures.check(name)
+    const { client, connect, closed, onRebalance, brokersStay } = this.#shared
+    return new ConsumerRun({
+      client,
+      connect,
+      closed,
+      onRebalance,
+      brokersStay,
+      options,
+      consumer: this.#options,
+      topics: this.#topics,
+      beginnings: async (signal) => [
+        ...(await beginnings(this.#shared, topic, from, signal)),
+        ...this.#reached.values(),
+      ],
+      reached: (topic, partition, next) => {
+        if (groupId === undefined) this.#reached.set(partition, [topic, partition, next])
+      },
+      failures,
+      handlers: this.#handlers,
+      log: this.#log,
+      events: this.#events,
+      assigners: this.#assigners,
+      topicMetadata: (names) => this.#ask((admin) => admin.call({ call: 'fetchTopicMetadata', topics: names })),
+      crashed,
+    })
+  }
+
+  /** @type {ClientEvents['on']} */
+  on(name, listener) {
+    return this.#events.on(name, listener)
+  }
+
+  logger() {
+    return this.#log
+  }
+
+  /** As `admin.describeGroups`, for this consumer's group. */
+  async describeGroup() {
+    if (this.#options.groupId === undefined) throw new KafkaJSNonRetriableError('This consumer has no group')
+    const [group] = await this.#ask((admin) => admin.call({ call: 'describeGroup', group: this.#options.groupId }))
+    return groupOf(group)
+  }
+
+  /** @type {Api['pause']} */
+  pause(topics) {
+    this.#pausable()?.pause(places(topics))
+  }
+
+  /** @type {Api['resume']} */
+  resume(topics) {
+    this.#pausable()?.resume(places(topics))
+  }
+
+  paused() {
+    return this.#runs.current?.paused() ?? []
+  }
+
+  /**
+   * Continues to read at an offset, also in a partition that is assigned later. -1 is the end, -2 the start.
+   * @type {Api['seek']}
+   */
+  seek(given) {
+    // Programs pass on what an admin has returned, with fields such as `metadata` and `high`.
+    const { topic, partition, offset } = given ?? {}
+    const place = [topicOf(topic), givenPartitionOf(partition), offsetOf(offset, 'offset', { special: true })]
+    this.#running().seek(.../** @type {[string, number, number]} */ (place))
+  }
+
+  /** Each offset is the next one to read. @type {Api['commitOffsets']} */
+  async commitOffsets(offsets = []) {
+    if (!Array.isArray(offsets)) throw new TabmqOptionError('offsets', 'must be a list')
+    const checked = offsets.map(({ topic, partition, offset, metadata = null }) => {
+      if (metadata !== null && typeof metadata !== 'string')
+        throw new TabmqOptionError('metadata', 'must be a text or null')
+      return /** @type {[string, number, number, string?]} */ ([
+        topicOf(topic),
+        partitionOf(partition),
+        offsetOf(offset),
+        metadata ?? undefined,
+      ])
+    })
+    await this.#running().commit(checked)
+  }
+
+  /**
+   * The offset below which a consumer has finished all records of a partition; -1 while it is not known.
+   * @param {Consumer} consumer @param {string} topic @param {number} partition
+   */
+  static position(consumer, topic, partition) {
+    return consumer.#runs.current?.position(topic, partition) ?? -1
+  }
+
+  /** See `ConsumerRun.readerOf`. @param {any[][]} places */
+  [READER_OF](places) {
+    return this.#running().readerOf(places)
+  }
+
+  /** A timer of the program may pause or resume after a stop or a crash. A pause ends with its run, so nothing is to do. */
+  #pausable() {
+    return this.#hasRun ? this.#runs.current : this.#running()
+  }
+
+  #running() {
+    if (!this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is not running: call run first')
+    return this.#runs.current
+  }
+
+  /**
+   * Waits up to `requestTimeout` until handlers have finished their current records, and then leaves the group. For a
+   * handler that awaits it, it resolves at once.
+   */
+  stop() {
+    return this.#handlers.settle(() => this.#runs.stop())
+  }
+
+  disconnect() {
+    return this.#handlers.settle(() => this.#runs.disconnect())
+  }
+
+  /**
+   * `for await (const { topic, partition, message } of consumer)`: a record is finished when the loop asks for the next
+   * one. After break, return or throw, the current record and those after it are delivered again.
+   */
+  [Symbol.asyncIterator]() {
+    return this.#handlers.loop((inBody) => this.#iterate(inBody))
+  }
+
+  /** @param {(hasRecord: boolean) => void} inBody */
+  async *#iterate(inBody) {
+    if (this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is running already')
+    this.#reached.clear()
+    yield* this.#runs.iterate({ ...check({}, RUN), inBody })
+  }
+
+  async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
+    await this.disconnect()
+  }
+}
+
+/** Checks the topics of pause and resume. @param {{ topic: string, partitions?: number[] }[]} topics */
+function places(topics) {
+  if (!Array.isArray(topics)) throw new TabmqOptionError('topics', 'must be a list')
+  return topics.map(({ topic, partitions }) => {
+    if (partitions !== undefined && !Array.isArray(partitions))
+      throw new TabmqOptionError('partitions', 'must be a list')
+    return { topic: topicOf(topic), partitions: partitions?.map((partition) => partitionOf(partition, 'partitions')) }
+  })
+}
+
+/** @param {AdminHost} admin @returns {Promise<string[]>} */
+async function topicNames(admin) {
+  /** @type {{ name: string, internal: boolean }[]} */
+  const topics = await admin.call({ call: 'fetchTopicMetadata' })
+  return topics.filter(({ internal }) => !internal).map(({ name }) => name)
+}

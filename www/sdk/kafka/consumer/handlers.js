@@ -1,0 +1,192 @@
+// Tells whether a call comes from a consumer's handler. `stop` waits for the handlers, so a handler that awaits it would
+// wait for itself.
+//
+// Browsers have no AsyncLocalStorage. But V8's stack of an async function goes on with the functions that await it, so
+// each handler runs below a function whose name is its own. Other engines show only the calls since the last `await`.
+import { sleep } from '../../platform/index.js'
+
+/** How long a call waits for a handler that may be its caller, in ms. */
+const DOUBT_MS = 500
+
+/**
+ * A handler, or the body of a `for await`.
+ * @typedef {Object} Handler
+ * @property {string} frame a text that is in the stack of its calls
+ * @property {Handlers} owner
+ * @property {number} waits the number of stops that it waits for
+ */
+
+/** The handlers that work on a record, of all consumers. @type {Set<Handler>} */
+const working = new Set()
+/** Stops whose callers have not waited for them, with their clusters' signals. @type {Map<Promise<unknown>, AbortSignal>} */
+const unfinished = new Map()
+let count = 0
+
+/** The handlers of one consumer. */
+export class Handlers {
+  #parts
+  /** True while the body of a loop begins a stop, and may go on to finish its record. */
+  isLoopStopping = false
+
+  /**
+   * @param {{ closed: AbortSignal, stop: () => Promise<void>, abandonLoop: () => void }} parts closed: the cluster's;
+   *   abandonLoop: gives back the record that the body of a loop has
+   */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  /**
+   * The program's handler for the records of one partition, which it gets one at a time.
+   * @template Payload @param {(payload: Payload) => unknown} handle
+   */
+  marked(handle) {
+    const frame = `tabmqHandler${++count}_`
+    const handler = { frame, owner: this, waits: 0 }
+    return {
+      /** @param {Payload} payload */
+      async [frame](payload) {
+        working.add(handler)
+        try {
+          await handle(payload)
+        } finally {
+          working.delete(handler)
+        }
+      },
+    }[frame]
+  }
+
+  /**
+   * For `[Symbol.asyncIterator]`. The body of a `for await` counts as a handler. A program that calls `next` itself does not,
+   * because it may never call it again.
+   * @template {AsyncGenerator} Records
+   * @param {(inBody: (hasRecord: boolean) => void) => Records} iterate its records say when the program has one
+   * @param {{ isAwaited?: boolean }} [stops] isAwaited: a stop waits for the program's record, so every caller counts
+   */
+  loop(iterate, { isAwaited = false } = {}) {
+    const [, , , caller = ''] = frames()
+    const handler = { frame: /^.*@.*:\d+:\d+ /.exec(caller)?.[0] ?? '', owner: this, waits: 0 }
+    let isLoop = false
+    const records = iterate(
+      (hasRecord) => void (hasRecord && (isLoop || isAwaited) ? working.add(handler) : working.delete(handler)),
+    )
+    return Object.defineProperty(records, 'next', {
+      configurable: true,
+      get() {
+        // `for await` reads `next` at the place where it gets the iterator.
+        isLoop = handler.frame !== '' && frames()[2] === caller
+        Reflect.deleteProperty(records, 'next')
+        return records.next
+      },
+    })
+  }
+
+  /**
+   * Does something that waits for this consumer's handlers. If one of them waits for the result, it resolves at once,
+   * and the work goes on.
+   * @param {() => Promise<void>} work
+   */
+  async settle(work) {
+    const isOwn = (/** @type {Handler} */ { owner }) => owner === this
+    const isInside = callingHandlers().some(isOwn)
+    const done = isInside ? this.#keepingLoop(work) : work()
+    // After these, the stack has only the functions that await this one. The second is for a caller that returns it.
+    await null
+    await null
+    const waiters = callingHandlers()
+    for (const waiter of waiters) waiter.waits++
+    if (isInside && waiters.length === 0) this.#parts.abandonLoop()
+    const own = () => [...working].filter(isOwn)
+    try {
+      // The handlers of two consumers may wait for each other, too.
+      if (waiters.length > 0 && own().some(({ waits }) => waits > 0)) return this.#goOn(done)
+      const isDoubtful = own().length > 0 && !(await hasAsyncStacks())
+      if (isDoubtful && !(await isSoon(done)) && own().length > 0) return this.#goOn(done)
+      await done
+    } finally {
+      for (const waiter of waiters) waiter.waits--
+    }
+  }
+
+  /** @param {() => Promise<void>} stop */
+  #keepingLoop(stop) {
+    this.isLoopStopping = true
+    const done = stop()
+    this.isLoopStopping = false
+    return done
+  }
+
+  /** @param {Promise<void>} work its failures are reported by CRASH */
+  #goOn(work) {
+    const done = work.catch(() => {}).finally(() => unfinished.delete(done))
+    unfinished.set(done, this.#parts.closed)
+  }
+
+  /**
+   * Closes a cluster. A handler that awaits this finishes its record first, and so does one that has stopped its consumer.
+   * @param {AbortSignal} closed the cluster's @param {() => void} close
+   */
+  static async close(closed, close) {
+    const stops = () => [...unfinished].flatMap(([done, signal]) => (signal === closed ? [done] : []))
+    if (callingHandlers().length === 0 && stops().length === 0) return close()
+    // As in `settle`.
+    await null
+    await null
+    const waiters = callingHandlers()
+    for (const { owner } of waiters)
+      if (owner.#parts.closed === closed) owner.#goOn(owner.#keepingLoop(owner.#parts.stop))
+    if (stops().length === 0) return close()
+    const done = Promise.all(stops())
+    if (waiters.length === 0 && ((await isSoon(done)) || (await hasAsyncStacks()))) close()
+    else void done.then(close)
+  }
+}
+
+/** The stack, which begins with this function. */
+function frames() {
+  const { prepareStackTrace, stackTraceLimit } = /** @type {Record<string, unknown>} */ (/** @type {unknown} */ (Error))
+  // Where Error is frozen, `Reflect.set` does nothing.
+  Reflect.set(Error, 'stackTraceLimit', 1000)
+  Reflect.set(Error, 'prepareStackTrace', (/** @type {Error} */ _, /** @type {NodeJS.CallSite[]} */ sites) =>
+    sites.map(frameOf).join('\n'),
+  )
+  try {
+    return String(new Error().stack).split('\n')
+  } finally {
+    Reflect.set(Error, 'prepareStackTrace', prepareStackTrace)
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  }
+}
+
+/** The function, and after a space the place in it. @param {NodeJS.CallSite} site */
+function frameOf(site) {
+  const start = [site.getFileName(), site.getEnclosingLineNumber?.(), site.getEnclosingColumnNumber?.()].join(':')
+  return `${site.getFunctionName()}@${start} ${site.getLineNumber()}:${site.getColumnNumber()}`
+}
+
+/** The handlers in the stack. Loops in the same function can't be told apart, so there may be several. */
+function callingHandlers() {
+  if (working.size === 0) return []
+  const stack = frames().join('\n')
+  return [...working].filter(({ frame }) => frame !== '' && stack.includes(frame))
+}
+
+/** True if stacks go on with the functions that await. */
+async function hasAsyncStacks() {
+  const stack = async () => {
+    await null
+    return frames().join()
+  }
+  const name = 'tabmqProbe'
+  const probe = { [name]: async () => (await stack()).includes(name) }
+  return probe[name]()
+}
+
+/** True if the work ends within `DOUBT_MS`. @param {Promise<unknown>} work */
+async function isSoon(work) {
+  const ended = new AbortController()
+  const end = () => ended.abort()
+  work.then(end, end)
+  await sleep(DOUBT_MS, ended.signal)
+  return ended.signal.aborted
+}

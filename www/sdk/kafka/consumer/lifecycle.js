@@ -1,0 +1,168 @@
+// The runs of a consumer or share consumer, one at a time, and its restart after a crash.
+import { TabmqStorageDeletedError, messageOf } from '../../base/index.js'
+import { isRecoverable } from '../common/index.js'
+import { EVENTS } from './events.js'
+
+/**
+ * @template Run @template Options
+ * @typedef {Object} Parts
+ * @property {(options: Options, crashed: (error: any) => void) => Run} make makes a run; it calls `crashed` when it
+ *   can't continue
+ * @property {string | undefined} groupId
+ * @property {ReturnType<typeof import('../common/retry.js').retryOptions>} retry
+ * @property {number} patience the time until a run has its first assignment, in ms
+ * @property {AbortSignal} closed aborts when the cluster is closed
+ * @property {AbortSignal | undefined} signal the program's: it disconnects the consumer
+ * @property {import('../common/logger.js').Logger} log
+ * @property {import('../common/client-events.js').ClientEvents} events
+ */
+
+/**
+ * @template {{ start: (patience: number) => Promise<void>, stop: () => Promise<void>, iterate: () => AsyncGenerator }} Run
+ * @template {{ eachMessage?: unknown, eachBatch?: unknown }} Options
+ */
+export class Runs {
+  #parts
+  /** @type {Run | null} */ current = null
+  /** @type {Promise<void> | null} */ #stopping = null
+  /** @type {ReturnType<typeof setTimeout> | undefined} The next start after a crash. */ #restart
+  /** The number of calls of `stop`. Each cancels the starts that wait. */
+  #stops = 0
+  /** True while listeners hear of a disconnect. */
+  #isTelling = false
+  #aborted = () => {
+    this.disconnect().catch((error) => this.#parts.log.debug(error.message, { error }))
+  }
+
+  /** @param {Parts<Run, Options>} parts */
+  constructor(parts) {
+    this.#parts = parts
+  }
+
+  /** True from `begin` until `stop` is called. */
+  get isRunning() {
+    return this.current !== null && this.#stopping === null
+  }
+
+  /** Begins something when the current stop has ended, unless `stop` is called again. @param {() => Promise<void>} begin */
+  async afterStop(begin) {
+    const stops = this.#stops
+    await this.#stopping
+    if (this.#stops === stops) await begin()
+  }
+
+  /** Resolves with the run when it has its first assignment. @param {Options} options @param {boolean} [isRestart] */
+  async begin(options, isRestart = false) {
+    const { signal } = this.#parts
+    signal?.throwIfAborted()
+    clearTimeout(this.#restart)
+    const run = this.#parts.make(options, (error) => {
+      this.#crashed(run, options, error)
+    })
+    this.current = run
+    // Only while it runs: a program may have one signal for many consumers, one after the other.
+    signal?.addEventListener('abort', this.#aborted)
+    try {
+      await run.start(this.#parts.patience)
+      return run
+    } catch (error) {
+      // After a crash it is stopping already.
+      if (this.current === run && !this.#stopping) await (isRestart ? this.#crashed(run, options, error) : this.stop())
+      signal?.throwIfAborted()
+      throw error
+    }
+  }
+
+  /**
+   * For `for await`: a run that is as long as the loop.
+   * @param {Options} options @returns {AsyncGenerator<any, void, void>}
+   */
+  async *iterate(options) {
+    try {
+      const run = await this.begin(options)
+      yield* run.iterate()
+    } finally {
+      await this.stop()
+    }
+    this.#parts.signal?.throwIfAborted()
+  }
+
+  /**
+   * Handles a crash as kafkajs does: the consumer leaves its group and, if the error may be temporary, starts again.
+   * @param {Run} run @param {Options} options @param {any} error
+   */
+  async #crashed(run, options, error) {
+    if (this.current !== run) return
+    const { groupId, retry, closed, log, events } = this.#parts
+    // The app's own `cluster.close()` is no fault.
+    const isExpected = closed.aborted && !(closed.reason instanceof TabmqStorageDeletedError)
+    log[isExpected ? 'info' : 'error'](`Crash: ${error.name}: ${error.message}`, {
+      groupId,
+      retryCount: error.retryCount,
+      stack: error.stack,
+      error,
+    })
+    const forLoop = !options.eachMessage && !options.eachBatch
+    const recoverable =
+      error.name === 'KafkaJSNumberOfRetriesExceeded' || (error.retriable === true && isRecoverable(error))
+    const disconnected = this.disconnect()
+    const stops = this.#stops
+    await disconnected
+    const wanted = !forLoop && recoverable && (await mayRestart(retry.restartOnFailure, error, log))
+    // The program may stop the consumer meanwhile, and so may a listener of the crash.
+    const restarts = () => wanted && this.#stops === stops
+    events.emit(EVENTS.CRASH, { error, groupId, restart: restarts() })
+    if (!restarts()) return
+    const pause = error.retryTime ?? retry.initialRetryTime
+    log.warn(`The consumer starts again in ${pause} ms`, { groupId })
+    this.#restart = setTimeout(() => {
+      // A failure is reported to `crashed`.
+      if (!this.current) this.begin(options, true).catch((failure) => log.debug(failure.message, { error: failure }))
+    }, pause)
+  }
+
+  async stop() {
+    this.#stops++
+    clearTimeout(this.#restart)
+    this.#parts.signal?.removeEventListener('abort', this.#aborted)
+    this.#stopping ??= this.#stop().finally(() => {
+      this.#stopping = null
+    })
+    await this.#stopping
+  }
+
+  async #stop() {
+    const run = this.current
+    if (!run) return
+    await run.stop()
+    this.current = null
+    this.#parts.events.emit(EVENTS.STOP)
+  }
+
+  async disconnect() {
+    // A listener of DISCONNECT that disconnects would be called for ever.
+    const isEcho = this.#isTelling
+    await this.stop()
+    if (isEcho) return
+    this.#isTelling = true
+    this.#parts.events.emit(EVENTS.DISCONNECT)
+    this.#isTelling = false
+  }
+}
+
+/**
+ * @param {((error: Error) => Promise<boolean>) | undefined} restartOnFailure the program's function that decides about
+ *   a restart
+ * @param {Error} error @param {import('../common/logger.js').Logger} log
+ */
+async function mayRestart(restartOnFailure, error, log) {
+  if (!restartOnFailure) return true
+  try {
+    return Boolean(await restartOnFailure(error))
+  } catch (failure) {
+    log.error(`restartOnFailure failed, so the consumer starts again: ${messageOf(failure)}`, {
+      error: failure,
+    })
+    return true
+  }
+}

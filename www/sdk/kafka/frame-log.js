@@ -1,0 +1,74 @@
+// The frame log: with logLevel.DEBUG, a client logs the header of each request and response, in kafkajs's words.
+import { apiName } from '../tabmq.js'
+
+/**
+ * Bytes of a request's header that are read: length, API key, version, correlation id. A response has length and
+ * correlation id.
+ */
+const REQUEST_BYTES = 12
+const RESPONSE_BYTES = 8
+
+/** Cuts a stream of bytes into frames, of which it keeps only the first bytes. @param {number} kept */
+function headers(kept) {
+  /** @type {number[]} */ let head = []
+  let left = 0
+  /** @param {ArrayBuffer | Uint8Array} data @param {(header: DataView, size: number) => void} found */
+  return (data, found) => {
+    const bytes = new Uint8Array(data)
+    for (let at = 0; at < bytes.length;) {
+      if (head.length < kept) {
+        head.push(bytes[at++])
+        if (head.length < kept) continue
+        const header = new DataView(new Uint8Array(head).buffer)
+        const size = header.getInt32(0)
+        left = 4 + size - kept
+        found(header, size)
+      }
+      const skipped = Math.min(left, bytes.length - at)
+      at += skipped
+      left -= skipped
+      if (left === 0) head = []
+    }
+  }
+}
+
+/**
+ * A `connect` whose connections log their frames.
+ * @param {(host: string, port: number) => MessagePort} connect @param {import('./common/logger.js').Logger} log
+ * @returns {(host: string, port: number) => MessagePort}
+ */
+export const logging = (connect, log) => (host, port) => {
+  const broker = `${host}:${port}`
+  const inner = connect(host, port)
+  const { port1: outer, port2: tap } = new MessageChannel()
+  /** Requests without a response, by correlation id. @type {Map<number, string>} */
+  const asked = new Map()
+  const [requests, responses] = [headers(REQUEST_BYTES), headers(RESPONSE_BYTES)]
+  /** @param {any} data @param {MessagePort} to */
+  const pass = (data, to) => to.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
+  tap.onmessage = ({ data }) => {
+    if (data instanceof ArrayBuffer)
+      requests(data, (header, size) => {
+        const [key, version, correlationId] = [header.getInt16(4), header.getInt16(6), header.getInt32(8)]
+        const name = `${apiName(key)}(key: ${key}, version: ${version})`
+        asked.set(correlationId, name)
+        log.debug(`Request ${name}`, { broker, correlationId, size })
+      })
+    pass(data, inner)
+  }
+  inner.onmessage = ({ data }) => {
+    if (data instanceof ArrayBuffer)
+      responses(data, (header, size) => {
+        const correlationId = header.getInt32(4)
+        log.debug(`Response ${asked.get(correlationId)}`, { broker, correlationId, size })
+        asked.delete(correlationId)
+      })
+    pass(data, tap)
+  }
+  const close = outer.close.bind(outer)
+  outer.close = () => {
+    inner.close()
+    close()
+  }
+  return outer
+}

@@ -1,0 +1,17 @@
+// The Kafka clients, in kafkajs's shape over the Rust clients.
+export { logLevel, ratio } from './common/index.js'
+export { Admin, askAllUntil, ownConfigs, topicIdOf } from './admin/index.js'
+export { Partitioners, partitionOfKey } from './producer/index.js'
+export {
+  AssignerProtocol,
+  DeadLetters,
+  Handlers,
+  KEEP,
+  PartitionAssigners,
+  letterTopicOf,
+  watchRebalances,
+} from './consumer/index.js'
+export { BatchReader, decodeBatches, inspectBatch } from './batches.js'
+export { Kafka } from './kafka.js'
+export { hasRecords } from './remaining-records.js'
+export { clientOf, lend } from './worker-client.js'

@@ -1,0 +1,114 @@
+// The clients of one cluster, in kafkajs's shape over the Rust clients.
+import { CopierHost } from '../tabmq.js'
+import { DAY_MS, anything, by, check, func, placeAt, text, whole } from '../base/index.js'
+import { endWith } from '../platform/index.js'
+import { createLogger, logLevel, retryOptions } from './common/index.js'
+import { Admin } from './admin/index.js'
+import { Producer } from './producer/index.js'
+import { Consumer } from './consumer/index.js'
+import { ShareConsumer } from './share/index.js'
+import { logging } from './frame-log.js'
+import { Table } from './table.js'
+
+/**
+ * What the clients of one Kafka object share.
+ * @typedef {Object} Shared
+ * @property {{ clientId: string, brokers: [string, number][], requestTimeoutMs: number }} client for the Rust clients
+ * @property {(host: string, port: number) => MessagePort} connect
+ * @property {AbortSignal} closed aborted when the cluster is closed in this tab: it ends all waits
+ * @property {(listener: (group: string) => void) => () => void} onRebalance called with each group that begins to
+ *   rebalance
+ * @property {() => boolean} brokersStay true while the brokers run in another tab, and therefore keep running when this
+ *   page ends
+ * @property {(listener: (event: any) => void) => () => void} [watch] for the brokers' events, where there are any
+ * @property {import('./common/logger.js').Logger} log
+ * @property {any} retry kafkajs's options
+ */
+
+const OPTIONS = {
+  clientId: by(text, 'tabmq'),
+  requestTimeout: by(whole(100, DAY_MS), 30000),
+  logLevel: /** @type {import('../base/options.js').Rule<number>} */ ({
+    default: logLevel.WARN,
+    check: (v) => Number.isInteger(v) && v >= 0,
+    want: 'one of logLevel',
+  }),
+  logCreator: by(func, undefined),
+  retry: anything,
+  brokers: anything,
+}
+
+/**
+ * The part of a cluster that a Kafka object needs.
+ * @typedef {{ connect: (host: string, port: number) => MessagePort, bootstrapServers: () => string[],
+ *   closed: AbortSignal, onRebalance: (listener: (group: string) => void) => () => void, brokersStay: () => boolean,
+ *   watch?: Shared['watch'] }} ClusterEnd
+ */
+
+export class Kafka {
+  /** @type {Shared} */ #shared
+
+  /** @param {ClusterEnd} cluster @param {any} given */
+  constructor(cluster, given) {
+    const options = check(given, OPTIONS)
+    retryOptions(options.retry)
+    const brokers = cluster
+      .bootstrapServers()
+      .map((server) => /** @type {[host: string, port: number]} */ (placeAt(server)))
+    const log = createLogger({ level: options.logLevel, creator: options.logCreator })
+    /** @type {Shared['connect']} */
+    const connect = (host, port) => cluster.connect(host, port)
+    this.#shared = {
+      client: { clientId: options.clientId, brokers, requestTimeoutMs: options.requestTimeout },
+      connect: options.logLevel >= logLevel.DEBUG ? logging(connect, log.namespace('Connection')) : connect,
+      closed: cluster.closed,
+      onRebalance: (listener) => cluster.onRebalance(listener),
+      brokersStay: () => cluster.brokersStay(),
+      watch: cluster.watch,
+      log,
+      retry: options.retry,
+    }
+  }
+
+  admin(options = {}) {
+    return new Admin(this.#shared, options)
+  }
+
+  producer(options = {}) {
+    return new Producer(this.#shared, options)
+  }
+
+  /** @param {import('../index.js').ConsumerOptions} options */
+  consumer(options) {
+    return new Consumer(this.#shared, options)
+  }
+
+  /** @param {import('../index.js').ShareConsumerOptions} options */
+  shareConsumer(options) {
+    return new ShareConsumer(this.#shared, options)
+  }
+
+  /** @param {import('../index.js').TableOptions} options */
+  table(options) {
+    return new Table(this.#shared, options)
+  }
+
+  logger() {
+    return this.#shared.log
+  }
+
+  /**
+   * Opens a Rust client that reads and writes whole batches. The caller must close it.
+   * @param {Kafka} kafka @param {number} patienceMs @param {string} [transactionalId]
+   */
+  static openCopier(kafka, patienceMs, transactionalId) {
+    const { client, connect, closed } = kafka.#shared
+    const copier = new CopierHost(client, patienceMs, connect, transactionalId)
+    const unlisten = endWith(closed, copier)
+    const close = async () => {
+      unlisten()
+      await copier.close().catch(() => {})
+    }
+    return { copier, close }
+  }
+}

@@ -1,0 +1,4 @@
+// The producer, with its partitioners and transactions.
+export { Partitioners, partitionOfKey } from './partitioners.js'
+export { Producer } from './producer.js'
+export { READER_OF } from './transaction.js'

@@ -1,0 +1,145 @@
+// A producer's transaction in kafkajs's shape.
+import {
+  KafkaJSNonRetriableError,
+  TabmqOptionError,
+  anything,
+  by,
+  check,
+  list,
+  offsetOf,
+  partitionOf,
+  text,
+  topicOf,
+} from '../../base/index.js'
+import { asking } from '../../platform/index.js'
+
+/** Names the consumer's method that returns its group, member id and generation for `sendOffsets`. */
+export const READER_OF = Symbol('readerOf')
+
+const OFFSETS = { consumerGroupId: text, consumer: anything, topics: by(list, []) }
+const OFFSETS_OF_MEMBER = {
+  consumer: { check: (/** @type {any} */ v) => Boolean(v[READER_OF]), want: 'a consumer from kafka.consumer()' },
+  topics: by(list, []),
+}
+
+/** The errors of a producer whose transaction the coordinator has ended. */
+const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE', 'INVALID_PRODUCER_ID_MAPPING']
+
+/** What each call takes and gives is declared there. @typedef {import('../../index.js').Transaction} Api */
+/** @typedef {import('./sends.js').Sends} Sends */
+/** @typedef {(open: () => Sends, given: any) => ReturnType<Api['send']>} Send */
+
+export class Transaction {
+  #sends
+  #producer
+  #isActive = true
+  /** Calls that have no result yet. @type {Set<Promise<unknown>>} */ #calls = new Set()
+  /** Why the transaction can only be aborted. @type {unknown} */ #failure
+  /** True if a commit got no answer in time. It may have succeeded. */ #isInDoubt = false
+  /** Set from `commit` or `abort` until its result. @type {Promise<void> | null} */ #ending = null
+
+  /**
+   * @param {Sends} sends the sends of the transactional id, whose transaction is open
+   * @param {{ send: Send, sendBatch: Send }} producer sends records with them
+   */
+  constructor(sends, producer) {
+    this.#sends = sends
+    this.#producer = producer
+  }
+
+  /** @type {Api['send']} */
+  send(given) {
+    return this.#include(async () => this.#producer.send(this.#open, withAllAcks(given)))
+  }
+
+  /** @type {Api['sendBatch']} */
+  sendBatch(given) {
+    return this.#include(async () => this.#producer.sendBatch(this.#open, withAllAcks(given)))
+  }
+
+  /** @type {Api['sendOffsets']} */
+  sendOffsets(given) {
+    return this.#include(async () => {
+      /** @type {{ consumer?: any, consumerGroupId?: any, topics: any[] }} */
+      const { consumer, consumerGroupId, topics } = check(given, given?.consumer ? OFFSETS_OF_MEMBER : OFFSETS)
+      const offsets = topics.flatMap(({ topic, partitions }) => {
+        if (!Array.isArray(partitions)) throw new TabmqOptionError('partitions', 'must be a list')
+        return partitions.map(({ partition, offset }) => [topicOf(topic), partitionOf(partition), offsetOf(offset)])
+      })
+      const reader = consumer?.[READER_OF](offsets)
+      await asking(() => this.#sends.sendOffsets(reader?.groupId ?? consumerGroupId, reader?.member ?? null, offsets))
+    })
+  }
+
+  /** @type {Api['commit']} */
+  commit() {
+    return this.#end(async () => {
+      await Promise.allSettled(this.#calls)
+      if (this.#failure) throw this.#failure
+      await asking(() => this.#sends.endTransaction(true)).catch((error) => {
+        this.#isInDoubt ||= !FENCED.includes(error?.type)
+        throw error
+      })
+    })
+  }
+
+  abort() {
+    return this.#end(() => {
+      this.#failure ??= new KafkaJSNonRetriableError('The transaction was aborted')
+      return asking(() => this.#sends.endTransaction(false)).catch((error) => {
+        if (!this.#isInDoubt || error?.type !== 'INVALID_TXN_STATE') throw error
+        const message = 'The earlier commit has succeeded after all. To go on, make a new producer'
+        throw new KafkaJSNonRetriableError(message, { cause: error })
+      })
+    })
+  }
+
+  isActive() {
+    return this.#isActive
+  }
+
+  #open = () => {
+    if (this.#failure) throw this.#failure
+    return this.#sends
+  }
+
+  /** Makes a call on which the commit depends. @template T @param {() => Promise<T>} call */
+  async #include(call) {
+    if (!this.#isActive || this.#ending) throw ended()
+    const result = call().catch((error) => {
+      this.#failure ??= error
+      return explain(error)
+    })
+    this.#calls.add(result)
+    return result.finally(() => this.#calls.delete(result))
+  }
+
+  /** @param {() => Promise<void>} end */
+  async #end(end) {
+    while (this.#ending) await this.#ending.catch(() => {})
+    if (!this.#isActive) throw ended()
+    try {
+      await (this.#ending = end().catch(explain))
+      this.#isActive = false
+    } finally {
+      this.#ending = null
+    }
+  }
+}
+
+/** Throws the error. If the producer is fenced, its message says what to do. @param {any} error @returns {never} */
+export function explain(error) {
+  if (FENCED.includes(error?.type))
+    error.message =
+      `${error.type}: the transaction was open for longer than transactionTimeout, or an admin or a newer producer ` +
+      'with this transactionalId has aborted it. To go on, make a new producer'
+  throw error
+}
+
+const ended = () => new KafkaJSNonRetriableError('This transaction has ended: begin a new one')
+
+/** With fewer acks, a commit could not know that the records are there. @param {any} given */
+function withAllAcks(given) {
+  if ((given?.acks ?? -1) !== -1) throw new TabmqOptionError('acks', 'must be -1 in a transaction')
+  return given
+}

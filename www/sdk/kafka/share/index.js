@@ -1,0 +1,2 @@
+// The consumer of share groups (KIP-932).
+export { ShareConsumer } from './share-consumer.js'

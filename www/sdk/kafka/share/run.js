@@ -1,0 +1,379 @@
+// One run of a share consumer, from `run` to `stop`. It passes single records to the handler. When the handler has
+// ended, the Rust client acknowledges the record; until then it extends the record's lock. Without a handler a loop
+// gets the records, and the program acknowledges them itself.
+import { ShareConsumerHost } from '../../tabmq.js'
+import {
+  KafkaJSNonRetriableError,
+  KafkaJSTimeout,
+  RejectError,
+  TabmqOptionError,
+  groupError,
+  messageOf,
+  typed,
+} from '../../base/index.js'
+import { asking, endWith, whileOpen, within } from '../../platform/index.js'
+import { unpack } from '../common/index.js'
+import { SHARE_EVENTS as EVENTS, decoded } from '../consumer/index.js'
+import { Accepts } from './accepts.js'
+import { ShareFailures } from './failures.js'
+import { Pace } from './fetch-size.js'
+import { beginAtEarliest, startOffsetsKnown } from './start-offsets.js'
+
+/** How long one poll waits for records, in ms. */
+const POLL_MS = 1000
+/** After this many ms, records that were reserved for a fast handler and still wait are left to other members. */
+const RESERVED_MS = 5000
+/** What becomes of a record, with the numbers of the protocol. */
+const ACCEPT = 1
+const RELEASE = 2
+const REJECT = 3
+const RENEW = 4
+const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
+
+/**
+ * @typedef {Object} ShareRunParts
+ * @property {import('../kafka.js').Shared} shared
+ * @property {import('./share-consumer.js').ShareOptions} consumer
+ * @property {import('./share-consumer.js').ShareRunOptions} options
+ * @property {import('../consumer/handlers.js').Handlers} handlers
+ * @property {string[]} topics
+ * @property {boolean} fromBeginning
+ * @property {import('../common/logger.js').Logger} log
+ * @property {import('../common/client-events.js').ClientEvents} events
+ * @property {(error: Error) => void} crashed called when the consumer can't continue
+ */
+
+/**
+ * @typedef {{ topic: string, partition: number, message: any, deliveryCount: number, delivery: number }} Delivery
+ * `delivery`: its number in the Rust client
+ */
+
+export class ShareRun {
+  #parts
+  #host
+  #isStopping = false
+  #memberId = ''
+  #pace = new Pace()
+  /** @type {Delivery[]} Records that wait for the handler. A call into wasm for each would take most of the time. */
+  #waiting = []
+  /** @type {any} Why the run has ended by itself. */ #failure
+  /** @type {Map<any, Delivery>} Messages that a loop has got and not acknowledged. */ #held = new Map()
+  /** The number of handlers that have not ended. */ #busy = 0
+  #failures
+  #accepts
+  /** @type {ReturnType<typeof setTimeout> | undefined} */ #giveBack
+  /** Tells `#consume` that a handler is free. */ #wake = () => {}
+  /** @type {{ resolve: () => void, reject: (error: Error) => void } | null} */ #joining = null
+  #unlisten
+  #unhide
+  #unwatch
+  /** As for a consumer: see kafka/consumer/run.js. */
+  #onPageHide = (/** @type {any} */ { persisted }) => {
+    if (persisted || !this.#parts.shared.brokersStay()) return
+    this.#accepts.flush()
+    this.#host.depart()
+  }
+
+  /** @param {ShareRunParts} parts */
+  constructor(parts) {
+    this.#parts = parts
+    this.#failures = new ShareFailures(parts)
+    const { shared, consumer } = parts
+    this.#host = new ShareConsumerHost(
+      shared.client,
+      {
+        groupId: consumer.groupId,
+        maxWaitMs: consumer.maxWaitTimeInMs,
+        createTopics: consumer.allowAutoTopicCreation,
+        extendsLocks: Boolean(parts.options.eachMessage),
+      },
+      shared.connect,
+      (/** @type {string} */ type, /** @type {any} */ payload) => this.#heard(type, payload),
+    )
+    this.#accepts = new Accepts(this.#host)
+    this.#unlisten = endWith(shared.closed, {
+      end: (reason) => {
+        this.#host.end(reason)
+        this.#waiting = []
+        this.#joining?.reject(new KafkaJSNonRetriableError(reason))
+      },
+    })
+    this.#unhide = whileOpen(this.#onPageHide)
+    this.#unwatch = shared.watch?.(({ type, group, topic, partition, count, reason }) => {
+      if (type === 'deadLettersLost' && group === consumer.groupId)
+        parts.log.error(`Dead letters are lost: ${reason}`, { topic, partition, count })
+    })
+  }
+
+  /** Joins the group. Resolves with the first assignment. @param {number} patience the time for that, in ms */
+  async start(patience) {
+    const { groupId } = this.#parts.consumer
+    if (this.#parts.fromBeginning) await beginAtEarliest(this.#parts.shared, groupId)
+    await asking(() => this.#host.subscribe(this.#parts.topics))
+    await asking(() => this.#host.start())
+    if (this.#isStopping) throw stoppedEarly()
+    const joined = new Promise((resolve, reject) => {
+      this.#joining = { resolve: () => resolve(undefined), reject }
+    })
+    if (this.#parts.options.eachMessage) this.#consume()
+    const late = () =>
+      new KafkaJSTimeout(`Group '${groupId}' had no place for this consumer within ${patience / 1000} s`)
+    try {
+      await within(patience, joined, late)
+    } catch (error) {
+      this.#fail(error)
+      throw error
+    }
+    // A loop has not fetched anything yet.
+    if (this.#parts.options.eachMessage)
+      await startOffsetsKnown(this.#parts.shared, groupId, this.#parts.topics, () => this.#isStopping)
+  }
+
+  /** Gives each record to the handler, at most `concurrency` at a time. */
+  async #consume() {
+    const { concurrency } = this.#parts.options
+    while (!this.#isStopping) {
+      if (this.#busy === concurrency) await new Promise((resolve) => (this.#wake = () => resolve(undefined)))
+      else if (this.#waiting.length > 0) this.#parts.handlers.marked(() => this.#work())(undefined)
+      else await this.#refill(concurrency - this.#busy)
+    }
+    this.#releaseWaiting()
+  }
+
+  /** Polls for the handlers. @param {number} free how many of them have no record */
+  async #refill(free) {
+    clearTimeout(this.#giveBack)
+    const reserve = this.#reserve(free)
+    await this.#poll(reserve, reserve)
+    if (this.#isStopping || this.#parts.consumer.maxRecords || this.#waiting.length <= free) return
+    this.#giveBack = setTimeout(() => {
+      // To give back uses up a delivery, which only a new record can spare.
+      for (const record of this.#waiting) if (record.deliveryCount === 1) this.#finish(record, RELEASE)
+      this.#waiting = this.#waiting.filter(({ deliveryCount }) => deliveryCount > 1)
+    }, RESERVED_MS)
+  }
+
+  /** For `for await`. After the loop, the records that it has not acknowledged are released. */
+  async *iterate() {
+    const { inBody } = this.#parts.options
+    try {
+      while (!this.#isStopping) {
+        await this.#poll(1, this.#reserve(1))
+        for (const record of this.#waiting.splice(0)) {
+          const { topic, partition, deliveryCount } = record
+          const begun = performance.now()
+          let message
+          try {
+            message = decoded(this.#parts.consumer.decode, record, record.message)
+          } catch (error) {
+            this.#failed(record, error)
+            this.#finish(record, REJECT, error)
+            continue
+          }
+          this.#held.set(message, record)
+          inBody?.(true)
+          yield { topic, partition, message, deliveryCount }
+          inBody?.(false)
+          this.#pace.handled(performance.now() - begun)
+        }
+      }
+    } finally {
+      inBody?.(false)
+      for (const record of this.#held.values()) this.#finish(record, RELEASE)
+      this.#held.clear()
+    }
+    if (this.#failure) throw this.#failure
+  }
+
+  /** Resolves when the broker has the acknowledgement. @param {any} message @param {keyof typeof TYPES} type */
+  async acknowledge(message, type) {
+    if (!Object.hasOwn(TYPES, type))
+      throw new TabmqOptionError('type', "must be 'accept', 'release', 'reject' or 'renew'")
+    const record = this.#held.get(message)
+    if (!record)
+      throw new KafkaJSNonRetriableError('This is no message of the running loop, or it is acknowledged already')
+    if (type !== 'renew') this.#held.delete(message)
+    await this.#store(record, TYPES[type], null)
+  }
+
+  /** Acknowledges a record, soon. @param {Delivery} record @param {number} outcome @param {unknown} [error] */
+  #finish(record, outcome, error = null) {
+    // A failure is reported as NOT_ACKNOWLEDGED.
+    if (mayGiveUp(record, outcome)) this.#store(record, outcome, error).catch(() => {})
+    else this.#host.finish(record.delivery, outcome)
+  }
+
+  /**
+   * Acknowledges a record at once, and resolves when the broker has stored that.
+   * @param {Delivery} record @param {number} outcome @param {unknown} error
+   */
+  #store(record, outcome, error) {
+    const { topic, partition, message, deliveryCount: tries, delivery } = record
+    const stored = asking(() => this.#host.acknowledge(delivery, outcome))
+    if (mayGiveUp(record, outcome))
+      this.#failures.add({ topic, partition, offset: message.offset, tries, error }, outcome === REJECT, stored)
+    return stored
+  }
+
+  /** How many records a fetch is to acquire. @param {number} wanted how many the program could begin now */
+  #reserve(wanted) {
+    const { consumer, options } = this.#parts
+    return consumer.maxRecords ?? Math.max(wanted, this.#pace.records(options.concurrency))
+  }
+
+  /** Adds at most `records` to those that wait. @param {number} records @param {number} reserve */
+  async #poll(records, reserve) {
+    const { events } = this.#parts
+    const begun = Date.now()
+    events.emit(EVENTS.FETCH_START, { nodeId: -1 })
+    try {
+      const fetches = this.#host.waiting() === 0
+      const found = await asking(() => this.#host.poll(records, reserve, POLL_MS))
+      for (const { topic, partition, deliveryCount, firstDelivery, bytes, numbers } of found)
+        unpack(bytes, numbers).forEach((message, at) =>
+          this.#waiting.push({ topic, partition, message, deliveryCount, delivery: firstDelivery + at }),
+        )
+      if (fetches) this.#pace.fetched(this.#waiting.length + this.#host.waiting())
+      events.emit(EVENTS.FETCH, { numberOfBatches: found.length, duration: Date.now() - begun, nodeId: -1 })
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #releaseWaiting() {
+    for (const record of this.#waiting.splice(0)) this.#finish(record, RELEASE)
+  }
+
+  /**
+   * Drops the waiting records of a partition whose locks are lost: another member may have them by now.
+   * @param {string} topic @param {number} partition @returns {Set<string>} their offsets
+   */
+  #dropLost(topic, partition) {
+    const lost = new Set()
+    this.#waiting = this.#waiting.filter((one) => {
+      const isLost = one.topic === topic && one.partition === partition && !this.#host.isLocked(one.delivery)
+      if (isLost) lost.add(one.message.offset)
+      return !isLost
+    })
+    return lost
+  }
+
+  /** Handles the waiting records one after the other. */
+  async #work() {
+    this.#busy++
+    let now = performance.now()
+    for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
+      const { topic, partition, deliveryCount, delivery } = record
+      /** @type {number | undefined} */ let outcome
+      /** @type {unknown} */ let thrown
+      try {
+        await this.#parts.options.eachMessage?.({
+          topic,
+          partition,
+          deliveryCount,
+          message: decoded(this.#parts.consumer.decode, record, record.message),
+          release: () => {
+            outcome = RELEASE
+          },
+          reject: () => {
+            outcome = REJECT
+          },
+          renew: () => asking(() => this.#host.acknowledge(delivery, RENEW)),
+        })
+      } catch (error) {
+        outcome ??= error instanceof RejectError ? REJECT : RELEASE
+        thrown = error
+        this.#failed(record, error)
+      }
+      const begun = now
+      now = performance.now()
+      this.#pace.handled(now - begun)
+      if (outcome) this.#finish(record, outcome, thrown)
+      else this.#accepts.add(delivery, now)
+    }
+    this.#accepts.flush()
+    this.#busy--
+    this.#wake()
+  }
+
+  /** @param {Omit<Delivery, 'delivery'>} record @param {any} error */
+  #failed({ topic, partition, deliveryCount, message: { offset } }, error) {
+    const facts = { topic, partition, offset, deliveryCount, stack: error?.stack, error }
+    const words = messageOf(error)
+    if (error instanceof RejectError) this.#parts.log.warn(`A record was rejected: ${words}`, facts)
+    else this.#parts.log.error(`eachMessage failed: ${words}`, facts)
+  }
+
+  /** @param {string} type @param {any} payload */
+  #heard(type, payload) {
+    const { events, log, consumer } = this.#parts
+    const group = { groupId: consumer.groupId, memberId: this.#memberId }
+    switch (type) {
+      case 'assigned':
+        this.#memberId = payload.memberId
+        events.emit(EVENTS.GROUP_JOIN, {
+          groupId: consumer.groupId,
+          memberId: payload.memberId,
+          memberAssignment: Object.fromEntries(payload.memberAssignment),
+        })
+        this.#joining?.resolve()
+        break
+      case 'revoked':
+      case 'lost':
+        events.emit(EVENTS.REBALANCING, { ...group, lost: type === 'lost' })
+        break
+      case 'heartbeat':
+        events.emit(EVENTS.HEARTBEAT, group)
+        break
+      case 'notAcknowledged': {
+        const error = typed(payload.error)
+        const { topic, partition } = payload.error
+        // The program has not seen the records that wait, so it hears nothing of them.
+        const unseen = this.#dropLost(topic, partition)
+        const offsets = payload.offsets.filter((/** @type {string} */ offset) => !unseen.has(offset))
+        if (offsets.length === 0) break
+        log.warn(`Records may be delivered again: ${error.message}`, { topic, partition, offsets, error })
+        events.emit(EVENTS.NOT_ACKNOWLEDGED, { ...group, topic, partition, offsets, error })
+        break
+      }
+      case 'partitionFailed': {
+        const error = typed(payload)
+        log.error(`Can't read a partition: ${error.message}`, { error })
+        events.emit(EVENTS.CRASH, { error, groupId: consumer.groupId, restart: true })
+        break
+      }
+      case 'crashed':
+        this.#fail(groupError(payload, consumer.groupId))
+        break
+    }
+  }
+
+  /** @param {any} error */
+  #fail(error) {
+    if (this.#isStopping) return
+    this.#isStopping = true
+    this.#failure = error
+    this.#joining?.reject(error)
+    this.#parts.crashed(error)
+  }
+
+  /** Waits for the handlers, for at most `requestTimeout`, acknowledges their records, and leaves the group. */
+  async stop() {
+    this.#isStopping = true
+    this.#unhide()
+    clearTimeout(this.#giveBack)
+    this.#releaseWaiting()
+    this.#joining?.reject(stoppedEarly())
+    await asking(() => this.#host.close()).catch((error) =>
+      this.#parts.log.debug(`Closing: ${error.message}`, { error }),
+    )
+    await this.#failures.reported()
+    this.#unlisten()
+    this.#unwatch?.()
+  }
+}
+
+/** A group delivers each record at least twice. @param {Delivery} record @param {number} outcome */
+const mayGiveUp = ({ deliveryCount }, outcome) => outcome === REJECT || (outcome === RELEASE && deliveryCount > 1)
+
+const stoppedEarly = () => new KafkaJSNonRetriableError('The consumer was stopped before it was in its group')

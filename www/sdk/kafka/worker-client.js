@@ -1,0 +1,121 @@
+// A client for another worker, so that records don't pass through the page's thread:
+//
+//   const { port, end } = cluster.lend()                         // page
+//   worker.postMessage({ port }, [port])
+//   const kafka = (await clientOf(port)).kafka({ clientId: 'w' }) // worker
+//
+// The worker connects directly to the brokers' workers. The messages on the port are in messages.d.ts.
+import { KafkaJSNonRetriableError, MESSAGES_VERSION, otherScript } from '../base/index.js'
+import { closingForMany, useModule } from '../platform/index.js'
+import { Kafka } from './kafka.js'
+
+/**
+ * The page's end.
+ * @param {{ end: import('./kafka.js').ClusterEnd, module: WebAssembly.Module, connect: (host: string, port: number,
+ *   given: MessagePort) => MessagePort | null, ended: (leaves: boolean) => void }} parts end: the page's own clients' end of
+ *   the cluster; connect: gives the worker's end of a connection to a broker, and returns a port that reports the
+ *   broker's end, or null if the connection itself reports that; ended: the worker is gone, and its
+ *   members are to leave their groups, or not
+ */
+export function lend({ end: cluster, module, connect, ended }) {
+  const { port1, port2 } = new MessageChannel()
+  /** @type {import('../messages.js').To<import('../messages.js').FromLender>} */ const worker = port1
+  /** Ports that report when their broker has ended. @type {Map<number, MessagePort>} */
+  const told = new Map()
+  const close = (/** @type {number} */ id) => {
+    told.get(id)?.close()
+    told.delete(id)
+  }
+  port1.onmessage = ({ data, ports }) => {
+    /** @type {import('../messages.js').ToLender} */ const message = data
+    const { id } = message
+    if (message.type === 'close') return close(id)
+    const closed = () => {
+      close(id)
+      worker.postMessage({ type: 'closed', id })
+    }
+    try {
+      const end = connect(message.host, message.port, ports[0])
+      if (!end) return
+      end.addEventListener('message', closed)
+      told.set(id, end)
+    } catch {
+      closed()
+    }
+  }
+  worker.postMessage({ type: 'hello', version: MESSAGES_VERSION, module, servers: cluster.bootstrapServers() })
+  const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
+  const over = () => worker.postMessage({ type: 'over', reason: cluster.closed.reason.message })
+  if (cluster.closed.aborted) over()
+  else cluster.closed.addEventListener('abort', over)
+  let isEnded = false
+  return {
+    port: port2,
+    end({ leaveGroups = true } = {}) {
+      if (isEnded) return
+      isEnded = true
+      unwatch()
+      cluster.closed.removeEventListener('abort', over)
+      port1.onmessage = null
+      port1.close()
+      for (const id of [...told.keys()]) close(id)
+      ended(leaveGroups)
+    },
+  }
+}
+
+/** The worker's end. @param {MessagePort} port the port from `cluster.lend()` */
+export async function clientOf(port) {
+  /** @type {Map<number, MessagePort>} */
+  const open = new Map()
+  /** @type {Set<(group: string) => void>} */
+  const rebalances = new Set()
+  const closing = closingForMany()
+  /** @type {import('../messages.js').To<import('../messages.js').ToLender>} */ const lender = port
+  let next = 0
+  /** @type {{ version: number, module: WebAssembly.Module, servers: string[] }} */
+  const { version, module, servers } = await new Promise((resolve) => {
+    port.onmessage = ({ data }) => {
+      /** @type {import('../messages.js').FromLender} */ const message = data
+      switch (message.type) {
+        case 'hello':
+          return resolve(message)
+        case 'closed': {
+          const end = open.get(message.id)
+          open.delete(message.id)
+          return end?.dispatchEvent(new MessageEvent('message', { data: null }))
+        }
+        case 'rebalancing':
+          for (const listener of [...rebalances]) listener(message.group)
+          return
+        case 'over':
+          return closing.abort(new KafkaJSNonRetriableError(message.reason))
+      }
+    }
+  })
+  if (version !== MESSAGES_VERSION) throw new KafkaJSNonRetriableError(otherScript('This worker'))
+  await useModule(module)
+  /** @type {import('./kafka.js').ClusterEnd} */
+  const cluster = {
+    closed: closing.signal,
+    brokersStay: () => false,
+    bootstrapServers: () => servers,
+    onRebalance(listener) {
+      rebalances.add(listener)
+      return () => rebalances.delete(listener)
+    },
+    connect(host, number) {
+      const { port1, port2 } = new MessageChannel()
+      const id = ++next
+      open.set(id, port1)
+      const close = port1.close.bind(port1)
+      port1.close = () => {
+        if (open.delete(id)) lender.postMessage({ type: 'close', id })
+        close()
+      }
+      lender.postMessage({ type: 'connect', id, host, port: number }, [port2])
+      return port1
+    },
+  }
+  return { kafka: (/** @type {any} */ options = {}) => new Kafka(cluster, options) }
+}

@@ -1,0 +1,18 @@
+// What carries Kafka's bytes: ports, sockets, and the WebSocket between a page and `npx tabmq`.
+export { clientPort } from './client-port.js'
+export { PortSocket } from './kafkajs-socket.js'
+export { Listening } from './listeners.js'
+export {
+  AHEAD_BYTES,
+  COMMAND_ENDED,
+  COMMAND_IS_OLDER,
+  MESSAGE_BYTES_MAX,
+  REFUSED,
+  SUBPROTOCOL,
+  Tunnel,
+  VERSION,
+  dial,
+  relay,
+  shortened,
+} from './tunnel.js'
+export { FarPort } from './websocket-port.js'

@@ -1,0 +1,245 @@
+// Many Kafka connections over one WebSocket, between a page and `npx tabmq`.
+//
+// A connection has what its users need of a MessagePort, and carries the same: bytes, the number of bytes that were
+// read since the last report, and `null`, which closes it. Each is a binary message:
+//
+//   0  connection, 4 bytes, big-endian
+//   4  kind, 1 byte: 0 bytes, 1 a report, 2 the end
+//   5  the bytes; or the number, 4 bytes, big-endian
+//
+// Texts are JSON, for everything else that the two ends tell each other.
+//
+// The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one in
+// use in its first text, the hello. An end that names none speaks version 1.
+import { KafkaJSConnectionError, TabmqOptionError } from '../base/index.js'
+import { webSocket } from '../platform/index.js'
+
+const HEAD_BYTES = 5
+const [BYTES, REPORT, END] = [0, 1, 2]
+/** The largest message in bytes. Longer data is sent in several. */
+export const MESSAGE_BYTES_MAX = 256 * 1024
+/** While one end of a connection has more bytes than this still to take, the other one sends no more. */
+export const AHEAD_BYTES = 256 * 1024
+/** The time in which the command must answer, in ms. */
+const ANSWER_WAIT_MS = 10000
+const WEBSOCKET_OPEN = 1
+/** The command closes a WebSocket with this code when it refuses what the page wants. */
+export const REFUSED = 1008
+/** The page's code for that: a browser throws for all codes but 1000, and 3000 to 4999. */
+const REFUSED_BY_PAGE = 4008
+/** The code for a message of more than MESSAGE_BYTES_MAX. */
+const TOO_LARGE = 1009
+export const VERSION = 1
+export const SUBPROTOCOL = `tabmq.${VERSION}`
+export const COMMAND_ENDED = 'npx tabmq has ended'
+export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page: update tabmq, and start it again'
+const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
+
+/**
+ * @typedef {{ onmessage: ((event: { data: any }) => void) | null, postMessage: (data: any) => void, close: () => void }} Line
+ */
+
+export class Tunnel {
+  #socket
+  #heard
+  #refusal
+  /** By number. @type {Map<number, Line>} */ #lines = new Map()
+  #last = 0
+  /** The reason that was given to `close`. */
+  closedFor = ''
+
+  /**
+   * @param {Pick<WebSocket, 'send' | 'close' | 'readyState'> & { onmessage: any, binaryType: any }} socket
+   * @param {(message: any) => void} heard is called with the JSON of the other end
+   * @param {number} refusal the code for `close`
+   */
+  constructor(socket, heard, refusal = REFUSED) {
+    this.#refusal = refusal
+    this.#socket = socket
+    this.#heard = heard
+    socket.binaryType = 'arraybuffer'
+    socket.onmessage = (/** @type {{ data: any }} */ { data }) => {
+      if (this.closedFor) return
+      try {
+        if (typeof data === 'string') this.#heard(JSON.parse(data))
+        else this.#pass(data)
+      } catch (error) {
+        this.close(`it sends what no tabmq sends: ${error.message}`)
+      }
+    }
+  }
+
+  /** The number of open connections. */
+  get size() {
+    return this.#lines.size
+  }
+
+  /** @param {object} message */
+  say(message) {
+    this.#post(JSON.stringify(message))
+  }
+
+  /**
+   * What is sent while the WebSocket closes is lost, like its connections.
+   * @param {string | Uint8Array<ArrayBuffer>} message
+   */
+  #post(message) {
+    if (this.#socket.readyState === WEBSOCKET_OPEN) this.#socket.send(message)
+  }
+
+  /** A new connection. Tell the other end its number, before anything is posted. */
+  open() {
+    const id = ++this.#last
+    return { id, line: this.line(id) }
+  }
+
+  /** This end of a connection that the other end has opened. @param {number} id @returns {Line} */
+  line(id) {
+    if (this.#lines.has(id)) throw new Error(`connection ${id} is open already`)
+    /** @type {Line} */
+    const line = {
+      onmessage: null,
+      postMessage: (data) => {
+        if (this.#lines.get(id) !== line) return
+        if (data === null) {
+          this.#lines.delete(id)
+          this.#send(id, END)
+        } else if (typeof data === 'number') this.#send(id, REPORT, numbered(data))
+        else {
+          const bytes = new Uint8Array(data)
+          for (let at = 0; at < bytes.length; at += MESSAGE_BYTES_MAX - HEAD_BYTES)
+            this.#send(id, BYTES, bytes.subarray(at, at + MESSAGE_BYTES_MAX - HEAD_BYTES))
+        }
+      },
+      close: () => line.postMessage(null),
+    }
+    this.#lines.set(id, line)
+    return line
+  }
+
+  /** @param {number} id @param {number} kind @param {Uint8Array} [body] */
+  #send(id, kind, body = new Uint8Array()) {
+    const message = new Uint8Array(HEAD_BYTES + body.length)
+    new DataView(message.buffer).setUint32(0, id)
+    message[4] = kind
+    message.set(body, HEAD_BYTES)
+    this.#post(message)
+  }
+
+  /** @param {ArrayBuffer} message */
+  #pass(message) {
+    const view = new DataView(message)
+    const id = view.getUint32(0)
+    const line = this.#lines.get(id)
+    // Both ends may close a connection at the same time.
+    if (!line) return
+    const kind = view.getUint8(4)
+    if (kind === END) this.#lines.delete(id)
+    line.onmessage?.({
+      data: kind === END ? null : kind === REPORT ? view.getUint32(HEAD_BYTES) : message.slice(HEAD_BYTES),
+    })
+  }
+
+  /** Closes the WebSocket. @param {string} reason */
+  close(reason) {
+    this.closedFor ||= reason
+    this.#socket.close(this.#refusal, shortened(reason))
+  }
+
+  /** The WebSocket is closed, and so are all connections. */
+  ended() {
+    const lines = [...this.#lines.values()]
+    this.#lines.clear()
+    for (const line of lines) line.onmessage?.({ data: null })
+  }
+}
+
+/**
+ * Passes everything between a connection and a MessagePort, until one of them is closed.
+ * @param {Line} line @param {MessagePort} port
+ */
+export function relay(line, port) {
+  line.onmessage = ({ data }) => {
+    port.postMessage(data, data instanceof ArrayBuffer ? [data] : [])
+    // If nobody has taken the other end, nobody else closes the port, and it would keep Node's process alive.
+    if (data === null) port.close()
+  }
+  port.onmessage = ({ data }) => {
+    line.postMessage(data)
+    if (data === null) port.close()
+  }
+}
+
+/** @param {number} number */
+function numbered(number) {
+  const bytes = new Uint8Array(4)
+  new DataView(bytes.buffer).setUint32(0, number)
+  return bytes
+}
+
+/** A WebSocket takes reasons of up to 123 bytes. @param {string} reason */
+export function shortened(reason) {
+  const bytes = new TextEncoder().encode(reason)
+  return bytes.length <= 123 ? reason : new TextDecoder().decode(bytes.subarray(0, 117)).replace(/\ufffd$/, '') + '…'
+}
+
+/** The commands that pages connect to, by the path of their addresses. */
+const COMMANDS = { attach: 'npx tabmq attach', pipe: 'npx tabmq pipe', ui: 'npx tabmq --ui' }
+
+/**
+ * Connects to a command. Resolves with what it says first.
+ * @param {keyof typeof COMMANDS} command @param {any} url that the command has printed
+ * @param {(message: any) => void} heard is called with each later message
+ * @param {(reason: string) => void} gone is called when the connection has ended
+ * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: string) => void }>}
+ */
+export async function dial(command, url, heard, gone) {
+  checkUrl(command, url)
+  const Socket = await webSocket()
+  return new Promise((resolve, reject) => {
+    let isOpen = false
+    const socket = socketOf(Socket, command, url)
+    const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
+    /** @param {{ version?: unknown }} message */
+    const greeted = (message) => {
+      const { version = 1 } = message
+      if (version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
+      clearTimeout(timer)
+      isOpen = true
+      resolve({ tunnel, hello: message, hangUp: (reason) => socket.close(1000, shortened(reason)) })
+    }
+    const tunnel = new Tunnel(socket, (message) => (isOpen ? heard(message) : greeted(message)), REFUSED_BY_PAGE)
+    socket.onerror = () => {}
+    socket.onclose = (event) => {
+      clearTimeout(timer)
+      tunnel.ended()
+      const tooLarge = event.code === TOO_LARGE ? `a message can have ${MESSAGE_BYTES_MAX} bytes at most` : ''
+      const reason = tunnel.closedFor || event.reason || tooLarge
+      if (isOpen) return gone(reason || COMMAND_ENDED)
+      const why = reason || `nothing answers at ${new URL(url).host}; does the command still run?`
+      reject(new KafkaJSConnectionError(`${why} (${COMMANDS[command]})`, { retriable: !reason }))
+    }
+  })
+}
+
+/**
+ * A browser throws here if a page from https wants ws: to another machine.
+ * @param {typeof WebSocket} Socket @param {keyof typeof COMMANDS} command @param {string} url
+ */
+function socketOf(Socket, command, url) {
+  try {
+    return new Socket(url, [SUBPROTOCOL])
+  } catch (cause) {
+    throw new KafkaJSConnectionError(`${cause.message} (${COMMANDS[command]})`, { retriable: false, cause })
+  }
+}
+
+/** @param {keyof typeof COMMANDS} command @param {any} url */
+function checkUrl(command, url) {
+  const parsed = URL.canParse(url) ? new URL(url) : null
+  const [, found] = /^\/(attach|pipe|ui)\/./.exec(parsed?.pathname ?? '') ?? []
+  if (found === command && /^wss?:$/.test(parsed?.protocol ?? '')) return
+  const instead =
+    found && found !== command ? `; this one is of ${COMMANDS[/** @type {keyof typeof COMMANDS} */ (found)]}` : ''
+  throw new TabmqOptionError('url', `must be the address that ${COMMANDS[command]} has printed${instead}`)
+}

@@ -1,0 +1,44 @@
+// What a MessagePort is between two tabs, over a WebSocket: for pages that join a cluster in Node (tabs/websocket-join.js). Messages
+// may contain maps and undefined, and a port, whose data passes through the same WebSocket.
+import { deserialize, serialize } from '@ungap/structured-clone'
+import { relay } from './tunnel.js'
+
+/** The most connections of one page at the same time. */
+const CONNECTIONS_MAX = 10000
+
+export class FarPort {
+  #tunnel
+  #hangUp
+  /** @type {((event: { data: any, ports: any[] }) => void) | null} */ onmessage = null
+
+  /** @param {import('./tunnel.js').Tunnel} tunnel @param {() => void} hangUp closes the WebSocket */
+  constructor(tunnel, hangUp) {
+    this.#tunnel = tunnel
+    this.#hangUp = hangUp
+  }
+
+  /** @param {any} message @param {any[]} [ports] one at most */
+  postMessage(message, [port] = []) {
+    const { id, line } = port ? this.#tunnel.open() : {}
+    this.#tunnel.say({ id, message: serialize(message) })
+    if (line) relay(line, port)
+  }
+
+  /** Call this with what the other end's `postMessage` has said. @param {{ id?: number, message: any }} said */
+  heard({ id, message }) {
+    const ports = []
+    if (id !== undefined) {
+      if (this.#tunnel.size >= CONNECTIONS_MAX)
+        return this.#tunnel.close(`a page can have ${CONNECTIONS_MAX} connections at most`)
+      const line = this.#tunnel.line(id)
+      const { port1, port2 } = new MessageChannel()
+      relay(line, port1)
+      ports.push(port2)
+    }
+    this.onmessage?.({ data: deserialize(message), ports })
+  }
+
+  close() {
+    this.#hangUp()
+  }
+}

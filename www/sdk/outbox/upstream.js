@@ -1,0 +1,382 @@
+// An outbox: takes the records of a topic to a server, by a function of the program. docs/OUTBOX.md says what it
+// promises.
+//
+// All tabs that call `cluster.upstream` are members of one group, and one of them has all partitions (outbox/only-one.js).
+// It reads the records into one `Undelivered` a partition, sends them line by line, and commits after each result.
+// Accepted records are deleted from the topic.
+import {
+  DAY_MS,
+  KafkaJSError,
+  KafkaJSTimeout,
+  NewerStateError,
+  RejectError,
+  TabmqOptionError,
+  abortSignal,
+  anything,
+  by,
+  check,
+  flag,
+  func,
+  topicOf,
+  whole,
+} from '../base/index.js'
+import { asking, isPersisted, persist } from '../platform/index.js'
+import { DeadLetters, letterTopicOf, ratio } from '../kafka/index.js'
+import { failureOf } from './answer.js'
+import { Counter } from './counter.js'
+import { Hold } from './hold.js'
+import { Keeping } from './keeping.js'
+import { onlyOne } from './only-one.js'
+import { Partitions } from './partitions.js'
+import { commitsOf, groupFor } from './progress.js'
+import { Store } from './store.js'
+import { isOffline, onWake, shareTryNow } from './waking.js'
+
+const OPTIONS = {
+  topic: anything,
+  send: func,
+  deadLetterTopic: anything,
+  retry: { default: {}, check: (/** @type {any} */ v) => v !== null && typeof v === 'object', want: 'an object' },
+  maxRecords: by(whole(1, 10000), 100),
+  concurrency: by(whole(1, 100), 4),
+  timeout: by(whole(1, DAY_MS), 30000),
+  persist: by(flag, true),
+  signal: abortSignal,
+}
+const RETRY = {
+  retries: by(whole(0, Number.MAX_SAFE_INTEGER), undefined),
+  initialRetryTime: by(whole(0, DAY_MS), 1000),
+  maxRetryTime: by(whole(0, DAY_MS), 300000),
+  factor: by(ratio, 0.2),
+  multiplier: by(ratio, 2),
+}
+
+/**
+ * @typedef {import('../index.js').KafkaMessage} KafkaMessage
+ * @typedef {import('../index.js').UpstreamState} State
+ * @typedef {import('./undelivered.js').Line} Line
+ * @typedef {import('./undelivered.js').Undelivered} Undelivered
+ */
+
+export class Upstream {
+  #options
+  #retry
+  #log
+  #admin
+  #letters
+  #consumer
+  #group
+  #keeping
+  #counter
+  #isStored
+  #clusterId = ''
+  #partitions
+  /** @type {Set<Promise<void>>} */ #sending = new Set()
+  #stopping = new AbortController()
+  #hold = new Hold(() => this.#holdChanged(), this.#stopping.signal)
+  /** How often the pauses were ended early. */ #wakes = 0
+  #unwake = () => {}
+  #askOthers = () => {}
+  #store = new Store(
+    /** @type {State} */ ({
+      isActive: false,
+      waiting: 0,
+      failing: 0,
+      delivered: 0,
+      deadLetters: 0,
+      error: null,
+      retryAt: null,
+      persisted: false,
+    }),
+  )
+  getSnapshot = this.#store.getSnapshot
+  subscribe = this.#store.subscribe
+
+  /**
+   * @param {import('../kafka/kafka.js').Kafka} kafka
+   * @param {{ closed: AbortSignal, watch: import('./counter.js').Parts['watch'], isStored: boolean }} cluster
+   *   isStored: its records are in this browser's storage
+   * @param {unknown} given
+   */
+  constructor(kafka, { closed, watch, isStored }, given) {
+    const { retry, ...options } = check(given, OPTIONS)
+    if (!options.send) throw new TabmqOptionError('send', 'is required: a function that takes records to the server')
+    const topic = topicOf(options.topic)
+    const deadLetterTopic = topicOf(options.deadLetterTopic ?? letterTopicOf(topic), 'deadLetterTopic')
+    if (deadLetterTopic === topic) throw new TabmqOptionError('deadLetterTopic', 'must be another topic')
+    this.#options = { ...options, send: options.send, topic, deadLetterTopic }
+    this.#retry = check(retry, RETRY)
+    this.#log = kafka.logger().namespace('Upstream')
+    this.#admin = kafka.admin()
+    this.#letters = new DeadLetters(kafka.admin(), kafka.producer())
+    this.#keeping = new Keeping(this.#admin)
+    this.#counter = new Counter({
+      kafka,
+      admin: this.#admin,
+      topic,
+      watch,
+      signal: this.#stopping.signal,
+      counted: () => this.#counted(),
+      failed: (error) => this.#troubled('The records were not counted', error),
+    })
+    this.#isStored = isStored
+    this.#group = groupFor(topic)
+    this.#consumer = kafka.consumer({ groupId: this.#group, partitionAssigners: [onlyOne] })
+    this.#partitions = new Partitions({
+      admin: this.#admin,
+      consumer: this.#consumer,
+      keeping: this.#keeping,
+      hold: this.#hold,
+      topic,
+      log: this.#log,
+      signal: this.#stopping.signal,
+      changed: () => this.#go(),
+      failed: (error) => this.#troubled('It is not known yet where to go on', error),
+    })
+    closed.addEventListener('abort', () => this.#end(), { signal: this.#stopping.signal })
+    this.topic = topic
+    this.deadLetterTopic = deadLetterTopic
+  }
+
+  /** Resolves when this tab sends, or waits to take the place of the one that does. */
+  async start() {
+    const { signal } = this.#options
+    signal?.throwIfAborted()
+    signal?.addEventListener('abort', () => this.stop(), { signal: this.#stopping.signal })
+    try {
+      await asking(() => this.#start(), signal)
+      return this
+    } catch (error) {
+      await this.stop()
+      throw error
+    }
+  }
+
+  async #start() {
+    const { topic, deadLetterTopic } = this.#options
+    const { events } = this.#consumer
+    // Before anything is changed.
+    await commitsOf(this.#admin, topic)
+    await this.#keeping.records(topic)
+    // Before the first letter, so that people can watch it.
+    await this.#keeping.letters(deadLetterTopic)
+    this.#clusterId = (await this.#admin.describeCluster()).clusterId
+    this.#consumer.on(events.GROUP_JOIN, ({ payload }) => {
+      const partitions = payload.memberAssignment[topic] ?? []
+      this.#partitions.assigned(partitions)
+      this.#store.set({ isActive: partitions.length > 0 && !this.#stopping.signal.aborted })
+    })
+    this.#consumer.on(events.REBALANCING, () => this.#partitions.ready.clear())
+    this.#consumer.on(events.CRASH, ({ payload: { error } }) => this.#store.set({ error }))
+    await this.#consumer.subscribe({ topic, fromBeginning: true })
+    if (this.#stopping.signal.aborted) return
+    this.#unwake = onWake(() => this.#wake())
+    this.#askOthers = shareTryNow(`${this.#clusterId} ${topic}`, () => this.#tryNow(), this.#stopping.signal)
+    // Not awaited: the browser may ask the user, who need not answer.
+    if (this.#options.persist) this.#notePersisted(persist)
+    await Promise.all([
+      this.#notePersisted(isPersisted),
+      this.#counter.start(),
+      this.#consumer.run({
+        autoCommit: false,
+        eachBatchAutoResolve: false,
+        eachBatch: (batch) => this.#partitions.read(batch),
+      }),
+    ])
+  }
+
+  /** @param {() => Promise<boolean>} ask */
+  async #notePersisted(ask) {
+    if (this.#isStored && !this.getSnapshot().persisted && (await ask())) this.#store.set({ persisted: true })
+  }
+
+  #counted() {
+    this.#hold.restore(this.#counter.holds)
+    this.#tell()
+    this.#notePersisted(isPersisted)
+  }
+
+  /** Logs a failure that may pass. The state of a newer tabmq ends the outbox. @param {string} what @param {Error} error */
+  #troubled(what, error) {
+    if (!(error instanceof NewerStateError)) return this.#log.info(`${what}: ${error.message}`, { error })
+    this.#log.error(error.message, { error })
+    this.#partitions.assigned([])
+    this.#store.set({ error })
+    this.stop()
+  }
+
+  /** Sends what may be sent now. */
+  #go() {
+    this.#tell()
+    if (this.#stopping.signal.aborted || this.#hold.current) return
+    const due = [...this.#partitions.ready].flatMap((undelivered) =>
+      [...undelivered.lines].filter(({ isDue }) => isDue).map((line) => ({ undelivered, line })),
+    )
+    due.sort((a, b) => a.line.turn - b.line.turn)
+    for (const { undelivered, line } of due) {
+      if (this.#sending.size >= this.#options.concurrency) return
+      line.isBusy = true
+      const sending = this.#deliver(undelivered, line).finally(() => {
+        line.isBusy = false
+        this.#sending.delete(sending)
+        this.#go()
+      })
+      this.#sending.add(sending)
+    }
+  }
+
+  /** Ends all pauses, in whichever tab sends, and also the wait that the server has asked for. */
+  tryNow = () => {
+    if (this.#stopping.signal.aborted) return
+    this.#askOthers()
+    // Not at once, because `send` may be the caller.
+    queueMicrotask(() => this.#tryNow())
+  }
+
+  #tryNow() {
+    this.#hold.lift()
+    this.#wake()
+  }
+
+  /** Ends the outbox's own pauses. */
+  #wake() {
+    this.#wakes++
+    for (const undelivered of this.#partitions.own.values()) undelivered.wake()
+    this.#go()
+  }
+
+  #holdChanged() {
+    for (const undelivered of this.#partitions.ready) this.#partitions.save(undelivered)
+    this.#go()
+  }
+
+  #tell() {
+    const { waiting, failing } = this.#counter.count(this.#partitions.own)
+    const retryAt = this.#hold.current?.until ?? null
+    const known = this.getSnapshot()
+    if (waiting !== known.waiting || failing !== known.failing || retryAt !== known.retryAt)
+      this.#store.set({ waiting, failing, retryAt })
+  }
+
+  /** Sends the next records of a line. @param {Undelivered} undelivered @param {Line} line */
+  async #deliver(undelivered, line) {
+    const records = undelivered.next(line, this.#options.maxRecords)
+    const [wakes, wasOffline] = [this.#wakes, isOffline()]
+    const failure = await this.#send(undelivered, records)
+    if (undelivered.left.aborted) return
+    if (!failure) {
+      undelivered.finish(line, records.length)
+      this.#store.set({ delivered: this.getSnapshot().delivered + records.length, error: null })
+    } else {
+      const isMiss = (wasOffline || isOffline()) && !failure.isAnswer && !(failure.error instanceof RejectError)
+      if (isMiss) line.misses++
+      else undelivered.failed(records)
+      this.#hold.extend(failure.waitMs ?? 0)
+      const mustPause = await this.#failed(undelivered, line, records, failure.error)
+      // A request from before a wake says nothing about the network or the login since.
+      if (mustPause && wakes === this.#wakes && !this.#stopping.signal.aborted && !undelivered.left.aborted)
+        line.pause(this.#pause(undelivered.triesOf(records[0]) + line.misses), () => this.#go())
+    }
+    this.#partitions.save(undelivered)
+  }
+
+  /**
+   * Reports a failure, and gives a record up if it must. Resolves with true if the line is to pause.
+   * @param {Undelivered} undelivered @param {Line} line @param {KafkaMessage[]} records @param {Error} error
+   */
+  async #failed(undelivered, line, records, error) {
+    const { partition } = undelivered
+    const tries = undelivered.triesOf(records[0])
+    const facts = { topic: this.topic, partition, offset: records[0].offset, records: records.length, tries, error }
+    // One warning for a server that is down, not one for each try.
+    this.#log[this.getSnapshot().error?.message === error.message ? 'info' : 'warn'](
+      `Not sent: ${error.message}`,
+      facts,
+    )
+    this.#store.set({ error })
+    const isRefused = error instanceof RejectError
+    // One by one, to find the record that the server refuses.
+    if (records.length > 1) return !isRefused
+    const isHopeless = isRefused || tries > (this.#retry.retries ?? Infinity)
+    if (!isHopeless || !(await this.#bury(facts, records[0]))) return true
+    undelivered.finish(line, 1)
+    this.#store.set({ deadLetters: this.getSnapshot().deadLetters + 1 })
+    return false
+  }
+
+  /**
+   * Calls the program's function. Resolves with null if the server has accepted the records.
+   * @param {Undelivered} undelivered @param {KafkaMessage[]} records
+   * @returns {Promise<import('./answer.js').Failure | null>}
+   */
+  async #send(undelivered, records) {
+    const { send, timeout } = this.#options
+    const ending = new AbortController()
+    const { signal } = ending
+    const end = () => ending.abort(new KafkaJSError('Another tab sends these records now, or they were deleted'))
+    const timer = setTimeout(
+      () => ending.abort(new KafkaJSTimeout(`The server did not answer within ${timeout} ms`)),
+      timeout,
+    )
+    undelivered.left.addEventListener('abort', end)
+    const { partition } = undelivered
+    const given = records.map((record) => ({
+      ...record,
+      id: [this.#clusterId, this.topic, partition, record.offset, record.timestamp].join('.'),
+      tries: undelivered.triesOf(record),
+    }))
+    try {
+      return await asking(() => failureOf(() => send(given, { signal }), signal), signal)
+    } catch (error) {
+      return { error }
+    } finally {
+      clearTimeout(timer)
+      undelivered.left.removeEventListener('abort', end)
+    }
+  }
+
+  /** The pause after so many tries, in ms. @param {number} tries */
+  #pause(tries) {
+    const { initialRetryTime, maxRetryTime, multiplier, factor } = this.#retry
+    const pause = Math.min(initialRetryTime * multiplier ** (tries - 1), maxRetryTime)
+    return pause * (1 + factor * (2 * Math.random() - 1))
+  }
+
+  /**
+   * Writes a dead letter. Returns false if the brokers did not take it; then the record is sent again later.
+   * @param {{ partition: number, tries: number, error: Error }} facts @param {KafkaMessage} record
+   */
+  async #bury({ partition, tries, error }, record) {
+    const { offset } = record
+    try {
+      const facts = { topic: this.topic, partition, group: this.#group, tries, error }
+      await this.#keeping.letters(this.deadLetterTopic)
+      await this.#letters.write(this.deadLetterTopic, record, facts)
+      this.#log.warn(`A record is a dead letter now: ${error.message}`, { partition, offset, tries, error })
+      return true
+    } catch (failure) {
+      this.#log.error(`A dead letter was not written: ${failure.message}`, { partition, offset, error: failure })
+      return false
+    }
+  }
+
+  #end() {
+    this.#stopping.abort()
+    for (const undelivered of this.#partitions.own.values()) undelivered.wake()
+    this.#unwake()
+    this.#store.set({ isActive: false })
+  }
+
+  /** Waits for the running calls of `send`, at most for `timeout`, and lets another tab continue. */
+  async stop() {
+    this.#end()
+    await Promise.all(this.#sending)
+    await this.#partitions.saved()
+    // In a closed cluster they are closed, and say so.
+    await Promise.allSettled([this.#consumer.disconnect(), this.#admin.disconnect(), this.#letters.close()])
+  }
+
+  async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
+    await this.stop()
+  }
+}

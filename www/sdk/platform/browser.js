@@ -1,0 +1,125 @@
+// What differs between a browser and Node. This file is the browser's part. The build for Node (scripts/bundle-sdk.mjs)
+// has node/index.js in its place, which exports the same names.
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from '../base/index.js'
+
+export { compile } from './compile.js'
+export { startWorker } from './workers.js'
+
+/** The error of all calls after `close`. @param {string} name of the cluster */
+export const closedHere = (name) => `The cluster '${name}' is closed in this tab`
+
+/** For the option `storage`. @type {import('../base/options.js').Rule<'indexeddb' | 'memory'>} */
+export const storageRule = {
+  default: 'indexeddb',
+  check: (v) => v === 'indexeddb' || v === 'memory',
+  want: "'indexeddb' or 'memory'",
+}
+
+/**
+ * Checks that this browser and this page can run a cluster, before anything is started.
+ * @param {'indexeddb' | 'memory'} storage
+ */
+export async function checkPlatform(storage) {
+  if (typeof Worker === 'undefined') {
+    throw new TabmqStartError(
+      "Brokers need Web Workers, which do not exist here (in a service worker, or in Node with the package's file for browsers). Open the cluster in a page or in a worker; in Node, import it from 'tabmq'.",
+    )
+  }
+  if (storage === 'memory') return
+  if (!navigator.locks) {
+    throw new TabmqStartError(
+      'This page has no Web Locks (they need https or localhost), so two tabs could write the same data.',
+    )
+  }
+  await navigator.locks.query().catch((error) => {
+    throw new TabmqStartError(
+      `The browser gives this frame no storage (it is sandboxed, or belongs to another site than the page): open the cluster with storage: 'memory'. ${error.message}`,
+      { cause: error },
+    )
+  })
+}
+
+/** The storage that this origin uses, and the browser's quota for it, in bytes. */
+export async function storageEstimate() {
+  // A page without https has no `navigator.storage`.
+  const { usage = 0, quota = 0 } = (await navigator.storage?.estimate()) ?? {}
+  return { usage, quota, persisted: await isPersisted() }
+}
+
+/** True if the browser does not clear this origin's storage by itself. It rejects in a frame without storage. */
+export const isPersisted = async () => (await navigator.storage?.persisted?.().catch(() => false)) ?? false
+
+/** Asks the browser not to clear this origin's storage by itself. A worker can't ask, and learns what a page has got. */
+export const persist = async () => (await navigator.storage?.persist?.().catch(() => false)) ?? isPersisted()
+
+/** @type {(() => void)[]} */ const due = []
+/**
+ * A channel instead of a timer, because a timer waits for at least a millisecond.
+ * @type {MessageChannel | undefined}
+ */
+let channel
+
+/** Calls `work` in the next task. @param {() => void} work */
+export function nextTask(work) {
+  if (!channel) {
+    channel = new MessageChannel()
+    channel.port1.onmessage = () => {
+      for (const one of due.splice(0)) one()
+    }
+  }
+  if (due.push(work) === 1) channel.port2.postMessage(null)
+}
+
+/**
+ * Node ends a process that waits for nothing; a page stays open. Keeps Node's process alive until the returned function
+ * is called.
+ */
+export const stayAlive = () => () => {}
+
+/**
+ * Calls `hidden` when the page is closed, until the returned function is called. In Node, keeps the process alive
+ * instead.
+ * @param {(event: PageTransitionEvent) => void} hidden
+ */
+export function whileOpen(hidden) {
+  addEventListener('pagehide', hidden)
+  return () => removeEventListener('pagehide', hidden)
+}
+
+/** An AbortController whose signal gets a listener for each client, of which Node warns. */
+export const closingForMany = () => new AbortController()
+
+/** Prepares the port of a client's connection, as Node's need it. @param {MessagePort} port */
+export const prepared = (port) => port
+
+/** Lets the user of a port believe that the other end has closed the connection. @param {MessagePort} port */
+export function hangUp(port) {
+  port.dispatchEvent(new MessageEvent('message', { data: null }))
+}
+
+/**
+ * Listens on TCP ports, in Node. @param {import('../net/listeners.js').Door} _door @param {any} _options
+ * @returns {Promise<import('../net/listeners.js').Listening>}
+ */
+export async function listen(_door, _options) {
+  throw new KafkaJSNonRetriableError('A page cannot listen on a TCP port: listen works in Node only')
+}
+
+/** Serves the page of tabmq, in Node. @type {typeof import('../node/ui.js').serveUi} */
+export async function serveUi() {
+  throw new KafkaJSNonRetriableError('A page cannot serve another one: ui works in Node only')
+}
+
+/**
+ * How clients reach brokers over TCP, in Node.
+ * @param {any} _brokers @param {any} _tls @returns {import('../remote/remote-kafka.js').Route}
+ */
+export function tcp(_brokers, _tls) {
+  throw new TabmqOptionError(
+    'url',
+    'is required in a page, which has no TCP: run npx tabmq pipe --to HOST:PORT, and pass the address that it prints',
+  )
+}
+
+/** The class for connections to `npx tabmq attach` and `npx tabmq pipe`. */
+export const webSocket = async () => WebSocket

@@ -1,0 +1,54 @@
+// Compiles the wasm module in a browser: from the script itself (`tabmq/inline`) or from a file.
+import { TabmqStartError } from '../base/index.js'
+import { wasmText } from './embedded.js'
+import { wasmFile } from './file-urls.js'
+
+/** The first bytes of every wasm file. */
+const MAGIC = [0, 0x61, 0x73, 0x6d]
+const HELP =
+  "Import the package as 'tabmq/inline', which needs no file, or set wasmUrl to where tabmq_bg.wasm is (BUNDLERS.md in the package)"
+
+/** @param {string | URL} [given] the URL of the wasm; by default the package's own */
+export async function compile(given) {
+  const embedded = given === undefined && wasmText
+  const url = given ?? wasmFile()
+  const response = embedded ? unpacked(embedded) : await fetched(url)
+  try {
+    return await WebAssembly.compileStreaming(response)
+  } catch (error) {
+    if (!(error instanceof WebAssembly.CompileError)) throw error
+    throw new TabmqStartError(
+      `The browser refuses the WebAssembly module: ${error.message}. (A Content-Security-Policy needs 'wasm-unsafe-eval' in script-src.)`,
+      { cause: error },
+    )
+  }
+}
+
+/** @param {string | URL} url */
+async function fetched(url) {
+  const response = await fetch(url).catch((error) => {
+    throw new TabmqStartError(`${url} could not be loaded: ${error.message}. ${HELP}`, { cause: error })
+  })
+  if (!response.ok) throw new TabmqStartError(`${url} could not be loaded: HTTP ${response.status}. ${HELP}`)
+  const type = response.headers.get('content-type') ?? 'no type'
+  if (type.startsWith('application/wasm')) return response
+  // Some servers send .wasm files with another type, which compileStreaming refuses. Others answer every path with
+  // their page, which also has another type.
+  const bytes = new Uint8Array(await response.arrayBuffer())
+  if (!MAGIC.every((byte, at) => bytes[at] === byte))
+    throw new TabmqStartError(`${url} could not be loaded: what is there is no WebAssembly (${type}). ${HELP}`)
+  return wasmResponse(bytes)
+}
+
+/** @param {string} text */
+function unpacked(text) {
+  const packed = atob(text)
+  const bytes = new Uint8Array(packed.length)
+  for (let at = 0; at < bytes.length; at++) bytes[at] = packed.charCodeAt(at)
+  return wasmResponse(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')))
+}
+
+/** @param {BodyInit} body */
+function wasmResponse(body) {
+  return new Response(body, { headers: { 'content-type': 'application/wasm' } })
+}

@@ -1,0 +1,24 @@
+// What the browser or Node provides: the wasm module, workers and waiting.
+export {
+  checkPlatform,
+  closedHere,
+  closingForMany,
+  hangUp,
+  isPersisted,
+  listen,
+  nextTask,
+  persist,
+  prepared,
+  serveUi,
+  startWorker,
+  storageEstimate,
+  storageRule,
+  tcp,
+  webSocket,
+  whileOpen,
+} from './browser.js'
+export { workerText } from './embedded.js'
+export { wasmFile } from './file-urls.js'
+export { asking, endWith, sleep, within } from './waiting.js'
+export { needsModule, openModule, useModule } from './wasm.js'
+export { connectHub, hubFor } from './workers.js'

@@ -1,0 +1,42 @@
+// Loads the wasm module, compiles it once per page, and initialises the glue code with it.
+import init from '../tabmq.js'
+import { KafkaJSNonRetriableError, TabmqStartError } from '../base/index.js'
+import { compile } from './browser.js'
+
+/** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
+const compiled = new Map()
+let isThere = false
+
+/** Compiles the module at the first call, and passes it to the glue code. @param {string | URL} [wasmUrl] */
+export async function openModule(wasmUrl) {
+  const key = String(wasmUrl ?? '')
+  const module = compiled.get(key) ?? compile(wasmUrl)
+  compiled.set(key, module)
+  try {
+    return await useModule(await module)
+  } catch (error) {
+    // The next call tries again.
+    compiled.delete(key)
+    throw error
+  }
+}
+
+/** Passes a module that another thread compiled to the glue code. @param {WebAssembly.Module} module */
+export async function useModule(module) {
+  await init({ module_or_path: module }).catch((error) => {
+    if (!(error instanceof WebAssembly.LinkError)) throw error
+    const files = 'tabmq_bg.wasm could not be loaded, because it has another version of tabmq than this script'
+    throw new TabmqStartError(`${files}: use the files of one version, and reload the page`, { cause: error })
+  })
+  isThere = true
+  return module
+}
+
+/**
+ * Throws if the wasm module is not loaded yet. For functions that need it, but no cluster.
+ * @param {string} name of the function
+ */
+export function needsModule(name) {
+  if (isThere) return
+  throw new KafkaJSNonRetriableError(`${name} needs the wasm module: open a cluster first (createCluster, or clientOf)`)
+}

@@ -1,0 +1,131 @@
+// Starts the package's own scripts: a broker's worker, and the hub where tabs meet. No single way to start a worker
+// works on every site, so these are tried in order:
+//
+//   a blob of the script's text    needs no file, and gets the page's COEP; a CSP may refuse it (worker-src)
+//   the file                       must be of the page's origin, and sent with COEP where the page has that
+//   a blob that imports the file   works for a file of another origin (a CDN) that is sent with CORS
+import { hubText, workerText } from './embedded.js'
+import { hubFile, workerFile } from './file-urls.js'
+
+/** The time in which a worker's script must load, whichever way is used, in ms. */
+const LOAD_WAIT_MS = 20000
+const POLICY = 'tabmq'
+
+/** @typedef {{ createScriptURL: (url: string) => any }} Policy */
+/** @type {Policy | undefined} */
+let policy
+/** The blob of a broker's script; false when this page's CSP refused one. @type {string | false | undefined} */
+let workerBlob
+/** @type {string | undefined} */
+let hubBlob
+let hubRefused = false
+
+/**
+ * Starts a broker's worker. Resolves when its script runs.
+ * @param {string | URL | undefined} given @param {string} name
+ * @returns {Promise<Worker>}
+ */
+export async function startWorker(given, name) {
+  const deadline = performance.now() + LOAD_WAIT_MS
+  const file = given ?? workerFile()
+  if (!given && workerText && workerBlob === undefined) workerBlob = blobOf(workerText)
+  /** @type {string[]} */
+  const refusals = []
+  const attempt = async (/** @type {string | URL} */ url) => {
+    try {
+      return await loaded(url, name, deadline - performance.now())
+    } catch (error) {
+      refusals.push(`${url}: ${error.message}`)
+    }
+  }
+  if (!given && workerBlob) {
+    const worker = await attempt(workerBlob)
+    if (worker) return worker
+    workerBlob = false
+  }
+  const importing = file && blobOf(`import ${JSON.stringify(absolute(file))}`)
+  const worker = file && ((await attempt(file)) ?? (await attempt(importing)))
+  if (importing) URL.revokeObjectURL(importing)
+  if (worker) return worker
+  throw new Error(
+    `its script could not be loaded (${refusals.join('; ')}). Set workerUrl to the URL of worker.js, or allow worker-src blob: in the page's Content-Security-Policy (BUNDLERS.md in the package)`,
+  )
+}
+
+/** @param {string | URL} url @param {string} name @param {number} ms @returns {Promise<Worker>} */
+function loaded(url, name, ms) {
+  return new Promise((resolve, reject) => {
+    // In a sandboxed frame a module can't be a blob.
+    const worker = new Worker(trusted(url), { type: url === workerBlob ? 'classic' : 'module', name })
+    const failed = (/** @type {string} */ reason) => {
+      clearTimeout(late)
+      worker.terminate()
+      reject(new Error(reason))
+    }
+    const late = setTimeout(() => failed('no answer'), ms)
+    worker.onerror = (event) => {
+      event.preventDefault()
+      failed(event.message || 'refused or not there')
+    }
+    // The first message of the script: see worker.js.
+    worker.onmessage = () => {
+      clearTimeout(late)
+      resolve(worker)
+    }
+  })
+}
+
+/**
+ * The URL of the hub for this page: the file, or a blob if the file is of another origin or was refused. Another tab
+ * can start the same blob from its URL.
+ * @param {string | URL | undefined} given
+ */
+export function hubFor(given) {
+  const file = given ?? hubFile()
+  const url = file && absolute(file)
+  if (!hubText || (url?.startsWith(`${self.origin}/`) && !hubRefused)) return url
+  hubBlob ??= blobOf(hubText)
+  return hubBlob
+}
+
+/**
+ * Connects to a hub. @param {string} url @param {() => void} refused called if the browser does not start the hub
+ * @returns {MessagePort}
+ */
+export function connectHub(url, refused) {
+  const hub = new SharedWorker(trusted(url), { type: 'module' })
+  hub.onerror = (event) => {
+    event.preventDefault()
+    if (url === hubBlob) return
+    hubRefused = true
+    refused()
+  }
+  return hub.port
+}
+
+/** @param {string} script */
+function blobOf(script) {
+  return URL.createObjectURL(new Blob([script], { type: 'text/javascript' }))
+}
+
+/** @param {string | URL} url */
+function absolute(url) {
+  return new URL(url, globalThis.document?.baseURI ?? location.href).href
+}
+
+/** A page with Trusted Types takes a worker's URL only from a policy. @param {string | URL} url @returns {any} */
+function trusted(url) {
+  const { trustedTypes } =
+    /** @type {typeof globalThis & { trustedTypes?: { createPolicy: (name: string, rules: Policy) => Policy } }} */ (
+      globalThis
+    )
+  if (!trustedTypes) return url
+  try {
+    policy ??= trustedTypes.createPolicy(POLICY, { createScriptURL: (/** @type {string} */ text) => text })
+    return policy.createScriptURL(String(url))
+  } catch {
+    // The page does not allow this policy. Its own default policy may accept the URL; otherwise the browser reports the
+    // reason.
+    return url
+  }
+}

@@ -1,0 +1,41 @@
+// What happens on the first connections to a cluster. If it can't be used, that tells a slow link from a broker that wants
+// TLS or a password, and from a server that is no broker.
+import { clientPort } from '../net/index.js'
+
+/** The first byte of a TLS alert. That of a response is the highest byte of its length: 0. */
+const TLS_ALERT = 21
+const USE_TLS = 'set ssl: true, or start npx tabmq pipe with --tls'
+
+export class FirstContact {
+  /** The first byte of the last connection that has got any. @type {number | undefined} */ #firstByte
+  #wasClosed = false
+
+  /** True if a broker has begun to answer, and has not hung up. */
+  get isPromising() {
+    return this.#firstByte === 0 && !this.#wasClosed
+  }
+
+  /** Returns a port to use in the place of this one. @param {MessagePort} port */
+  watch(port) {
+    const watched = clientPort((data) => port.postMessage(data))
+    watched.close = () => port.close()
+    let isFirst = true
+    port.onmessage = (event) => {
+      if (event.data === null) this.#wasClosed = true
+      else if (isFirst) this.#firstByte = new Uint8Array(event.data)[0]
+      isFirst = false
+      watched.onmessage?.(event)
+    }
+    return watched
+  }
+
+  /** Why the servers were of no use. @param {string} servers their addresses @param {boolean} usesTls */
+  reason(servers, usesTls) {
+    if (this.#firstByte === TLS_ALERT) return `${servers} wants TLS: ${USE_TLS}`
+    if (this.#firstByte) return `what answers at ${servers} is no Kafka broker`
+    if (!this.#wasClosed) return `no Kafka broker answers in time at ${servers}. For a slow link, raise requestTimeout`
+    if (this.#firstByte === 0)
+      return `${servers} hangs up after its first answer. It may want a password (SASL), which tabmq does not support`
+    return `${servers} hangs up without an answer${usesTls ? '' : `. If it wants TLS, ${USE_TLS}`}`
+  }
+}

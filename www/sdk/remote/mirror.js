@@ -1,0 +1,61 @@
+// Copies topics from one cluster to another. docs/CONNECT.md says what it promises; mirrored-topic.js does the work.
+import { TabmqOptionError, abortSignal, anything, by, check, flag, func, topicOf } from '../base/index.js'
+import { asking, closingForMany } from '../platform/index.js'
+import { Kafka } from '../kafka/index.js'
+import { MirroredTopic } from './mirrored-topic.js'
+
+const OPTIONS = {
+  from: anything,
+  to: anything,
+  topics: anything,
+  follow: by(flag, false),
+  onProgress: func,
+  signal: abortSignal,
+}
+
+/** @type {typeof import('../index.js').mirror} */
+export async function mirror(given) {
+  const { from, to, topics, follow, onProgress, signal } = check(given ?? {}, OPTIONS)
+  if (!Array.isArray(topics) || topics.length === 0) throw new TabmqOptionError('topics', 'must be a list of topics')
+  const names = [...new Set(topics.map((topic) => topicOf(topic, 'topics')))]
+  const ends = { source: kafkaOf(from, 'from'), target: kafkaOf(to, 'to') }
+  return asking(async () => {
+    const [sourceId, targetId] = await Promise.all([ends.source, ends.target].map((kafka) => clusterId(kafka, signal)))
+    if (sourceId === targetId) throw new TabmqOptionError('to', 'must be another cluster')
+    // The first failure ends all.
+    const ending = closingForMany()
+    const end = () => ending.abort(signal?.reason)
+    signal?.addEventListener('abort', end)
+    try {
+      const copies = names.map(async (topic) => {
+        const parts = { ...ends, topic, id: `mirror.${sourceId}.${topic}`, follow, onProgress, signal: ending.signal }
+        return new MirroredTopic(parts).run().catch((error) => {
+          ending.abort(error)
+          throw error
+        })
+      })
+      const results = await Promise.allSettled(copies)
+      ending.signal.throwIfAborted()
+      return { records: results.reduce((sum, result) => sum + /** @type {any} */ (result).value, 0) }
+    } finally {
+      signal?.removeEventListener('abort', end)
+    }
+  })
+}
+
+/** @param {any} end @param {string} option @returns {Kafka} */
+function kafkaOf(end, option) {
+  const kafka = typeof end?.kafka === 'function' ? end.kafka({ clientId: 'tabmq-mirror' }) : end
+  if (kafka instanceof Kafka) return kafka
+  throw new TabmqOptionError(option, 'must be a cluster of tabmq, or what connectKafka returns')
+}
+
+/** @param {Kafka} kafka @param {AbortSignal | undefined} signal */
+async function clusterId(kafka, signal) {
+  const admin = kafka.admin({ signal })
+  try {
+    return (await admin.describeCluster()).clusterId
+  } finally {
+    admin.disconnect().catch(() => {})
+  }
+}

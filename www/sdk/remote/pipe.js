@@ -1,0 +1,105 @@
+// A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/pipe.js) for each
+// connection that a client of this page wants, and all of them share one WebSocket.
+import { KafkaJSConnectionError } from '../base/index.js'
+import { clientPort, dial } from '../net/index.js'
+
+/** The pause before another attempt to reach the command, in ms. */
+const RETRY_MS = 1000
+
+/** @typedef {Awaited<ReturnType<typeof dial>>} Dialed */
+
+export class Pipe {
+  #url
+  /** Null while there is no WebSocket. The next connection opens one. @type {Promise<Dialed> | null} */ #dialed = null
+  /** By connection. @type {Map<number, (reason: string | null) => void>} */ #told = new Map()
+  #isClosed = false
+
+  /** @param {string} url that the command has printed */
+  constructor(url) {
+    this.#url = url
+  }
+
+  /** Resolves with the addresses of the brokers that the command was given. @returns {Promise<string[]>} */
+  async servers() {
+    return (await this.#dial()).hello.brokers
+  }
+
+  #dial() {
+    if (this.#isClosed) throw new KafkaJSConnectionError('The connection is closed')
+    const dialed = (this.#dialed ??= dial(
+      'pipe',
+      this.#url,
+      ({ id, reason }) => this.#told.get(id)?.(reason),
+      () => {
+        this.#dialed = null
+        this.#told.clear()
+      },
+    ))
+    dialed.catch(() =>
+      setTimeout(() => {
+        if (this.#dialed === dialed) this.#dialed = null
+      }, RETRY_MS),
+    )
+    return dialed
+  }
+
+  /** @type {import('./remote-kafka.js').Route['connect']} */
+  connect(host, port, told) {
+    /** Bytes for the broker. @type {Uint8Array[]} */ const waiting = []
+    /** How many of them the command takes now. */
+    let room = 0
+    /** @type {ReturnType<import('../net/tunnel.js').Tunnel['open']> | null} */ let opened = null
+    let isClosed = false
+    const send = () => {
+      while (opened && room > 0 && waiting.length > 0) {
+        const bytes = waiting[0].subarray(0, room)
+        room -= bytes.length
+        opened.line.postMessage(bytes)
+        if (bytes.length === waiting[0].length) waiting.shift()
+        else waiting[0] = waiting[0].subarray(bytes.length)
+      }
+    }
+    const client = clientPort((data) => {
+      if (data === null) {
+        isClosed = true
+        if (!opened) return
+        this.#told.delete(opened.id)
+        opened.line.close()
+      } else if (typeof data === 'number') opened?.line.postMessage(data)
+      else {
+        waiting.push(new Uint8Array(data))
+        send()
+      }
+    })
+    const hear = (/** @type {any} */ data) => client.onmessage?.(/** @type {any} */ ({ data }))
+    const open = async () => {
+      const { tunnel } = await this.#dial()
+      if (isClosed) return
+      opened = tunnel.open()
+      const { id, line } = opened
+      this.#told.set(id, told)
+      line.onmessage = ({ data }) => {
+        if (typeof data === 'number') {
+          room += data
+          return send()
+        }
+        if (data === null) this.#told.delete(id)
+        hear(data)
+      }
+      tunnel.say({ type: 'connect', id, host, port })
+    }
+    open().catch((error) => {
+      told(error.message)
+      hear(null)
+    })
+    return client
+  }
+
+  close() {
+    this.#isClosed = true
+    this.#dialed?.then(
+      ({ hangUp }) => hangUp('closed by the page'),
+      () => {},
+    )
+  }
+}

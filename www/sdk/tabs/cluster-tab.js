@@ -1,0 +1,350 @@
+// A cluster as a tab uses it, whether the brokers are this tab's workers or another's (ownership.js).
+import {
+  KafkaJSNonRetriableError,
+  PORT_MAX,
+  TabmqOptionError,
+  abortSignal,
+  brokerOf,
+  by,
+  check,
+  text,
+  whole,
+} from '../base/index.js'
+import { asking, persist, serveUi, storageEstimate, storageRule } from '../platform/index.js'
+import { Feed, withMemberPairs } from '../events/index.js'
+import { PortSocket } from '../net/index.js'
+import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
+import { exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
+import { Upstream } from '../outbox/index.js'
+import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions } from '../cluster/index.js'
+import { workerOn } from './client-hosts.js'
+import { Ownership } from './ownership.js'
+import { Visit } from './websocket-join.js'
+
+/** @param {import('../index.js').ClusterOptions} [given] */
+export async function createCluster(given = {}) {
+  const { signal, ...rest } = given ?? {}
+  const options = checkOptions(rest, storageRule)
+  check({ signal }, { signal: abortSignal }).signal?.throwIfAborted()
+  const feed = new Feed()
+  const ownership = new Ownership(options, feed)
+  try {
+    await asking(() => ownership.open(), signal)
+  } catch (error) {
+    ownership.close()
+    throw error
+  }
+  return new ClusterTab(options.name, feed, ownership, options.storage === 'indexeddb')
+}
+
+/** Joins a cluster that runs in Node. @param {string | URL} url the address from `ui` */
+export async function joinCluster(url) {
+  const { host, searchParams } = new URL(URL.canParse(url) ? url : 'http://nowhere')
+  const token = searchParams.get('join')
+  if (!token) throw new TabmqOptionError('url', 'must be the address that cluster.ui() or npx tabmq --ui has given')
+  const feed = new Feed()
+  const visit = new Visit(feed)
+  try {
+    await asking(() => visit.open(`ws://${host}/ui/${token}`))
+  } catch (error) {
+    visit.close()
+    throw error
+  }
+  return new ClusterTab('npx tabmq', feed, visit)
+}
+
+/**
+ * Awaits a change of the cluster. The signal ends only the wait.
+ * @template T @param {{ signal?: AbortSignal }} given @param {() => T | Promise<T>} change
+ */
+async function changing(given, change) {
+  const { signal } = check(given, { signal: abortSignal })
+  return asking(async () => change(), signal)
+}
+
+/** What each call takes and gives is declared there. @typedef {import('../index.js').Cluster} Api */
+
+export class ClusterTab {
+  #feed
+  #ownership
+  /** The reader of `fetchBatches`. @type {BatchReader | null} */ #reader = null
+  /** Made at the first `reset`. @type {Reset | null} */ #reset = null
+  #lent = 0
+  #isStored
+
+  /** @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership */
+  constructor(name, feed, ownership, isStored = false) {
+    this.#isStored = isStored
+    this.#feed = feed
+    this.#ownership = ownership
+    this.name = name
+    this.model = feed.model
+  }
+
+  get role() {
+    return this.#ownership.role
+  }
+
+  /** The profile and the configs that are stored with the cluster. */
+  get settings() {
+    return structuredClone(this.#ownership.settings)
+  }
+
+  /** Aborted when the cluster is closed in this tab. */
+  get closed() {
+    return this.#ownership.closed
+  }
+
+  /**
+   * Makes this tab the owner. The current owner shuts its brokers down cleanly. If it does not respond, this tab takes
+   * over anyway.
+   */
+  async takeOver(options = {}) {
+    return changing(options, () => this.#ownership.takeOver())
+  }
+
+  /** @returns {(import('../events/model.js').Broker & { storageBytes: number, memoryBytes: number })[]} */
+  brokers() {
+    return this.#feed.brokers()
+  }
+
+  /**
+   * Crashes a broker by terminating its worker. With `silent`, its connections stay open.
+   * @type {Api['kill']}
+   */
+  async kill(id, options = {}) {
+    return this.#ownership.command('kill', id, options)
+  }
+
+  /** @type {Api['pause']} */
+  async pause(id) {
+    return this.#ownership.command('pause', id)
+  }
+
+  /** @type {Api['resume']} */
+  async resume(id) {
+    return this.#ownership.command('resume', id)
+  }
+
+  /** A controlled shutdown: the broker's leaderships move to other brokers first. @type {Api['stop']} */
+  async stop(id, options = {}) {
+    return changing(options, () => this.#ownership.command('stop', id))
+  }
+
+  /** Starts a stopped or crashed broker. Resolves when it may lead partitions again. @type {Api['start']} */
+  async start(id, options = {}) {
+    return changing(options, () => this.#ownership.command('start', id))
+  }
+
+  /**
+   * Adds a broker to the running cluster. Resolves with its id when it may lead partitions. It has no partitions yet.
+   */
+  async addBroker(options = {}) {
+    return changing(options, () => this.#ownership.command('addBroker'))
+  }
+
+  /**
+   * Moves a broker's replicas to the others, stops the broker, and deletes its data. `decommission` events report the
+   * progress.
+   * @type {Api['decommission']}
+   */
+  async decommission(id, options = {}) {
+    return changing(options, () => this.#ownership.command('decommission', id))
+  }
+
+  /**
+   * Makes a broker a voter of the quorum. An even number of voters tolerates no more failures than one voter less.
+   * @type {Api['addVoter']}
+   */
+  async addVoter(id, options = {}) {
+    return changing(options, () => changeVoter(this, id, true))
+  }
+
+  /** Makes a voter an observer of the quorum. @type {Api['removeVoter']} */
+  async removeVoter(id, options = {}) {
+    return changing(options, () => changeVoter(this, id, false))
+  }
+
+  /** The metrics of each broker and their sum, with Kafka's names. They are up to half a second old. */
+  metrics() {
+    return this.#feed.metrics.read(performance.timeOrigin + performance.now())
+  }
+
+  /** Sets the faults of one direction of a link: `{ cut, delayMs, lossRatio }`. @type {Api['setLink']} */
+  setLink(from, to, faults = {}) {
+    const checked = checkLink(faults)
+    const done = this.#ownership.command('setLink', brokerOf(from, 'from'), brokerOf(to, 'to'), checked)
+    // If another tab runs the brokers and has just ended, the fault is lost without an error.
+    Promise.resolve(done).catch(() => {})
+  }
+
+  /** Calls `listener` with each event; returns a function that removes it. @type {Api['on']} */
+  on(name, listener) {
+    if (name !== 'event') throw new TabmqOptionError('name', `there is no event '${name}', only 'event'`)
+    return this.#feed.on((event) => listener(withMemberPairs(event)))
+  }
+
+  /** The `host:port` of each broker, for a client's bootstrap list. */
+  bootstrapServers() {
+    return [...this.model.brokers.keys()].map((id) => `${HOST_PREFIX}${id}:${PORT}`)
+  }
+
+  /**
+   * Connects to a broker. The port carries raw Kafka bytes in any chunking, and `null` closes it. Throws ECONNREFUSED
+   * if the broker is not running.
+   * @param {string} host @param {number} port @returns {MessagePort}
+   */
+  connect(host, port) {
+    return this.#ownership.connect(host, port)
+  }
+
+  /** The part of the cluster that this tab's clients need. @returns {import('../kafka/kafka.js').ClusterEnd} */
+  get #clientEnd() {
+    return {
+      connect: (host, port) => this.connect(host, port),
+      bootstrapServers: () => this.bootstrapServers(),
+      closed: this.closed,
+      brokersStay: () => this.role === 'joined',
+      watch: (listener) => this.#feed.watch(listener),
+      onRebalance: (listener) => watchRebalances(this.#feed, listener),
+    }
+  }
+
+  /** Makes a client for another worker: see kafka/worker-client.js. @type {Api['lend']} */
+  lend() {
+    this.closed.throwIfAborted()
+    const { host, module } = this.#ownership
+    const worker = workerOn(host, ++this.#lent)
+    return lend({
+      end: this.#clientEnd,
+      module,
+      connect: (host, port, given) => this.#ownership.connect(host, port, worker, given),
+      ended: (leavesGroups) => this.#ownership.workerEnded(worker, leavesGroups),
+    })
+  }
+
+  /**
+   * For unmodified kafkajs: `new Kafka({ brokers: cluster.bootstrapServers(), socketFactory: cluster.socketFactory()
+   * })`.
+   * @type {Api['socketFactory']}
+   */
+  socketFactory() {
+    return ({ host, port, onConnect }) => new PortSocket(this.connect(host, port), onConnect)
+  }
+
+  /** Opens a TCP port for each broker, in Node. Resolves with their addresses. @type {Api['listen']} */
+  async listen(options = {}) {
+    return this.#ownership.command('listen', options)
+  }
+
+  /** Serves tabmq's page for this cluster, in Node. Resolves with its address. @type {Api['ui']} */
+  async ui(options = {}) {
+    const checked = check(options, { port: by(whole(0, PORT_MAX), 0), host: by(text, '127.0.0.1') })
+    this.closed.throwIfAborted()
+    const ownership = this.#ownership
+    if (!(ownership instanceof Ownership)) throw new KafkaJSNonRetriableError('Call ui where the brokers run')
+    return serveUi((page, port, gone) => ownership.admit(page, port, gone), this.closed, checked)
+  }
+
+  /** The addresses of the brokers for clients outside the browser; null if `attach` is not in force. */
+  get attached() {
+    return this.model.attached
+  }
+
+  /**
+   * Lets Kafka clients reach the brokers through `npx tabmq attach`, which has printed the URL.
+   * @type {Api['attach']}
+   */
+  async attach(url) {
+    return this.#ownership.command('attach', String(url))
+  }
+
+  /** Ends what `attach` has begun. @type {Api['detach']} */
+  async detach() {
+    return this.#ownership.command('detach')
+  }
+
+  /** Installs `globalThis.__kafkaConnect(host, port)`, for clients in another bundle. */
+  exposeConnect() {
+    Object.assign(globalThis, {
+      __kafkaConnect: (/** @type {string} */ host, /** @type {number} */ port) => this.connect(host, port),
+    })
+  }
+
+  /** A kafkajs-shaped client of this cluster. */
+  kafka(options = {}) {
+    return new Kafka(this.#clientEnd, options)
+  }
+
+  /** Takes the records of a topic to a server. @param {import('../index.js').UpstreamOptions} options */
+  async upstream(options) {
+    this.closed.throwIfAborted()
+    const cluster = { closed: this.closed, watch: this.#feed.watch.bind(this.#feed), isStored: this.#isStored }
+    return new Upstream(this.kafka({ clientId: 'tabmq-upstream' }), cluster, options).start()
+  }
+
+  /**
+   * The storage that this origin uses, and the browser's quota for it, in bytes. `persisted`: the browser will not
+   * clear it by itself. `full`: the quota is reached, and brokers refuse records.
+   */
+  async storage() {
+    const full = this.brokers().some(({ storageFull }) => storageFull)
+    return { ...(await storageEstimate()), full }
+  }
+
+  /**
+   * Asks the browser not to clear this origin's storage by itself. Returns true if it agrees. The browser may ask the
+   * user.
+   */
+  async persist() {
+    return persist()
+  }
+
+  /** Fetches batches of a partition as the leader has stored them, from `offset` on. */
+  async fetchBatches(options = {}) {
+    this.closed.throwIfAborted()
+    this.#reader ??= new BatchReader(this.kafka({ clientId: 'tabmq-reader', requestTimeout: 10000 }))
+    return this.#reader.fetch(options)
+  }
+
+  /** Exports a topic as Kafka's own files, by path. @type {Api['exportTopic']} */
+  async exportTopic(topic, options = {}) {
+    return exportTopic(this, topic, options)
+  }
+
+  /** Creates a topic from Kafka's own files. @type {Api['importTopic']} */
+  async importTopic(topic, files, options = {}) {
+    return importTopic(this, topic, files, options)
+  }
+
+  /** Saves all topics and groups in one file. @type {Api['snapshot']} */
+  async snapshot(options = {}) {
+    return takeSnapshot(this, options)
+  }
+
+  /** Creates what a snapshot contains. @type {Api['restore']} */
+  async restore(file, options = {}) {
+    return restore(this, file, options)
+  }
+
+  /** Deletes all topics and groups. @type {Api['reset']} */
+  async reset(options = {}) {
+    this.closed.throwIfAborted()
+    const reset = (this.#reset ??= new Reset(this.#clientEnd, this.model, (id) => this.resume(id)))
+    return changing(options, () => reset.run())
+  }
+
+  /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
+  close() {
+    return Handlers.close(this.closed, () => this.#ownership.close())
+  }
+
+  /** Closes the cluster in all tabs, and deletes its data. */
+  async destroy() {
+    return this.#ownership.destroy()
+  }
+
+  async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
+    await this.close()
+  }
+}

@@ -1,0 +1,632 @@
+// Decides which tab owns a cluster, and this tab's role in it. One tab owns the cluster: the brokers are that tab's
+// workers. Other tabs join: their connections go to the same brokers. If the owner ends, one of the others becomes the
+// owner and opens the brokers from storage. Clients see their connections close and connect again, as they do when
+// brokers are restarted.
+//
+//   opening -> owner      the lock was free, or this tab took it over
+//   opening -> joined     the owner let this tab join
+//   joined  -> waiting    the owner closed, crashed, handed over, or stopped responding
+//   joined  -> owner      this tab got the owner's lock, or took it over
+//   waiting -> joined     another tab became the owner
+//   waiting -> owner      this tab got the lock
+//   owner   -> waiting    this tab handed over; or it was frozen, and another tab took the lock
+//   any     -> closed     by a call; because the cluster was destroyed; or taken over from a tab that does not share
+//
+// An owner that has lost the cluster without noticing (because it was frozen, or because its worker outlives the page)
+// can't write: see `beginOwnership`.
+import {
+  KafkaJSConnectionError,
+  KafkaJSNonRetriableError,
+  RELOAD_BOTH,
+  RELOAD_OTHER,
+  TAB_VERSION,
+  TabmqClusterInUseError,
+  TabmqStartError,
+  TabmqStorageDeletedError,
+} from '../base/index.js'
+import { checkPlatform, closedHere, closingForMany, openModule, within } from '../platform/index.js'
+import {
+  Cluster,
+  READY_WAIT_MS,
+  UNCHANGED,
+  checkBrokers,
+  deleteData,
+  nextEpoch,
+  refused,
+  unmet,
+} from '../cluster/index.js'
+import { hostOf } from './client-hosts.js'
+import { Joined } from './joined-cluster.js'
+import { Guests } from './joined-tabs.js'
+import { ALONE, Visitors } from './memory-presence.js'
+import { Search } from './owner-discovery.js'
+import { Presence } from './presence.js'
+import { Departed } from './stale-members.js'
+
+/** The time for which a closing tab may keep the lock before the cluster counts as in use, in ms. */
+const LOCK_WAIT_MS = 1500
+/** The time in which an owner must stop before another tab takes its lock, in ms. */
+const HAND_OVER_WAIT_MS = 3000
+/** The time for which this tab waits while other tabs take over, in ms. */
+const TURN_WAIT_MS = 15000
+/** The pause before an owner that failed to start tries again, unless another tab becomes the owner, in ms. */
+const RETRY_MS = 3000
+
+/**
+ * The parts that only the owner has.
+ * @typedef {{ hold: Hold | null, cluster: Cluster | null, guests: Guests | null, departed: Departed | null }} Owning
+ */
+/** @typedef {import('./presence.js').Hold} Hold */
+
+export class Ownership {
+  #options
+  #feed
+  #name
+  /** @type {WebAssembly.Module} */ #module
+  /** @type {Presence} */ #presence
+  /** Pages that have joined a cluster in memory. */ #visitors = new Visitors()
+  /** @type {'opening' | 'owner' | 'joined' | 'waiting' | 'closed'} */ #role = 'opening'
+  /** @type {Owning | null} */ #owning = null
+  /** @type {Joined | null} */ #joined = null
+  /** @type {Search | null} */ #search = null
+  /** Aborts this tab's wait for the lock. @type {AbortController | null} */
+  #queued = null
+  /** True while this tab takes over. Then it neither waits for the lock nor searches for an owner. */
+  #taking = false
+  /** Called when the owner has handed over, as this tab asked. */
+  #handed = () => {}
+  /**
+   * Settles the promise that `createCluster` awaits.
+   * @type {{ resolve: (value?: any) => void, reject: (error: any) => void } | null}
+   */
+  #opening = null
+  /** The number of the latest ownership that this tab knows. */
+  #epoch = 0
+  /** The reason why the last owner stopped. */
+  #reason = 'closed'
+  #closing = closingForMany()
+  /** This tab's host, as brokers see it: see client-hosts.js. */ #host = hostOf(ALONE)
+  /** Hosts of workers that have ended. Later owners need them, too. @type {string[]} */ #departed = []
+  /** The cluster's stored settings, as its last owner had them. @type {import('../cluster/settings.js').Settings | null} */
+  settings = null
+
+  /** @param {any} options checked @param {import('../events/feed.js').Feed} feed */
+  constructor(options, feed) {
+    this.#options = options
+    this.#feed = feed
+    this.#name = options.name
+  }
+
+  get role() {
+    return this.#role
+  }
+
+  /** Aborted when the cluster is closed in this tab. */
+  get closed() {
+    return this.#closing.signal
+  }
+
+  get host() {
+    return this.#host
+  }
+
+  get module() {
+    return this.#module
+  }
+
+  /** Becomes the owner, or joins the owner. */
+  async open() {
+    const { storage, tabs, takeOver, wasmUrl } = this.#options
+    await checkPlatform(storage)
+    this.#module = await openModule(wasmUrl)
+    if (storage === 'memory') return this.#own(null)
+    this.#presence = new Presence(this.#name, (message) => this.#heard(message))
+    this.#host = hostOf(this.#presence.id)
+    await this.#presence.enter()
+    const hold = (await this.#presence.claimIfFree()) ?? (takeOver && (await this.#take()))
+    if (hold && (await this.#own(hold))) return
+    const alone =
+      tabs === 'exclusive'
+        ? undefined
+        : globalThis.SharedWorker
+          ? null
+          : 'this browser has no SharedWorker, through which tabs share one'
+    if (alone !== null) return this.#ownSoon(alone)
+    const asked = { ...this.#options }
+    /** @type {ReturnType<typeof setTimeout> | undefined} */ let timer
+    await new Promise((resolve, reject) => {
+      this.#opening = { resolve, reject }
+      timer = setTimeout(
+        () => reject(new TabmqStartError(`Neither joined nor ready within ${READY_WAIT_MS / 1000} s`)),
+        READY_WAIT_MS,
+      )
+      this.#wait()
+    }).finally(() => {
+      clearTimeout(timer)
+      this.#opening = null
+    })
+    const names = unmet(this.settings, asked)
+    if (names.length === 0) return
+    // The owner only looks at the cluster, as the page does. This tab is the first to bring its rules.
+    if (!this.settings) return this.takeOver()
+    console.warn(
+      `tabmq: another tab runs the cluster '${this.#name}', so these settings have no effect: ${names.join(', ')}. To apply them, pass takeOver: true.`,
+    )
+  }
+
+  /** Becomes the owner, or fails. A tab that was just closed may keep the lock for a moment. @param {string} [why] */
+  async #ownSoon(why) {
+    const signal = this.#options.wait ? this.closed : AbortSignal.timeout(LOCK_WAIT_MS)
+    const hold = await this.#presence.claim({ signal }).catch((error) => {
+      throw signal.aborted ? new TabmqClusterInUseError(this.#name, why) : error
+    })
+    if (!(await this.#own(hold))) throw new TabmqClusterInUseError(this.#name)
+  }
+
+  /**
+   * Opens the brokers in this tab. Returns false if another tab took the cluster meanwhile. Throws if the brokers do
+   * not start.
+   * @param {import('./presence.js').Hold | null} hold
+   */
+  async #own(hold) {
+    if (this.#role === 'closed') {
+      hold?.release()
+      return false
+    }
+    const options = this.#options
+    const fresh = this.#role === 'opening'
+    /** @type {Owning} */
+    const owning = { hold, cluster: null, guests: null, departed: null }
+    this.#owning = owning
+    this.#search?.stop()
+    this.#joined?.end('gone')
+    const isOurs = () => this.#owning === owning
+    hold?.stolen.then(() => this.#dethroned(owning, 'taken over'))
+    try {
+      const epoch =
+        hold &&
+        (await within(
+          READY_WAIT_MS,
+          nextEpoch(this.#name),
+          () => new TabmqStartError(`Storage has not answered within ${READY_WAIT_MS / 1000} s`),
+        ))
+      // A tab that was frozen since it got the lock may have lost it. Its ownership number would be the latest all the
+      // same.
+      if (hold && !(await this.#presence.owners())?.includes(this.#presence.id)) this.#dethroned(owning, 'taken over')
+      if (!isOurs()) return false
+      this.#feed.forget()
+      this.#role = 'owner'
+      owning.cluster = new Cluster({
+        options,
+        module: this.#module,
+        feed: this.#feed,
+        epoch,
+        host: this.#host,
+        fenced: () => this.#dethroned(owning, 'fenced'),
+        dataDeleted: () => this.#dataDeleted(owning),
+      })
+      owning.departed = new Departed({
+        feed: this.#feed,
+        cluster: owning.cluster,
+        living: () => (hold ? this.#presence : this.#visitors).living(),
+        hosts: this.#departed,
+      })
+      if (epoch !== null) this.#epoch = epoch
+      owning.guests = this.#invite(owning.cluster, owning.departed, epoch ?? 0)
+      if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, reason: this.#reason })
+      await owning.cluster.open()
+      this.#settled(owning.cluster.settings)
+      owning.guests?.ready()
+      return true
+    } catch (error) {
+      if (!isOurs()) return false
+      this.#resign('failed')
+      hold?.release()
+      throw error
+    }
+  }
+
+  /**
+   * A tab that inherits the cluster continues with the stored settings, whatever it has asked for at its start.
+   * @param {import('../cluster/settings.js').Settings | null} settings
+   */
+  #settled(settings) {
+    this.settings = settings
+    if (settings) Object.assign(this.#options, UNCHANGED)
+  }
+
+  /**
+   * Lets other tabs join, unless the cluster is exclusive. A cluster in memory is joined only through `ui`.
+   * @param {Cluster} cluster @param {Departed} departed @param {number} epoch
+   */
+  #invite(cluster, departed, epoch) {
+    const { hubUrl, tabs } = this.#options
+    if (tabs === 'exclusive' && this.#owning?.hold) return null
+    /** @type {Record<string, (...args: any[]) => any>} */
+    const commands = {
+      kill: (id, options) => cluster.kill(id, options),
+      stop: (id) => cluster.stop(id),
+      start: (id) => cluster.start(id),
+      addBroker: () => cluster.addBroker(),
+      decommission: (id) => cluster.decommission(id),
+      setLink: (from, to, faults) => cluster.setLink(from, to, faults),
+      listen: (options) => cluster.listen(options),
+      attach: (url) => cluster.attach(url),
+      detach: () => cluster.detach(),
+      destroy: () => this.destroy(),
+    }
+    const presence = this.#owning?.hold ? this.#presence : this.#visitors
+    const guests = new Guests({
+      presence,
+      cluster,
+      feed: this.#feed,
+      hubUrl,
+      commands,
+      departed: (host) => departed.add(host),
+      epoch,
+    })
+    presence.say({ type: 'owner', epoch })
+    return guests
+  }
+
+  /**
+   * Lets a page join that is not in this browser. Only for clusters in memory.
+   * @param {string} page its id @param {MessagePort} port @param {Promise<void>} gone resolves when the page is gone
+   */
+  admit(page, port, gone) {
+    this.#visitors.enter(page, gone)
+    this.#owning?.guests?.admit(page, port)
+  }
+
+  /** Stops the brokers and the links with joined tabs. Keeps the lock. @param {string} reason */
+  #resign(reason) {
+    const owning = this.#owning
+    if (!owning) return
+    this.#owning = null
+    owning.guests?.end(reason)
+    owning.departed?.end()
+    owning.cluster?.end()
+    this.#reason = reason
+    if (this.#role === 'owner') this.#role = this.#opening ? 'opening' : 'waiting'
+  }
+
+  /** Stops being the owner, because another tab has taken over. @param {Owning} owning @param {string} reason */
+  #dethroned(owning, reason) {
+    if (this.#owning !== owning) return
+    this.#resign(reason)
+    owning.hold?.release()
+    this.#makeWay()
+  }
+
+  /** Closes the cluster, because the browser has deleted its data. @param {any} owning */
+  #dataDeleted(owning) {
+    if (this.#owning !== owning) return
+    const error = new TabmqStorageDeletedError(this.#name)
+    this.#feed.emit({ type: 'storageDeleted', broker: null, reason: error.message })
+    this.#shut('storage deleted', error)?.release()
+    this.#presence?.leave()
+  }
+
+  /** Stops the brokers for a tab that will take the lock. @param {string} to */
+  async #handOver(to) {
+    if (!this.#owning?.hold) return
+    const { hold } = this.#owning
+    this.#resign('handed over')
+    this.#presence.say({ type: 'handedOver', to })
+    this.#makeWay()
+    await Promise.race([hold.stolen, new Promise((resolve) => setTimeout(resolve, HAND_OVER_WAIT_MS))])
+    hold.release()
+  }
+
+  #makeWay() {
+    this.#feed.emit({ type: 'ownerGone', broker: null, reason: this.#reason })
+    if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#wait()
+    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: this.#reason })
+    this.close()
+  }
+
+  /** Waits until this tab gets the lock, or finds an owner to join. */
+  #wait() {
+    if (this.#role === 'closed' || this.#taking || this.#owning) return
+    this.#search?.stop()
+    this.#queue()
+    this.#search = new Search(this.#presence, this.#options.hubUrl, {
+      found: (port) => this.#join(port),
+      refused: (why) => this.#turnedAway(why),
+      apart: () => {
+        if (this.#opening)
+          this.#turnedAway('its browser does not start the SharedWorker in which the two would meet (see BUNDLERS.md)')
+      },
+      silent: () => this.#replace(null),
+    })
+  }
+
+  #queue() {
+    if (this.#queued) return
+    const queued = (this.#queued = new AbortController())
+    this.#presence.claim({ signal: queued.signal }).then(
+      (hold) => {
+        if (this.#queued !== queued) return hold.release()
+        this.#queued = null
+        return this.#inherit(hold)
+      },
+      () => {},
+    )
+  }
+
+  #leaveQueue() {
+    this.#queued?.abort()
+    this.#queued = null
+  }
+
+  /** Becomes the owner with a lock that this tab has waited for. @param {Hold} hold */
+  async #inherit(hold) {
+    try {
+      if (await this.#own(hold)) this.#opening?.resolve()
+    } catch (error) {
+      if (this.#opening) return this.#opening.reject(error)
+      this.#feed.emit({ type: 'ownerFailed', broker: null, reason: error.message })
+      setTimeout(() => {
+        if (!this.#owning) this.#wait()
+      }, RETRY_MS)
+    }
+  }
+
+  /** Joins the owner at the other end of this port. @param {MessagePort} port */
+  #join(port) {
+    const asked = this.#options.brokers
+    const joined = (this.#joined = new Joined({
+      port,
+      feed: this.#feed,
+      presence: this.#presence,
+      welcomed: ({ version, epoch, known }) => {
+        if (version !== TAB_VERSION) this.#turnedAway(RELOAD_OTHER)
+        if (version !== TAB_VERSION || epoch < this.#epoch) return false
+        this.#epoch = epoch
+        this.#options.brokers = undefined
+        this.#feed.load(known)
+        joined.departed(this.#departed)
+        if (this.#role === 'opening') return true
+        this.#role = 'joined'
+        this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: this.#reason })
+        return true
+      },
+      ready: ({ created, settings }) => {
+        this.#settled(settings)
+        this.#role = 'joined'
+        try {
+          if (this.#opening) checkBrokers(this.#name, asked, this.#feed.model.brokers.size, created)
+          this.#opening?.resolve()
+        } catch (error) {
+          this.#opening?.reject(error)
+        }
+      },
+      ended: (reason) => this.#parted(joined, reason),
+    }))
+  }
+
+  /** Handles the end of the link with the owner. @param {Joined} joined @param {string} reason */
+  #parted(joined, reason) {
+    if (this.#joined !== joined) return
+    this.#joined = null
+    if (this.#role === 'joined') this.#role = 'waiting'
+    this.#reason = reason
+    this.#feed.emit({ type: 'ownerGone', broker: null, reason })
+    for (const { id } of this.#feed.brokers()) {
+      this.#feed.emit({
+        type: 'workerState',
+        broker: id,
+        facts: { state: 'stopped', quorumRole: '', reason: `the tab that ran it: ${reason}` },
+      })
+    }
+    if (reason === 'destroyed') return this.close()
+    if (reason === 'silent' && !this.#taking) return this.#replace(joined.owner)
+    this.#wait()
+  }
+
+  /** Fails, because the owner does not let this tab join. @param {string} why */
+  #turnedAway(why) {
+    const error = new TabmqClusterInUseError(this.#name, why)
+    if (this.#opening) return this.#opening.reject(error)
+    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: error.message })
+    this.close()
+  }
+
+  /** Takes the cluster from an owner that does not respond. @param {string | null} owner */
+  async #replace(owner) {
+    const owners = await this.#presence.owners()
+    // The lock is free, so this tab or another one will get it.
+    if (owners === null) return this.#wait()
+    if (owners.length === 0) return this.#turnedAway(RELOAD_OTHER)
+    const hold = await this.#take(owner ?? owners[0]).catch(() => null)
+    if (hold) this.#inherit(hold)
+    else this.#wait()
+  }
+
+  /**
+   * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that.
+   * @param {string} [from] an owner that does not respond, and is not asked. The result is null if it is no longer
+   *   the owner
+   */
+  async #take(from) {
+    const signal = AbortSignal.timeout(TURN_WAIT_MS)
+    const turn = await this.#presence.turnToTakeOver(signal).catch((error) => {
+      throw signal.aborted ? new KafkaJSConnectionError('Other tabs are taking the cluster over') : error
+    })
+    this.#taking = true
+    try {
+      const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
+      if (from && !owners.includes(from)) return null
+      this.#search?.stop()
+      if (!from && owners.length > 0) await this.#askForIt(owners)
+      this.#leaveQueue()
+      // The owner has not responded.
+      this.#joined?.end('silent')
+      return await this.#presence.claim({ steal: true })
+    } finally {
+      this.#taking = false
+      turn.release()
+    }
+  }
+
+  /** @param {string[]} owners */
+  #askForIt(owners) {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, HAND_OVER_WAIT_MS)
+      this.#handed = () => {
+        clearTimeout(timer)
+        resolve(undefined)
+      }
+      this.#presence.say({ type: 'handOver', to: owners })
+    })
+  }
+
+  /** Handles a message of another tab. See presence.js. @param {any} message */
+  #heard(message) {
+    switch (message.type) {
+      case 'seek':
+        if (this.#owning?.guests && message.version !== TAB_VERSION)
+          this.#presence.say({ type: 'refused', to: message.tab, why: RELOAD_BOTH })
+        else if (this.#owning?.guests) this.#owning.guests.seek(message)
+        else if (this.#owning?.hold) {
+          const exclusive = this.#options.tabs === 'exclusive'
+          this.#presence.say(
+            exclusive
+              ? { type: 'refused', to: message.tab, why: 'it was opened there without sharing it' }
+              : { type: 'starting', to: message.tab },
+          )
+        }
+        break
+      case 'met':
+        // An owner from before there were versions lets any tab join.
+        this.#search?.heard(message.version === TAB_VERSION ? message : { type: 'refused', why: RELOAD_OTHER })
+        break
+      case 'starting':
+      case 'refused':
+        this.#search?.heard(message)
+        break
+      case 'owner':
+        if (message.epoch < this.#epoch) break
+        if (this.#owning?.hold) this.#dethroned(this.#owning, 'taken over')
+        else if (this.#joined && this.#joined.owner !== message.tab) this.#joined.end('replaced')
+        else this.#search?.ask()
+        break
+      case 'handOver':
+        this.#handOver(message.tab)
+        break
+      case 'handedOver':
+        this.#handed()
+        break
+    }
+  }
+
+  /**
+   * Makes this tab the owner. The current owner shuts its brokers down cleanly. If it does not respond, this tab takes
+   * over anyway.
+   */
+  async takeOver() {
+    if (this.#owning) return
+    if (this.#role === 'closed') throw this.#nobody()
+    try {
+      const hold = await this.#take()
+      if (await this.#own(hold)) return
+    } catch (error) {
+      this.#wait()
+      throw error
+    }
+    throw new KafkaJSConnectionError('Another tab has taken the cluster over meanwhile')
+  }
+
+  /** The error for a call that no tab can carry out. */
+  #nobody() {
+    if (this.closed.aborted) return this.closed.reason
+    return this.#role === 'closed'
+      ? new KafkaJSNonRetriableError(closedHere(this.#name))
+      : new KafkaJSConnectionError(`No tab runs the cluster '${this.#name}' at the moment`)
+  }
+
+  /**
+   * Lets the owner carry out one of joined.js's COMMANDS. Throws if no tab is the owner.
+   * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
+   *   'pause' | 'resume' | 'detach'} name
+   * @param {...any} args
+   */
+  command(name, ...args) {
+    if (this.#owning?.cluster) {
+      /** @type {(...args: any[]) => any} */
+      const command = this.#owning.cluster[name]
+      return command.apply(this.#owning.cluster, args)
+    }
+    if (this.#joined) return this.#joined.call(name, args)
+    throw this.#nobody()
+  }
+
+  /**
+   * Connects to a broker, as `Cluster.connect` does.
+   * @param {string} host @param {number} port @param {string} [from] @param {MessagePort} [given]
+   * @returns {MessagePort}
+   */
+  connect(host, port, from = this.#host, given = undefined) {
+    const end = this.#owning?.cluster ?? this.#joined
+    if (!end) throw refused(host, port)
+    return end.connect(host, port, from, given)
+  }
+
+  /**
+   * Handles the end of a worker that had a client of this tab.
+   * @param {string} worker its host @param {boolean} leavesGroups
+   */
+  workerEnded(worker, leavesGroups) {
+    const end = this.#owning?.cluster ?? this.#joined
+    end?.disconnectHost(worker)
+    if (!leavesGroups) return
+    this.#departed.push(worker)
+    this.#owning?.departed?.add(worker)
+    this.#joined?.departed([worker])
+  }
+
+  /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
+  close() {
+    this.#shut('closed')?.release()
+    this.#presence?.leave()
+  }
+
+  /**
+   * Closes the cluster, and returns the lock, which the caller must release.
+   * @param {string} reason @param {Error} [error]
+   */
+  #shut(reason, error = undefined) {
+    if (this.#role === 'closed') return null
+    const hold = this.#owning?.hold
+    this.#search?.stop()
+    this.#leaveQueue()
+    this.#joined?.leave()
+    this.#joined = null
+    if (this.#owning) this.#resign(reason)
+    this.#role = 'closed'
+    this.#closing.abort(error ?? this.#nobody())
+    return hold
+  }
+
+  /** Closes the cluster in all tabs, and deletes its data. */
+  async destroy() {
+    if (this.#options.storage === 'memory') return this.close()
+    if (this.#joined) {
+      // The owner ends the link when it is done, which may come before the result.
+      await this.#joined.call('destroy', []).catch((error) => {
+        if (this.#role !== 'closed') throw error
+      })
+      return
+    }
+    this.#owning?.cluster?.end()
+    const hold = this.#owning?.hold ?? (await this.#presence.claimIfFree())
+    if (!hold) throw new TabmqClusterInUseError(this.#name, 'this tab has closed it')
+    try {
+      await deleteData(this.#name)
+    } finally {
+      this.#shut('destroyed')
+      hold.release()
+      this.#presence.leave()
+    }
+  }
+}

@@ -1,0 +1,140 @@
+// Finds out which tabs have a cluster open, and which tab owns it, from Web Locks. The browser releases them however a
+// tab ends:
+//
+//   tabmq/<name>               the owner has it
+//   tabmq/<name>/tab/<id>      each tab has its own for as long as it lives
+//   tabmq/<name>/take over     held while taking over the owner's lock, so that only one tab does
+//
+// A frozen tab keeps its locks, so heartbeats detect it (heartbeat.js). Tabs that are not connected yet use a
+// BroadcastChannel. Each message also has the tab's `version` (base/versions.js):
+//
+//   { type: 'seek', tab, meeting, hub }  a tab looks for the owner, and waits for it at this hub under `meeting`
+//   { type: 'met', to, tab }             the owner is on its way to the hub
+//   { type: 'starting', to, tab }        the owner is still starting: ask again
+//   { type: 'refused', to, why }         the owner does not let the tab join
+//   { type: 'owner', tab, epoch }        a tab has become the owner
+//   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
+//   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
+import { TAB_VERSION } from '../base/index.js'
+
+/**
+ * A lock that this tab has. `stolen` resolves when another tab has taken it.
+ * @typedef {{ release: () => void, stolen: Promise<void> }} Hold
+ */
+
+/**
+ * Waits for a lock.
+ * @overload @param {string} name @param {LockOptions & { ifAvailable?: undefined }} options @returns {Promise<Hold>}
+ */
+/**
+ * Returns null if another tab has the lock.
+ * @overload @param {string} name @param {LockOptions & { ifAvailable: true }} options @returns {Promise<Hold | null>}
+ */
+/** @param {string} name @param {LockOptions} options @returns {Promise<Hold | null>} */
+function lock(name, options) {
+  return new Promise((resolve, reject) => {
+    /** @type {(() => void) | null} */ let lose = null
+    const held = (/** @type {Lock | null} */ granted) => {
+      if (!granted) return resolve(null)
+      /** @type {Promise<void>} */
+      const stolen = new Promise((stolen) => {
+        lose = stolen
+      })
+      return new Promise((release) => resolve({ release: () => release(undefined), stolen }))
+    }
+    navigator.locks.request(name, options, held).catch((error) => (lose ? lose() : reject(error)))
+  })
+}
+
+/** The locks that are held in this origin. @returns {Promise<{ name: string, clientId: string }[]>} */
+async function heldLocks() {
+  const { held = [] } = await navigator.locks.query()
+  return held.map(({ name = '', clientId = '' }) => ({ name, clientId }))
+}
+
+export class Presence {
+  id = crypto.randomUUID()
+  #name
+  #channel
+  /** @type {Hold | null} */ #own = null
+
+  /**
+   * @param {string} cluster @param {(message: any) => void} heard called with the messages of other tabs, except those
+   *   for a third tab
+   */
+  constructor(cluster, heard) {
+    this.#name = `tabmq/${cluster}`
+    this.#channel = new BroadcastChannel(this.#name)
+    this.#channel.onmessage = ({ data }) => {
+      if (data.to === undefined || [data.to].flat().includes(this.id)) heard(data)
+    }
+  }
+
+  /** @param {any} message */
+  say(message) {
+    this.#channel.postMessage({ ...message, tab: this.id, version: TAB_VERSION })
+  }
+
+  async enter() {
+    this.#own = await lock(this.#tab(this.id), {})
+  }
+
+  leave() {
+    this.#channel.close()
+    this.#own?.release()
+  }
+
+  /** Waits for the owner's lock. @param {{ signal: AbortSignal } | { steal: true }} options */
+  claim(options) {
+    return lock(this.#name, options)
+  }
+
+  /** Takes the owner's lock. Null if another tab has it. */
+  claimIfFree() {
+    return lock(this.#name, { ifAvailable: true })
+  }
+
+  /** The tabs that have the cluster open. @returns {Promise<Set<string>>} */
+  async living() {
+    const held = await heldLocks()
+    const prefix = this.#tab('')
+    return new Set(held.filter(({ name }) => name.startsWith(prefix)).map(({ name }) => name.slice(prefix.length)))
+  }
+
+  /**
+   * Waits until this tab may take the owner's lock. Only one tab at a time may.
+   * @param {AbortSignal} signal @returns {Promise<Hold>}
+   */
+  turnToTakeOver(signal) {
+    return lock(`${this.#name}/take over`, { signal })
+  }
+
+  /**
+   * Resolves when a tab has ended. Rejects if the signal is aborted.
+   * @param {string} tab @param {AbortSignal} signal
+   */
+  async gone(tab, signal) {
+    const hold = await lock(this.#tab(tab), { mode: 'shared', signal })
+    hold.release()
+  }
+
+  /**
+   * The tabs that have the owner's lock: one, or several if one page has the cluster open more than once. Empty if the
+   * page is of an older version that does not share clusters. Null if no tab has the lock.
+   * @returns {Promise<string[] | null>}
+   */
+  async owners() {
+    const held = await heldLocks()
+    const owner = held.find(({ name }) => name === this.#name)
+    if (!owner) return null
+    const prefix = this.#tab('')
+    return held
+      .filter(({ name, clientId }) => clientId === owner.clientId && name.startsWith(prefix))
+      .map(({ name }) => name.slice(prefix.length))
+  }
+
+  /** @param {string} id */
+  #tab(id) {
+    return `${this.#name}/tab/${id}`
+  }
+}

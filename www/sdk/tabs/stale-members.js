@@ -1,0 +1,131 @@
+// Removes group members whose tab or worker has ended. A client that is disconnected leaves its groups, but a tab that
+// is closed or reloaded has no time for that, and its members would keep their partitions until their sessions time
+// out. So the tab that owns the cluster sends LeaveGroup for them, as Kafka's removeMembersFromConsumerGroup does.
+// For a member of a share group it sends the last heartbeat. Static members stay in their groups. In the new protocol
+// (KIP-848) they get a last heartbeat, too, because until then the group refuses their successors.
+import { AdminHost } from '../tabmq.js'
+import { HOST_PREFIX, PORT } from '../cluster/index.js'
+import { hostOf, tabOf } from './client-hosts.js'
+
+const REQUEST_TIMEOUT_MS = 30000
+/** The epoch of a static member that has sent its last heartbeat. */
+const AWAY = -2
+
+/** @typedef {{ id: string, host: string, isStatic: boolean }} Member */
+
+export class Departed {
+  #feed
+  #cluster
+  #living
+  /** Opened when it is needed. @type {AdminHost | null} */ #admin = null
+  #unwatch
+  /** Hosts that have ended. The tab of an ended worker may still be open. @type {Set<string>} */ #hosts
+  /** Members that are being removed. @type {Set<string>} */ #leaving = new Set()
+
+  /**
+   * @param {{ feed: import('../events/feed.js').Feed, cluster: import('../cluster/cluster.js').Cluster,
+   *   living: () => Promise<Set<string>>, hosts: string[] }} parts living: the tabs that are there; hosts: those that
+   *   are known to be gone
+   */
+  constructor({ feed, cluster, living, hosts }) {
+    this.#feed = feed
+    this.#living = living
+    this.#hosts = new Set(hosts)
+    this.#cluster = cluster
+    // A coordinator reports each group after loading it, so groups from before a restart are checked, too.
+    this.#unwatch = feed.watch((/** @type {any} */ event) => {
+      if (event.type === 'groupState') this.#check([event.group])
+    })
+  }
+
+  /** Adds a tab or worker that has ended. @param {string} host */
+  add(host) {
+    this.#hosts.add(host)
+    this.#check([...this.#feed.model.groups.keys()])
+  }
+
+  /** @param {string[]} groups */
+  async #check(groups) {
+    const found = groups.map((group) => ({ group, members: this.#candidates(group) }))
+    const asked = found.filter(({ members }) => members.length > 0)
+    for (const group of groups) {
+      const { kind, members } = this.#feed.model.groups.get(group) ?? {}
+      if (kind === 'consumer' && members?.some(({ isStatic }) => isStatic)) this.#release(group)
+    }
+    if (asked.length === 0) return
+    const living = await this.#living()
+    for (const { group, members } of asked)
+      this.#remove(
+        group,
+        members.filter(({ host }) => this.#isGone(host, living)),
+      )
+  }
+
+  /** @param {string} host @param {Set<string>} living */
+  #isGone(host, living) {
+    const tab = tabOf(host)
+    return tab !== null && (this.#hosts.has(host) || this.#hosts.has(hostOf(tab)) || !living.has(tab))
+  }
+
+  /**
+   * Frees the instance ids of members that are gone. It asks the coordinator, because no event reports that a member has
+   * taken another one's place.
+   * @param {string} group
+   */
+  async #release(group) {
+    try {
+      const admin = (this.#admin ??= this.#open())
+      /** @type {[import('../index.js').GroupDescription]} */
+      const [{ members }] = await admin.call({ call: 'describeGroup', group })
+      const living = await this.#living()
+      const gone = members.filter(
+        (one) => one.groupInstanceId && one.memberEpoch !== AWAY && this.#isGone(one.clientHost, living),
+      )
+      await Promise.all(
+        gone.map(({ memberId: member, groupInstanceId: instance }) =>
+          admin.call({ call: 'releaseStaticMember', group, member, instance }),
+        ),
+      )
+    } catch {
+      // As in `#remove`, or the member has its successor already.
+    }
+  }
+
+  /**
+   * Members in tabs or workers that may have ended, without those that are being removed.
+   * @param {string} group @returns {Member[]}
+   */
+  #candidates(group) {
+    const members = this.#feed.model.groups.get(group)?.members ?? []
+    return members.filter(({ id, host, isStatic }) => !isStatic && tabOf(host) !== null && !this.#leaving.has(id))
+  }
+
+  /** @param {string} group @param {Member[]} members */
+  async #remove(group, members) {
+    const ids = members.map(({ id }) => id).filter((id) => !this.#leaving.has(id))
+    if (ids.length === 0) return
+    for (const id of ids) this.#leaving.add(id)
+    try {
+      this.#admin ??= this.#open()
+      if (this.#feed.model.groups.get(group)?.kind === 'share')
+        for (const member of ids) await this.#admin.call({ call: 'removeShareMember', group, member })
+      else await this.#admin.call({ call: 'removeMembers', group, members: ids, reason: 'its tab or worker is gone' })
+    } catch {
+      // The cluster has ended, or the group has no coordinator. The next coordinator reports the group again.
+    }
+    for (const id of ids) this.#leaving.delete(id)
+  }
+
+  #open() {
+    const brokers = [...this.#feed.model.brokers.keys()].map((id) => [`${HOST_PREFIX}${id}`, PORT])
+    const client = { clientId: 'tabmq-departed', brokers, requestTimeoutMs: REQUEST_TIMEOUT_MS }
+    return new AdminHost(client, REQUEST_TIMEOUT_MS, (/** @type {string} */ host, /** @type {number} */ port) =>
+      this.#cluster.connect(host, port),
+    )
+  }
+
+  end() {
+    this.#unwatch()
+    this.#admin?.end('This tab does not own the cluster any more')
+  }
+}

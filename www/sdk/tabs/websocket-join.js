@@ -1,0 +1,113 @@
+// A cluster that runs in Node, in a page that has joined it (`npx tabmq --ui`). It takes the place of ownership.js,
+// which is for the clusters of this browser: this page can't take the brokers over, and can't find them again once they
+// are gone.
+import { KafkaJSConnectionError, KafkaJSNonRetriableError } from '../base/index.js'
+import { closingForMany, openModule, within } from '../platform/index.js'
+import { COMMAND_ENDED, FarPort, dial } from '../net/index.js'
+import { hostOf } from './client-hosts.js'
+import { Joined } from './joined-cluster.js'
+
+/** The time in which the other side must tell the state of the cluster, in ms. */
+const WELCOME_WAIT_MS = 10000
+
+export class Visit {
+  #feed
+  /** Not there before the other side has answered. @type {Joined} */ #joined
+  #why = 'npx tabmq has ended, or has disconnected this page, which did not answer'
+  #closing = closingForMany()
+  /** @type {WebAssembly.Module} */ module
+  host = ''
+
+  /** @param {import('../events/feed.js').Feed} feed */
+  constructor(feed) {
+    this.#feed = feed
+  }
+
+  get role() {
+    return this.closed.aborted ? 'closed' : 'joined'
+  }
+
+  get settings() {
+    return this.#joined.settings
+  }
+
+  /** Aborted when the cluster is gone, or closed in this page. */
+  get closed() {
+    return this.#closing.signal
+  }
+
+  /** @param {string} url */
+  async open(url) {
+    this.module = await openModule()
+    /** @type {FarPort} */ let port
+    const { tunnel, hello, hangUp } = await dial(
+      'ui',
+      url,
+      (message) => port.heard(message),
+      (reason) => {
+        if (reason !== COMMAND_ENDED) this.#why = `npx tabmq has disconnected this page: ${reason}`
+        this.#joined?.end('gone')
+      },
+    )
+    port = new FarPort(tunnel, () => hangUp('closed on the page'))
+    tunnel.say({})
+    this.host = hostOf(hello.tab)
+    const welcomed = new Promise((resolve) => {
+      this.#joined = new Joined({
+        port: /** @type {any} */ (port),
+        feed: this.#feed,
+        // `dial` reports the end.
+        presence: { gone: () => new Promise(() => {}) },
+        // Somebody may debug the process, and stop it at a breakpoint.
+        mayPause: true,
+        welcomed: ({ known }) => {
+          this.#feed.load(known)
+          return true
+        },
+        ready: () => resolve(undefined),
+        ended: () => this.#parted(),
+      })
+    })
+    await within(WELCOME_WAIT_MS, welcomed, () => new KafkaJSConnectionError('The cluster does not answer'))
+  }
+
+  #parted() {
+    const reason = this.#why
+    this.#closing.abort(new KafkaJSNonRetriableError(`The cluster is gone: ${reason}`))
+    for (const { id } of this.#feed.brokers())
+      this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'stopped', quorumRole: '', reason } })
+    this.#feed.emit({ type: 'ownerGone', broker: null, reason })
+  }
+
+  /** @param {string} name @param {...any} args */
+  command(name, ...args) {
+    this.closed.throwIfAborted()
+    return this.#joined.call(name, args)
+  }
+
+  /** @param {string} host @param {number} port @param {string} [from] @param {MessagePort} [given] */
+  connect(host, port, from = this.host, given = undefined) {
+    this.closed.throwIfAborted()
+    return this.#joined.connect(host, port, from, given)
+  }
+
+  /** @param {string} worker its host @param {boolean} leavesGroups */
+  workerEnded(worker, leavesGroups) {
+    this.#joined.disconnectHost(worker)
+    if (leavesGroups) this.#joined.departed([worker])
+  }
+
+  async takeOver() {
+    throw new KafkaJSNonRetriableError('The brokers run in npx tabmq, from which a page cannot take them over')
+  }
+
+  async destroy() {
+    throw new KafkaJSNonRetriableError('The cluster ends with npx tabmq: press Ctrl-C there')
+  }
+
+  close() {
+    if (this.closed.aborted) return
+    this.#closing.abort(new KafkaJSNonRetriableError('The cluster is closed in this page'))
+    this.#joined?.leave()
+  }
+}
