@@ -4,7 +4,7 @@
 set -euo pipefail
 [ "$(id -u)" = 0 ] || { echo "run this as root: sudo $0" >&2; exit 1; }
 
-echo "setup: installing Debian's Rust (about 2 min)"
+echo "tabmq: installing Debian's Rust (about 2 min)"
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
 apt-cache show rustc-web >/dev/null 2>&1 ||
@@ -15,7 +15,7 @@ apt-get install -y -qq --no-install-recommends \
 lib=$(/usr/bin/rustc --print target-libdir --target wasm32-unknown-unknown)
 ls "$lib"/libtest-*.rlib >/dev/null 2>&1 && exit 0
 
-echo "setup: building the wasm32 standard library (about 1 min)"
+echo "tabmq: building the wasm32 standard library (about 1 min)"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
@@ -28,4 +28,5 @@ mkdir -p "$lib"
 cd target/wasm32-unknown-unknown/release/deps
 rm -f libonly_std*
 # libtest is copied last, because env.sh takes it as a sign that the library is complete.
-for file in $(ls ./*.rlib ./*.rmeta | grep -v libtest) ./libtest-*; do cp "$file" "$lib/"; done
+find . \( -name '*.rlib' -o -name '*.rmeta' \) ! -name 'libtest-*' -exec cp {} "$lib/" \;
+cp libtest-* "$lib/"

@@ -1,5 +1,6 @@
 # Sourced by every script, not run by itself: finds the tools and chooses the Rust toolchain.
 # Works with bash 3.2, the one macOS ships.
+# shellcheck shell=bash disable=SC2034 # The scripts that source this file use its variables.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/tabmq
@@ -7,7 +8,48 @@ WASM=wasm32-unknown-unknown
 # Tools installed by this project come first, because wasm-bindgen must have exactly the version in Cargo.lock.
 export PATH="$CACHE/bin:$PATH"
 
-die() { echo "tabmq: $*" >&2; exit 1; }
+say() { echo "tabmq: $*" >&2; }
+die() { say "$@"; exit 1; }
+
+# progress WHAT COMMAND...: runs a command that may take minutes, and says every 20 s how long it has taken
+progress() {
+  local what=$1 begun=$SECONDS since
+  shift
+  # Nothing is written to the pipe, which ends with the command. bash 3.2 has one status for a timeout and for the end.
+  { "$@" >&2; exit; } | while since=$SECONDS; read -r -t 20 _ || [ $((SECONDS - since)) -ge 19 ]; do
+    say "$what: $((SECONDS - begun)) s so far"
+  done
+}
+
+# locked PATH COMMAND...: runs a command that writes to PATH, after any other that does. macOS has no flock.
+locked() (
+  lock=${TMPDIR:-/tmp}/tabmq-$UID-$(echo "$1" | cksum | cut -d ' ' -f 1).lock
+  awaited=
+  [ -w "$(dirname "$lock")" ] || die "cannot write to $(dirname "$lock"): set TMPDIR to another folder"
+  until ln -s $$ "$lock" 2>/dev/null; do
+    holder=$(readlink "$lock") || { [ ! -e "$lock" ] || die "delete $lock, which is not a lock"; continue; }
+    if ! kill -0 "$holder" 2>/dev/null; then rm -f "$lock"; continue; fi
+    [ "$holder" = "$awaited" ] || say "waiting for process $holder, which writes to $1"
+    awaited=$holder
+    sleep 1
+  done
+  trap 'rm -f "$lock"' EXIT
+  "${@:2}"
+)
+
+# is_at NAME VERSION: true if the tool on PATH has this version (the tools print `name 1.2.3 ...`)
+is_at() { [ "$("$1" --version 2>/dev/null | awk 'NR == 1 { print $2 }')" = "$2" ]; }
+
+bindgen_version() { awk '$0 == "name = \"wasm-bindgen\"" { getline; gsub(/[^0-9.]/, ""); print; exit }' "$ROOT/Cargo.lock"; }
+
+# Prints the command that writes the JavaScript glue of a wasm file: wasm-bindgen, or the part of it in scripts/bindgen/.
+find_bindgen() {
+  local name
+  for name in wasm-bindgen tabmq-bindgen; do
+    if is_at $name "$(bindgen_version)"; then echo $name; return; fi
+  done
+  return 1
+}
 
 # has_wasm [toolchain]: true if the toolchain (default: the active one) has a standard library for wasm32
 has_wasm() {
