@@ -1,8 +1,8 @@
 # Each command first sets up what it needs; when everything is there that takes a moment.
-.PHONY: help run dev build check test compare sim doc bench setup clean
+.PHONY: help run dev build check test test-more compare sim doc bench setup clean
 
 help:           ## list these commands
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-7s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build      ## build, serve http://127.0.0.1:8080 (another port: PORT=8081) and print the address
 	@node scripts/serve.mjs
@@ -16,12 +16,16 @@ build:          ## the static site in dist/, the package in dist/sdk/ and dist/t
 	@scripts/build.sh
 
 check:          ## what a commit must pass: layout, lints, types, unit tests (about a minute after the first time)
-	@scripts/setup.sh build
+	@scripts/setup.sh test
 	@scripts/test.sh fmt clippy js unit
 
-test:           ## every test
+test:           ## lints, types, native tests, the simulator, wasm-bindgen-test, the package and the page, in Chromium
 	@scripts/setup.sh test
-	@scripts/test.sh
+	@scripts/test.sh quick
+
+test-more:      ## all other tests: the release build, Firefox, WebKit, Java's and Python's clients, examples, known bugs
+	@scripts/setup.sh more
+	@scripts/test.sh more
 
 compare: build  ## real clients and Kafka's tools, with tabmq and with Apache Kafka (minutes; needs Java, Go and Python)
 	@node --test-reporter=spec tests/clients/kafka/beside-kafka/compare.mjs

@@ -1,85 +1,164 @@
 #!/usr/bin/env bash
-# Runs all tests, or only the named steps: scripts/test.sh native wasm
-# The steps: fmt clippy native build js node browser bugs wasm. Others run only by name: `unit`, the quick part of `native`, and `bundlers`,
-# `runtimes`, `owners`, `releases` and `suites`, which take minutes each.
+# Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
+#
+#   quick   `make test`:      fmt clippy native build-quick js tests wasm
+#   more    `make test-more`: build bugs clients tests-more wasm-firefox
+#   only by name:             unit node browser bundlers runtimes owners releases suites
+#
+# A step that fails does not stop the others. Skipped tests are listed at the end; where CI is set, they fail the run.
+# shellcheck disable=SC2317,SC2329 # The steps are called by name.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-has_web_tests() { ls tests/web_*.rs >/dev/null 2>&1; }
+# The longest time of one step, in seconds.
+LIMIT_S=${TABMQ_STEP_LIMIT_S:-3600}
+BIN=node_modules/.bin
 
-js_tests() { find tests -name '*.test.mjs' | grep -vE 'bundlers/|types/|beside-kafka/|builds.test'; }
-
-step_fmt() { cargo fmt --all -- --check && node_modules/.bin/prettier --check --log-level=warn .; }
+step_fmt() {
+  cargo fmt --all -- --check
+  rustfmt --check --edition 2024 scripts/bindgen/*.rs
+  $BIN/prettier --check --log-level=warn .
+}
 step_clippy() {
-  cargo clippy --workspace --all-targets -- -D warnings
-  # src/web exists on wasm32 only.
-  if has_web_tests; then cargo clippy --workspace --target $WASM --lib --test 'web_*' -- -D warnings
-  else cargo clippy --workspace --target $WASM --lib -- -D warnings; fi
+  cargo clippy --quiet --workspace --all-targets -- -D warnings
+  # src/web and tests/web exist on wasm32 only.
+  cargo clippy --quiet --target "$WASM" --all-targets -- -D warnings
 }
-step_native() { cargo test --workspace; }
-step_unit() { cargo test --lib; }
+step_native() { cargo test --quiet --no-fail-fast; }
+step_unit() { cargo test --quiet --lib; }
 # Tests the simulator: it must find each known bug.
-BUGS=(--test native known_bugs -- --ignored)
-step_bugs() { cargo test "${BUGS[@]}"; }
+step_bugs() { cargo test --quiet --test native known_bugs -- --ignored; }
+# Kafka's Java client and tools, and kafka-python.
+step_clients() {
+  local ignored=(--ignored --skip kafkas_own_brokers)
+  if command -v javac >/dev/null && command -v mvn >/dev/null; then
+    # Downloads the jars once, before the tests need them side by side.
+    scripts/kafka-tools.sh --version >/dev/null
+    cargo test --quiet --test native -- other_clients::kafka_clients other_clients::kafka_tools "${ignored[@]}"
+  else
+    echo "Kafka's Java client and tools (they need a JDK and Maven)" >>"$TABMQ_SKIPS"
+  fi
+  if command -v python3 >/dev/null; then
+    cargo test --quiet --test native -- other_clients::kafka_python "${ignored[@]}"
+  else
+    echo "kafka-python (it needs Python)" >>"$TABMQ_SKIPS"
+  fi
+}
 step_build() { scripts/build.sh; }
-# Runs after the build, which writes the types of the wasm glue to dist/sdk/.
+step_build-quick() { scripts/build.sh quick; }
+# Lints and types of the JavaScript and the scripts.
 step_js() {
-  node_modules/.bin/eslint .
+  local project
+  shellcheck --external-sources --source-path=SCRIPTDIR scripts/*.sh .ci/run
+  $BIN/eslint .
   # The types of the wasm glue come from any build.
-  [ -f dist/sdk/tabmq.d.ts ] || TABMQ_DEV=1 scripts/build-sdk.sh
+  [ -f dist/sdk/tabmq.d.ts ] || scripts/build-sdk.sh
   [ -f dist/lab/lab.d.ts ] || scripts/build-lab.sh
-  node_modules/.bin/tsc --project tsconfig.json
-  node_modules/.bin/tsc --project tests/tsconfig.json
-  # The package's types, checked with the strict settings of an app.
-  node_modules/.bin/tsc --project tests/package/types/tsconfig.json
-  node_modules/.bin/tsc --project tests/package/types/tsconfig.kafkajs.json
-  node_modules/.bin/tsc --project tests/package/types/tsconfig.node.json
-  node --test --test-reporter=spec tests/package/types/*.test.mjs
+  # The last ones check the package's types with the strict settings of an app.
+  for project in tsconfig.json tests/tsconfig.json tests/package/types/tsconfig*.json; do $BIN/tsc --project "$project"; done
 }
-# The package in Node, with real Kafka clients.
-step_node() { node --test --test-concurrency=1 --test-reporter=spec $(js_tests | xargs grep -L 'support/browser.mjs'); }
-step_wasm() {
-  has_web_tests || { echo "no tests/web_*.rs"; return; }
-  scripts/test-wasm.sh chromium
-  scripts/test-wasm.sh firefox
+step_tests() { node scripts/run-tests.mjs quick; }
+step_tests-more() {
+  # Builds target/debug/lab, with which the browsers' runs of the Lab are compared. After the step `native` it is there.
+  cargo test --quiet --test lab --no-run
+  node scripts/run-tests.mjs more
 }
-step_browser() {
-  node tests/support/kafkajs/build.mjs
-  # Builds target/debug/lab, with which lab.test.mjs compares the browsers. After the step `native` it is there.
-  cargo test --quiet --workspace --test lab --no-run
-  # One file at a time, because each starts browsers and clusters, and some depend on timing.
-  node --test --test-concurrency=1 --test-reporter=spec $(js_tests | xargs grep -l 'support/browser.mjs')
-}
+step_wasm() { scripts/test-wasm.sh chromium --quiet --profile quick --test web; }
+step_wasm-firefox() { scripts/test-wasm.sh firefox --quiet --profile quick --test web; }
+
+both_tiers() { node scripts/run-tests.mjs quick "$@" && node scripts/run-tests.mjs more "$@"; }
+step_node() { both_tiers tests/package tests/clients tests/releases; }
+step_browser() { both_tiers tests/page tests/docs; }
+by_name() { node --test --test-concurrency=1 --test-reporter=spec "$@"; }
 # Builds an app with the package with each bundler. The bundlers are installed once, into ~/.cache/tabmq.
-step_bundlers() { node --test --test-reporter=spec tests/package/bundlers/*.test.mjs; }
+step_bundlers() { by_name tests/package/bundlers/*.test.mjs; }
 # The package in newer versions of Node, in Bun and in Deno, which npx fetches.
 step_runtimes() {
-  for runtime in node@22 node@24 bun 'deno run --allow-all'; do npx --yes $runtime tests/package/node/any-runtime.mjs; done
+  local program=tests/package/node/any-runtime.mjs runtime
+  for runtime in node@22 node@24 bun; do npx --yes $runtime $program; done
+  npx --yes deno run --allow-all $program
 }
-step_owners() { TEN_OWNERS=1 node --test --test-reporter=spec --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
+step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
 # The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
-step_releases() { node --test --test-reporter=spec tests/releases/builds.test.mjs; }
+step_releases() { by_name tests/releases/builds.test.mjs; }
 # Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
-step_suites() {
-  APACHE_KAFKA=1 node --test --test-concurrency=1 --test-reporter=spec tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs
+step_suites() { APACHE_KAFKA=1 by_name tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs; }
+
+# start FILE COMMAND...: starts a command in a process group of its own, so that it can be ended whole. FILE gets the group's id.
+start() {
+  set -m
+  "${@:2}" </dev/null &
+  set +m
+  echo $! >"$work/$1.group"
+}
+end_groups() { { cat "$@" 2>/dev/null || true; } | while read -r group; do kill -- "-$group" 2>/dev/null || true; done; }
+end_when_late() {
+  sleep "$LIMIT_S"
+  say "$1 is not done after $LIMIT_S s"
+  end_groups "$work/$1.group"
 }
 
+# run STEP...: runs steps one after the other. Returns 1 if one has failed.
 run() {
+  local step begun status=0 result
   for step in "$@"; do
-    echo
     echo "== $step"
     begun=$SECONDS
-    "step_$step"
-    echo "== $step: passed in $((SECONDS - begun)) s"
+    start "$step-limit" end_when_late "$step"
+    disown
+    # A process of its own, because bash ignores `set -e` in a function whose status is tested.
+    start "$step" scripts/test.sh --step "$step"
+    if wait $! 2>/dev/null; then result=passed; else result=FAILED status=1; fi
+    end_groups "$work/$step"{,-limit}.group
+    rm -f "$work/$step"{,-limit}.group
+    echo "== $step: $result in $((SECONDS - begun)) s" | tee -a "$work/results"
+  done
+  return $status
+}
+
+# in_background STEP...: runs steps beside those that follow, and prints their output only if they fail
+in_background() {
+  local step
+  for step in "$@"; do
+    echo "== $step, in the background"
+    if run "$step" >"$work/$step.log" 2>&1; then tail -n 1 "$work/$step.log"; else cat "$work/$step.log"; fi
   done
 }
 
-if [ $# != 0 ]; then run "$@"; exit; fi
-run fmt clippy native build js
-# The tests in Node and in browsers often wait. Meanwhile the last two steps are compiled, at the lowest priority. These steps
-# report an error of the compiler themselves.
-nice -n 19 bash -c "cargo test ${BUGS[*]} --no-run -j 1; cargo test --target $WASM --test 'web_*' --no-run -j 1" >/dev/null 2>&1 &
-run node browser
-wait $! || true
-run bugs wasm
+# The tests in Node and in browsers often wait, so the compiler works beside them.
+tier_quick() {
+  start background in_background native clippy fmt
+  local background=$!
+  if run build-quick; then run js tests wasm || true; fi
+  wait $background
+}
+tier_more() {
+  start background in_background clients bugs
+  local background=$!
+  if run build; then run tests-more wasm-firefox || true; fi
+  wait $background
+}
+
+if [ "${1-}" = --step ]; then "step_$2"; exit; fi
+if [ $# = 0 ]; then set -- quick more; fi
+for name in "$@"; do
+  declare -F "step_$name" >/dev/null || declare -F "tier_$name" >/dev/null || die "there is no step $name; the head of $0 lists them"
+done
+
+work=$(mktemp -d)
+export TABMQ_SKIPS=$work/skips TABMQ_NOTES=$work/notes
+touch "$TABMQ_SKIPS" "$TABMQ_NOTES" "$work/results"
+# Ctrl-C does not reach the steps' groups.
+trap 'end_groups "$work"/background.group "$work"/*.group; rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM HUP
+for name in "$@"; do
+  if declare -F "tier_$name" >/dev/null; then "tier_$name"; rm "$work/background.group"; else run "$name" || true; fi
+done
+
+echo
+cat "$work/results" "$TABMQ_NOTES"
+sed 's/^/skipped: /' "$TABMQ_SKIPS"
+! grep -q FAILED "$work/results" || die "failed after $SECONDS s"
+[ -z "${CI-}" ] || [ ! -s "$TABMQ_SKIPS" ] || die "tests were skipped, which CI does not allow"
+echo "passed in $SECONDS s"

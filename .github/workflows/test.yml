@@ -29,9 +29,9 @@ jobs:
             target
           key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'scripts/setup.sh') }}
       # On Linux, setup.sh installs system packages only as root.
-      - run: sudo --preserve-env=HOME,PATH env "PATH=$PATH" scripts/setup.sh test
+      - run: sudo --preserve-env=HOME,PATH env "PATH=$PATH" scripts/setup.sh more
         if: runner.os == 'Linux'
-      - run: make test
+      - run: make test test-more
 
   bundlers:
     runs-on: ubuntu-latest

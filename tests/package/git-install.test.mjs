@@ -1,0 +1,71 @@
+// The package as npm installs it from a git URL, outside the checkout.
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { promisify } from 'node:util'
+import { defer } from '../support/defer.mjs'
+import { fromRoot } from '../support/root.mjs'
+import { test, testMore } from '../support/tiers.mjs'
+
+const run = promisify(execFile)
+const PROGRAM = `
+import { createCluster } from 'tabmq'
+const cluster = await createCluster({ brokers: 1, profile: 'lab' })
+await cluster.kafka().producer().send({ topic: 'orders', messages: [{ value: 'two apples' }] })
+const consumer = cluster.kafka().consumer({ groupId: 'billing' })
+await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
+console.log(await new Promise((resolve) => consumer.run({ eachMessage: async ({ message }) => resolve(message.value.text()) })))
+await cluster.close()`
+
+/** An empty app, and the URL of a repository that has the working copy's files, also those that are not committed. */
+async function appAndRepository(t) {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-install-'))
+  defer(t, () => rm(folder, { recursive: true }))
+  const [app, repository] = [join(folder, 'app'), join(folder, 'tabmq.git')]
+  await mkdir(app)
+  await writeFile(join(app, 'package.json'), '{}')
+  await run('git', ['init', '--bare', repository])
+  const git = ['--git-dir', repository, '--work-tree', fromRoot(''), '-c', 'user.name=test', '-c', 'user.email=']
+  await run('git', [...git, 'add', '--all'], { cwd: fromRoot('') })
+  await run('git', [...git, 'commit', '--quiet', '--no-gpg-sign', '--message', 'The working copy'])
+  return { app, url: `git+file://${repository}` }
+}
+
+test("npm finds the package's name, version and command in the repository's package.json", async () => {
+  const read = async (path) => {
+    const { name, version, bin } = JSON.parse(await readFile(fromRoot(path), 'utf8'))
+    return { name, version, command: join(bin.tabmq) }
+  }
+  assert.deepEqual(await read('package.json'), await read('www/sdk/package.json'))
+})
+
+testMore('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
+  const { app, url } = await appAndRepository(t)
+  // Another clone's files are all new to Cargo, so it would compile the checkout's output again.
+  await run('npm', ['install', url], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR: undefined } })
+
+  const installed = await readdir(join(app, 'node_modules/tabmq'), { recursive: true, withFileTypes: true })
+  const files = installed.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name))
+  const packed = (await run('tar', ['-tzf', fromRoot('dist/tabmq.tgz')])).stdout.trim().split('\n')
+  assert.deepEqual(files.map((path) => path.replace(join(app, 'node_modules/tabmq'), 'package')).sort(), packed.sort())
+  assert.match((await run('npx', ['--no', 'tabmq', '--', '--help'], { cwd: app })).stdout, /--brokers/)
+  const { stdout } = await run(process.execPath, ['--input-type=module', '-e', PROGRAM], { cwd: app })
+  assert.equal(stdout, 'two apples\n')
+})
+
+testMore('without Rust the install fails with a sentence that says what to do', async (t) => {
+  const { app, url } = await appAndRepository(t)
+  // What the shell does for a command that it can't find. Cargo may be in one folder with Node, so no folder leaves the PATH.
+  const commands = join(app, 'commands')
+  await mkdir(commands)
+  await writeFile(join(commands, 'cargo'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
+  const env = { ...process.env, PATH: commands + delimiter + process.env.PATH }
+  await assert.rejects(run('npm', ['install', url], { cwd: app, env }), ({ stderr }) => {
+    assert.match(stderr, /Rust is needed to build tabmq: install it from https:\/\/rustup\.rs/)
+    return true
+  })
+  assert.equal(existsSync(join(app, 'node_modules/tabmq')), false)
+})
