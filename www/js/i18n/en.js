@@ -397,7 +397,7 @@ export default {
   'share.snapshot.noFiles': '{name}: the files of topic {place} are missing ({detail}).',
   'clients.title': 'Connect Kafka clients',
   'clients.hint':
-    'Programs on your computer, in any language, can use this cluster. Run this command in a terminal, and enter the address that it prints:',
+    'Programs on your computer, in any language, can use this cluster. Install the package tabmq as its README says; it is not on npm. Then run this command in that folder, and enter the address that it prints:',
   'clients.address': 'Address',
   'clients.notAddress': 'Enter the whole address that the command has printed. It begins with ws://',
   'clients.connect': 'Connect',

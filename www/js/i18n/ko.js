@@ -383,7 +383,7 @@ export default {
   'share.snapshot.noFiles': '{name}: {place} 토픽의 파일이 없습니다({detail}).',
   'clients.title': '카프카 클라이언트 연결',
   'clients.hint':
-    '이 컴퓨터의 프로그램이라면 어떤 언어로 작성했든 이 클러스터를 쓸 수 있습니다. 터미널에서 다음 명령을 실행하고, 출력된 주소를 입력하세요.',
+    '이 컴퓨터의 프로그램이라면 어떤 언어로 작성했든 이 클러스터를 쓸 수 있습니다. tabmq 패키지는 npm에 없으므로 README에 따라 먼저 설치하세요. 설치한 폴더에서 다음 명령을 실행하고, 출력된 주소를 입력하세요.',
   'clients.address': '주소',
   'clients.notAddress': '명령이 출력한 주소 전체를 입력하세요. ws://로 시작합니다.',
   'clients.connect': '연결',
