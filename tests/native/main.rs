@@ -4,6 +4,7 @@
 
 mod broker;
 mod client;
+mod docs;
 mod files;
 mod fuzz_targets_hold;
 mod limits;
