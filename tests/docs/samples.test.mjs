@@ -4,12 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { transform } from 'esbuild'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
-
-/** The JavaScript of a document, in its order. @param {string} path */
-async function samples(path) {
-  const text = await readFile(fromRoot(path), 'utf8')
-  return [...text.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
-}
+import { samplesOf } from './pages.mjs'
 
 /**
  * Runs code as a module of a page at the root of the site. Returns what it prints.
@@ -33,17 +28,29 @@ async function run(t, code, prepare) {
   return { page, printed }
 }
 
-test("README's code sends, reads, exports and imports", { timeout: 120_000 }, async (t) => {
-  // The sample with `listen` is for Node: tests/package/node runs it.
-  const code = (await samples('README.md')).filter((one) => !one.includes('cluster.listen'))
-  assert.equal(code.length, 2)
-  const { page, printed } = await run(t, `${code.join('')}\nglobalThis.result = { records, offsetsKept }`)
+test("the README's code sends and reads, and the guides go on from there", { timeout: 120_000 }, async (t) => {
+  // The sample with `listen` is for Node: package.test.mjs runs it.
+  const readme = samplesOf('README.md').filter((one) => !one.includes('cluster.listen'))
+  assert.equal(readme.length, 1)
+  const code = [...readme, ...samplesOf('docs/API.md'), ...samplesOf('docs/EXPORT.md').slice(0, 1)].join('')
+  const { page, printed } = await run(t, `${code}\nglobalThis.result = { records, offsetsKept }`)
   await until('the record is printed', () => printed.includes('two apples'))
+  await until('the event is printed', () => printed.includes('copy has 1 partitions'))
   assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).result), { records: 1, offsetsKept: true })
 })
 
+test('the code of the snapshot restores a cluster', { timeout: 120_000 }, async (t) => {
+  const before = `
+    import { createCluster } from 'tabmq'
+    const cluster = await createCluster({ name: 'shop' })
+    await cluster.kafka().producer().send({ topic: 'orders', messages: [{ value: 'two apples' }] })\n`
+  const code = samplesOf('docs/EXPORT.md').find((sample) => sample.includes('cluster.snapshot'))
+  const { printed } = await run(t, `${before}${code}console.log('restored', topics, groups)`)
+  await until('the result is printed', () => printed.includes('restored 1 0'))
+})
+
 test("the code of the package's README sends and reads", { timeout: 120_000 }, async (t) => {
-  const [first, work] = await samples('www/sdk/README.md')
+  const [first, work] = samplesOf('www/sdk/README.md')
   // The worker takes records for ever.
   const code = `${first}\n;(async () => {${work}})()\nObject.assign(globalThis, { cluster })`
   const { page, printed } = await run(t, code)
@@ -59,7 +66,7 @@ test("the code of the package's README sends and reads", { timeout: 120_000 }, a
 })
 
 test('the code of the outbox sends an order, and a refused one again', { timeout: 120_000 }, async (t) => {
-  const code = await samples('docs/OUTBOX.md')
+  const code = samplesOf('docs/OUTBOX.md')
   const refused = 'await new Promise((done) => outbox.subscribe(() => outbox.getSnapshot().deadLetters && done()))\n'
   /** @type {string[]} */
   const posted = []
@@ -79,7 +86,7 @@ test(
   "the consumer of KAFKAJS.md bills each order, and keeps one that it can't read",
   { timeout: 120_000 },
   async (t) => {
-    const code = (await samples('docs/KAFKAJS.md')).find((sample) => sample.includes('bill('))
+    const code = samplesOf('docs/KAFKAJS.md').find((sample) => sample.includes('bill('))
     const before = `
     import { createCluster } from 'tabmq'
     const cluster = await createCluster({ name: 'shop' })
