@@ -5,16 +5,13 @@ import { copyFile, cp, mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
-import { defer } from '../support/node.mjs'
+import { defer, fromRoot } from '../support/node.mjs'
 
 /** How long one command may take, in ms. */
 const COMMAND_MS = 120_000
 /** What npm and pip print when they can't reach their registry. */
 const UNREACHABLE =
   /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|NewConnectionError|ConnectTimeout/
-
-const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
 
 /** Runs a command to its end. @param {string} cwd @param {string} command @returns {Promise<{ code: number, output: string }>} */
 function run(cwd, command) {

@@ -6,12 +6,10 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
-import { defer, until } from '../support/node.mjs'
+import { defer, fromRoot, until } from '../support/node.mjs'
 
-const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
 const run = promisify(execFile)
 
 test("the example installs the tarball and passes its tests, npx finds the command, and the documentation's code runs", async (t) => {

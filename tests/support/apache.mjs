@@ -5,11 +5,10 @@ import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { connectKafka } from '../../dist/sdk/node.js'
-import { defer, freePorts } from './node.mjs'
+import { defer, freePorts, fromRoot } from './node.mjs'
 
-export const SCRIPT = fileURLToPath(new URL('../../scripts/kafka-tools.sh', import.meta.url))
+export const SCRIPT = fromRoot('scripts/kafka-tools.sh')
 
 /**
  * Resolves with the address of the first broker, or with null if Kafka is not to be had here.
@@ -18,7 +17,7 @@ export const SCRIPT = fileURLToPath(new URL('../../scripts/kafka-tools.sh', impo
  *   `name=value`
  */
 export async function startKafka(t, { brokers = 1, configs = [], features = [], version } = {}) {
-  const first = Number(await freePorts(2 * brokers))
+  const first = await freePorts(2 * brokers)
   const ports = Array.from({ length: brokers }, (_, at) => first + 2 * at)
   const voters = `controller.quorum.voters=${ports.map((port, at) => `${at + 1}@127.0.0.1:${port + 1}`)}`
   const [address] = await Promise.all(

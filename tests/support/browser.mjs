@@ -12,34 +12,23 @@
 //
 // Everything started with a `t` is closed at the end of that test. Uncaught errors of a page fail the test.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { chromium } from 'playwright-core'
 import { serve } from '../../scripts/serve.mjs'
 import { defer } from './defer.mjs'
+import { findBrowsers } from './find-browsers.mjs'
+import { untilWith } from './pages/until.js'
+import { fromRoot } from './root.mjs'
 
-export { defer }
+export { defer, fromRoot }
 
 /** @typedef {import('node:test').TestContext} TestContext */
 /** @typedef {import('playwright-core').Page} Page */
 /** @typedef {import('playwright-core').BrowserContext} BrowserContext */
 
-/** @param {string} path from the root of the repository */
-export const fromRoot = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
-
-/** The paths of the browsers, as found by scripts/env.sh; '' if there is none. */
-const [CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER] = execFileSync(
-  'bash',
-  [
-    '-c',
-    '. scripts/env.sh; find_browsers; printf "%s\\n" "$CHROMIUM" "$FIREFOX" "$GECKODRIVER" "$WEBKIT_DRIVER" "$MINIBROWSER"',
-  ],
-  { cwd: fromRoot(''), encoding: 'utf8' },
-).split('\n')
-export { CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER }
+export const { CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER } = findBrowsers()
 
 /**
  * Serves the built site: dist/ at /, tests/support/pages/ at /pages/, files built only for tests (kafkajs.js) at /dist-test/,
@@ -126,26 +115,7 @@ export async function openChromium(t, { profile, errorsAllowed, options, args = 
   }
 }
 
-/**
- * Waits until `probe` returns a truthy value, and returns it. At the deadline it fails with the last value.
- * @template T
- * @param {string | (() => string)} what for the message: "the consumer has all records"
- * @param {() => T | Promise<T>} probe
- * @param {{ timeoutMs?: number }} [limits]
- * @returns {Promise<T>}
- */
-export async function until(what, probe, { timeoutMs = 30_000 } = {}) {
-  const deadline = Date.now() + timeoutMs
-  for (;;) {
-    const value = await probe()
-    if (value) return value
-    if (Date.now() > deadline)
-      assert.fail(
-        `not within ${timeoutMs} ms: ${typeof what === 'function' ? what() : what} (last: ${JSON.stringify(value)})`,
-      )
-    await new Promise((resolve) => setTimeout(resolve, 50))
-  }
-}
+export const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
 
 /**
  * The path for a screenshot that people can look at (test-results/ is not in git).

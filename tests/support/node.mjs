@@ -1,16 +1,17 @@
 // For all tests in Node: opens a cluster of the built package, and closes it after the test.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
-import { fileURLToPath } from 'node:url'
+import { connect } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
 import { createCluster } from '../../dist/sdk/node.js'
 import { defer } from './defer.mjs'
+import { untilWith } from './pages/until.js'
+import { freePorts } from './ports.mjs'
+import { fromRoot } from './root.mjs'
 
-export { defer }
+export { defer, freePorts, fromRoot }
 
-/** The times of a test, in ms: the longest wait for a condition, and the pause between two looks. */
-const [WAIT_MS, LOOK_MS] = [20_000, 5]
+export const until = untilWith({ timeoutMs: 20_000, pauseMs: 5 })
 
 /**
  * For kafkajs's clients, its consumers need it again. By default they give up before a crashed leader is replaced, and
@@ -33,7 +34,7 @@ export async function open(t, options = {}) {
   return cluster
 }
 
-export const COMMAND = fileURLToPath(new URL('../../dist/sdk/cli.js', import.meta.url))
+export const COMMAND = fromRoot('dist/sdk/cli.js')
 
 /** Runs `npx tabmq` until the end of the test. @param {import('node:test').TestContext} t @param {string[]} options */
 export function tabmq(t, ...options) {
@@ -52,26 +53,6 @@ export async function gateway(t, ...options) {
   const url = () => [...command.printed.out.matchAll(/^ {4}(ws:\S+)$/gm)].at(-1)?.[1]
   await until('the command has printed an address', url)
   return { ...command, url }
-}
-
-/** The first of `count` free ports in a row. @param {number} count */
-export function freePorts(count) {
-  return until('there are free ports', async () => {
-    const servers = [createServer().listen(0, '127.0.0.1')]
-    try {
-      await once(servers[0], 'listening')
-      const { port } = /** @type {import('node:net').AddressInfo} */ (servers[0].address())
-      for (let next = 1; next < count; next++) {
-        servers.push(createServer().listen(port + next, '127.0.0.1'))
-        await once(servers[next], 'listening')
-      }
-      return port
-    } catch {
-      return false
-    } finally {
-      for (const server of servers) server.close()
-    }
-  })
 }
 
 /** The unmodified kafkajs. @param {string[]} brokers @param {Partial<import('kafkajs').KafkaConfig>} [options] */
@@ -116,20 +97,6 @@ export function fetchRequest(topic, bytes) {
   at = frame.writeBigInt64BE(0n, at)
   frame.writeInt32BE(bytes, at)
   return frame
-}
-
-/**
- * Resolves with the first result of `look` that is not false, null or undefined.
- * @template T @param {string} what @param {() => T | Promise<T>} look @returns {Promise<T>}
- */
-export async function until(what, look) {
-  const deadline = performance.now() + WAIT_MS
-  for (;;) {
-    const found = await look()
-    if (found) return found
-    if (performance.now() > deadline) throw new Error(`not within ${WAIT_MS / 1000} s: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
-  }
 }
 
 /** Sends one batch. @param {Pick<import('../../dist/sdk/node.js').Producer, 'send'>} sender @param {string} topic */

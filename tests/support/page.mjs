@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { fromRoot, resultFile, until } from './browser.mjs'
+import { DeadlineError } from './pages/until.js'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -52,7 +53,7 @@ export async function becomes(probe, wanted) {
   let found
   const same = until('it is as wanted', async () => isDeepStrictEqual((found = await probe()), wanted))
   await same.catch((error) => {
-    if (error.code !== 'ERR_ASSERTION') throw error
+    if (!(error instanceof DeadlineError)) throw error
     assert.deepEqual(found, wanted)
   })
 }

@@ -2,19 +2,10 @@
 // that are needed are short.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { defer, until } from './browser.mjs'
+import { freePorts } from './ports.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
-
-/** A free port. */
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
-  server.close()
-  return port
-}
 
 /** @param {import('node:child_process').ChildProcess} child */
 export async function end(child) {
@@ -30,7 +21,7 @@ export async function end(child) {
  *   scriptTimeoutMs: number }} settings
  */
 export async function openSession(t, { name, driver, args, env, capabilities, scriptTimeoutMs }) {
-  const port = await freePort()
+  const port = await freePorts(1)
   const child = spawn(driver, args(port), { stdio: 'ignore', env })
   defer(t, () => end(child))
 

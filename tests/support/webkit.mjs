@@ -41,7 +41,7 @@ async function startXvfb() {
  */
 export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
   if (process.platform !== 'linux') {
-    t.skip('SKIPPED: WebKit is driven through WebKitGTK, which is on Linux only')
+    t.skip('WebKit is driven through WebKitGTK, which is on Linux only')
     return undefined
   }
   assert.ok(WEBKIT_DRIVER && MINIBROWSER, 'WebKitWebDriver or MiniBrowser is missing: make setup')

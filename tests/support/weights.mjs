@@ -1,7 +1,7 @@
 // What a visitor of the site downloads, for each part, gzipped (level 9).
 import { readFile, readdir } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
-import { fromRoot } from './browser.mjs'
+import { fromRoot } from './root.mjs'
 
 const EDITOR = 'vendor/codemirror.js'
 /** No visitor of the site loads these files: only the page of `npx tabmq pipe --ui` does. */

@@ -35,13 +35,13 @@ test(
         await consumer.run({ eachMessage: async () => {} })
         return consumer
       }
-      const reach = async () => {
-        const deadline = Date.now() + 30_000
-        while (assigned.own.length !== 2 || assigned.theirs.length !== 2) {
-          if (Date.now() > deadline) throw new Error(`assigned: ${JSON.stringify(assigned)}`)
-          await new Promise((resolve) => setTimeout(resolve, 20))
-        }
-      }
+      const { untilWith } = await import('/pages/until.js')
+      const until = untilWith({ timeoutMs: 30_000, pauseMs: 20 })
+      const reach = () =>
+        until(
+          () => `assigned: ${JSON.stringify(assigned)}`,
+          () => assigned.own.length === 2 && assigned.theirs.length === 2,
+        )
       const first = await member('theirs', theirs)
       const second = await member('own', own)
       await reach()
@@ -120,13 +120,9 @@ for (const [way, victim] of [
               },
             })
           }
-          const reach = async (what, condition) => {
-            const deadline = Date.now() + 120_000
-            while (!condition()) {
-              if (Date.now() > deadline) throw new Error(`not within 120 s: ${what}; read ${seen.size}`)
-              await new Promise((resolve) => setTimeout(resolve, 20))
-            }
-          }
+          const { untilWith } = await import('/pages/until.js')
+          const until = untilWith({ timeoutMs: 120_000, pauseMs: 20 })
+          const reach = (what, condition) => until(() => `${what}; read ${seen.size}`, condition)
           await reach('two members with two partitions each', () => members.size === 2)
 
           const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })

@@ -231,13 +231,9 @@ test('metrics count what was produced, and tell of a broker that is away', { tim
         topic: 'work',
         messages: Array.from({ length: 10 }, (_, k) => ({ key: `${k}`, value: 'some work' })),
       })
-    const reach = async (what, condition) => {
-      const deadline = Date.now() + 30_000
-      while (!condition(cluster.metrics())) {
-        if (Date.now() > deadline) throw new Error(`${what}: ${JSON.stringify(cluster.metrics())}`)
-        await new Promise((resolve) => setTimeout(resolve, 50))
-      }
-    }
+const { untilWith } = await import('/pages/until.js')
+const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
+const reach = (what, condition) => until(() => `${what}: ${JSON.stringify(cluster.metrics())}`, ???!condition(cluster.metrics()))
     // Two followers replicate what the leader got; brokers report at different times.
     await reach(
       'counted',

@@ -99,13 +99,9 @@ test(
         await consumer.run({ eachMessage: async () => {} })
         return consumer
       }
-      const reach = async (condition) => {
-        const deadline = Date.now() + 30_000
-        while (!condition()) {
-          if (Date.now() > deadline) throw new Error(`assignment is ${JSON.stringify(assigned)}`)
-          await new Promise((resolve) => setTimeout(resolve, 20))
-        }
-      }
+      const { untilWith } = await import('/pages/until.js')
+      const until = untilWith({ timeoutMs: 30_000, pauseMs: 20 })
+      const reach = (condition) => until(() => `assignment is ${JSON.stringify(assigned)}`, condition)
       const a = await member('a')
       const b = await member('b')
       await reach(() => assigned.a.length === 2 && assigned.b.length === 2)

@@ -97,7 +97,7 @@ test("Apache Kafka takes an import with transactions, and an export has Kafka's 
   const data = await mkdtemp(join(tmpdir(), 'tabmq-import-'))
   defer(t, () => rm(data, { recursive: true }))
   const address = await startKafka(t, { configs: [`log.dirs=${data}`] })
-  if (!address) return
+  if (!address) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
   const [cluster, kafka] = [await open(t, { brokers: 1, config: {} }), await connectKafka({ brokers: [address] })]
   defer(t, () => kafka.close())
   await fill(cluster.kafka())

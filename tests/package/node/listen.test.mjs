@@ -5,12 +5,9 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { createCluster } from '../../../dist/sdk/node.js'
-import { PATIENT, defer, kafkajs, open, until } from '../../support/node.mjs'
-
-const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
+import { PATIENT, defer, fromRoot, kafkajs, open, until } from '../../support/node.mjs'
 
 /** @param {string} address */
 function socketTo(address) {

@@ -10,7 +10,7 @@ test(
   { timeout: 240_000 },
   async (t) => {
     const address = await startKafka(t)
-    if (!address) return
+    if (!address) return t.skip('Apache Kafka needs a JDK, Maven and its registry')
     const kafka = await connectKafka({ brokers: [address] })
     const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 'shop' })]
     await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }, { topic: 'tasks' }] })

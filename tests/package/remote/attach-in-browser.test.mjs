@@ -51,8 +51,8 @@ test('kafkajs and kafka-python use the cluster in a tab; a reload disconnects th
 
   const python = [fromRoot('tests/clients/kafka/python/clients.py'), brokers.join()]
   const { stdout, stderr } = await promisify(execFile)(fromRoot('scripts/kafka-python.sh'), python)
-  if (stdout === 'SKIPPED\n') t.diagnostic(stderr)
-  else assert.match(stdout, /produced 2000\nconsumed 2000 the same\ncommitted 2000 of 2000\n/)
+  const hasPython = stdout !== 'SKIPPED\n'
+  if (hasPython) assert.match(stdout, /produced 2000\nconsumed 2000 the same\ncommitted 2000 of 2000\n/)
 
   const socket = connect(Number(brokers[0].split(':')[1]), '127.0.0.1')
   await once(socket, 'connect')
@@ -65,6 +65,7 @@ test('kafkajs and kafka-python use the cluster in a tab; a reload disconnects th
   assert.deepEqual(await attach(page, url()), brokers)
   await producer.send({ topic: 'greetings', messages: [{ value: 'after the reload' }] })
   await until('the consumer goes on', () => seen.includes('after the reload'))
+  if (!hasPython) t.skip(stderr.trim())
 })
 
 test('a tab that has joined can attach the cluster, all tabs show it, and a refused address is explained', async (t) => {
@@ -106,7 +107,7 @@ async function refusals(t, urls) {
 }
 
 test("a page learns that a broker's port is in use, and the command prints a new address", async (t) => {
-  const port = Number(await freePorts(2))
+  const port = await freePorts(2)
   const taken = createServer().listen(port + 1, '127.0.0.1')
   defer(t, () => taken.close())
   const { url, printed } = await gateway(t, 'attach', '--port', String(port))

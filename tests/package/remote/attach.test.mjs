@@ -16,7 +16,7 @@ async function refusal(url, origin) {
 
 /** Listens on a free port, with another free port before it. @param {import('node:test').TestContext} t */
 async function takenPort(t) {
-  const taken = createServer().listen(Number(await freePorts(2)) + 1, '127.0.0.1')
+  const taken = createServer().listen((await freePorts(2)) + 1, '127.0.0.1')
   defer(t, () => taken.close())
   await once(taken, 'listening')
   return /** @type {import('node:net').AddressInfo} */ (taken.address()).port

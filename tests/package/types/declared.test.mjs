@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
-
-const fromRoot = (/** @type {string} */ path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
+import { fromRoot } from '../../support/root.mjs'
 
 test('what the package exports is what its types declare', async () => {
   const sdk = await import(fromRoot('dist/sdk/index.js'))

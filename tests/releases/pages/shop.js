@@ -1,5 +1,6 @@
 // An app's cluster with something of every stored format. `fill` runs with every release, `contents` with this build.
 import { createCluster } from '/sdk/index.js'
+import { untilWith } from '/pages/until.js'
 
 /** The app keeps its records for ever. Some are years old. */
 export const OPTIONS = {
@@ -25,12 +26,7 @@ export async function open(options = OPTIONS) {
   return cluster
 }
 
-async function reach(what, condition) {
-  for (const deadline = Date.now() + 60_000; !(await condition());) {
-    if (Date.now() > deadline) throw new Error(`not within a minute: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 20))
-  }
-}
+const reach = untilWith({ timeoutMs: 60_000, pauseMs: 20 })
 
 /** Fills a new cluster, and closes it. Returns what it has, in the shape of `contents`, from the brokers' acks. */
 export async function fill() {

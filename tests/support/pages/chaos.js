@@ -1,6 +1,7 @@
 // Random faults, determined by a seed, in a cluster under load. Afterwards reads and checks all records.
 import { createCluster } from '/sdk/index.js'
 import { leaderOf } from './scenario.js'
+import { untilWith } from './until.js'
 
 const TOPIC = 'orders'
 const PARTITIONS = 3
@@ -20,14 +21,7 @@ function generator(seed) {
   }
 }
 
-/** @param {string} what @param {() => boolean | Promise<boolean>} condition */
-export async function until(what, condition, ms = 60_000) {
-  const deadline = performance.now() + ms
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`not within ${ms} ms: ${what}`)
-    await pause(25)
-  }
-}
+export const until = untilWith({ timeoutMs: 60_000, pauseMs: 25 })
 
 /** A producer that sends all the time, and remembers the records that were acked or failed (these may exist nevertheless). */
 function load(cluster, name) {

@@ -1,12 +1,12 @@
 // Lets something happen at a consumer's n-th record, for each way to consume, and compares the records that handlers
 // have processed with the group's committed offsets, and with the records that the group's next member gets.
 import { createCluster } from '/sdk/index.js'
+import { untilWith } from './until.js'
 
 const TOPIC = 'records'
 const PARTITIONS = 2
 /** Number of records per partition, produced in two batches. */
 const RECORDS = 6
-const WAIT_MS = 20_000
 
 /** The ways to consume. Each calls `record(partition, offset)` for each record, which resolves when the record is processed. */
 const MODES = {
@@ -87,13 +87,12 @@ const ACTIONS = {
     driven.paused = partition
     driven.consumer.pause([{ topic: TOPIC, partitions: [partition] }])
     // The handler ends soon; the other partition continues.
-    driven.later = until(
-      () => driven.finishedOf(1 - partition) === RECORDS,
-      () => 'the other partition to be read',
-    ).then(() => {
-      driven.paused = null
-      driven.consumer.resume([{ topic: TOPIC, partitions: [partition] }])
-    })
+    driven.later = until('the other partition to be read', () => driven.finishedOf(1 - partition) === RECORDS).then(
+      () => {
+        driven.paused = null
+        driven.consumer.resume([{ topic: TOPIC, partitions: [partition] }])
+      },
+    )
   },
   rebalance: async (driven) => {
     driven.second = driven.kafka.consumer({
@@ -112,13 +111,7 @@ const ACTIONS = {
   },
 }
 
-async function until(condition, what) {
-  const deadline = Date.now() + WAIT_MS
-  while (!condition()) {
-    if (Date.now() > deadline) throw new Error(`waited ${WAIT_MS} ms for ${what()}`)
-    await new Promise((resolve) => setTimeout(resolve, 2))
-  }
-}
+const until = untilWith({ timeoutMs: 20_000, pauseMs: 2 })
 
 export async function prepare(options = {}) {
   const cluster = await createCluster({
@@ -191,13 +184,13 @@ export async function drive(cluster, modeName, actionName, point, protocol = 'cl
   await MODES[modeName](driven.consumer, record)
   const all = PARTITIONS * RECORDS
   await until(
-    () => driven.left || driven.finished.size === all,
     () => `all records; finished: ${[...driven.finished]}`,
+    () => driven.left || driven.finished.size === all,
   )
   if (driven.expected)
     await until(
-      () => !driven.expected,
       () => `the record that was sought: ${JSON.stringify(driven.expected)}`,
+      () => !driven.expected,
     )
   await driven.later
   await driven.consumer.stop()
@@ -238,8 +231,8 @@ export async function drive(cluster, modeName, actionName, point, protocol = 'cl
     Array.from({ length: RECORDS - end }, (_, n) => `${partition}-${end + n}`),
   )
   await until(
-    () => rest.length >= left.length,
     () => `the rest: ${left}; came: ${rest}`,
+    () => rest.length >= left.length,
   )
   await next.disconnect()
   if (String(rest.sort()) !== String(left.sort())) wrong.push(`the next member was given ${rest}, not ${left}`)
@@ -269,8 +262,8 @@ export async function close(modeName, point) {
     if (!closed) finished.add(`${partition}-${offset}`)
   })
   await until(
-    () => closed,
     () => `record ${point}`,
+    () => Boolean(closed),
   )
   await closed
   const again = await createCluster({ name })
@@ -300,10 +293,7 @@ export async function follow() {
   })
   const messages = [0, 1].map((partition) => ({ partition, value: `${partition}-live` }))
   await kafka.producer().send({ topic: TOPIC, messages })
-  await until(
-    () => live.length >= 2,
-    () => 'the new records',
-  )
+  await until('the new records', () => live.length >= 2)
   for await (const { message } of kafka.consumer({ topic: TOPIC, from: 'beginning' })) {
     all.push(message.value.toString())
     if (all.length === PARTITIONS * (RECORDS + 1)) break

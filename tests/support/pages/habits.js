@@ -1,18 +1,9 @@
 // Behaviour on which programs written for kafkajs 2.2 rely. Each case gets helpers for a cluster and returns what it observed;
 // the test has the expected values.
 import * as sdk from '/sdk/index.js'
+import { untilWith } from './until.js'
 
-const WAIT_MS = 10_000
-
-async function until(condition, what) {
-  const deadline = Date.now() + WAIT_MS
-  for (;;) {
-    const found = await condition()
-    if (found) return found
-    if (Date.now() > deadline) throw new Error(`waited ${WAIT_MS} ms for ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
+const until = untilWith({ timeoutMs: 10_000, pauseMs: 5 })
 
 /** The result of `work`: its value, or the name and type of its error. */
 async function ending(work) {
@@ -66,7 +57,7 @@ const CASES = {
     const one = await consumer(t, { groupId: 'threshold' })
     one.on(one.events.COMMIT_OFFSETS, ({ payload }) => commits.push(payload.topics[0].partitions[0].offset))
     await one.run({ autoCommitInterval: 60000, autoCommitThreshold: 25, eachMessage: async () => {} })
-    await until(() => commits.length === 2, 'two commits')
+    await until('two commits', () => commits.length === 2)
     let release
     const held = new Promise((resolve) => {
       release = resolve
@@ -78,7 +69,7 @@ const CASES = {
         if (message.offset === '30') await held
       },
     })
-    await until(async () => (await committed('interval', t)) === '30', 'a commit in the middle of the batch')
+    await until('a commit in the middle of the batch', async () => (await committed('interval', t)) === '30')
     release()
     await one.disconnect()
     await two.disconnect()
@@ -111,7 +102,7 @@ const CASES = {
         await new Promise((resolve) => setTimeout(resolve, 120))
       },
     })
-    await until(async () => (await committed('slow', t)) === '6', 'all records')
+    await until('all records', async () => (await committed('slow', t)) === '6')
     await one.disconnect()
     return seen
   },
@@ -181,9 +172,9 @@ const CASES = {
         }
       },
     })
-    await until(() => seen.length === 3, 'the first records')
+    await until('the first records', () => seen.length === 3)
     await kafka.producer().send({ topic: t, messages: [{ value: 'later' }] })
-    await until(() => seen.length === 4, 'the next record')
+    await until('the next record', () => seen.length === 4)
     await one.disconnect()
     return seen
   },
@@ -212,12 +203,12 @@ const CASES = {
     })
     one.seek({ topic: t, partition: 0, offset: '3' })
     await running
-    await until(() => seen.length === 7, 'what was sought')
+    await until('what was sought', () => seen.length === 7)
     one.seek({ topic: t, partition: 0, offset: '-1' })
     await kafka.producer().send({ topic: t, messages: [{ value: 'v6' }] })
-    await until(() => seen.length === 8, 'the record after the end')
+    await until('the record after the end', () => seen.length === 8)
     one.seek({ topic: t, partition: 0, offset: '-2' })
-    await until(() => seen.length === 15, 'all of them again')
+    await until('all of them again', () => seen.length === 15)
     await one.disconnect()
     return { seen, stale }
   },
@@ -229,18 +220,18 @@ const CASES = {
     }
     const one = await consumer(t)
     await one.run({ eachMessage })
-    await until(() => seen.length === 1, 'the first topic')
+    await until('the first topic', () => seen.length === 1)
     await one.stop()
     await one.subscribe({ topic: u, fromBeginning: true })
     await one.run({ eachMessage })
-    await until(() => seen.length === 2, 'the second topic')
+    await until('the second topic', () => seen.length === 2)
     const events = []
     for (const name of ['CONNECT', 'DISCONNECT']) one.on(one.events[name], ({ type }) => events.push(type))
     await one.disconnect()
     await one.connect()
     await one.run({ eachMessage })
     await kafka.producer().send({ topic: t, messages: [{ value: 'again' }] })
-    await until(() => seen.length === 3, 'the first topic again')
+    await until('the first topic again', () => seen.length === 3)
     const told = events.join()
     await one.disconnect()
     return { seen, told }
@@ -316,7 +307,7 @@ const CASES = {
     })
     const { error, restart } = await crashed
     const after = calls
-    await until(() => calls === 4, 'the record after the restart')
+    await until('the record after the restart', () => calls === 4)
     await one.disconnect()
     return {
       name: error.name,
@@ -358,7 +349,7 @@ const CASES = {
         seen.push(topic === t)
       },
     })
-    await until(() => seen.length === 1, 'a record')
+    await until('a record', () => seen.length === 1)
     const { members, protocol } = await one.describeGroup()
     await one.disconnect()
     return { refused: [...new Set(refused)], seen, members: members.length, protocol }
@@ -389,7 +380,7 @@ const CASES = {
         seen.push(Number(message.timestamp))
       },
     })
-    await until(() => seen.length === 4, 'the records')
+    await until('the records', () => seen.length === 4)
     await one.disconnect()
     return { now: seen.slice(0, 3).map((time) => time >= now), given: seen[3], refused: [...new Set(refused)] }
   },
@@ -457,7 +448,7 @@ const CASES = {
         seen.push(message.headers)
       },
     })
-    await until(() => seen.length === 3, 'the records')
+    await until('the records', () => seen.length === 3)
     const described = [await one.describeGroup(), ...(await admin.describeGroups(['__proto__'])).groups]
     await one.disconnect()
     return {
@@ -617,7 +608,7 @@ const CASES = {
       await one.run({ eachMessage: async () => {} })
       members.push(one)
     }
-    await until(() => assigned.a?.length === 1 && assigned.b?.length === 3, 'the greedy assignment')
+    await until('the greedy assignment', () => assigned.a?.length === 1 && assigned.b?.length === 3)
     for (const one of members) await one.disconnect()
     const broken = kafka.consumer({
       groupId: 'broken',

@@ -1,16 +1,10 @@
 // Share consumers in one group, on a topic with one partition.
 import { RejectError, createCluster } from '/sdk/index.js'
+import { untilWith } from './until.js'
 
 const TOPIC = 'images'
-const WAIT_MS = 20_000
 
-async function until(what, condition) {
-  const deadline = Date.now() + WAIT_MS
-  while (!condition()) {
-    if (Date.now() > deadline) throw new Error(`waited ${WAIT_MS} ms for ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
+const until = untilWith({ timeoutMs: 20_000, pauseMs: 5 })
 
 async function prepare() {
   const cluster = await createCluster({ name: `queue-${Date.now()}`, brokers: 1, storage: 'memory' })

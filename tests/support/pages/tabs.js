@@ -1,5 +1,6 @@
 // Functions that tests with several tabs run in each tab.
 import { createCluster } from '/sdk/index.js'
+import { untilWith } from './until.js'
 
 const text = new TextDecoder()
 
@@ -34,16 +35,7 @@ export async function createOrders() {
     .createTopics({ topics: [{ topic: 'orders', numPartitions: 3, replicationFactor: 3 }] })
 }
 
-/** Waits until `condition` holds. */
-export async function reach(what, condition, timeoutMs = 40_000) {
-  const deadline = Date.now() + timeoutMs
-  for (;;) {
-    const value = await condition()
-    if (value) return value
-    if (Date.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 20))
-  }
-}
+export const reach = untilWith({ timeoutMs: 40_000, pauseMs: 20 })
 
 /** Sends numbered records, a few at a time, until `load.stop`. `load.acked`: the acked ones, as `<tab>:<number>`. */
 export function startLoad(tab, topic = 'orders') {
@@ -73,7 +65,7 @@ export function startLoad(tab, topic = 'orders') {
 export async function endLoad() {
   const { load } = here()
   load.stop = true
-  await reach('the last send is answered', () => load.done, 120_000)
+  await reach('the last send is answered', () => load.done, { timeoutMs: 120_000 })
   return { acked: load.acked, failed: load.failed }
 }
 
@@ -148,7 +140,7 @@ export async function readAll(topic = 'orders') {
   const ends = await admin.fetchTopicOffsets(topic)
   const count = ends.reduce((sum, { high, low }) => sum + Number(high) - Number(low), 0)
   await startReading(`all-${Math.random()}`, topic)
-  await reach(`all ${count} records are read`, () => here().read.length >= count, 60_000)
+  await reach(`all ${count} records are read`, () => here().read.length >= count, { timeoutMs: 60_000 })
   await here().consumer.disconnect()
   return here().read
 }

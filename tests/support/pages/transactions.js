@@ -1,16 +1,9 @@
 // One program with transactions, on kafkajs and on the package's own clients.
 import { open } from '/pages/scenario.js'
 import { Kafka, logLevel } from '/dist-test/kafkajs.js'
+import { untilWith } from './until.js'
 
-async function until(condition, what) {
-  const deadline = Date.now() + 20_000
-  for (;;) {
-    const found = await condition()
-    if (found) return found
-    if (Date.now() > deadline) throw new Error(`waited too long for ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 10))
-  }
-}
+const until = untilWith({ timeoutMs: 20_000, pauseMs: 10 })
 
 /** The name of the error with which `work` ends; for a broker's error, Kafka's name. */
 const refusal = async (work) => {
@@ -29,7 +22,7 @@ async function read(kafka, options, topic) {
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void seen.push(message.value.toString()) })
-  await until(() => seen.includes('last'), `'last' in ${topic}, ${JSON.stringify(options)}: ${seen}`)
+  await until(`'last' in ${topic}, ${JSON.stringify(options)}: ${seen}`, () => seen.includes('last'))
   await consumer.disconnect()
   return seen
 }
@@ -54,7 +47,7 @@ async function program(name, kafka, readers) {
   })
   const before = await committed()
   await first.commit()
-  const after = await until(async () => (await committed()) === '7' && '7', 'the offset of the transaction')
+  const after = await until('the offset of the transaction', async () => (await committed()) === '7' && '7')
   const used = await refusal(() => send(first, 'too late'))
 
   const aborted = await producer.transaction()
