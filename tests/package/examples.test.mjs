@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process'
 import { copyFile, cp, mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { defer, fromRoot } from '../support/node.mjs'
+import { testMore } from '../support/tiers.mjs'
 
 /** How long one command may take, in ms. */
 const COMMAND_MS = 120_000
@@ -48,7 +48,7 @@ for (const { name, installs, runs, passed } of [
   { name: 'nestjs', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
   { name: 'pytest', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
 ])
-  test(`examples/${name} passes its test`, async (t) => {
+  testMore(`examples/${name} passes its test`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'tabmq-examples-'))
     defer(t, () => rm(folder, { recursive: true, maxRetries: 10, retryDelay: 100 }))
     const example = join(folder, 'examples', name)

@@ -5,10 +5,10 @@ import { access, cp, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/p
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { defer, fromRoot, until } from '../support/node.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 const run = promisify(execFile)
 
@@ -47,7 +47,7 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
 })
 
-test('what a page loads of the package stays within its limits', async () => {
+testMore('what a page loads of the package stays within its limits', async () => {
   for (const [name, kBMax] of Object.entries({ 'index.js': 95, 'tabmq_bg.wasm': 760 })) {
     const kB = gzipSync(await readFile(fromRoot(`dist/sdk/${name}`)), { level: 9 }).length / 1000
     assert.ok(kB <= kBMax, `${name} has ${kB} kB gzipped`)

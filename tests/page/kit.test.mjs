@@ -1,10 +1,10 @@
 // The components of www/js/kit, each alone in a page.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, openPage, says, violations } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
-test(
+testMore(
   'a list of a million rows draws what is in sight only, and goes from end to end with the keyboard',
   { timeout: 60_000 },
   async (t) => {
@@ -133,7 +133,7 @@ test('a table sorts by the column that is clicked, numbers as numbers', { timeou
   assert.deepEqual(await violations(page), [])
 })
 
-test('long work shows how far it is, and ends when it is cancelled', { timeout: 60_000 }, async (t) => {
+testMore('long work shows how far it is, and ends when it is cancelled', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'watch' })

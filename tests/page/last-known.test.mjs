@@ -1,13 +1,13 @@
 // While the majority of the voters, a partition's leader, a group's coordinator or the tab that runs the brokers is down, the page
 // shows only current information, or marks it as last known.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { ClusterModel } from '../../www/sdk/model.js'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
 import { Sources } from '../../www/js/state/sources.js'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, openPage, picture, ready, says, violations } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 const CATALOGUES = { en, ko }
@@ -175,7 +175,7 @@ async function atWork(page) {
   )
 }
 
-test(
+testMore(
   'with one and then two of three brokers dead every view says what is so, or how long ago it was, in both languages',
   { timeout: 300_000 },
   async (t) => {
@@ -232,7 +232,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a send that no broker can ack says for how long it waits and why, and is not written after Cancel; so are topics',
   { timeout: 180_000 },
   async (t) => {
@@ -289,7 +289,7 @@ test(
   },
 )
 
-test(
+testMore(
   'with two of five voters dead the quorum can lose no other; a second tab has the past, and says when the tab that ran the brokers is gone',
   { timeout: 240_000 },
   async (t) => {
@@ -328,7 +328,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a tab that takes over the brokers of a closed one keeps what it knew, marked, and raises no false alarm',
   { timeout: 120_000 },
   async (t) => {
@@ -383,7 +383,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a member whose coordinator is down says so, and does not claim that it was removed; committed offsets are marked',
   { timeout: 180_000 },
   async (t) => {
@@ -403,7 +403,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a generator that is stopped while nobody acks says what it waits for, and what was never answered',
   { timeout: 120_000 },
   async (t) => {
@@ -425,7 +425,7 @@ test(
   },
 )
 
-test('every place on a page tells the same lag of a group, at every moment', { timeout: 180_000 }, async (t) => {
+testMore('every place on a page tells the same lag of a group, at every moment', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)
@@ -449,7 +449,7 @@ test('every place on a page tells the same lag of a group, at every moment', { t
   for (const moment of told) assert.equal(new Set(moment.split(' ')).size, 1, `told at one moment: ${moment}`)
 })
 
-test(
+testMore(
   'events that brokers tell late stand where they belong in time, and a pause holds back only what came after it',
   { timeout: 60_000 },
   async (t) => {
@@ -497,7 +497,7 @@ test(
   },
 )
 
-test(
+testMore(
   'the timeline is one stop for the Tab key, with arrow keys within it, and its links are large enough to be hit',
   { timeout: 60_000 },
   async (t) => {
@@ -519,7 +519,7 @@ test(
   },
 )
 
-test('a broker leaves the cluster only after a question', { timeout: 60_000 }, async (t) => {
+testMore('a broker leaves the cluster only after a question', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)
@@ -531,7 +531,7 @@ test('a broker leaves the cluster only after a question', { timeout: 60_000 }, a
   assert.equal(await page.getAttribute('[data-broker="3"]', 'class').then((look) => /running/.test(look)), true)
 })
 
-test('after a reload each partition is led by its preferred replica again', { timeout: 120_000 }, async (t) => {
+testMore('after a reload each partition is led by its preferred replica again', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)

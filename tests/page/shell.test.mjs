@@ -1,15 +1,15 @@
 // The frame of the page: all views in both languages and themes, narrow and wide; keyboard shortcuts; the pause.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 /** @param {import('playwright-core').Page} page */
 const views = (page) => page.$$eval('nav a', (links) => links.map((link) => link.getAttribute('href').slice(2)))
 
-test(
+testMore(
   'no view has an accessibility violation or scrolls sideways: light, dark, narrow, and in Korean',
   { timeout: 480_000 },
   async (t) => {
@@ -96,7 +96,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a pause stops what changes by itself, says what waits, and the end of it shows the cluster as it is',
   { timeout: 60_000 },
   async (t) => {
@@ -118,7 +118,7 @@ test(
   },
 )
 
-test(
+testMore(
   'what was typed is kept beside what is wrong with it, and is still there after a look at another view',
   { timeout: 60_000 },
   async (t) => {
@@ -137,7 +137,7 @@ test(
   },
 )
 
-test('an error that was read goes with its view', { timeout: 60_000 }, async (t) => {
+testMore('an error that was read goes with its view', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)
@@ -155,7 +155,7 @@ test('an error that was read goes with its view', { timeout: 60_000 }, async (t)
   })
 })
 
-test('an address without a view says so, and is forgotten with the next one', { timeout: 60_000 }, async (t) => {
+testMore('an address without a view says so, and is forgotten with the next one', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'nonsense' })
@@ -169,7 +169,7 @@ test('an address without a view says so, and is forgotten with the next one', { 
   await says(page, '[data-note=unknown]', /There is no page “topic”/)
 })
 
-test('a view that is not shown is not drawn', { timeout: 60_000 }, async (t) => {
+testMore('a view that is not shown is not drawn', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)

@@ -1,9 +1,9 @@
 // Which cluster the page opens, and what it says when one can't be opened.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { weigh } from '../support/weights.mjs'
 import { becomes, openPage, picture, ready, says, violations } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 /** @param {import('playwright-core').Page} page */
 const brokers = (page) => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.brokers().length)
@@ -68,7 +68,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a cluster that is open in another tab is not destroyed, and the page says why',
   { timeout: 120_000 },
   async (t) => {
@@ -83,20 +83,24 @@ test(
   },
 )
 
-test('the cluster that is open is destroyed, and an empty one is there instead', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'share' })
-  await page.evaluate(() =>
-    /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'mine', numPartitions: 1 }] }),
-  )
-  await page.click('[data-cluster=playground] [data-do=destroy]')
-  await Promise.all([page.waitForEvent('load', { timeout: 60_000 }), page.click('dialog button.danger')])
-  await until('it is open again', () => page.evaluate(() => document.body.dataset.ready).catch(() => null))
-  assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
-})
+testMore(
+  'the cluster that is open is destroyed, and an empty one is there instead',
+  { timeout: 120_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { view: 'share' })
+    await page.evaluate(() =>
+      /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'mine', numPartitions: 1 }] }),
+    )
+    await page.click('[data-cluster=playground] [data-do=destroy]')
+    await Promise.all([page.waitForEvent('load', { timeout: 60_000 }), page.click('dialog button.danger')])
+    await until('it is open again', () => page.evaluate(() => document.body.dataset.ready).catch(() => null))
+    assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
+  },
+)
 
-test(
+testMore(
   'storage that is refused is explained, and the cluster opens without it when asked',
   { timeout: 120_000 },
   async (t) => {
@@ -124,17 +128,21 @@ test(
   },
 )
 
-test('an address with a name that no cluster can have leads to the first cluster', { timeout: 120_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=a/b' })
-  await says(page, '[data-failure=address]', /a name that no cluster can have.*1 to 100 letters, digits/)
-  await Promise.all([page.waitForEvent('load'), page.click('[data-do=first]')])
-  await ready(page)
-  assert.equal(await brokers(page), 3)
-})
+testMore(
+  'an address with a name that no cluster can have leads to the first cluster',
+  { timeout: 120_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=a/b' })
+    await says(page, '[data-failure=address]', /a name that no cluster can have.*1 to 100 letters, digits/)
+    await Promise.all([page.waitForEvent('load'), page.click('[data-do=first]')])
+    await ready(page)
+    assert.equal(await brokers(page), 3)
+  },
+)
 
-test('without Web Locks the page says what to do, in Korean too', { timeout: 120_000 }, async (t) => {
+testMore('without Web Locks the page says what to do, in Korean too', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   await browser.context.addInitScript(() =>
@@ -148,7 +156,7 @@ test('without Web Locks the page says what to do, in Korean too', { timeout: 120
   assert.equal(await brokers(page), 3)
 })
 
-test(
+testMore(
   'a tab that can not join the one that has the cluster says so, and opens another cluster or takes this one over when asked',
   { timeout: 180_000 },
   async (t) => {
@@ -196,7 +204,7 @@ test(
   },
 )
 
-test(
+testMore(
   'brokers that do not come up: the page says why, and trying again helps when that has passed',
   { timeout: 180_000 },
   async (t) => {
@@ -225,10 +233,13 @@ test(
   },
 )
 
-test('page and libraries, without the editor and the package, weigh less than 330 kB gzipped, and the Lab 75 kB more', async (t) => {
-  const { page, libraries, editor, lab, ...rest } = await weigh()
-  t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, package ${rest.package}`)
-  assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
-  assert.ok(page + libraries < 330_000, `${page + libraries}`)
-  assert.ok(lab > 20_000 && lab < 75_000, `${lab}`)
-})
+testMore(
+  'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, and the Lab 75 kB more',
+  async (t) => {
+    const { page, libraries, editor, lab, ...rest } = await weigh()
+    t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, package ${rest.package}`)
+    assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
+    assert.ok(page + libraries < 330_000, `${page + libraries}`)
+    assert.ok(lab > 20_000 && lab < 75_000, `${lab}`)
+  },
+)

@@ -1,9 +1,9 @@
 // `npx tabmq --ui`: the page shows and changes a cluster that runs in Node.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { kafkajs, tabmq } from '../support/node.mjs'
 import { openChromium, until } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and kills brokers', async (t) => {
   const { child, printed } = tabmq(t, '--port', '0', '--brokers', '3', '--ui')
@@ -51,7 +51,7 @@ test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and
   await says(page, '[data-note="ended"]', /^npx tabmq has ended.* or it has disconnected this page.* Connect again$/)
 })
 
-test('a page without the token gets nothing from the cluster', async (t) => {
+testMore('a page without the token gets nothing from the cluster', async (t) => {
   const { printed } = tabmq(t, '--port', '0', '--ui')
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []

@@ -1,12 +1,12 @@
 // The releases' own builds beside this one, in one browser: `scripts/test.sh releases`.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { test } from 'node:test'
 import { fromRoot, openChromium } from '../support/browser.mjs'
+import { testByName } from '../support/tiers.mjs'
 import { RELEASES, inTab, startRelease } from './harness.mjs'
 
 for (const commit of RELEASES)
-  test(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
+  testByName(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
     const stdio = ['ignore', 'pipe', 'inherit']
     const released = execFileSync(process.execPath, [fromRoot('scripts/build-release.mjs'), commit], {
       encoding: 'utf8',

@@ -1,12 +1,12 @@
 // What releases have stored opens whole, and what this build stores has a version that they refuse.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { test } from 'node:test'
 import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
 import { RELEASES, inTab, startRelease, storedBy } from './harness.mjs'
 import { fromRoot, openChromium, resultFile } from '../support/browser.mjs'
 import { openPage, says } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 const LONG = { timeout: 120_000 }
 /** The database version of 6da9f85 and d79f899. */
@@ -37,7 +37,7 @@ for (const commit of RELEASES)
     },
   )
 
-test('every stored format is one that the version of its database lists', LONG, async (t) => {
+testMore('every stored format is one that the version of its database lists', LONG, async (t) => {
   const { page } = await withDatabases(t, [])
   await inTab(page, 'shop', 'fill')
   await page.reload()
@@ -62,7 +62,7 @@ function withCatalog(databases, change) {
   return changed
 }
 
-test('a cluster of a later version, or with a damaged catalog, is refused and stays as it is', LONG, async (t) => {
+testMore('a cluster of a later version, or with a damaged catalog, is refused and stays as it is', LONG, async (t) => {
   const { site, browser, page } = await withDatabases(t, [])
   await inTab(page, 'shop', 'open')
   await page.reload()
@@ -83,7 +83,7 @@ test('a cluster of a later version, or with a damaged catalog, is refused and st
   await shown.screenshot({ path: await resultFile('newer-version.png') })
 })
 
-test("the page asks before it upgrades an app's cluster, and then deletes nothing in it", LONG, async (t) => {
+testMore("the page asks before it upgrades an app's cluster, and then deletes nothing in it", LONG, async (t) => {
   const { contents, databases } = await storedBy('d79f899')
   const { site, browser, page } = await withDatabases(t, databases)
   const visit = await openPage(browser, site, { query: 'lang=en&name=shop', view: 'topics' })
@@ -127,7 +127,7 @@ function releasedOwner() {
   return Promise.all([hold('tabmq/shop'), hold('tabmq/shop/tab/old')])
 }
 
-test('tabs of two versions do not join, and say which one to reload', LONG, async (t) => {
+testMore('tabs of two versions do not join, and say which one to reload', LONG, async (t) => {
   const { site, browser, page } = await withDatabases(t, [])
   const old = await browser.open(site.blank)
   await old.evaluate(releasedOwner)
@@ -149,7 +149,7 @@ test('tabs of two versions do not join, and say which one to reload', LONG, asyn
   }
 })
 
-test('a worker.js of another version is named as such', LONG, async (t) => {
+testMore('a worker.js of another version is named as such', LONG, async (t) => {
   const { browser, page } = await withDatabases(t, [])
   const body = "postMessage({ type: 'loaded' }); onmessage = () => postMessage({ type: 'ready' })"
   await browser.context.route('**/cached.js', (route) => route.fulfill({ body, contentType: 'text/javascript' }))

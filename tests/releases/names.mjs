@@ -52,7 +52,8 @@ function sourceNames(root) {
     arguments: 'tabmq attach|pipe',
   })
   const kinds = {
-    config: [...find('src/config', row), ...find('src/config.rs', row)],
+    // The first releases had no crate `base`.
+    config: ['src/base/config', 'src/base/config.rs', 'src/config', 'src/config.rs'].flatMap((path) => find(path, row)),
     flag: flags.flatMap(([file, command]) => [
       ...find(`www/sdk/node/${file}.js`, /([\w-]+)'?: \{ type: '(?:string|boolean)'/g).map(
         (name) => `${command} --${name}`,

@@ -1,7 +1,7 @@
-// The public paths of the crate, read from the lines that rustfmt has laid out: items, and their variants, fields and
+// The public paths of the crate `tabmq`, read from the lines that rustfmt has laid out: items, and their variants, fields and
 // methods. What macros generate is missing, and so are signatures.
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join, sep } from 'node:path'
 
 const ITEM = /^pub (?:const fn|async fn|fn|struct|enum|trait|type|const|static) (\w+)/gm
 const MODULE = /(?<!#\[cfg\(test\)\]\n)^pub mod (\w+)/gm
@@ -27,6 +27,12 @@ export function rustNames(checkout) {
     const folder = /(mod|lib)\.rs$/.test(file) ? dirname(file) : file.slice(0, -3)
     return [join(folder, `${name}.rs`), join(folder, name, 'mod.rs')].find(existsSync)
   }
+  /** Each folder of src/ with a lib.rs is a crate: `tabmq_log` is src/log. */
+  const crates = [...texts.keys()]
+    .filter((file) => basename(file) === 'lib.rs' && file !== root)
+    .map((home) => ({ name: `tabmq_${basename(dirname(home))}`, home, isModule: true }))
+  /** The root of the crate that a file belongs to. @param {string} file */
+  const crateOf = (file) => crates.find(({ home }) => file.startsWith(dirname(home) + sep))?.home ?? root
   /**
    * The file's public items. `home` is the file that defines an item, or that a module is.
    * @param {string} file @returns {{ name: string, home?: string, isModule?: boolean }[]}
@@ -34,8 +40,11 @@ export function rustNames(checkout) {
   const itemsOf = (file) => {
     const text = texts.get(file) ?? ''
     const used = [...text.matchAll(/^pub use (?:([\w:]+)::)?\{?([^;}]+)\}?;/gm)].flatMap(([, path, list]) => {
-      const into = (at, name) => (name === 'crate' ? root : at && child(at, name))
-      const there = path ? itemsOf(path.split('::').reduce(into, file)) : modulesOf(file)
+      const into = (at, name) =>
+        name === 'crate'
+          ? crateOf(file)
+          : (crates.find((crate) => crate.name === name)?.home ?? (at && child(at, name)))
+      const there = path ? itemsOf(path.split('::').reduce(into, file)) : [...modulesOf(file), ...crates]
       if (list === '*') return there
       return [...list.matchAll(/(\w+)(?: as (\w+))?/g)].map(([, name, alias = name]) => ({
         ...there.find((item) => item.name === name),

@@ -2,9 +2,9 @@
 // no more settings than docs/BUNDLERS.md has, and opened in two tabs of Chromium.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, openChromium } from '../../support/browser.mjs'
+import { testByName } from '../../support/tiers.mjs'
 import { BUILDS, SERVERS } from './apps.mjs'
 import { bundlers, freePort, makeApp, pack, run, startServer } from './tools.mjs'
 
@@ -32,7 +32,7 @@ const RIGHT = [
   { role: 'joined', ...read },
 ]
 
-test('an app works with each bundler, built and in development', { timeout: 900_000 }, async (t) => {
+testByName('an app works with each bundler, built and in development', { timeout: 900_000 }, async (t) => {
   const { folder, missing } = await bundlers()
   if (missing) return t.skip(missing)
   const archive = await pack(t, folder)

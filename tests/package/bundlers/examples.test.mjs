@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
 import { becomes } from '../../support/page.mjs'
+import { testByName } from '../../support/tiers.mjs'
 import { run } from './tools.mjs'
 
 /** @param {import('playwright-core').Page} page */
@@ -14,7 +14,7 @@ const listOf = (page) => () =>
   page.$$eval('li label', (all) => all.map((one) => `${one.textContent.trim()} ${one.querySelector('input').checked}`))
 
 for (const name of ['react', 'svelte'])
-  test(`examples/${name} shows the same list in two tabs, and after a reload`, async (t) => {
+  testByName(`examples/${name} shows the same list in two tabs, and after a reload`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'tabmq-examples-'))
     defer(t, () => rm(folder, { recursive: true }))
     const filter = (/** @type {string} */ path) => !path.endsWith('node_modules')

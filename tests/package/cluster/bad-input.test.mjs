@@ -1,11 +1,11 @@
 // Invalid input gets Kafka's errors as typed exceptions. Also: storage and workers that fail.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const scenario = '/pages/scenario.js'
 
-test('what Kafka refuses is refused with its error, typed', { timeout: 180_000 }, async (t) => {
+testMore('what Kafka refuses is refused with its error, typed', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
@@ -143,7 +143,7 @@ test('bytes that are not Kafka close the connection, and the broker goes on', { 
   assert.deepEqual(outcome, { baseOffset: '0', refusals: 3 })
 })
 
-test(
+testMore(
   'a client that stops reading is sent 100 kB and one response, and the rest when it reads on',
   { timeout: 120_000 },
   async (t) => {

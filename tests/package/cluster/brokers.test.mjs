@@ -1,7 +1,7 @@
 // Brokers are added and removed, and partitions moved, while records are written and read.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const scenario = '/pages/scenario.js'
 
@@ -77,7 +77,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a cluster opens with the brokers that were added, whatever number it was created with',
   { timeout: 120_000 },
   async (t) => {
@@ -122,7 +122,7 @@ test(
   },
 )
 
-test('what can not leave is told why, and nothing changes', { timeout: 120_000 }, async (t) => {
+testMore('what can not leave is told why, and nothing changes', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
@@ -174,7 +174,7 @@ test('what can not leave is told why, and nothing changes', { timeout: 120_000 }
   assert.deepEqual(outcome.states, Array(4).fill('running'))
 })
 
-test(
+testMore(
   'in a cluster in memory, brokers that were killed or stopped start with what they had stored, even if none ran in between',
   { timeout: 120_000 },
   async (t) => {
@@ -216,7 +216,7 @@ test(
   },
 )
 
-test('metrics count what was produced, and tell of a broker that is away', { timeout: 120_000 }, async (t) => {
+testMore('metrics count what was produced, and tell of a broker that is away', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
@@ -231,9 +231,13 @@ test('metrics count what was produced, and tell of a broker that is away', { tim
         topic: 'work',
         messages: Array.from({ length: 10 }, (_, k) => ({ key: `${k}`, value: 'some work' })),
       })
-const { untilWith } = await import('/pages/until.js')
-const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
-const reach = (what, condition) => until(() => `${what}: ${JSON.stringify(cluster.metrics())}`, ???!condition(cluster.metrics()))
+    const { untilWith } = await import('/pages/until.js')
+    const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
+    const reach = (what, condition) =>
+      until(
+        () => `${what}: ${JSON.stringify(cluster.metrics())}`,
+        () => condition(cluster.metrics()),
+      )
     // Two followers replicate what the leader got; brokers report at different times.
     await reach(
       'counted',
@@ -267,7 +271,7 @@ const reach = (what, condition) => until(() => `${what}: ${JSON.stringify(cluste
   assert.equal(outcome.after.gauges.OfflinePartitionsCount, 0)
 })
 
-test(
+testMore(
   'a broker whose storage does not answer is given up in time, with a reason, and starts once it does',
   { timeout: 120_000 },
   async (t) => {
@@ -313,7 +317,7 @@ test(
   },
 )
 
-test(
+testMore(
   'connections to a broker that went silent close when it is back, in every tab',
   { timeout: 120_000 },
   async (t) => {

@@ -1,7 +1,7 @@
 // The package alone, as in an app that has copied dist/sdk/ into its site.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const scenario = '/pages/scenario.js'
 
@@ -115,7 +115,7 @@ test(
   },
 )
 
-test('a stopped broker hands over its leaderships and comes back in sync', { timeout: 120_000 }, async (t) => {
+testMore('a stopped broker hands over its leaderships and comes back in sync', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
@@ -144,7 +144,7 @@ test('a stopped broker hands over its leaderships and comes back in sync', { tim
   assert.deepEqual(outcome, { moved: true, isr: 3 })
 })
 
-test(
+testMore(
   "each codec, the producer's or the topic's, gives back what was sent, and no other is taken",
   { timeout: 120_000 },
   async (t) => {

@@ -1,12 +1,12 @@
 // Acked records survive a crash of the browser. Also: full storage.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { test } from 'node:test'
 import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
 
-test(
+testMore(
   `after kill -9 of the whole browser in mid-produce every acked record is there, once and in order (${ROUNDS} rounds)`,
   { timeout: 60_000 + ROUNDS * 60_000 },
   async (t) => {
@@ -96,7 +96,7 @@ test(
   },
 )
 
-test(
+testMore(
   'with the quota used up producers wait and consumers go on; when space is freed producing resumes',
   { timeout: 180_000 },
   async (t) => {

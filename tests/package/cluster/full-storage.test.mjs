@@ -1,8 +1,8 @@
 // A browser whose quota is reached: what frees space always works, reading goes on, and producing resumes by itself.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, resultFile, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { goTo, openPage, says } from '../../support/page.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const QUOTA = 120_000_000
 
@@ -107,7 +107,7 @@ const deleteOld = (page) =>
     return performance.now() - began
   })
 
-test(
+testMore(
   'with the quota reached by produce a new group reads, a topic is deleted, and producing goes on by itself',
   { timeout: 240_000 },
   async (t) => {
@@ -149,7 +149,7 @@ test(
   },
 )
 
-test(
+testMore(
   'when the rest of the site has used up the quota, offsets and metadata are still written, and a topic is deleted',
   { timeout: 240_000 },
   async (t) => {
@@ -193,7 +193,7 @@ const reserved = (page, count) =>
     return found === count
   }, count)
 
-test(
+testMore(
   'a cluster opens with the quota reached, reads, exports and deletes, and its page says on every view what to do',
   { timeout: 240_000 },
   async (t) => {
@@ -243,7 +243,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a cluster whose site data is cleared says so: it closes, and everything that waits is rejected',
   { timeout: 120_000 },
   async (t) => {
@@ -275,7 +275,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a generator that met the quota goes on when a topic is deleted on the page, which says that there is room again',
   { timeout: 240_000 },
   async (t) => {

@@ -1,7 +1,7 @@
 // Damaged storage: the damage is found and reported with its offsets, and no wrong record is ever read.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** A page with the tools. @param {import('node:test').TestContext} t */
 async function start(t) {
@@ -22,7 +22,7 @@ for (const [what, how] of /** @type {const} */ ([
   ['with a flipped bit', 'flip'],
   ['gone', 'remove'],
 ])) {
-  test(
+  testMore(
     `a chunk of the log's end that is ${what}: the log is cut there, told where, and goes on`,
     { timeout: 120_000 },
     async (t) => {
@@ -106,7 +106,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a leader whose closed segment has a flipped bit steps aside, consumers read on, and it fetches what it lost',
   { timeout: 180_000 },
   async (t) => {
@@ -171,7 +171,7 @@ test(
   },
 )
 
-test('the page says on its timeline what was damaged', { timeout: 120_000 }, async (t) => {
+testMore('the page says on its timeline what was damaged', { timeout: 120_000 }, async (t) => {
   const { site, page } = await start(t)
   await page.evaluate(async () => {
     const { tools } = /** @type {any} */ (globalThis)

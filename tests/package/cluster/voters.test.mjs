@@ -1,13 +1,13 @@
 // A voter leaves the cluster. Tested in every browser, because they delete databases and terminate workers differently.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const ids = (/** @type {number[]} */ list) => list.sort().join()
 
 for (const [name, open] of Object.entries(BROWSERS)) {
-  test(
+  testMore(
     `in ${name} the broker that votes and leads the quorum leaves it, its partitions and the cluster under load; another one takes its vote`,
     { timeout: 300_000 },
     async (t) => {
@@ -38,7 +38,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
   )
 }
 
-test(
+testMore(
   'a voter that the quorum or a topic can not do without is told why, and stays',
   { timeout: 120_000 },
   async (t) => {

@@ -1,10 +1,10 @@
 // A .zip gives the files that were packed, or is refused. Python's zipfile is the second opinion.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { test } from 'node:test'
 import { zipSync } from 'fflate'
 import { pack, unpack } from '../../../www/sdk/archive.js'
 import { capped } from '../../support/capped.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const bytesOf = (text) => new TextEncoder().encode(text)
 const FILES = { 'a/one.log': bytesOf('one '.repeat(20)), 'a/empty': bytesOf(''), 'b/둘.txt': bytesOf('two') }
@@ -14,7 +14,7 @@ const python = (code, input) =>
   execFileSync('python3', ['-c', `import io, sys, zipfile\n${code}`], { input, maxBuffer: 1 << 30 })
 const MODULES = { archive: './www/sdk/archive.js', zlib: 'node:zlib' }
 
-test('more than 65,535 files are written as zip64, and read again, also by Python', () => {
+testMore('more than 65,535 files are written as zip64, and read again, also by Python', () => {
   for (const count of [3, 65_535, 66_000]) {
     const zip = pack(many(count))
     const files = unpack('a.zip', zip)
@@ -29,21 +29,24 @@ test('a .zip whose count of files has overflowed, as the first releases wrote it
   assert.equal(Object.keys(unpack('a.zip', zipSync(many(65_540), { level: 0 }))).length, 65_540)
 })
 
-test('what other programs write is read: Deflate, descriptors, zip64 fields, comments, folders and their litter', () => {
-  const write = (prepare, slash, more = []) => `${prepare}
+testMore(
+  'what other programs write is read: Deflate, descriptors, zip64 fields, comments, folders and their litter',
+  () => {
+    const write = (prepare, slash, more = []) => `${prepare}
 with zipfile.ZipFile(out, 'w', zipfile.ZIP_DEFLATED) as z:
     z.comment = b'a comment'
     for name, text in ${JSON.stringify([...textsOf(FILES), ...more])}: z.writestr(name.replace('/', ${slash}), text)
 if out != sys.stdout.buffer: sys.stdout.buffer.write(out.getvalue())`
-  const inMemory = 'out = io.BytesIO()'
-  const litter = ['a/', '__MACOSX/a/._one.log', 'a/.DS_Store', 'Thumbs.db', 'b/desktop.ini'].map((name) => [name, ''])
-  for (const [what, code] of Object.entries({
-    'a stream, as macOS writes it': write('out = sys.stdout.buffer', "'/'", litter),
-    'zip64 for sizes and positions': write(`${inMemory}; zipfile.ZIP64_LIMIT = 30`, "'/'"),
-    'backslashes, as Windows PowerShell writes them': write(inMemory, 'chr(92)', litter),
-  }))
-    assert.deepEqual(textsOf(unpack('a.zip', python(code))), textsOf(FILES), what)
-})
+    const inMemory = 'out = io.BytesIO()'
+    const litter = ['a/', '__MACOSX/a/._one.log', 'a/.DS_Store', 'Thumbs.db', 'b/desktop.ini'].map((name) => [name, ''])
+    for (const [what, code] of Object.entries({
+      'a stream, as macOS writes it': write('out = sys.stdout.buffer', "'/'", litter),
+      'zip64 for sizes and positions': write(`${inMemory}; zipfile.ZIP64_LIMIT = 30`, "'/'"),
+      'backslashes, as Windows PowerShell writes them': write(inMemory, 'chr(92)', litter),
+    }))
+      assert.deepEqual(textsOf(unpack('a.zip', python(code))), textsOf(FILES), what)
+  },
+)
 
 test('each flipped bit and each cut gives the same files, or a refusal with its place', () => {
   // A record may be a .zip itself, whose end is no end of the file.

@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import { checkTopicFiles } from '../../../dist/sdk/node.js'
 import { NOTHING, contentsOf, recordsOf } from '../../support/contents.mjs'
 import { defer, open, tabmq, until } from '../../support/node.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster */
 
@@ -63,7 +63,7 @@ async function saved(t) {
   return { cluster, before, file, files, changed }
 }
 
-test('a snapshot of more than 65,535 files comes back whole', async (t) => {
+testMore('a snapshot of more than 65,535 files comes back whole', async (t) => {
   const cluster = await open(t, ALONE)
   await create(cluster, 't')
   const producer = cluster.kafka().producer({ batchSize: 700 })

@@ -1,17 +1,21 @@
 // A handler that awaits the end of its own consumer or cluster. tests/package/kafka/stopping.test.mjs has more cases.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { startSite } from '../../support/browser.mjs'
+import { testIn } from '../../support/tiers.mjs'
 
 for (const [name, open] of Object.entries(BROWSERS)) {
-  test(`in ${name} a handler stops its consumer, and its record is committed`, { timeout: 180_000 }, async (t) => {
-    const site = await startSite(t)
-    const browser = await open(t)
-    if (!browser) return
-    const work = { module: 'stopping', call: 'inPage', options: { isV8: name === 'Chromium' } }
-    const { inside, outside, afterClose } = await runPage(browser, site.url, work)
-    assert.deepEqual([inside, outside, afterClose], [['0,1,2,stopped,committed 3'], '0,committed 1', '3'])
-    assert.deepEqual(await runPage(browser, site.url, { module: 'stopping', call: 'inShareGroup' }), ['1', '1'])
-  })
+  testIn(name)(
+    `in ${name} a handler stops its consumer, and its record is committed`,
+    { timeout: 180_000 },
+    async (t) => {
+      const site = await startSite(t)
+      const browser = await open(t)
+      if (!browser) return
+      const work = { module: 'stopping', call: 'inPage', options: { isV8: name === 'Chromium' } }
+      const { inside, outside, afterClose } = await runPage(browser, site.url, work)
+      assert.deepEqual([inside, outside, afterClose], [['0,1,2,stopped,committed 3'], '0,committed 1', '3'])
+      assert.deepEqual(await runPage(browser, site.url, { module: 'stopping', call: 'inShareGroup' }), ['1', '1'])
+    },
+  )
 }

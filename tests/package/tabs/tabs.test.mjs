@@ -1,9 +1,10 @@
 // One cluster in several tabs of a browser.
+// Runs alone: an owner that gets no processor time looks like one that hangs.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { test, testByName, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -139,7 +140,7 @@ test(
   },
 )
 
-test('a group spreads over tabs, and goes on without a tab that is closed', { timeout: 120_000 }, async (t) => {
+testMore('a group spreads over tabs, and goes on without a tab that is closed', { timeout: 120_000 }, async (t) => {
   const {
     tabs: [first, second, third],
   } = await openTabs(t, 3)
@@ -169,7 +170,7 @@ test('a group spreads over tabs, and goes on without a tab that is closed', { ti
 })
 
 for (const how of ['closed', 'crashed']) {
-  test(
+  testMore(
     `the owner's tab is ${how} under load: another goes on with the brokers, and every acked record is there once, in order`,
     { timeout: 240_000 },
     async (t) => {
@@ -243,7 +244,7 @@ test(
   },
 )
 
-test(
+testMore(
   'an owner whose page hangs is replaced, and its brokers, which are still at work, can write and ack nothing more',
   { timeout: 240_000 },
   async (t) => {
@@ -309,7 +310,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a frozen owner is replaced without anybody asking; when it wakes up under load nothing acked is lost or doubled',
   { timeout: 300_000 },
   async (t) => {
@@ -350,7 +351,7 @@ test(
   },
 )
 
-test('an owner whose page is busy keeps the cluster, because its brokers still answer', async (t) => {
+testMore('an owner whose page is busy keeps the cluster, because its brokers still answer', async (t) => {
   const { tabs } = await openTabs(t, 2)
   await tabs[0].evaluate(() => {
     const end = performance.now() + 3500
@@ -360,7 +361,7 @@ test('an owner whose page is busy keeps the cluster, because its brokers still a
   assert.deepEqual(await ownersSeen(tabs[1]), [])
 })
 
-test(
+testMore(
   'a broker whose storage is blocked does not keep the others from starting at a new owner, and starts once it can',
   { timeout: 180_000 },
   async (t) => {
@@ -441,7 +442,7 @@ function ownRenderers() {
   return lines.filter(([pid, , ...args]) => args.includes('--type=renderer') && isOurs(pid)).map(([pid]) => Number(pid))
 }
 
-test('a new tab takes over in opening, and leaving it gives the brokers back', { timeout: 180_000 }, async (t) => {
+testMore('a new tab takes over in opening, and leaving it gives the brokers back', { timeout: 180_000 }, async (t) => {
   const {
     site,
     browser,
@@ -461,7 +462,7 @@ test('a new tab takes over in opening, and leaving it gives the brokers back', {
   checkRecords(await readAll(first), acked)
 })
 
-test('who asks not to share is told so, also by an owner that does not', { timeout: 120_000 }, async (t) => {
+testMore('who asks not to share is told so, also by an owner that does not', { timeout: 120_000 }, async (t) => {
   const {
     site,
     browser,
@@ -493,7 +494,7 @@ test('who asks not to share is told so, also by an owner that does not', { timeo
   assert.equal(await openIn(second, { name: 'm', storage: 'memory', brokers: 1, config: {} }), 'owner')
 })
 
-test(
+testMore(
   'a cluster that one tab destroys is closed in all of them: all that waits is rejected, and its data is gone',
   { timeout: 120_000 },
   async (t) => {
@@ -523,49 +524,57 @@ test(
   },
 )
 
-test('without a network a tab that joined takes over the brokers of a closed one', { timeout: 120_000 }, async (t) => {
-  const {
-    browser,
-    tabs: [first, second],
-  } = await openTabs(t, 2)
-  await createOrders(first)
-  await browser.context.setOffline(true)
-  await first.close()
-  const sent = await second.evaluate(() =>
-    /** @type {any} */ (globalThis).cluster
-      .kafka()
-      .producer()
-      .send({ topic: 'orders', messages: [{ value: 'offline' }] }),
-  )
-  assert.deepEqual([sent.length, await role(second)], [1, 'owner'])
-})
+testMore(
+  'without a network a tab that joined takes over the brokers of a closed one',
+  { timeout: 120_000 },
+  async (t) => {
+    const {
+      browser,
+      tabs: [first, second],
+    } = await openTabs(t, 2)
+    await createOrders(first)
+    await browser.context.setOffline(true)
+    await first.close()
+    const sent = await second.evaluate(() =>
+      /** @type {any} */ (globalThis).cluster
+        .kafka()
+        .producer()
+        .send({ topic: 'orders', messages: [{ value: 'offline' }] }),
+    )
+    assert.deepEqual([sent.length, await role(second)], [1, 'owner'])
+  },
+)
 
-test('a page whose browser has no SharedWorker says why it can not join, or waits', { timeout: 120_000 }, async (t) => {
-  const { site, browser, tabs } = await openTabs(t, 1)
-  const second = await browser.open(`${site.url}/pages/blank.html`)
-  const error = await second.evaluate(async () => {
-    delete (/** @type {any} */ (globalThis).SharedWorker)
-    const { open, here } = await import('/pages/tabs.js')
-    const waits = [{ signal: AbortSignal.timeout(500) }, {}].map((options) => open({ wait: true, ...options }))
-    here().waits = Promise.all(
-      waits.map((wait) =>
-        wait.then(
-          ({ role }) => role,
-          ({ name }) => name,
+testMore(
+  'a page whose browser has no SharedWorker says why it can not join, or waits',
+  { timeout: 120_000 },
+  async (t) => {
+    const { site, browser, tabs } = await openTabs(t, 1)
+    const second = await browser.open(`${site.url}/pages/blank.html`)
+    const error = await second.evaluate(async () => {
+      delete (/** @type {any} */ (globalThis).SharedWorker)
+      const { open, here } = await import('/pages/tabs.js')
+      const waits = [{ signal: AbortSignal.timeout(500) }, {}].map((options) => open({ wait: true, ...options }))
+      here().waits = Promise.all(
+        waits.map((wait) =>
+          wait.then(
+            ({ role }) => role,
+            ({ name }) => name,
+          ),
         ),
-      ),
-    )
-    return open().then(
-      () => null,
-      ({ name, message }) => `${name}: ${message}`,
-    )
-  })
-  assert.match(error, /TabmqClusterInUseError: .*no SharedWorker/)
-  await tabs[0].close()
-  assert.deepEqual(await second.evaluate('waits'), ['TimeoutError', 'owner'])
-})
+      )
+      return open().then(
+        () => null,
+        ({ name, message }) => `${name}: ${message}`,
+      )
+    })
+    assert.match(error, /TabmqClusterInUseError: .*no SharedWorker/)
+    await tabs[0].close()
+    assert.deepEqual(await second.evaluate('waits'), ['TimeoutError', 'owner'])
+  },
+)
 
-test(
+testByName(
   'four tabs lose no acked record while ten owners are closed, crash or freeze',
   { skip: !process.env.TEN_OWNERS && 'it takes minutes: scripts/test.sh owners', timeout: 900_000 },
   async (t) => {

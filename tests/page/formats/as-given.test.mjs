@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -78,7 +78,7 @@ test('files become records as they stand there, whoever saved them', { timeout: 
   await says(page, '[data-note=file].bad', /^short\.csv, line 3: 1 cells?, but the header in line 1 has 2 columns\.$/)
 })
 
-test(
+testMore(
   'records, filters and charts take what others chose: long numbers, large values, long names',
   { timeout: 180_000 },
   async (t) => {
@@ -134,7 +134,7 @@ test(
   },
 )
 
-test(
+testMore(
   'in a frame of another site the page says that storage is refused, and opens without it',
   { timeout: 120_000 },
   async (t) => {

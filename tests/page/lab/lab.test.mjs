@@ -1,10 +1,10 @@
 // The Lab for free play: clock, messages, causes, traces, ledger, forks and files.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { nativeDigests, now, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const COMMANDS = [
   { do: 'topic', topic: 'orders' },
@@ -22,7 +22,7 @@ async function openLab(t, lang, time, script) {
 }
 
 for (const lang of ['en', 'ko']) {
-  test(`a loss in the Lab, from the crash to its cause (${lang})`, async (t) => {
+  testMore(`a loss in the Lab, from the crash to its cause (${lang})`, async (t) => {
     const page = await openLab(t, lang, 2700, { commands: COMMANDS })
     const words = (...keys) => wording(lang, ...keys)
 

@@ -1,7 +1,6 @@
 // The lessons: in each browser as natively, as a learner meets them, in the editor, and in another site.
 import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
-import { test } from 'node:test'
 import { serve } from '../../../scripts/serve.mjs'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import en from '../../../www/js/i18n/glossary/en.js'
@@ -15,6 +14,7 @@ import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
 import { nativeDigests, overflows, saved, visit, wording } from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const fileOf = (id) => fromRoot(`www/lessons/${id}.json`)
 const lessonOf = async (id) => JSON.parse(await readFile(fileOf(id), 'utf8'))
@@ -61,7 +61,7 @@ test("the forms offer each of the engine's commands and figures, in words", asyn
 })
 
 for (const [name, open] of Object.entries(BROWSERS)) {
-  test(`in ${name}, lessons come out as written, with the digests of the native build`, async (t) => {
+  testMore(`in ${name}, lessons come out as written, with the digests of the native build`, async (t) => {
     const [site, browser] = [await startSite(t), await open(t)]
     if (!browser) return
     const three = ['acks-1', 'exactly-once', 'poison']
@@ -79,7 +79,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
 }
 
 for (const lang of ['en', 'ko']) {
-  test(`a learner and a teacher (${lang})`, async (t) => {
+  testMore(`a learner and a teacher (${lang})`, async (t) => {
     const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 800 } } })
     const page = await browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}#/note`)
     const words = (...keys) => wording(lang, ...keys)

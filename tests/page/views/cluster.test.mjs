@@ -1,8 +1,8 @@
 // The view Cluster.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, openPage, picture, says } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const count = async (page, name) => Number((await page.textContent(`[data-demo-count=${name}]`)).replace(/,/g, ''))
 
@@ -47,7 +47,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a demo whose orders are not acked says for how long, and why, and goes on when the links are repaired',
   { timeout: 120_000 },
   async (t) => {
@@ -74,7 +74,7 @@ test(
   },
 )
 
-test('the demo never shows more orders read than written', { timeout: 120_000 }, async (t) => {
+testMore('the demo never shows more orders read than written', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   await browser.context.addInitScript(() => {
@@ -105,7 +105,7 @@ test('the demo never shows more orders read than written', { timeout: 120_000 },
   assert.deepEqual(wrong, [])
 })
 
-test('a cluster that somebody works with gets no demo', { timeout: 60_000 }, async (t) => {
+testMore('a cluster that somebody works with gets no demo', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)
@@ -153,7 +153,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a broker whose links are all cut is fenced, says so on its card, and comes back when they are repaired',
   { timeout: 120_000 },
   async (t) => {
@@ -182,7 +182,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a broker that was killed silently is found out by its heartbeat only, and starts again',
   { timeout: 120_000 },
   async (t) => {
@@ -203,7 +203,7 @@ test(
   },
 )
 
-test('the timeline links each event to what it concerns', { timeout: 60_000 }, async (t) => {
+testMore('the timeline links each event to what it concerns', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site)
@@ -220,7 +220,7 @@ test('the timeline links each event to what it concerns', { timeout: 60_000 }, a
   await page.waitForSelector('.broker.pointed')
 })
 
-test(
+testMore(
   'why an even number of voters buys nothing is said when that is the case, and only then',
   { timeout: 60_000 },
   async (t) => {

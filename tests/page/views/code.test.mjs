@@ -1,8 +1,8 @@
 // The view Code: code runs, its output and errors are shown, and it can always be stopped.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const EDITOR = '[data-editor=code]'
 /** @param {import('playwright-core').Page} page */
@@ -36,7 +36,7 @@ const evictions = (page) =>
     [.../** @type {any} */ (globalThis).tabmq.store.model.groups.values()].map(({ members }) => members.length),
   )
 
-test('each snippet runs on a new cluster and does what its name says', { timeout: 300_000 }, async (t) => {
+testMore('each snippet runs on a new cluster and does what its name says', { timeout: 300_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'code' })
@@ -130,32 +130,36 @@ test(
   },
 )
 
-test('an endless loop holds nothing up, and is ended; what it printed is there', { timeout: 240_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await openSmall(browser, site)
-  await run(
-    page,
-    'const consumer = kafka.consumer({ groupId: "stuck", sessionTimeout: 6000 })\nawait kafka.admin().createTopics({ topics: [{ topic: "one" }] })\nawait consumer.subscribe({ topics: ["one"] })\nawait consumer.run({ eachMessage: async () => {} })\nfor (let n = 0; ; n++) console.log("turn", n)',
-  )
-  await says(page, '.output', /turn \d/)
-  // In the editor single keys type and don't switch views. The page responds.
-  await page.click(EDITOR)
-  await page.keyboard.type('1')
-  assert.equal(new URL(page.url()).hash, '#/code')
-  await goTo(page, 'cluster')
-  await page.waitForSelector('.broker.running')
-  await goTo(page, 'code')
-  await page.click('[data-do=stop]')
-  await idle(page)
-  await says(page, '.output', /its worker was terminated/)
-  assert.ok((await page.locator('.output li').count()) <= 510)
-  await until('the group finds out', async () => (await evictions(page)).every((count) => count === 0), {
-    timeoutMs: 60_000,
-  })
-})
+testMore(
+  'an endless loop holds nothing up, and is ended; what it printed is there',
+  { timeout: 240_000 },
+  async (t) => {
+    const site = await startSite(t)
+    const browser = await openChromium(t)
+    const page = await openSmall(browser, site)
+    await run(
+      page,
+      'const consumer = kafka.consumer({ groupId: "stuck", sessionTimeout: 6000 })\nawait kafka.admin().createTopics({ topics: [{ topic: "one" }] })\nawait consumer.subscribe({ topics: ["one"] })\nawait consumer.run({ eachMessage: async () => {} })\nfor (let n = 0; ; n++) console.log("turn", n)',
+    )
+    await says(page, '.output', /turn \d/)
+    // In the editor single keys type and don't switch views. The page responds.
+    await page.click(EDITOR)
+    await page.keyboard.type('1')
+    assert.equal(new URL(page.url()).hash, '#/code')
+    await goTo(page, 'cluster')
+    await page.waitForSelector('.broker.running')
+    await goTo(page, 'code')
+    await page.click('[data-do=stop]')
+    await idle(page)
+    await says(page, '.output', /its worker was terminated/)
+    assert.ok((await page.locator('.output li').count()) <= 510)
+    await until('the group finds out', async () => (await evictions(page)).every((count) => count === 0), {
+      timeoutMs: 60_000,
+    })
+  },
+)
 
-test(
+testMore(
   'what was typed is kept for each snippet, over a reload too, and can be as it was again',
   { timeout: 240_000 },
   async (t) => {

@@ -1,8 +1,8 @@
 // The three kinds of groups in the view Groups: each with its own facts; and the demo of a share group.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -29,7 +29,7 @@ async function startMembers(page, kind, members, perSecond = '') {
   await says(page, '[data-group]', new RegExp(`${members} members?`), { timeoutMs: 60_000 })
 }
 
-test(
+testMore(
   'members of the three kinds of groups are started side by side, and each group shows its own facts',
   { timeout: 240_000 },
   async (t) => {
@@ -72,7 +72,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a share group whose members stop has finished what they handled, and is deleted',
   { timeout: 180_000 },
   async (t) => {
@@ -94,7 +94,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a record that a member rejects is dropped, or is kept as a dead letter, one click away',
   { timeout: 180_000 },
   async (t) => {
@@ -122,7 +122,7 @@ test(
   },
 )
 
-test(
+testMore(
   'the demo: a worker crashes with its task by itself, another worker gets the task, and a person can crash the next one',
   { timeout: 240_000 },
   async (t) => {
@@ -161,7 +161,7 @@ test(
   },
 )
 
-test(
+testMore(
   'after a reload, groups of all kinds have lost their members and show their offsets',
   { timeout: 240_000 },
   async (t) => {

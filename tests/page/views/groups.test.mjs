@@ -1,8 +1,8 @@
 // The view Groups.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -106,7 +106,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a member that crashes keeps its partitions until its session times out; one that is stuck is out after max.poll.interval.ms and comes back',
   { timeout: 240_000 },
   async (t) => {
@@ -166,7 +166,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a slow member falls behind, and lag grows and falls with its pace; commits are as chosen',
   { timeout: 180_000 },
   async (t) => {
@@ -189,7 +189,7 @@ test(
   },
 )
 
-test(
+testMore(
   'offsets are reset to the earliest, the latest, a time and an offset; refused in words while there are members; the group is deleted',
   { timeout: 240_000 },
   async (t) => {
@@ -274,7 +274,7 @@ test(
   },
 )
 
-test('a group of another client is shown with its members and what they have', { timeout: 120_000 }, async (t) => {
+testMore('a group of another client is shown with its members and what they have', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'groups', query: 'demo=off&lang=ko' })

@@ -1,9 +1,9 @@
 // The live cluster's picture, ledger and traces.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { Spans } from '../../../www/js/state/ledger/spans.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, openPage, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const figure = (row, name) => `.ledger [data-row="${row}"] [data-figure=${name}]`
 
@@ -69,7 +69,7 @@ test("the demo's records can be traced, and its clients slowed, crashed and stop
   await page.waitForSelector('.story a[href="#/lessons"]')
 })
 
-test('acknowledged records that a new leader lacks are counted as lost, by offset', async (t) => {
+testMore('acknowledged records that a new leader lacks are counted as lost, by offset', async (t) => {
   const page = await open(t, 'demo=off&lang=en')
   const [first, second] = await page.evaluate(async () => {
     const replicas = [1, 2, 3].filter((id) => id !== globalThis.tabmq.cluster.model.controller)

@@ -1,8 +1,8 @@
 // Learn: each statement is shown on the open cluster, and what it says is what the cluster did.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { openPage, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** What each experiment must have seen. */
 const SEEN = {
@@ -46,7 +46,7 @@ test('each statement is true on the open cluster', { timeout: 300_000 }, async (
   await picture(page, 'learn-ko.png')
 })
 
-test('Cancel ends an experiment at once, although no broker answers', { timeout: 60_000 }, async (t) => {
+testMore('Cancel ends an experiment at once, although no broker answers', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const page = await openPage(await openChromium(t), site, { view: 'note' })
   await page.evaluate(async () => {

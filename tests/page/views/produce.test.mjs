@@ -1,8 +1,8 @@
 // The view Produce.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -105,7 +105,7 @@ test(
   },
 )
 
-test(
+testMore(
   'what is wrong stands beside its field and what was typed is kept; what was done can be copied for other tools',
   { timeout: 120_000 },
   async (t) => {
@@ -148,7 +148,7 @@ test(
   },
 )
 
-test(
+testMore(
   'generators run at their rate, several at once, in threads of their own, until they are stopped',
   { timeout: 180_000 },
   async (t) => {
@@ -196,7 +196,7 @@ test(
   },
 )
 
-test('records that no ack was asked for are sent, and never called acked', { timeout: 90_000 }, async (t) => {
+testMore('records that no ack was asked for are sent, and never called acked', { timeout: 90_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'produce' })
@@ -209,7 +209,7 @@ test('records that no ack was asked for are sent, and never called acked', { tim
   assert.equal((await page.textContent('[data-figure=latency]')).trim(), '–')
 })
 
-test(
+testMore(
   'a generator with an end shows how far it is, by each codec, and rides over the death of a leader',
   { timeout: 240_000 },
   async (t) => {
@@ -244,7 +244,7 @@ test(
   },
 )
 
-test(
+testMore(
   'the generation of a million records shows how far it is and is cancelled; what was sent by then is there, and no more',
   { timeout: 120_000 },
   async (t) => {
@@ -271,7 +271,7 @@ test(
   },
 )
 
-test(
+testMore(
   'an import is cancelled while it is written, leaves nothing behind, and works the next time',
   { timeout: 120_000 },
   async (t) => {
@@ -315,7 +315,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a large file is checked and produced in slices, with progress, and can be cancelled',
   { timeout: 240_000 },
   async (t) => {
@@ -351,7 +351,7 @@ test(
   },
 )
 
-test('sample data of several kinds is produced with one click, keyed', { timeout: 120_000 }, async (t) => {
+testMore('sample data of several kinds is produced with one click, keyed', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'produce', query: 'demo=off&lang=ko' })

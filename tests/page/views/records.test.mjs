@@ -1,8 +1,8 @@
 // The view Records: scrolling, jumping, searching, following, and the bytes of one record.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -109,7 +109,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a record is shown in full: key, value as JSON, text and hex, headers, and the facts of its batch',
   { timeout: 120_000 },
   async (t) => {
@@ -163,7 +163,7 @@ test(
   },
 )
 
-test(
+testMore(
   'each byte of a batch says which field it is, by the pointer and by the keys, as stored and decompressed',
   { timeout: 240_000 },
   async (t) => {
@@ -249,7 +249,7 @@ test(
   },
 )
 
-test(
+testMore(
   'text and filters find records, slice by slice; what is wrong with a filter is told with its column',
   { timeout: 240_000 },
   async (t) => {
@@ -305,7 +305,7 @@ test(
   },
 )
 
-test(
+testMore(
   'what was said of one list goes with it, and so does a record that is not in the next',
   { timeout: 120_000 },
   async (t) => {
@@ -341,7 +341,7 @@ test(
   },
 )
 
-test(
+testMore(
   'of all partitions the last record is the newest, and the first one the oldest',
   { timeout: 120_000 },
   async (t) => {
@@ -373,26 +373,30 @@ test(
   },
 )
 
-test('a search is in the address, and who opens that address sees what it finds', { timeout: 120_000 }, async (t) => {
-  const { site, browser, page } = await open(t)
-  await fill(page, 200)
-  await shows(page, 'guest-0')
-  await page.selectOption('[name=kind]', 'filter')
-  await page.fill('[name=text]', "value.number = 42 or key = 'guest-7'")
-  await page.click('[data-do=search]')
-  await says(page, '[data-note=search]', /2 records found/)
-  const address = page.url()
-  await page.click('[data-do=browse]')
-  assert.doesNotMatch(page.url(), /q=/)
-  await page.close()
-  const other = await browser.open(address)
-  await says(other, '[data-note=search]', /2 records found among 200/, { timeoutMs: 60_000 })
-  await becomes(async () => (await rows(other)).map((row) => row[0]), ['7', '42'])
-  await other.goto(`${site.url}/?demo=off&lang=en#/records?topic=orders&q=guest-199`)
-  await says(other, '[data-note=search]', /1 record found among 200/, { timeoutMs: 60_000 })
-})
+testMore(
+  'a search is in the address, and who opens that address sees what it finds',
+  { timeout: 120_000 },
+  async (t) => {
+    const { site, browser, page } = await open(t)
+    await fill(page, 200)
+    await shows(page, 'guest-0')
+    await page.selectOption('[name=kind]', 'filter')
+    await page.fill('[name=text]', "value.number = 42 or key = 'guest-7'")
+    await page.click('[data-do=search]')
+    await says(page, '[data-note=search]', /2 records found/)
+    const address = page.url()
+    await page.click('[data-do=browse]')
+    assert.doesNotMatch(page.url(), /q=/)
+    await page.close()
+    const other = await browser.open(address)
+    await says(other, '[data-note=search]', /2 records found among 200/, { timeoutMs: 60_000 })
+    await becomes(async () => (await rows(other)).map((row) => row[0]), ['7', '42'])
+    await other.goto(`${site.url}/?demo=off&lang=en#/records?topic=orders&q=guest-199`)
+    await says(other, '[data-note=search]', /1 record found among 200/, { timeoutMs: 60_000 })
+  },
+)
 
-test(
+testMore(
   'a long search shows how far it is, leaves the page responsive, and is cancelled with what it has',
   { timeout: 240_000 },
   async (t) => {
@@ -437,7 +441,7 @@ test(
   },
 )
 
-test(
+testMore(
   'the newest records are followed as they come, paused by a button or by scrolling up, and go on',
   { timeout: 240_000 },
   async (t) => {
@@ -475,7 +479,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a million records scroll: any place of them is there at once, and the page keeps only what is near',
   { timeout: 400_000 },
   async (t) => {
@@ -534,7 +538,7 @@ test(
   },
 )
 
-test('at 360 pixels and in Korean the list, a record and its bytes are whole', { timeout: 120_000 }, async (t) => {
+testMore('at 360 pixels and in Korean the list, a record and its bytes are whole', { timeout: 120_000 }, async (t) => {
   const { page } = await open(t)
   await fill(page, 50)
   await page.setViewportSize({ width: 360, height: 800 })

@@ -1,13 +1,13 @@
 // The view Keep: export and import of clusters, and links with scenarios.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
-import { test } from 'node:test'
 import { deflateSync, unzipSync, zipSync } from 'fflate'
 import { DEFAULTS as GENERATOR } from '../../../www/js/work/generators.js'
 import { DEFAULTS as MEMBER } from '../../../www/js/work/members.js'
 import { decode, encode } from '../../../www/js/views/share/scenario.js'
 import { openChromium, resultFile, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, ready, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** Fills a cluster with two topics, one of them with a config, and a group that has read some records. @param {import('playwright-core').Page} page */
 const fill = (page) =>
@@ -130,7 +130,7 @@ test(
   },
 )
 
-test(
+testMore(
   'the import of a cluster is cancelled: what it had created is gone, and it works the next time',
   { timeout: 120_000 },
   async (t) => {
@@ -152,7 +152,7 @@ test(
   },
 )
 
-test('a file that is wrong is refused whole, with its place, in words', { timeout: 240_000 }, async (t) => {
+testMore('a file that is wrong is refused whole, with its place, in words', { timeout: 240_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'share' })
@@ -305,7 +305,7 @@ test('a bad link says which part; what the page does not know is named', () => {
   assert.deepEqual(scenario, SCENARIO)
 })
 
-test(
+testMore(
   'a link is made of what is on, opened elsewhere, shown before anything is done, and put on step by step',
   { timeout: 240_000 },
   async (t) => {
@@ -372,7 +372,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a scenario is cancelled on its way: the page says which steps were done, and goes on from there when asked again',
   { timeout: 120_000 },
   async (t) => {
@@ -405,7 +405,7 @@ test(
   },
 )
 
-test('what the page did can be copied as commands, quoted for the shell', { timeout: 120_000 }, async (t) => {
+testMore('what the page did can be copied as commands, quoted for the shell', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t, { options: { permissions: ['clipboard-read', 'clipboard-write'] } })
   const page = await openPage(browser, site, { view: 'share' })

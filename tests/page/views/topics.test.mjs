@@ -1,8 +1,8 @@
 // The view Topics: the table, a topic's page, its configs, and warnings.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -128,7 +128,7 @@ test(
   },
 )
 
-test(
+testMore(
   'configs: changed ones stand out with their default beside them; editing, a refused value, and back to the default',
   { timeout: 90_000 },
   async (t) => {
@@ -177,7 +177,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a config that is changed elsewhere is shown by itself, told on the timeline, and held by a pause',
   { timeout: 90_000 },
   async (t) => {
@@ -232,7 +232,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a partition is drawn to scale: segments, log start, watermark, and where a group has committed and reads',
   { timeout: 120_000 },
   async (t) => {
@@ -313,39 +313,43 @@ test(
   },
 )
 
-test('each replica says its role, epoch and how far it is, also while one is down', { timeout: 120_000 }, async (t) => {
-  const { page } = await open(t)
-  await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
-  await produce(page, 'orders', 50)
-  await page.click('a.topic-link')
-  const leader = await page.getAttribute('[data-leader]', 'data-leader')
-  await page.evaluate((id) => /** @type {any} */ (globalThis).tabmq.cluster.kill(Number(id)), leader)
-  await until(
-    'another leads, in epoch 1',
-    async () =>
-      ![null, leader].includes(await page.getAttribute('[data-leader]', 'data-leader')) &&
-      /epoch 1/.test(await page.textContent('[data-leader]')),
-  )
-  await produce(page, 'orders', 30)
-  const row = async (id) =>
-    (await page.locator(`[data-replica="${id}"] td`).allTextContents())
-      .map((cell) => cell.trim().replace(/\s+/g, ' '))
-      .join(' ')
-  await until('the lost one is behind', async () => /out of sync down/.test(await row(leader)))
-  await until('the page warns', async () =>
-    /1 partition is under-replicated/.test(await page.textContent('[data-under]')),
-  )
-  const now = await page.getAttribute('[data-leader]', 'data-leader')
-  await until('the leader has all', async () => /leader 1 0 80 80 0/.test(await row(now)))
-  await page.evaluate((id) => /** @type {any} */ (globalThis).tabmq.cluster.start(Number(id)), leader)
-  // The broker may be leader again at once if it is the preferred replica.
-  await until('and it catches up', async () => /(in sync 1|leader 2) 0 \d+ 80 0/.test(await row(leader)), {
-    timeoutMs: 60_000,
-  })
-  await until('nothing to warn of', async () => (await page.$('[data-under]')) === null)
-})
+testMore(
+  'each replica says its role, epoch and how far it is, also while one is down',
+  { timeout: 120_000 },
+  async (t) => {
+    const { page } = await open(t)
+    await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
+    await produce(page, 'orders', 50)
+    await page.click('a.topic-link')
+    const leader = await page.getAttribute('[data-leader]', 'data-leader')
+    await page.evaluate((id) => /** @type {any} */ (globalThis).tabmq.cluster.kill(Number(id)), leader)
+    await until(
+      'another leads, in epoch 1',
+      async () =>
+        ![null, leader].includes(await page.getAttribute('[data-leader]', 'data-leader')) &&
+        /epoch 1/.test(await page.textContent('[data-leader]')),
+    )
+    await produce(page, 'orders', 30)
+    const row = async (id) =>
+      (await page.locator(`[data-replica="${id}"] td`).allTextContents())
+        .map((cell) => cell.trim().replace(/\s+/g, ' '))
+        .join(' ')
+    await until('the lost one is behind', async () => /out of sync down/.test(await row(leader)))
+    await until('the page warns', async () =>
+      /1 partition is under-replicated/.test(await page.textContent('[data-under]')),
+    )
+    const now = await page.getAttribute('[data-leader]', 'data-leader')
+    await until('the leader has all', async () => /leader 1 0 80 80 0/.test(await row(now)))
+    await page.evaluate((id) => /** @type {any} */ (globalThis).tabmq.cluster.start(Number(id)), leader)
+    // The broker may be leader again at once if it is the preferred replica.
+    await until('and it catches up', async () => /(in sync 1|leader 2) 0 \d+ 80 0/.test(await row(leader)), {
+      timeoutMs: 60_000,
+    })
+    await until('nothing to warn of', async () => (await page.$('[data-under]')) === null)
+  },
+)
 
-test(
+testMore(
   'more partitions, fewer are refused; a topic is deleted after a question, and the address of one that is not there says so',
   { timeout: 90_000 },
   async (t) => {
@@ -381,7 +385,7 @@ test(
   },
 )
 
-test(
+testMore(
   "replicas are moved to other brokers with their progress in sight, a move that can't end is cancelled, and wrong ids are told",
   { timeout: 180_000 },
   async (t) => {
@@ -443,7 +447,7 @@ test(
   },
 )
 
-test('leadership is given back to the preferred replica by a click', { timeout: 120_000 }, async (t) => {
+testMore('leadership is given back to the preferred replica by a click', { timeout: 120_000 }, async (t) => {
   const { page } = await open(t)
   await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
   await page.click('a.topic-link')
@@ -476,7 +480,7 @@ test('leadership is given back to the preferred replica by a click', { timeout: 
   })
 })
 
-test(
+testMore(
   'a compaction shows how far each broker is, is cancelled half-way without loss, and done again by a click',
   { timeout: 180_000 },
   async (t) => {

@@ -1,8 +1,8 @@
 // The view Transactions, and what open transactions hide on a topic's page.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -122,7 +122,7 @@ test(
   },
 )
 
-test(
+testMore(
   "another program's transaction is aborted from the page, its producer is fenced, and consumers read on",
   { timeout: 180_000 },
   async (t) => {
@@ -152,7 +152,7 @@ test(
   },
 )
 
-test(
+testMore(
   'a transaction whose coordinator has forgotten it hangs, is found, and is aborted in its partition',
   { timeout: 180_000 },
   async (t) => {
@@ -181,7 +181,7 @@ test(
   },
 )
 
-test(
+testMore(
   "the package's admin describes transactions and producers, and refuses what is not there",
   { timeout: 120_000 },
   async (t) => {
@@ -236,7 +236,7 @@ test(
   },
 )
 
-test('a transaction whose coordinator is down is marked as last known', { timeout: 120_000 }, async (t) => {
+testMore('a transaction whose coordinator is down is marked as last known', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'transactions' })

@@ -10,6 +10,8 @@ const here = (path) => fileURLToPath(new URL(path, import.meta.url))
 await build({
   entryPoints: [here('entry.mjs')],
   outfile: here('../../../dist-test/kafkajs.js'),
+  // Aliases are resolved from here.
+  absWorkingDir: here('.'),
   bundle: true,
   format: 'esm',
   platform: 'browser',

@@ -41,7 +41,7 @@ const CONFIG = {
   'group.share.heartbeat.interval.ms': 200,
   'group.share.min.record.lock.duration.ms': 1000,
 }
-const CLUSTER = { brokers: 1, profile: 'kafka', config: CONFIG }
+const CLUSTER = /** @type {const} */ ({ brokers: 1, profile: 'kafka', config: CONFIG })
 
 /** @param {string} command @param {string[]} words */
 const run = async (command, ...words) => (await promisify(execFile)(command, words, { timeout: 900_000 })).stdout
@@ -60,7 +60,7 @@ async function kafkajsInPage(t) {
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
   return page.evaluate(async (options) => {
     const { createCluster } = await import('/sdk/index.js')
-    const { transactions } = await import('/beside/kafkajs.js')
+    const { transactions } = await import(/** @type {string} */ ('/beside/kafkajs.js'))
     const cluster = await createCluster({ ...options, storage: 'indexeddb' })
     const connection = { brokers: cluster.bootstrapServers(), socketFactory: cluster.socketFactory() }
     return transactions(await import('/dist-test/kafkajs.js'), connection)

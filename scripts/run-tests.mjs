@@ -1,0 +1,211 @@
+// Runs the JavaScript tests of one tier, several files at a time:
+//
+//   node scripts/run-tests.mjs quick|more [--list] [FOLDER or FILE ...]
+//
+// tests/support/tiers.mjs says how a test gets its tier. A file that depends on timing has a line `// Runs alone: REASON`.
+// A file that fails beside others is run once more alone. --list only prints the files. From the environment:
+//
+//   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6)
+//   TABMQ_TIME_LIMIT_S  how long one file may take (default: 600)
+//   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
+//   TABMQ_NOTES         a file that gets a line for each file that passed only alone
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync } from 'node:fs'
+import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { availableParallelism, constants, tmpdir } from 'node:os'
+import { join, relative, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { findBrowsers } from '../tests/support/find-browsers.mjs'
+import { fromRoot } from '../tests/support/root.mjs'
+
+/** The functions of tests/support/tiers.mjs that register tests in each tier. @type {Record<string, string[]>} */
+const TIERS = { quick: ['test', 'testIn'], more: ['testMore', 'testIn'] }
+/** A test in a browser takes about as long as this many in Node. */
+const BROWSER_COST = 5
+/** How long a file may take to close its browsers when it is ended. */
+const GRACE_MS = 2000
+
+/**
+ * @typedef {{ path: string, name: string, cost: number, hasBrowser: boolean, isAlone: boolean }} TestFile
+ * @typedef {{ failure?: string, skips: string[], hadCompany: boolean }} Result
+ */
+
+/** The files that are running, by the id of their process group. @type {Map<number, Result>} */
+const running = new Map()
+let isInterrupted = false
+
+const [tier, ...words] = process.argv.slice(2)
+if (!Object.hasOwn(TIERS, tier)) refuse('usage: node scripts/run-tests.mjs quick|more [--list] [FOLDER or FILE ...]')
+const jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
+const limitS = numberOf('TABMQ_TIME_LIMIT_S', 600)
+const places = words.filter((word) => word !== '--list')
+const files = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
+  .flatMap(describe)
+  .sort((a, b) => b.cost - a.cost || a.name.localeCompare(b.name))
+if (files.length === 0) refuse(`${places.join(' ')} has no tests of the tier ${tier}`)
+if (words.includes('--list')) for (const { name } of files) console.log(name)
+else process.exitCode = await runAll()
+
+/** @returns {Promise<number>} the exit code */
+async function runAll() {
+  if (!existsSync(fromRoot('dist/sdk/index.js'))) refuse('the tests need the package in dist/: run make build')
+  if (files.some(({ hasBrowser }) => hasBrowser)) {
+    findBrowsers()
+    await import('../tests/support/kafkajs/build.mjs')
+  }
+  // Each file has a process group of its own, which Ctrl-C does not reach.
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
+    process.on(signal, async () => {
+      isInterrupted = true
+      await Promise.all([...running.keys()].map(endGroup))
+      process.exit(128 + constants.signals[signal])
+    })
+
+  const begun = performance.now()
+  /** @type {Map<TestFile, Result>} */
+  const results = new Map()
+  const waiting = files.filter(({ isAlone }) => !isAlone)
+  const work = async () => {
+    for (let file; (file = waiting.shift());) results.set(file, await run(file))
+  }
+  await Promise.all(Array.from({ length: jobs }, work))
+  for (const file of files.filter(({ isAlone }) => isAlone)) results.set(file, await run(file))
+
+  const notes = []
+  for (const [file, { failure, hadCompany }] of results) {
+    if (!failure || !hadCompany) continue
+    console.log(`once more, alone: ${file.name}`)
+    const result = await run(file)
+    results.set(file, result)
+    if (!result.failure) notes.push(`passed only alone: ${file.name}`)
+  }
+
+  const skips = [...results.values()].flatMap((result) => result.skips)
+  if (!append('TABMQ_SKIPS', skips)) for (const skip of skips) console.log(`skipped: ${skip}`)
+  append('TABMQ_NOTES', notes)
+  for (const note of notes) console.log(note)
+  const failed = [...results].filter(([, { failure }]) => failure)
+  for (const [{ name }, { failure }] of failed) console.log(`${failure}: ${name}`)
+  console.log(`${files.length - failed.length} of ${files.length} files passed in ${secondsSince(begun)} s`)
+  return failed.length > 0 ? 1 : 0
+}
+
+/** Runs one file, and prints its line; after a failure, its output too. @param {TestFile} file @returns {Promise<Result>} */
+async function run({ path, name }) {
+  const begun = performance.now()
+  const folder = mkdtempSync(join(tmpdir(), 'tabmq-tests-'))
+  const [log, tap] = [join(folder, 'log'), join(folder, 'tap')]
+  // Not a pipe, which a process that outlives the test would hold open.
+  const output = openSync(log, 'w')
+  const reporters = Object.entries({ spec: 'stdout', tap }).flatMap(([reporter, to]) => [
+    `--test-reporter=${reporter}`,
+    `--test-reporter-destination=${to}`,
+  ])
+  const child = spawn(process.execPath, ['--test', ...reporters, path], {
+    cwd: fromRoot(''),
+    // With NODE_TEST_CONTEXT, Node takes this for a test within a test, and runs nothing.
+    env: { ...process.env, TABMQ_TIER: tier, NODE_TEST_CONTEXT: undefined },
+    stdio: ['ignore', output, output],
+    detached: true,
+  })
+  closeSync(output)
+  await once(child, 'spawn')
+  const group = Number(child.pid)
+  /** @type {Result} */
+  const result = { skips: [], hadCompany: false }
+  running.set(group, result)
+  if (running.size > 1) for (const each of running.values()) each.hadCompany = true
+
+  const late = setTimeout(() => {
+    result.failure = `not done after ${limitS} s`
+    endGroup(group)
+  }, limitS * 1000)
+  const [code] = await once(child, 'exit')
+  clearTimeout(late)
+  const seconds = secondsSince(begun)
+  await endGroup(group)
+  running.delete(group)
+  const printed = readFileSync(log, 'utf8')
+  if (existsSync(tap)) result.skips = skipsOf(readFileSync(tap, 'utf8')).map((skip) => `${name}: ${skip}`)
+  rmSync(folder, { recursive: true })
+  // The signal's handler ends this process, and no other file may begin.
+  if (isInterrupted) await new Promise(() => {})
+
+  if (code !== 0) result.failure ??= 'failed'
+  console.log(`${result.failure ? 'FAIL' : 'ok  '} ${seconds.padStart(6)} s  ${name}`)
+  if (result.failure) console.log(`${printed}\n${result.failure}: ${name}\n`)
+  return result
+}
+
+/** Ends all processes of a group. SIGINT comes first, on which Playwright closes its browsers. @param {number} group */
+async function endGroup(group) {
+  /** False if the group is empty. @param {NodeJS.Signals | 0} signal */
+  const send = (signal) => {
+    try {
+      return process.kill(-group, signal)
+    } catch {
+      return false
+    }
+  }
+  if (!send('SIGINT')) return
+  const deadline = performance.now() + GRACE_MS
+  while (send(0) && performance.now() < deadline) await pause(20)
+  send('SIGKILL')
+}
+
+/** The skipped tests of a report in TAP, each with its reason. @param {string} tap */
+function skipsOf(tap) {
+  return [...tap.matchAll(/^ *(?:not )?ok \d+ - (.*?) # SKIP ?(.*)$/gm)].map(([, test, reason]) =>
+    `${test} (${reason || 'no reason given'})`.replace(/\\([#\\])/g, '$1'),
+  )
+}
+
+/** The test files at a place. @param {string} place @returns {string[]} */
+function find(place) {
+  if (!existsSync(place)) refuse(`there is no file or folder ${place}`)
+  if (!statSync(place).isDirectory()) return [resolve(place)]
+  return readdirSync(place, { withFileTypes: true })
+    .filter((entry) => (entry.isDirectory() ? entry.name !== 'node_modules' : entry.name.endsWith('.test.mjs')))
+    .flatMap((entry) => find(join(place, entry.name)))
+}
+
+/** Nothing if the file has no tests of the tier. @param {string} path @returns {TestFile[]} */
+function describe(path) {
+  const name = relative(process.cwd(), path)
+  const source = readFileSync(path, 'utf8')
+  const imported = /^import \{([^}]*)\} from '[^']*\/tiers\.mjs'/m.exec(source)?.[1].match(/\w+/g)
+  if (imported && /^import .*\b(test|it)\b.* from 'node:test'/m.test(source))
+    refuse(`${name} would run tests in both tiers: import test from tiers.mjs, not from node:test`)
+  const own = TIERS[tier].filter((register) => (imported ?? ['test']).includes(register))
+  if (own.length === 0) return []
+  const tests = source.match(new RegExp(`^ *(${own.join('|')})\\(`, 'gm'))?.length ?? 0
+  const hasBrowser = /\b(open(Chromium|Firefox|WebKit)|BROWSERS)\b/.test(source)
+  const cost = tests * (hasBrowser ? BROWSER_COST : 1)
+  return [{ path, name, cost, hasBrowser, isAlone: /^\/\/ Runs alone: /m.test(source) }]
+}
+
+/** Adds lines to the file that a variable names. False if it names none. @param {string} variable @param {string[]} lines */
+function append(variable, lines) {
+  const file = process.env[variable]
+  if (file) appendFileSync(file, lines.map((line) => `${line}\n`).join(''))
+  return Boolean(file)
+}
+
+/** @param {string} variable @param {number} otherwise */
+function numberOf(variable, otherwise) {
+  const text = process.env[variable] || String(otherwise)
+  if (!/^[1-9]\d{0,5}$/.test(text)) refuse(`${variable} must be a whole number from 1 to 999999, not ${text}`)
+  return Number(text)
+}
+
+/** @param {number} begun */
+function secondsSince(begun) {
+  return ((performance.now() - begun) / 1000).toFixed(1)
+}
+
+/** @param {string} reason @returns {never} */
+function refuse(reason) {
+  console.error(`tabmq: ${reason}`)
+  process.exit(2)
+}

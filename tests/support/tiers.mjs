@@ -1,0 +1,20 @@
+// Which command runs a test. A file whose tests are all for `make test` imports `test` from node:test. Any other file
+// imports its functions from here, and scripts/run-tests.mjs reads that import. `node --test FILE` runs all tests of a file.
+import { test as register } from 'node:test'
+
+/** @param {string} tier @returns {(name: string, ...optionsAndBody: [import('node:test').TestOptions, Body] | [Body]) => unknown} */
+const inTier = (tier) => ((process.env.TABMQ_TIER ?? tier) === tier ? register : () => {})
+
+/** @typedef {(t: import('node:test').TestContext) => void | Promise<void>} Body */
+
+/** For `make test`: it has the quick build, Node and Chromium, and about ten seconds for a test. */
+export const test = inTier('quick')
+
+/** For `make test-more`: slow tests, and those that need the release build, another browser or another language. */
+export const testMore = inTier('more')
+
+/** For neither: a step of scripts/test.sh names the file. */
+export const testByName = inTier('by name')
+
+/** For a loop over the browsers: Chromium's round is for `make test`. @param {string} browser */
+export const testIn = (browser) => (browser === 'Chromium' ? test : testMore)
