@@ -2,10 +2,9 @@
 // imports its functions from here, and scripts/run-tests.mjs reads that import. `node --test FILE` runs all tests of a file.
 import { test as register } from 'node:test'
 
-/** @param {string} tier @returns {(name: string, ...optionsAndBody: [import('node:test').TestOptions, Body] | [Body]) => unknown} */
-const inTier = (tier) => ((process.env.TABMQ_TIER ?? tier) === tier ? register : () => {})
-
-/** @typedef {(t: import('node:test').TestContext) => void | Promise<void>} Body */
+/** @param {string} tier */
+const inTier = (tier) => ((process.env.TABMQ_TIER ?? tier) === tier ? register : omit)
+const omit = /** @type {typeof register} */ (async () => {})
 
 /** For `make test`: it has the quick build, Node and Chromium, and about ten seconds for a test. */
 export const test = inTier('quick')
