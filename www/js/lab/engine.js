@@ -12,12 +12,22 @@ export class Mistake extends Error {
   }
 }
 
+/** The Lab's wasm could not be built while the page was served (scripts/pending-lab.js). */
+export class NotBuilt extends Error {}
+
 export class Engine {
   /** @type {Worker | null} */ #worker = null
   /** @type {Map<number, (answer: any) => void>} */ #waiting = new Map()
   #asked = 0
   /** Set when the worker has ended, with all its runs. @type {Error | null} */
   failure = null
+  /** True while the worker waits for the Lab's wasm to be built. */ isBuilding = false
+  #onBuilding
+
+  /** @param {() => void} onBuilding called when `isBuilding` becomes true */
+  constructor(onBuilding) {
+    this.#onBuilding = onBuilding
+  }
 
   /** @param {string} script its JSON @returns {Promise<number>} the new run */
   open(script) {
@@ -59,9 +69,10 @@ export class Engine {
     const id = ++this.#asked
     this.#worker ??= this.#start()
     this.#worker.postMessage({ id, name, args })
-    const deadline = setTimeout(() => this.#end(`no answer within ${ANSWER_WAIT_MS / 1000} s`), ANSWER_WAIT_MS)
+    const late = () => this.isBuilding || this.#end(new Error(`no answer within ${ANSWER_WAIT_MS / 1000} s`))
+    const deadline = setInterval(late, ANSWER_WAIT_MS)
     const { value, mistake } = await new Promise((resolve) => this.#waiting.set(id, resolve))
-    clearTimeout(deadline)
+    clearInterval(deadline)
     this.#waiting.delete(id)
     if (this.failure) throw this.failure
     if (mistake) throw new Mistake(mistake)
@@ -70,17 +81,23 @@ export class Engine {
 
   #start() {
     const worker = new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name: 'tabmq lab' })
-    worker.onmessage = ({ data }) => (data.failure ? this.#end(data.failure) : this.#waiting.get(data.id)?.(data))
+    worker.onmessage = ({ data }) => {
+      this.isBuilding = data.build === 'building'
+      if (this.isBuilding) this.#onBuilding()
+      else if (data.build) this.#end(new NotBuilt())
+      else if (data.failure) this.#end(new Error(data.failure))
+      else this.#waiting.get(data.id)?.(data)
+    }
     worker.onerror = (event) => {
       event.preventDefault()
-      this.#end(event.message ?? 'its script could not be loaded')
+      this.#end(new Error(event.message ?? 'its script could not be loaded'))
     }
     return worker
   }
 
-  /** @param {string} reason */
-  #end(reason) {
-    this.failure = new Error(reason)
+  /** @param {Error} failure */
+  #end(failure) {
+    this.failure = failure
     this.#worker?.terminate()
     for (const resolve of this.#waiting.values()) resolve({})
   }

@@ -17,7 +17,7 @@ const FRAME_MAX_MS = 250
 const FULL_SPEED_MS = 2000
 
 export class Session {
-  engine = new Engine()
+  engine = this.#newEngine()
   /** @type {Run[]} */ runs = []
   /** The run that is shown and changed; null until one is open. @type {Run | null} */ run = null
   /** The run with which it is compared. @type {Run | null} */ other = null
@@ -67,7 +67,7 @@ export class Session {
 
   /** Starts a new engine if the last one has failed. */
   workingEngine() {
-    if (this.engine.failure) Object.assign(this, { engine: new Engine(), runs: [], run: null, other: null })
+    if (this.engine.failure) Object.assign(this, { engine: this.#newEngine(), runs: [], run: null, other: null })
     return this.engine
   }
 
@@ -205,6 +205,10 @@ export class Session {
       await action()
       await this.#look(undefined, !this.isPlaying)
     })
+  }
+
+  #newEngine() {
+    return new Engine(() => this.#watchers.forEach((draw) => draw()))
   }
 
   /** An action that Back undoes. @param {() => Promise<unknown>} action */

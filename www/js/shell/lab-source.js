@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { t } from '../i18n/index.js'
 import { navigate, route } from '../kit/router.js'
 import { useStyles } from '../kit/styles.js'
+import { toast } from '../kit/toasts.js'
 import { packed, sourceAddress, writeAddress } from '../lab/address.js'
 import { follow, session } from '../lab/free-play.js'
 import { LabSource } from '../source/lab/source.js'
@@ -18,7 +19,9 @@ const isLesson = () => route().name === 'lessons'
 
 export async function openLab() {
   leg = history.state?.leg ?? leg
+  const unwatch = session.watch(() => session.engine.isBuilding && toast(t('lab.building')))
   await follow(isLesson() ? new URLSearchParams('t=0') : route().query, () => true).catch(() => {})
+  unwatch()
   if (!session.run) {
     // The Lab says what is wrong with the link, and offers a new run.
     location.replace(sourceAddress(null, `#/lab?${route().query}`))

@@ -10,6 +10,8 @@ export default {
   'lab.lead':
     'Real brokers on a clock that you control. Click a broker to crash it, a record to trace it, an event to ask why.',
   'lab.loading': "Loading the Lab's brokers…",
+  'lab.building': 'The Lab is still being built. It starts here as soon as it is ready.',
+  'lab.notBuilt': 'The Lab could not be built. The terminal that serves this page says why.',
   'lab.mistake': 'Not done: {reason}',
   'lab.failure': 'The Lab has stopped: {reason}. Reload the page to go on from the address.',
   'lab.command': 'Give a command…',

@@ -12,7 +12,7 @@ import { FIRST_RUN, follow, session } from '../../lab/free-play.js'
 import './bench.js'
 import { askCommand, checkFields, formDialog } from './forms.js'
 import { Part } from './part.js'
-import { errorNote } from './words.js'
+import { errorNote, loadingNote } from './words.js'
 
 /** @typedef {import('../../lab/types.js').Sight} Sight */
 
@@ -60,7 +60,7 @@ class Lab extends Part {
               >${this.#files(run.sight, again)}`
           : error
             ? [errorNote(error), again]
-            : html`<p class="note" role="status">${t('lab.loading')}</p>`
+            : loadingNote(this.session)
       }`
   }
 

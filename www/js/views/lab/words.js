@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { inReadersWords, t } from '../../i18n/index.js'
 import { COMMANDS, typed } from '../../lab/commands.js'
-import { Mistake } from '../../lab/engine.js'
+import { Mistake, NotBuilt } from '../../lab/engine.js'
 import { inWords } from '../../state/timeline.js'
 
 /** @typedef {import('../../lab/types.js').Fact} Fact */
@@ -34,10 +34,17 @@ export function figureName(figure) {
   return t(`lab.figure.${name}`) + (subject ? ` (${subject})` : '')
 }
 
+/** Why no run is shown yet. @param {import('../../lab/session.js').Session} session */
+export const loadingNote = ({ engine }) =>
+  html`<p class="note" role="status">${t(engine.isBuilding ? 'lab.building' : 'lab.loading')}</p>`
+
 /** Why something was not done. @param {Error | null} error */
 export function errorNote(error) {
   if (!error) return ''
-  const text = t(error instanceof Mistake ? 'lab.mistake' : 'lab.failure', { reason: error.message })
+  const text =
+    error instanceof NotBuilt
+      ? t('lab.notBuilt')
+      : t(error instanceof Mistake ? 'lab.mistake' : 'lab.failure', { reason: error.message })
   return html`<p class="lab-error" role="alert">${text}</p>`
 }
 

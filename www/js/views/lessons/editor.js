@@ -60,7 +60,9 @@ class Editor extends Part {
           ${action('try', () => this.#checked().then((address) => this.isConnected && navigate(address)))}
           ${action('link', () => this.#checked().then(copyLink))}
           ${action('save', async () => save('lesson.json', this.#draft))}
-          <span class="note" role="status">${this.#isBusy ? t('editor.playing') : ''}</span>
+          <span class="note" role="status"
+            >${this.#isBusy ? t(this.session.engine.isBuilding ? 'lab.building' : 'editor.playing') : ''}</span
+          >
         </div>
         ${errorNote(this.#error)}
       </div>

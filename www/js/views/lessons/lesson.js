@@ -10,7 +10,7 @@ import { labAddress, numberIn, unpacked, writeAddress } from '../../lab/address.
 import { LESSONS, fetchLesson, keepProgress, noProgress, progressOf, said } from '../../lab/course.js'
 import '../lab/bench.js'
 import { Part } from '../lab/part.js'
-import { errorNote } from '../lab/words.js'
+import { errorNote, loadingNote } from '../lab/words.js'
 import { verdict } from './verdict.js'
 
 /**
@@ -73,7 +73,7 @@ class LessonView extends Part {
         <p>${all}</p>`
     if (!place)
       return html`<h1>${t('nav.lessons')}</h1>
-        <p class="note" role="status">${t('lab.loading')}</p>`
+        ${loadingNote(this.session)}`
     const { id, link, lesson, run, step, progress } = place
     const goal = (/** @type {Lesson['goals'][0]} */ { text }, /** @type {number} */ index) =>
       progress.goals.includes(index)
