@@ -4,15 +4,15 @@
 help:           ## list these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-run: build      ## build, serve http://127.0.0.1:8080 (another port: PORT=8081) and print the address
-	@node scripts/serve.mjs
+run:            ## build quickly, serve http://127.0.0.1:8080 (another port: PORT=8081) and print the address
+	@scripts/setup.sh check
+	@node scripts/run.mjs
 
-dev:            ## the page, reloaded after each change to JavaScript or Rust (the first build takes minutes)
-	@scripts/setup.sh build
+dev:            ## as run, and reload the page after each change to JavaScript or Rust
+	@scripts/setup.sh check
 	@node scripts/dev.mjs
 
-build:          ## the static site in dist/, the package in dist/sdk/ and dist/tabmq.tgz
-	@scripts/setup.sh build
+build:          ## the release: the static site in dist/, the package in dist/sdk/ and dist/tabmq.tgz
 	@scripts/build.sh
 
 check:          ## what a commit must pass: layout, lints, types, unit tests (about a minute after the first time)
@@ -45,8 +45,8 @@ bench:          ## the log natively, then the browser beside other stores
 	@cargo bench -p tabmq-benches
 	@scripts/bench-browser.sh
 
-setup:          ## only install the tools
-	@scripts/setup.sh test
+setup:          ## only install the tools, those of every test
+	@scripts/setup.sh more
 
 clean:          ## delete everything that was built
 	rm -rf dist dist-dev dist-test target

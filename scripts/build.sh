@@ -1,12 +1,60 @@
 #!/usr/bin/env bash
-# Builds the static site in dist/, with the package in dist/sdk/ and, for npm, in dist/tabmq.tgz. Trunk copies the page; its hook builds the package.
+# Builds the static site, for make and for Trunk: scripts/build.sh [release|quick [SITE [PART...]]]. The default is release, dist and all parts:
+#
+#   page   the page and the package, sdk/. It replaces the site, once every part has succeeded. Until `lab` is built, the page waits for it.
+#   lab    the Lab's wasm
+#   pack   the licences, and the package for npm: tabmq.tgz
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-trunk build --release
-# Removes comments and spaces from the page's modules, file by file. They are not bundled and keep their names.
-find dist/js -name '*.js' -print0 | xargs -0 node_modules/.bin/esbuild --minify-whitespace --minify-syntax --allow-overwrite --outdir=dist/js --outbase=dist/js --log-level=warning
-node scripts/licences.mjs dist
-scripts/pack.sh
-echo "built dist/ (the page) and dist/sdk/ (the package: $(gzip -9c dist/sdk/tabmq_bg.wasm | wc -c | tr -d ' ') bytes of wasm gzipped)"
+usage() { die "usage: scripts/build.sh [release|quick [SITE [page] [lab] [pack]]]"; }
+profile=${1:-release}
+site=${2:-dist}
+parts="${*:3}"
+parts=${parts:-page lab pack}
+case $profile in release | quick) ;; *) usage ;; esac
+for part in $parts; do
+  case $part in page | lab | pack) ;; *) usage ;; esac
+done
+case $site in /*) ;; *) site=$ROOT/$site ;; esac
+has() { [[ " $parts " = *" $1 "* ]]; }
+# The site is emptied, so a mistyped folder must not be taken for one.
+if has page && [ -n "$(ls -A "$site" 2>/dev/null)" ] && [[ $site != "$ROOT"/dist* && $site != "${TRUNK_STAGING_DIR-}" && ! -f $site/profile.txt ]]; then
+  die "$site has other files than a built site: name an empty folder"
+fi
+
+page() {
+  scripts/build-sdk.sh "$profile" "$1"
+  scripts/copy-libraries.sh "$1"
+  cp -R www/{index.html,css,js,lessons} "$1/"
+  # Removes comments and spaces from the page's modules, file by file. They are not bundled and keep their names.
+  find www/js -name '*.js' -print0 |
+    xargs -0 node_modules/.bin/esbuild --minify-whitespace --minify-syntax --outdir="$1/js" --outbase=www/js --log-level=warning
+  mkdir "$1/lab"
+  cp scripts/pending-lab.js "$1/lab/lab.js"
+  echo building >"$1/lab/status.txt"
+  # Limits of size hold only for `release`.
+  echo "$profile" >"$1/profile.txt"
+}
+
+build() {
+  local out=$site
+  if has page; then
+    out=${CARGO_TARGET_DIR:-target}/sites/$(echo "$site" | cksum | cut -d ' ' -f 1)
+    rm -rf "$out"
+    page "$out"
+  fi
+  if has lab; then scripts/build-lab.sh "$profile" "$out"; fi
+  if has pack; then scripts/pack.sh "$out"; fi
+  if has page; then
+    rm -rf "$site"
+    mkdir -p "$(dirname "$site")"
+    mv "$out" "$site"
+  fi
+}
+
+locked "$site" build
+if has page && has pack; then
+  say "built ${site#"$ROOT"/}/ with the profile $profile in $SECONDS s; the package has $(gzip -9c "$site/sdk/tabmq_bg.wasm" | wc -c | tr -d ' ') bytes of wasm gzipped"
+fi

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Copies the page's libraries and sample data from npm packages, so that the page loads nothing from other sites. Trunk runs it as a
-# hook (Trunk.toml) and sets the output folder.
+# Copies the page's libraries and sample data from npm packages, so that the page loads nothing from other sites:
+# scripts/copy-libraries.sh [SITE]
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
-out=${TRUNK_STAGING_DIR:-dist}
+out=${1:-dist}
 mkdir -p "$out/vendor/lit/directives" "$out/vendor/lit-html/directives" "$out/vendor/lit-element" "$out/vendor/reactive-element" \
   "$out/vendor/uplot" "$out/data"
 # Unchanged files, under the names in the import map of www/index.html.

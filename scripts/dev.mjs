@@ -1,54 +1,70 @@
-// `make dev`: serves the page from www/ and reloads it after each change. A change to Rust builds the wasm again, with
-// the dev profile and with function names.
-import { spawn } from 'node:child_process'
+// `make dev`: serves the page from www/, and reloads it after each change. After a change to Rust the page comes first,
+// and the Lab follows.
 import { watch } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import { refuse, serve } from './serve.mjs'
+import { join } from 'node:path'
+import { serveAtPort } from './serve.mjs'
+import { followWithLab, giveUpLab, root, say, step } from './steps.mjs'
 
-const root = fileURLToPath(new URL('../', import.meta.url))
-const port = Number(process.env.PORT ?? 8080)
 /** Editors write a file in several steps. This long after the first one, in ms, the file is complete. */
 const SETTLED_MS = 100
 
-/** Runs a script of this folder. @param {string} script @returns {Promise<boolean>} true if it succeeded */
-const run = (script) =>
-  new Promise((resolve) => {
-    const child = spawn(`scripts/${script}`, {
-      cwd: root,
-      stdio: 'inherit',
-      env: { ...process.env, TABMQ_DEV: '1', TRUNK_STAGING_DIR: 'dist-dev' },
-    })
-    child.on('exit', (code) => resolve(code === 0))
-  })
+const site = join(root, 'dist-dev')
+let unavailable = 'tabmq is being built; the terminal shows how far it is.\n'
+const { url, reload } = await serveAtPort('make dev', {
+  // The package is served bundled, because its sources import libraries by name.
+  mounts: { '/': [join(root, 'www'), site], '/sdk/': join(site, 'sdk') },
+  reloads: true,
+  unavailable: () => unavailable,
+})
 
-/**
- * Calls `changed` after changes in `folders`, but never while an earlier call is running.
- * @param {string[]} folders @param {() => Promise<void>} changed
- */
-function onChange(folders, changed) {
-  let [due, busy] = [false, false]
-  const next = async () => {
-    if (busy || !due) return
-    ;[due, busy] = [false, true]
-    await changed()
-    busy = false
-    setTimeout(next, SETTLED_MS)
+let lab = { abort: new AbortController(), done: Promise.resolve(false) }
+
+async function buildAll() {
+  // The Lab's build would keep cargo busy with sources that have changed.
+  lab.abort.abort()
+  await lab.done
+  if (!(await step(['scripts/build.sh', 'quick', site, 'page']))) {
+    giveUpLab(site)
+    return say('the build has failed, for the reason above; the next change starts another')
   }
-  for (const folder of folders) {
-    watch(`${root}${folder}`, { recursive: true }, () => {
-      if (!due) setTimeout(next, SETTLED_MS)
-      due = true
-    })
-  }
+  if (unavailable) console.log(`tabmq is at ${url}; it reloads after each change (Ctrl-C stops it)`)
+  else say('the page has the change')
+  unavailable = ''
+  reload()
+  const abort = new AbortController()
+  lab = { abort, done: followWithLab(site, abort.signal) }
 }
 
-const buildWasm = async () => (await run('build-sdk.sh')) && run('build-lab.sh')
-if (!((await run('copy-libraries.sh')) && (await buildWasm()))) process.exit(1)
-// The package is served bundled, because its sources import libraries by name.
-const site = { '/': [`${root}www`, `${root}dist-dev`], '/sdk/': `${root}dist-dev/sdk` }
-const { url, reload } = await serve({ mounts: site, port, reloads: true }).catch((error) => refuse(error, port, 'dev'))
-onChange(['src', 'lab/src', 'www/sdk', 'Cargo.toml'], async () => {
-  if (await buildWasm()) reload()
-})
-onChange(['www'], async () => reload())
-console.log(`tabmq is at ${url}; it reloads after each change (Ctrl-C stops it)`)
+async function bundleSdk() {
+  if (unavailable) return buildAll()
+  if (await step([process.execPath, 'scripts/bundle-sdk.mjs', join(site, 'sdk')])) reload()
+}
+
+/** @type {Set<() => unknown>} */
+const due = new Set()
+let last = Promise.resolve()
+
+/** Runs `job` after those before it, and once for many changes in a row. @param {() => unknown} job */
+function schedule(job) {
+  if (due.has(job)) return
+  due.add(job)
+  last = last.then(async () => {
+    await new Promise((resolve) => setTimeout(resolve, SETTLED_MS))
+    due.delete(job)
+    await job()
+  })
+}
+
+/** @param {string} folder @param {RegExp} names of the files that count @param {() => void} changed */
+function onChange(folder, names, changed, recursive = true) {
+  watch(join(root, folder), { recursive }, (_, name) => names.test(name ?? '') && changed())
+}
+
+const RUST = /\.rs$|Cargo\.toml$/
+onChange('src', RUST, () => schedule(buildAll))
+onChange('lab', RUST, () => schedule(buildAll))
+onChange('.', RUST, () => schedule(buildAll), false)
+onChange('www/sdk', /\.js$/, () => schedule(bundleSdk))
+onChange('www', /^(?!sdk\/).*\.(js|css|html|json)$/, () => schedule(reload))
+say('building the page (the first time takes 2 to 3 min on 2 cores)')
+schedule(buildAll)

@@ -90,5 +90,5 @@ function libraries(names) {
   return [...found.values()]
 }
 
-write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates('tabmq'), ...libraries(PACKAGE)])
+write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-web'), ...libraries(PACKAGE)])
 write(join(out, 'THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-lab'), ...libraries(PAGE)])

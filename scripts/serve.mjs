@@ -1,4 +1,4 @@
-// A static web server for dist/ and for the browser tests: `node scripts/serve.mjs`. PORT sets the port. It
+// A static web server for `make run` and the browser tests. `node scripts/serve.mjs` serves dist/ as it is, at PORT. It
 // deliberately sends no COOP/COEP headers, and a strict CSP, so that a page that works here works on any static host.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -54,12 +54,13 @@ const RELOADING = `new EventSource('${RELOADS}?events').onmessage = () => locati
 /**
  * Serves folders on 127.0.0.1.
  * @param {{ mounts: Record<string, string | string[]>, port?: number, reloads?: boolean, headers?: (url: string) =>
- *   Record<string, string> }} options mounts: URL prefix ('/', '/pages/') to folder, the longest prefix wins; of
+ *   Record<string, string>, unavailable?: () => string }} options mounts: URL prefix ('/', '/pages/') to folder, the longest prefix wins; of
  *   several folders the first that has the file; port: 0 for a free one; headers: in place of the CSP, as other sites
- *   have them; reloads: true adds a script to each page that reloads it when `reload` is called
+ *   have them; reloads: true adds a script to each page that reloads it when `reload` is called; unavailable:
+ *   while it returns a reason, each request gets that with status 503, and a browser asks again
  * @returns {Promise<{ url: string, reload: () => void, close: () => Promise<void> }>} url ends without a slash
  */
-export async function serve({ mounts, port = 0, reloads = false, headers }) {
+export async function serve({ mounts, port = 0, reloads = false, headers, unavailable }) {
   /** Open pages that will reload when told to. @type {Set<import('node:http').ServerResponse>} */
   const open = new Set()
   const prefixes = Object.keys(mounts).sort((a, b) => b.length - a.length)
@@ -88,6 +89,11 @@ export async function serve({ mounts, port = 0, reloads = false, headers }) {
   const server = createServer(async (request, response) => {
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.writeHead(405, { allow: 'GET, HEAD' }).end()
+      return
+    }
+    const reason = unavailable?.()
+    if (reason) {
+      response.writeHead(503, { 'content-type': 'text/plain', 'cache-control': 'no-store', refresh: '2' }).end(reason)
       return
     }
     if (reloads && request.url?.startsWith(RELOADS)) {
@@ -138,19 +144,20 @@ export async function serve({ mounts, port = 0, reloads = false, headers }) {
 }
 
 /**
- * Prints why `make COMMAND` can't start its server, and exits.
- * @param {NodeJS.ErrnoException} error @param {number} port @param {string} command @returns {never}
+ * Serves at the port in PORT, or 8080. If it can't, prints why and exits.
+ * @param {string} command that the user gave @param {Parameters<typeof serve>[0]} options
  */
-export function refuse(error, port, command) {
-  const busy = error.code === 'EADDRINUSE'
-  console.error(busy ? `tabmq: port ${port} is taken; choose another: PORT=8081 make ${command}` : `tabmq: ${error}`)
-  process.exit(1)
+export function serveAtPort(command, options) {
+  const port = process.env.PORT || '8080'
+  return serve({ ...options, port: Number(port) }).catch((/** @type {NodeJS.ErrnoException} */ error) => {
+    const why = { EADDRINUSE: 'is taken', ERR_SOCKET_BAD_PORT: 'is not a number up to 65535' }[error.code ?? '']
+    console.error(`tabmq: port ${port} ${why ?? `is refused (${error.code})`}; choose another: PORT=8081 ${command}`)
+    process.exit(1)
+  })
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1]).href) {
-  const port = Number(process.env.PORT ?? 8080)
-  await serve({ mounts: { '/': fileURLToPath(new URL('../dist/', import.meta.url)) }, port }).then(
-    ({ url }) => console.log(`tabmq is at ${url} (Ctrl-C stops it)`),
-    (error) => refuse(error, port, 'run'),
-  )
+  const mounts = { '/': fileURLToPath(new URL('../dist/', import.meta.url)) }
+  const { url } = await serveAtPort('node scripts/serve.mjs', { mounts })
+  console.log(`tabmq is at ${url} (Ctrl-C stops it)`)
 }

@@ -1,12 +1,14 @@
 // The static server that `make run` and every browser test use.
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { mkdtemp, mkdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from 'node:net'
 import { test } from 'node:test'
+import { promisify } from 'node:util'
 import { serve } from '../../scripts/serve.mjs'
-import { defer } from '../support/browser.mjs'
+import { defer, fromRoot } from '../support/browser.mjs'
 
 /** @param {import('node:test').TestContext} t */
 async function site(t) {
@@ -67,5 +69,31 @@ test('nothing outside the folder is served', async (t) => {
         .on('data', (data) => resolve(String(data).split(' ')[1]))
     })
     assert.equal(status, '404', path)
+  }
+})
+
+test('until the page is built, a browser is told so and asks again', async (t) => {
+  let reason = 'being built'
+  const server = await serve({ mounts: { '/': fromRoot('www') }, unavailable: () => reason })
+  defer(t, () => server.close())
+  const early = await fetch(server.url)
+  assert.deepEqual([early.status, early.headers.get('refresh'), await early.text()], [503, '2', reason])
+  reason = ''
+  assert.equal((await fetch(server.url)).status, 200)
+})
+
+test('make run and make dev refuse a port before they build', async (t) => {
+  const { port } = new URL((await site(t)).url)
+  for (const [command, PORT, why] of [
+    ['run', port, 'is taken'],
+    ['dev', port, 'is taken'],
+    ['run', 'eighty', 'is not a number up to 65535'],
+  ]) {
+    const script = fromRoot(`scripts/${command}.mjs`)
+    await assert.rejects(promisify(execFile)(process.execPath, [script], { env: { ...process.env, PORT } }), {
+      code: 1,
+      stdout: '',
+      stderr: `tabmq: port ${PORT} ${why}; choose another: PORT=8081 make ${command}\n`,
+    })
   }
 })

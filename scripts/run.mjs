@@ -1,0 +1,20 @@
+// `make run`: builds the page with the profile `quick`, and serves it while the Lab and the package's tarball follow.
+import { join } from 'node:path'
+import { serveAtPort } from './serve.mjs'
+import { followWithLab, root, say, step } from './steps.mjs'
+
+const site = join(root, 'dist')
+let unavailable = 'tabmq is being built; the terminal shows how far it is.\n'
+// Listens first, so that a taken port is reported before minutes of building.
+const { url } = await serveAtPort('make run', { mounts: { '/': site }, unavailable: () => unavailable })
+
+say('building the page (the first time takes 2 to 3 min on 2 cores)')
+if (!(await step(['scripts/build.sh', 'quick', site, 'page']))) process.exit(1)
+unavailable = ''
+const address = `tabmq is at ${url} (Ctrl-C stops it)`
+console.log(address)
+
+if ((await followWithLab(site)) && !(await step(['scripts/build.sh', 'quick', site, 'pack'])))
+  say('dist/tabmq.tgz could not be packed, for the reason above')
+// The compiler's lines have pushed it out of sight.
+console.log(address)

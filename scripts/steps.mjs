@@ -1,0 +1,68 @@
+// Runs the steps of a build beside a server (run.mjs, dev.mjs, trunk-lab.mjs). No step outlives this process.
+import { spawn } from 'node:child_process'
+import { existsSync, writeFileSync } from 'node:fs'
+import { constants } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+export const root = fileURLToPath(new URL('../', import.meta.url))
+
+/** Each ends a step that is running. @type {Set<() => void>} */
+const stops = new Set()
+process.on('exit', () => stops.forEach((stop) => stop()))
+for (const name of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
+  process.on(name, () => process.exit(128 + constants.signals[name]))
+
+/** @param {string} text */
+export const say = (text) => console.log(`tabmq: ${text}`)
+
+/**
+ * Runs a command in the repository.
+ * @param {string[]} command @param {AbortSignal} [signal] ends it, with all that it has started
+ * @returns {Promise<boolean>} true if it succeeded
+ */
+export function step([program, ...args], signal) {
+  // In a process group of its own, so that one signal reaches cargo and its compilers, too.
+  const child = spawn(program, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'], detached: true })
+  const stop = () => {
+    try {
+      if (child.pid) process.kill(-child.pid)
+    } catch {
+      // It has just ended.
+    }
+  }
+  stops.add(stop)
+  signal?.addEventListener('abort', stop)
+  return new Promise((resolve, reject) => {
+    child.on('error', reject).on('exit', (code) => {
+      stops.delete(stop)
+      signal?.removeEventListener('abort', stop)
+      resolve(code === 0)
+    })
+  })
+}
+
+/** Tells a page that waits for the Lab of this site that none will come. @param {string} site */
+export function giveUpLab(site) {
+  const status = join(site, 'lab/status.txt')
+  if (existsSync(status)) writeFileSync(status, 'failed\n')
+}
+
+/**
+ * Builds the Lab of a site whose page is served.
+ * @param {string} site its absolute path @param {AbortSignal} [signal] ends it, because another build follows
+ * @returns {Promise<boolean>} true if it succeeded
+ */
+export async function followWithLab(site, signal) {
+  const giveUp = () => signal?.aborted || giveUpLab(site)
+  say('the Lab and its lessons follow; the rest of the page works meanwhile')
+  process.on('exit', giveUp)
+  const isBuilt = await step(['scripts/build.sh', 'quick', site, 'lab'], signal)
+  process.off('exit', giveUp)
+  if (isBuilt) say('the Lab is ready')
+  else if (!signal?.aborted) {
+    giveUp()
+    say('the Lab could not be built, for the reason above')
+  }
+  return isBuilt
+}

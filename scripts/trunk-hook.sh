@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Builds the site in Trunk's staging folder (Trunk.toml), as make does in dist/.
+set -euo pipefail
+. "$(dirname "$0")/env.sh"
+cd "$ROOT"
+
+stage=${TRUNK_STAGING_DIR:?only Trunk runs this script}
+profile=quick
+if [ "$TRUNK_PROFILE" = release ]; then profile=release; fi
+# Ends the Lab's build that the last run of this script has left to trunk-lab.mjs.
+latest=${CARGO_TARGET_DIR:-target}/trunk-hook.pid
+mkdir -p "$(dirname "$latest")"
+echo $$ >"$latest"
+# `trunk serve` adds a script that reloads the page.
+page=$(cat "$stage/index.html")
+
+if [[ $profile = release || $page != *.well-known/trunk/ws* ]]; then
+  scripts/build.sh "$profile" "$stage"
+elif scripts/build.sh quick "$stage" page; then
+  # With comments and spaces, for the debugger.
+  cp -R www/js "$stage/"
+  # Trunk serves nothing before its hooks have ended.
+  node scripts/trunk-lab.mjs $PPID $$ "$latest" &
+else
+  # Trunk goes on serving the last page, which may be waiting for its Lab.
+  if [ -f "$TRUNK_DIST_DIR/lab/status.txt" ]; then echo failed >"$TRUNK_DIST_DIR/lab/status.txt"; fi
+  exit 1
+fi
+printf '%s\n' "$page" >"$stage/index.html"
