@@ -1,12 +1,10 @@
 // Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
 import { ConfigResourceTypes, KafkaJSTimeout } from '../base/index.js'
 import { sleep } from '../platform/index.js'
-import { Kafka, ownConfigs } from '../kafka/index.js'
+import { Admin, Kafka, askUntil, ownConfigs } from '../kafka/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 
-/** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
-
-/** The time in which the members of a group must be gone, and all brokers must have deleted the topics, in ms. */
+/** The time in which the members of a group must be gone, in ms. */
 const WAIT_MS = 10000
 const PAUSE_MS = 1
 /** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
@@ -27,12 +25,7 @@ export class Reset {
     this.#resume = resume
     this.#end = end
     this.#model = model
-    this.#admin = this.#open(end)
-  }
-
-  /** @param {import('../kafka/kafka.js').ClusterEnd} end */
-  #open(end) {
-    return new Kafka(end, { clientId: 'tabmq-reset' }).admin()
+    this.#admin = new Kafka(end, { clientId: 'tabmq-reset' }).admin()
   }
 
   get #running() {
@@ -41,8 +34,7 @@ export class Reset {
 
   /** @param {number} id */
   #adminOf(id) {
-    const connect = () => this.#end.connect(HOST_PREFIX + id, PORT)
-    const admin = this.#each.get(id) ?? this.#open({ ...this.#end, connect })
+    const admin = this.#each.get(id) ?? Admin.ofBroker(this.#admin, { host: HOST_PREFIX + id, port: PORT })
     this.#each.set(id, admin)
     return admin
   }
@@ -132,12 +124,8 @@ export class Reset {
 
   /** Waits for each running broker. @param {string} what @param {(id: number) => Promise<boolean>} has */
   async #untilEach(what, has) {
-    const until = performance.now() + WAIT_MS
     const waits = this.#running.map(async (id) => {
-      while (!(await has(id))) {
-        if (performance.now() > until) throw new KafkaJSTimeout(`Broker ${id} has not ${what} in time`)
-        await sleep(PAUSE_MS, this.#end.closed)
-      }
+      if (!(await askUntil(() => has(id), PAUSE_MS))) throw new KafkaJSTimeout(`Broker ${id} has not ${what} in time`)
     })
     await Promise.all(waits)
   }

@@ -539,7 +539,7 @@ export class Admin {
 
   /**
    * An admin whose requests all go to one broker.
-   * @param {Admin} admin @param {{ host: string, port: number }} broker @param {AbortSignal} signal
+   * @param {Admin} admin @param {{ host: string, port: number }} broker @param {AbortSignal} [signal]
    */
   static ofBroker(admin, { host, port }, signal) {
     return new Admin({ ...admin.#shared, connect: () => admin.#shared.connect(host, port) }, { signal })

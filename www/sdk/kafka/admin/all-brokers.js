@@ -7,17 +7,28 @@ const WAIT_MS = 10000
 const PAUSE_MS = 10
 
 /**
- * Asks each broker until their answers are as wanted, for at most `WAIT_MS`. The answer of a failed call is null.
+ * Repeats a request to brokers until it resolves with true, for at most `WAIT_MS`. Resolves with false at the deadline.
+ * @param {(deadline: AbortSignal) => Promise<boolean>} ask @param {number} pauseMs
+ */
+export async function askUntil(ask, pauseMs) {
+  const deadline = AbortSignal.timeout(WAIT_MS)
+  while (!deadline.aborted) {
+    if (await ask(deadline)) return true
+    await sleep(pauseMs, deadline)
+  }
+  return false
+}
+
+/**
+ * As `askUntil`, for all brokers that the cluster lists. The answer of a failed call is null.
  * @template T @param {Admin} admin @param {(broker: Admin) => Promise<T>} ask
  * @param {(answers: (T | null)[]) => boolean} areWanted
  */
-export async function askAllUntil(admin, ask, areWanted) {
-  const signal = AbortSignal.timeout(WAIT_MS)
-  while (!signal.aborted) {
-    const each = (await admin.describeCluster()).brokers.map((broker) => Admin.ofBroker(admin, broker, signal))
+export function askAllUntil(admin, ask, areWanted) {
+  return askUntil(async (deadline) => {
+    const each = (await admin.describeCluster()).brokers.map((broker) => Admin.ofBroker(admin, broker, deadline))
     const answers = await Promise.all(each.map((one) => ask(one).catch(() => null)))
     for (const one of each) one.disconnect().catch(() => {})
-    if (areWanted(answers)) return
-    await sleep(PAUSE_MS, signal)
-  }
+    return areWanted(answers)
+  }, PAUSE_MS)
 }

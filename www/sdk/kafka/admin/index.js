@@ -1,6 +1,6 @@
 // The admin, and what other folders do with one.
 export { Admin } from './admin.js'
-export { askAllUntil } from './all-brokers.js'
+export { askAllUntil, askUntil } from './all-brokers.js'
 export { groupOf } from './group-description.js'
 export { ownConfigs } from './own-configs.js'
 export { topicIdOf } from './topic-id.js'
