@@ -131,7 +131,7 @@ test('why a batch or a file is refused, and why a broker can not leave, is Korea
   assert.ok(batches.length > 30 && checkpoints.length > 8, `${batches.length} ${checkpoints.length}`)
   assert.deepEqual([...batches, ...checkpoints].filter(isNotKorean), [])
   const refusals = []
-  for (const file of ['cluster/decommission.js', 'cluster/voters.js']) {
+  for (const file of ['cluster/decommission.js', 'cluster/reassignment.js', 'cluster/voters.js']) {
     const thrown = /new KafkaJSNonRetriableError\(\s*`([^`]+)`/g
     for (const [, sentence] of (await readFile(fromRoot(`www/sdk/${file}`), 'utf8')).matchAll(thrown))
       refusals.push(sentence.replace(/\$\{[^}]+\}/g, '3'))

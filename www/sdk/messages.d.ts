@@ -59,7 +59,7 @@ export type ToOwner =
   | { type: 'disconnect'; host: string }
   /** Removes the group members on these hosts, which have ended. */
   | { type: 'departed'; hosts: string[] }
-  /** Calls one of joined.js's COMMANDS. The response is `result`. */
+  /** Calls one of tabs/joined-cluster.js's COMMANDS. The response is `result`. */
   | { type: 'call'; id: number; name: string; args: any[] }
   | { type: 'ping' }
   | { type: 'leave' }

@@ -3,7 +3,7 @@ import { KafkaJSNonRetriableError } from '../base/index.js'
 
 const [ASKED, FROZEN, FREE] = [0, 1, 2]
 
-/** @typedef {import('../cluster/cluster.js').BrokerWorker} BrokerWorker */
+/** @typedef {import('../cluster/workers.js').BrokerWorker} BrokerWorker */
 /** @type {WeakMap<BrokerWorker, Int32Array>} */ const states = new WeakMap()
 
 /** Resolves when the thread stands still, or has ended. @param {BrokerWorker} worker @param {() => boolean} isRunning */

@@ -1,123 +1,120 @@
-// Moves a broker's replicas to the other brokers before it is removed, by reassignment and leader election (KIP-455).
-// Clients can read and write during the move.
+// Removes a broker permanently. Its replicas move to the other brokers while clients read and write them. Then it stops
+// being a voter, stops, and its data is deleted. `decommission` events report the progress. Moves that have begun
+// continue after an error.
 import { KafkaJSNonRetriableError } from '../base/index.js'
+import { moveAway } from './reassignment.js'
+import { checkQuorumWithout, leaveQuorum } from './voters.js'
+
+/** The decommissioning of a broker fails after this time without progress, in ms. */
+const MOVE_WAIT_MS = 60000
 
 /**
- * @typedef {{ topic: string, partition: number, leader: number, replicas: number[] }} Held
- * @typedef {import('../kafka/admin/admin.js').Admin} Admin
+ * What it needs of the cluster.
+ * @typedef {object} Brokers
+ * @property {(id: number) => boolean} isUp
+ * @property {(id: number) => Promise<void>} start
+ * @property {(id: number) => Promise<void>} stop
+ * @property {(id: number, voters: number[]) => Promise<void>} forget removes a broker that has left, and its data
+ * @property {(ms: number, condition: () => boolean, late: () => Error) => Promise<unknown>} until
  */
 
-/** How long the metadata of the brokers may differ, in ms. */
-const AGREE_WAIT_MS = 10000
+export class Decommission {
+  #id
+  #admin
+  #feed
+  #cluster
 
-/**
- * All partitions, also of internal topics, with their replicas after the reassignments in progress.
- * @param {Admin} admin
- */
-async function read(admin) {
-  const [{ topics }, { topics: moving }] = await Promise.all([
-    admin.fetchTopicMetadata(),
-    admin.listPartitionReassignments(),
-  ])
-  const leaving = new Map()
-  for (const { topic, partitions } of moving) {
-    for (const { partition, removingReplicas } of partitions) leaving.set(`${topic}-${partition}`, removingReplicas)
+  /**
+   * @param {number} id @param {import('../kafka/admin/admin.js').Admin} admin
+   * @param {import('../events/feed.js').Feed} feed @param {Brokers} cluster
+   */
+  constructor(id, admin, feed, cluster) {
+    this.#id = id
+    this.#admin = admin
+    this.#feed = feed
+    this.#cluster = cluster
   }
-  return topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionId, leader, replicas }) => {
-      const out = leaving.get(`${name}-${partitionId}`) ?? []
-      return {
-        topic: name,
-        partition: partitionId,
-        leader,
-        all: replicas,
-        replicas: replicas.filter((id) => !out.includes(id)),
-        out,
+
+  async run() {
+    const [id, admin, cluster] = [this.#id, this.#admin, this.#cluster]
+    await checkQuorumWithout(admin, id, this.#others())
+    for (let left = await this.#moveAway(); ; left = await this.#moveAway()) {
+      if (left === 0 && !cluster.isUp(id)) break
+      // A controller that expected the broker to return may have placed new replicas on it.
+      if (left > 0 && !cluster.isUp(id)) await cluster.start(id)
+      else if (left === 0) {
+        await leaveQuorum(admin, id)
+        this.#report('stopping')
+        await cluster.stop(id)
       }
-    }),
-  )
-}
-
-/**
- * As `read`, but waits until the answering broker, the controller and the page's model agree. Outdated metadata would
- * lead to a plan with replicas that no longer exist.
- * @param {Admin} admin @param {import('../events/model.js').ClusterModel} model
- */
-async function partitionsOf(admin, model) {
-  const deadline = Date.now() + AGREE_WAIT_MS
-  for (;;) {
-    const partitions = await read(admin)
-    const apart = partitions.find(({ topic, partition, all, out }) => {
-      const known = model.topics.get(topic)?.[partition]
-      return !known || known.replicas.join() !== all.join() || (out.length === 0 && known.removing.length > 0)
+    }
+    // The broker may have been down from the beginning, and still be a voter.
+    const voters = await leaveQuorum(admin, id)
+    await admin.unregisterBroker(id).catch((error) => {
+      // An earlier call, whose response was lost, has unregistered the broker.
+      if (error.type !== 'BROKER_ID_NOT_REGISTERED') throw error
     })
-    if (!apart) return partitions
-    if (Date.now() > deadline) {
-      throw new KafkaJSNonRetriableError(
-        `The brokers do not agree on the replicas of ${apart.topic}-${apart.partition}; call it again to continue`,
+    await cluster.forget(id, voters)
+    this.#report('gone')
+  }
+
+  /** @param {'moving' | 'stopping' | 'gone'} phase */
+  #report(phase, partitions = 0, of = 0) {
+    this.#feed.emit({ type: 'decommission', broker: this.#id, phase, partitions, of })
+  }
+
+  /** The other brokers that run. */
+  #others() {
+    return this.#feed
+      .brokers()
+      .filter((broker) => broker.state === 'running' && broker.id !== this.#id)
+      .map((broker) => broker.id)
+  }
+
+  /** Moves all replicas off the broker, and waits until they are gone. Returns the number of replicas. */
+  async #moveAway() {
+    const [id, model] = [this.#id, this.#feed.model]
+    const held = await moveAway(this.#admin, model, id, this.#others())
+    // The broker that responds may be behind. The model, built from all brokers' events, is at least as new.
+    const told = () => [...model.topics.values()].flat().filter((partition) => partition?.replicas.includes(id)).length
+    if (held.length === 0 && told() === 0) return 0
+    if (held.length === 0) {
+      const was = told()
+      await this.#cluster.until(
+        MOVE_WAIT_MS,
+        () => told() !== was,
+        () =>
+          new KafkaJSNonRetriableError(
+            `The brokers do not agree on the replicas of broker ${id}; call it again to continue`,
+          ),
+      )
+      return was
+    }
+    const onIt = () =>
+      held.filter(({ topic, partition }) => model.topics.get(topic)?.[partition]?.replicas.includes(id)).length
+    let left = -1
+    let copied = -1
+    while (left !== 0) {
+      const progress = () => {
+        const now = onIt()
+        const bytes = this.#feed.brokers().reduce((sum, { storageBytes }) => sum + storageBytes, 0)
+        const moved = now !== left || bytes > copied
+        if (now !== left) {
+          left = now
+          this.#report('moving', now, held.length)
+        }
+        copied = bytes
+        return moved
+      }
+      await this.#cluster.until(
+        MOVE_WAIT_MS,
+        progress,
+        () =>
+          new KafkaJSNonRetriableError(
+            `${left} of ${held.length} partitions are still on broker ${id}, and nothing moved for ${MOVE_WAIT_MS / 1000} s; call it again to continue`,
+          ),
       )
     }
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    return held.length
   }
-}
-
-/**
- * Throws if the other brokers can't take over the partitions.
- * @param {number} id @param {Held[]} partitions @param {number[]} others
- */
-function checkRoom(id, partitions, others) {
-  for (const { topic, partition, leader, replicas } of partitions) {
-    if (replicas.length > others.length) {
-      throw new KafkaJSNonRetriableError(
-        `Topic '${topic}' has ${replicas.length} replicas, more than the ${others.length} brokers that run without broker ${id}: add a broker, or give the topic fewer replicas`,
-      )
-    }
-    if (leader < 0)
-      throw new KafkaJSNonRetriableError(
-        `${topic}-${partition} has no leader, so nothing can be copied from it: start its brokers first`,
-      )
-  }
-}
-
-/**
- * Starts to move the replicas of broker `id`. Each goes to the broker with the fewest replicas that does not have the
- * partition yet. The new replica is last in the list, so that a replica that is in sync becomes the preferred leader.
- * @param {Admin} admin @param {import('../events/model.js').ClusterModel} model @param {number} id
- * @param {number[]} others the brokers that run
- * @returns {Promise<{ topic: string, partition: number }[]>} the partitions that are on it
- */
-export async function moveAway(admin, model, id, others) {
-  const partitions = await partitionsOf(admin, model)
-  const held = partitions.filter(({ all }) => all.includes(id))
-  const planned = held.filter(({ replicas }) => replicas.includes(id))
-  checkRoom(id, planned, others)
-  const load = new Map(others.map((other) => [other, 0]))
-  const loadOf = (/** @type {number} */ other) => load.get(other) ?? 0
-  const count = (/** @type {number} */ other, /** @type {number} */ by) => {
-    if (load.has(other)) load.set(other, loadOf(other) + by)
-  }
-  for (const { replicas } of partitions) for (const other of replicas) count(other, 1)
-  /** @type {Map<string, { partition: number, replicas: number[] }[]>} */
-  const topics = new Map()
-  for (const { topic, partition, replicas } of planned) {
-    const free = others.filter((other) => !replicas.includes(other)).sort((a, b) => loadOf(a) - loadOf(b) || a - b)
-    const stay = replicas.filter((other) => other !== id)
-    count(free[0], 1)
-    const assigned = topics.get(topic) ?? []
-    topics.set(topic, assigned)
-    assigned.push({ partition, replicas: [...stay, free[0]] })
-  }
-  if (topics.size > 0) {
-    await admin.alterPartitionReassignments({
-      topics: [...topics].map(([topic, partitionAssignment]) => ({ topic, partitionAssignment })),
-    })
-    // Leadership moves first. If no other replica is in sync, it moves when the copy is complete.
-    await admin.electLeaders({
-      topics: [...topics].map(([topic, assigned]) => ({
-        topic,
-        partitions: assigned.map(({ partition }) => partition),
-      })),
-    })
-  }
-  return held
 }

@@ -43,12 +43,12 @@ export async function compile(given) {
 /**
  * Starts a broker's thread. `workerUrl` is for browsers only.
  * @param {unknown} _given @param {string} name
- * @returns {Promise<import('../cluster/cluster.js').BrokerWorker>}
+ * @returns {Promise<import('../cluster/workers.js').BrokerWorker>}
  */
 export async function startWorker(_given, name) {
   // `execArgv`: the program's own loaders are no help here, and cost time.
   const thread = new Worker(workerText ?? '', { eval: true, name, execArgv: [], stdin: false })
-  /** @type {import('../cluster/cluster.js').BrokerWorker} */
+  /** @type {import('../cluster/workers.js').BrokerWorker} */
   const worker = {
     onmessage: null,
     onerror: null,

@@ -546,7 +546,7 @@ export class Ownership {
   }
 
   /**
-   * Lets the owner carry out one of joined.js's COMMANDS. Throws if no tab is the owner.
+   * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
    *   'pause' | 'resume' | 'detach'} name
    * @param {...any} args

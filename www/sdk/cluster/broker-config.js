@@ -1,0 +1,34 @@
+// The config with which a broker's worker opens its broker.
+import { HOST_PREFIX, PORT } from './connections.js'
+
+/**
+ * @param {number} id @param {import('./catalog.js').Catalog} catalog @param {import('./settings.js').Settings} settings
+ * @param {number | null} ownerEpoch
+ */
+export function brokerConfig(id, catalog, { profile, config }, ownerEpoch) {
+  const brokers = catalog.brokers.length
+  const replication = String(Math.min(3, brokers))
+  const inSync = String(Math.min(2, brokers))
+  return {
+    nodeId: id,
+    clusterId: catalog.clusterId,
+    voters: catalog.voters,
+    host: HOST_PREFIX + id,
+    port: PORT,
+    profile,
+    ownerEpoch,
+    database: catalog.database(id),
+    config: {
+      // As in the server.properties that comes with Kafka: without the delay, a new group gets its first records
+      // three seconds earlier.
+      'group.initial.rebalance.delay.ms': '0',
+      // Kafka's defaults expect three brokers. With fewer, its internal topics could not be created.
+      'offsets.topic.replication.factor': replication,
+      'transaction.state.log.replication.factor': replication,
+      'transaction.state.log.min.isr': inSync,
+      'share.coordinator.state.topic.replication.factor': replication,
+      'share.coordinator.state.topic.min.isr': inSync,
+      ...config,
+    },
+  }
+}

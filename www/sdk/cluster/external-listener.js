@@ -1,0 +1,80 @@
+// The cluster's one listener for Kafka clients outside this process: `listen` in Node, or `attach` in a page.
+import { KafkaJSNonRetriableError } from '../base/index.js'
+import { listen } from '../platform/index.js'
+import { attach } from './attach.js'
+import { HOST_PREFIX, PORT } from './connections.js'
+
+export class ExternalListener {
+  /** Set by `listen` and `attach`. @type {Promise<import('../net/listeners.js').Listening> | null} */ #listening = null
+  /** Ends what `attach` has begun. */
+  #detach = () => {}
+  #workers
+  #feed
+  #closed
+
+  /**
+   * @param {import('./workers.js').Workers} workers @param {import('../events/feed.js').Feed} feed
+   * @param {AbortSignal} closed
+   */
+  constructor(workers, feed, closed) {
+    this.#workers = workers
+    this.#feed = feed
+    this.#closed = closed
+  }
+
+  /** Resolves when the ports of the brokers that have started are open. */
+  async settled() {
+    await (await this.#listening)?.settled()
+  }
+
+  /** @param {unknown} options */
+  async listen(options) {
+    return this.#open(listen(this.#door, options))
+  }
+
+  /** @param {string} url */
+  async attach(url) {
+    const attaching = attach(this.#door, url, (reason) => {
+      this.#listening = null
+      this.#feed.emit({ type: 'detached', broker: null, reason })
+    })
+    const addresses = await this.#open(attaching.then(({ listening }) => listening))
+    this.#detach = (await attaching).detach
+    this.#feed.emit({ type: 'attached', broker: null, addresses })
+    return addresses
+  }
+
+  detach() {
+    this.#detach()
+  }
+
+  /** What a listener needs of this cluster. @returns {import('../net/listeners.js').Door} */
+  get #door() {
+    if (this.#listening)
+      throw new KafkaJSNonRetriableError(
+        'The cluster listens already, through `listen` or `attach`; `detach` ends the latter',
+      )
+    return {
+      brokers: () => this.#feed.brokers(),
+      isSilent: (id) => this.#workers.isSilent(id),
+      watch: (listener) => this.#feed.watch(listener),
+      accept: (id, from, reached) => this.#workers.connect(HOST_PREFIX + id, PORT, { from, reached }),
+      advertise: (ports) => this.#workers.advertise(ports),
+      closed: this.#closed,
+    }
+  }
+
+  /**
+   * Resolves with the addresses when the ports are open.
+   * @param {Promise<import('../net/listeners.js').Listening>} opening
+   */
+  async #open(opening) {
+    this.#listening = opening
+    try {
+      return (await opening).addresses()
+    } catch (error) {
+      this.#listening = null
+      throw error
+    }
+  }
+}

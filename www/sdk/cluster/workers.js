@@ -1,0 +1,332 @@
+// One worker for each broker, and a MessageChannel for each pair of brokers. The page starts, connects and ends the
+// workers. Messages between brokers never pass through the page.
+import { keepsWhatWorkersLeave } from '../tabmq.js'
+import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, otherScript } from '../base/index.js'
+import { startWorker, within } from '../platform/index.js'
+import { freeze } from '../broker/index.js'
+import { Connections } from './connections.js'
+import { Links } from './links.js'
+
+/** The time in which a worker must open its storage, in ms. */
+const START_WAIT_MS = 20000
+const STORAGE_LATE = `its storage did not answer within ${START_WAIT_MS / 1000} s. A tab that does not respond may block it: close that tab, or restart the browser`
+/**
+ * The time in which a worker must close its storage before it is terminated, in ms. For browsers that would not close
+ * it.
+ */
+const END_WAIT_MS = 1000
+
+/**
+ * @typedef {import('../messages.js').To<import('../messages.js').ToBroker> & Pick<Worker, 'terminate' | 'onmessage' |
+ *   'onerror'>} BrokerWorker
+ */
+
+export class Workers {
+  /** @type {Set<number>} Brokers whose storage did not answer when they last started. */
+  unanswered = new Set()
+  links = new Links((id, message) => this.#workers.get(id)?.postMessage(message))
+  /** @type {Map<number, BrokerWorker>} Workers that have announced themselves. */
+  #workers = new Map()
+  /**
+   * @type {Map<number, (reason: string) => void>} For each worker that has not announced itself yet, the function that
+   *   reports its failure.
+   */
+  #starting = new Map()
+  /** @type {Map<number, Promise<void>>} The starts of workers that are under way. */
+  #starts = new Map()
+  /** @type {Set<number>} Brokers that were killed silently: their connections stay open. */
+  #silent = new Set()
+  /**
+   * @type {Map<number, { worker: BrokerWorker, ended: Promise<void> }>} In a cluster in memory, the workers of ended
+   *   brokers. They have the brokers' data, as disks do, and run them again.
+   */
+  #disks = new Map()
+  /** @type {Map<number, number>} Each worker's wasm memory, in bytes. */
+  #memory
+  #connections = new Connections()
+  /** The TCP port of each broker, if the cluster listens. @type {[number, number][]} */ #ports = []
+  #url
+  #module
+  #feed
+  #pulse
+  #isInMemory
+  #closed
+  #configOf
+  #isVoter
+  #fenced
+  #dataDeleted
+
+  /**
+   * @param {{ url: string | URL | undefined, module: WebAssembly.Module, feed: import('../events/feed.js').Feed,
+   *   pulse: string | null, isInMemory: boolean, closed: AbortSignal, configOf: (id: number) => object,
+   *   isVoter: (id: number) => boolean, fenced: () => void, dataDeleted: () => void }} parts url: of the workers'
+   *   script; the others as in `Cluster`
+   */
+  constructor({ url, module, feed, pulse, isInMemory, closed, configOf, isVoter, fenced, dataDeleted }) {
+    this.#url = url
+    this.#module = module
+    this.#feed = feed
+    this.#memory = feed.memory
+    this.#pulse = pulse
+    this.#isInMemory = isInMemory
+    this.#closed = closed
+    this.#configOf = configOf
+    this.#isVoter = isVoter
+    this.#fenced = fenced
+    this.#dataDeleted = dataDeleted
+  }
+
+  /** True if the broker's worker has announced itself, and has not ended. @param {number} id */
+  isUp(id) {
+    return this.#workers.has(id)
+  }
+
+  /** @param {number} id */
+  isSilent(id) {
+    return this.#silent.has(id)
+  }
+
+  /** The brokers that accept connections, and the silent ones, which don't even refuse them. */
+  reach() {
+    return { up: [...this.#workers.keys()], silent: [...this.#silent] }
+  }
+
+  /** The worker of a broker. Throws unless it is up. @param {number} id */
+  running(id) {
+    const worker = this.#workers.get(id)
+    if (!worker) throw new TabmqOptionError('id', `broker ${id} is not running`)
+    return worker
+  }
+
+  /**
+   * Starts a broker's worker and connects it to the others. Resolves when the worker has announced itself.
+   * @param {number} id
+   */
+  start(id) {
+    const start = this.#starts.get(id) ?? this.#start(id).finally(() => this.#starts.delete(id))
+    this.#starts.set(id, start)
+    return start
+  }
+
+  /** As `start`, if the worker is not starting already. @param {number} id */
+  async #start(id) {
+    const reason = this.unanswered.delete(id) ? STORAGE_LATE : undefined
+    this.#closed.throwIfAborted()
+    const roles = this.#isVoter(id) ? ['broker', 'controller'] : ['broker']
+    this.#feed.emit({
+      type: 'workerState',
+      broker: id,
+      facts: { id, state: 'starting', roles, reason },
+    })
+    const worker = await this.#workerFor(id).catch(({ message: reason }) => {
+      this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', reason } })
+      throw new TabmqStartError(`Broker ${id} did not start: ${reason}`)
+    })
+    if (this.#closed.aborted) {
+      worker.terminate()
+      throw this.#closed.reason
+    }
+    await new Promise((resolve, reject) => {
+      const failed = (/** @type {string} */ reason) => {
+        clearTimeout(deadline)
+        this.#starting.delete(id)
+        worker.terminate()
+        this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', reason } })
+        reject(new TabmqStartError(`Broker ${id} did not start: ${reason}`))
+      }
+      const deadline = setTimeout(() => {
+        this.unanswered.add(id)
+        failed(STORAGE_LATE)
+      }, START_WAIT_MS)
+      this.#starting.set(id, failed)
+      worker.onerror = (event) => {
+        event.preventDefault()
+        if (this.#workers.get(id) === worker) this.#crashed(id, event.message)
+        else failed(event.message ?? 'its script could not be loaded')
+      }
+      worker.onmessage = ({ data: message }) => {
+        /** @type {import('../messages.js').FromBroker} */ const data = message
+        if ((data.type === 'ready' || data.type === 'failed') && data.version !== MESSAGES_VERSION)
+          return failed(otherScript('worker.js'))
+        switch (data.type) {
+          case 'ready':
+            clearTimeout(deadline)
+            if (this.#silent.delete(id)) this.#connections.hangUp(id)
+            this.#starting.delete(id)
+            this.#workers.set(id, worker)
+            resolve(undefined)
+            break
+          case 'failed':
+            failed(data.reason)
+            break
+          case 'crashed':
+            if (this.#workers.get(id) === worker) this.#crashed(id, data.reason)
+            else failed(data.reason)
+            if (data.fenced) this.#fenced()
+            if (data.dataDeleted) this.#dataDeleted()
+            break
+          case 'stopped':
+            this.end(id, 'stopped', { comesBack: true })
+            break
+          case 'metrics':
+            this.#feed.emit({ type: 'metrics', broker: id, report: data.report })
+            break
+          case 'events':
+            this.#memory.set(id, data.memoryBytes)
+            for (const event of data.events) this.#feed.emit({ ...event, broker: id })
+            break
+        }
+      }
+      const config = this.#configOf(id)
+      worker.postMessage({ type: 'open', version: MESSAGES_VERSION, module: this.#module, config, pulse: this.#pulse })
+    })
+    if (this.#ports.length > 0) worker.postMessage({ type: 'advertise', ports: this.#ports })
+    for (const [other, peer] of this.#workers) {
+      if (other === id) continue
+      const { port1, port2 } = new MessageChannel()
+      worker.postMessage({ type: 'connectPeer', broker: other }, [port1])
+      peer.postMessage({ type: 'connectPeer', broker: id }, [port2])
+      this.links.apply(id, other)
+      this.links.apply(other, id)
+    }
+  }
+
+  /**
+   * A worker for a broker: the one that has its data in memory, or a new one.
+   * @param {number} id @returns {Promise<BrokerWorker>}
+   */
+  async #workerFor(id) {
+    const disk = this.#disks.get(id)
+    if (!disk) return startWorker(this.#url, `tabmq broker ${id}`)
+    await within(START_WAIT_MS, disk.ended, () => new Error('its worker does not answer'))
+    this.#disks.delete(id)
+    return disk.worker
+  }
+
+  /** @param {number} id @param {string} reason */
+  #crashed(id, reason) {
+    this.end(id, 'crashed', { reason })
+  }
+
+  /**
+   * Ends a broker. The connections of its peers and clients are closed, as an operating system would do, unless
+   * `silent`.
+   * @param {number} id @param {'crashed' | 'stopped'} state
+   * @param {{ silent?: boolean, reason?: string, comesBack?: boolean }} [how] comesBack: keeps what the broker has stored
+   *   in memory
+   */
+  end(id, state, { silent = false, reason, comesBack = false } = {}) {
+    const worker = this.#workers.get(id)
+    if (!worker) return
+    this.#workers.delete(id)
+    if (comesBack && this.#isInMemory) this.#disks.set(id, { worker, ended: endBroker(worker) })
+    else endWorker(worker)
+    if (silent) this.#silent.add(id)
+    else {
+      for (const peer of this.#workers.values()) peer.postMessage({ type: 'disconnectPeer', broker: id })
+      this.#connections.hangUp(id)
+    }
+    this.#feed.emit({ type: 'workerState', broker: id, facts: { state, quorumRole: '', reason } })
+  }
+
+  /** @param {number} id */
+  async pause(id) {
+    const worker = this.running(id)
+    await freeze(worker, () => this.#workers.get(id) === worker)
+  }
+
+  /** Ends a broker that leaves the cluster, with the data that it has in memory. @param {number} id */
+  remove(id) {
+    this.unanswered.delete(id)
+    this.#starting.get(id)?.('the broker was removed')
+    this.end(id, 'stopped')
+    this.#disks.get(id)?.worker.terminate()
+    this.#disks.delete(id)
+  }
+
+  /** Forgets a broker that the catalog no longer has. @param {number} id */
+  forget(id) {
+    this.links.forget(id)
+    this.#memory.delete(id)
+    this.#silent.delete(id)
+  }
+
+  endAll() {
+    for (const failed of [...this.#starting.values()]) failed('the cluster was closed')
+    for (const id of [...this.#workers.keys()]) this.end(id, 'stopped')
+    for (const { worker } of this.#disks.values()) worker.terminate()
+    this.#disks.clear()
+    this.#connections.hangUpAll()
+  }
+
+  /**
+   * Connects a client to the broker at an address.
+   * @param {string} host @param {number} port
+   * @param {{ from: string, given?: MessagePort | null, reached?: string }} client from: its host; given: as in
+   *   `Connections.open`; reached: as in `connectClient`
+   */
+  connect(host, port, { from, given, reached }) {
+    return this.#connections.open(
+      host,
+      port,
+      (id) => this.isUp(id),
+      (id) => this.isSilent(id),
+      (id, end) => this.connectClient(id, end, from, reached),
+      given,
+    )
+  }
+
+  /** Tells all brokers the TCP port of each broker. @param {[number, number][]} ports */
+  advertise(ports) {
+    this.#ports = ports
+    for (const worker of this.#workers.values()) worker.postMessage({ type: 'advertise', ports })
+  }
+
+  /**
+   * Passes the broker's end of a connection to the broker.
+   * @param {number} id @param {MessagePort} end @param {string} host the client's
+   * @param {string} [reached] for a client that came through TCP, the address at which it has reached the broker. The
+   *   broker names all brokers by this address and their ports, as Kafka does for each of its listeners
+   */
+  connectClient(id, end, host, reached) {
+    const worker = this.#workers.get(id)
+    if (worker) worker.postMessage({ type: 'connectClient', host, reached }, [end])
+    else if (!this.#silent.has(id)) {
+      end.postMessage(null)
+      end.close()
+    }
+  }
+
+  /**
+   * Closes the connections of a tab or a worker that has ended, as an operating system would do.
+   * @param {string} host
+   */
+  disconnectHost(host) {
+    for (const worker of this.#workers.values()) worker.postMessage({ type: 'disconnectHost', host })
+  }
+}
+
+/**
+ * Ends a worker at once. Some browsers keep the storage of an ended worker locked; there, the worker first closes it.
+ * @param {BrokerWorker} worker
+ */
+function endWorker(worker) {
+  if (!keepsWhatWorkersLeave()) return worker.terminate()
+  const end = () => worker.terminate()
+  within(END_WAIT_MS, endBroker(worker), () => new Error('The worker does not answer')).then(end, end)
+}
+
+/**
+ * Ends the broker in a worker, but not the worker. Resolves when the broker's storage is closed.
+ * @param {BrokerWorker} worker @returns {Promise<void>}
+ */
+function endBroker(worker) {
+  return new Promise((resolve) => {
+    // For all others the broker has already ended, so later errors are ignored.
+    worker.onerror = (event) => event.preventDefault()
+    worker.onmessage = ({ data }) => {
+      if (data.type === 'ended') resolve()
+    }
+    worker.postMessage({ type: 'end' })
+  })
+}
