@@ -7,7 +7,6 @@ use std::rc::{Rc, Weak};
 
 use bytes::Bytes;
 use futures_channel::oneshot;
-use gloo_timers::callback::Timeout;
 use js_sys::{Array, ArrayBuffer, Float64Array, Function, Object, Promise, Reflect, Uint8Array};
 use serde::Serialize;
 use wasm_bindgen::closure::Closure;
@@ -33,6 +32,7 @@ use tabmq_protocol::{ApiKey, ErrorCode};
 use super::args::{FromJs, field};
 use super::clock;
 use super::packed;
+use super::timer::Timer;
 
 /// Gets the result of a call.
 type Caller<C> = oneshot::Sender<Result<<C as Client>::Reply, ClientError>>;
@@ -56,7 +56,7 @@ pub(super) struct Engine<C: Client> {
     callers: RefCell<VecDeque<(CallId, Caller<C>)>>,
     /// The number of the next awaited call. These numbers count down; those of `take` count up from 1.
     next_call: Cell<u64>,
-    timer: RefCell<Option<(Instant, Timeout)>>,
+    timer: Rc<Timer>,
     /// The time of the last `tell_often`.
     told_at: Cell<Instant>,
     /// The reason why the cluster was closed. From then on every call fails.
@@ -72,7 +72,7 @@ struct Port {
 }
 
 impl Port {
-    /// Reports the received bytes to the broker from time to time: see `ClientPort` in `host`.
+    /// Reports the received bytes to the broker from time to time: see `host::clients`.
     fn took(&self, bytes: usize) {
         self.taken.set(self.taken.get() + bytes);
         if self.taken.get() >= SEND_BUFFER_BYTES / 2 {
@@ -100,7 +100,7 @@ impl<C: Client + 'static> Engine<C> {
             ports: RefCell::default(),
             callers: RefCell::default(),
             next_call: Cell::new(u64::MAX),
-            timer: RefCell::default(),
+            timer: Timer::new(this, |engine: &Self| engine.give(ClientInput::Tick)),
             told_at: Cell::default(),
             ended: RefCell::default(),
             this: this.clone(),
@@ -157,7 +157,7 @@ impl<C: Client + 'static> Engine<C> {
     pub(super) fn tell_often(&self, call: C::Call) {
         let now = clock::now();
         self.machine.borrow_mut().take(now, ClientInput::Call(CallId(0), call));
-        if self.told_at.replace(now) < now { self.turn() } else { self.schedule(Some(now)) }
+        if self.told_at.replace(now) < now { self.turn() } else { self.timer.schedule(Some(now)) }
     }
 
     /// The cluster was closed. Every pending and every later call fails with this reason.
@@ -165,7 +165,7 @@ impl<C: Client + 'static> Engine<C> {
         if self.ended.borrow_mut().replace(reason.to_owned()).is_some() {
             return;
         }
-        self.timer.borrow_mut().take();
+        self.timer.cancel();
         let ports = std::mem::take(&mut *self.ports.borrow_mut());
         drop(ports);
         let callers = std::mem::take(&mut *self.callers.borrow_mut());
@@ -221,7 +221,7 @@ impl<C: Client + 'static> Engine<C> {
                 }
                 ClientOutput::Event(event) => (self.tell)(Told::Event(event)),
                 ClientOutput::Wait(deadline) => {
-                    self.schedule(deadline);
+                    self.timer.schedule(deadline);
                     break;
                 }
             }
@@ -261,27 +261,6 @@ impl<C: Client + 'static> Engine<C> {
         port.post_message(&JsValue::from(0))?;
         self.ports.borrow_mut().insert(conn, Port { port, taken: Cell::new(0), _on_message: on_message });
         Ok(())
-    }
-
-    /// If the deadline moves back, the old timer stays and sets the next one when it fires: cheaper than a new timer in
-    /// each turn.
-    fn schedule(&self, deadline: Option<Instant>) {
-        let mut timer = self.timer.borrow_mut();
-        let early = |(at, _): &(Instant, Timeout)| deadline.is_none_or(|deadline| *at <= deadline);
-        if timer.as_ref().is_some_and(early) {
-            return;
-        }
-        *timer = deadline.map(|at| {
-            let wait = at.since(clock::now()).as_millis().min(60_000) as u32;
-            let this = self.this.clone();
-            let timeout = Timeout::new(wait, move || {
-                if let Some(engine) = this.upgrade() {
-                    engine.timer.borrow_mut().take();
-                    engine.give(ClientInput::Tick);
-                }
-            });
-            (at, timeout)
-        });
     }
 }
 

@@ -12,6 +12,7 @@ mod host;
 pub mod indexed_db;
 mod packed;
 mod share;
+mod timer;
 mod topic_files;
 mod transport;
 

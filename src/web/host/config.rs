@@ -1,0 +1,32 @@
+//! Reads a broker's config from JavaScript.
+
+use js_sys::{Object, Reflect};
+use wasm_bindgen::JsValue;
+
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::types::BrokerId;
+
+use crate::args::{FromJs, Misfit, field};
+
+/// The options that the page sets for a broker. `config`: broker configs by Kafka's names.
+impl FromJs for BrokerConfig {
+    fn from_js(value: &JsValue) -> Result<Self, Misfit> {
+        let profile: String = field(value, "profile")?;
+        let profile = match profile.as_str() {
+            "lab" => Profile::Lab,
+            "kafka" => Profile::Kafka,
+            _ => return Err(Misfit::new(format!("profile '{profile}' is neither 'lab' nor 'kafka'"))),
+        };
+        let voters: Vec<i32> = field(value, "voters")?;
+        let voters = voters.into_iter().map(BrokerId).collect();
+        let mut broker = BrokerConfig::new(profile, BrokerId(field(value, "nodeId")?), voters);
+        broker.cluster_id = field(value, "clusterId")?;
+        broker.host = field(value, "host")?;
+        broker.port = field(value, "port")?;
+        let configs: Object = Reflect::get(value, &"config".into()).unwrap_or_default().into();
+        for (name, value) in Vec::<(String, String)>::from_js(&Object::entries(&configs))? {
+            broker.set(&name, &value).map_err(|error| Misfit::new(error.to_string()))?;
+        }
+        Ok(broker)
+    }
+}

@@ -1,0 +1,295 @@
+//! Runs a broker in its worker: passes inputs to the core and carries out its outputs.
+//!
+//! Every callback of the browser becomes one `Input`, and all outputs are carried out before the next one.
+
+mod clients;
+mod config;
+mod io;
+mod page;
+mod store;
+
+use std::cell::{Cell, RefCell};
+use std::rc::{Rc, Weak};
+
+use gloo_timers::callback::Timeout;
+use js_sys::Function;
+use wasm_bindgen::JsValue;
+use wasm_bindgen::prelude::wasm_bindgen;
+use web_sys::MessagePort;
+
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_broker::{Broker, Conn, Input, Output};
+use tabmq_effects::Lane;
+
+use super::args::{FromJs, field};
+use super::clock;
+use super::indexed_db::Reserve;
+use super::timer::Timer;
+use super::transport::{LinkFaults, PeerLink};
+use clients::Clients;
+use io::IoQueue;
+use page::{Page, report_panics};
+use store::Store;
+
+/// Time in which events are collected before they are sent to the page: one message per frame.
+const EVENTS_EVERY_MS: u32 = 16;
+
+/// Time between two reports of metrics to the page, while the broker is active.
+const METRICS_EVERY_MS: u32 = 500;
+
+/// The size of the storage is measured once per this number of metrics reports.
+const REPORTS_A_MEASUREMENT: u32 = 20;
+
+/// A broker with its storage, connections and timers in this worker.
+#[wasm_bindgen]
+pub struct BrokerHost {
+    inner: Rc<Inner>,
+}
+
+struct Inner {
+    broker: RefCell<Broker>,
+    store: Store,
+    io: IoQueue,
+    peers: RefCell<SortedMap<BrokerId, Rc<PeerLink>>>,
+    clients: Clients,
+    timer: Rc<Timer>,
+    page: Page,
+    metrics_scheduled: Cell<bool>,
+    reports: Cell<u32>,
+    stopping: Cell<bool>,
+    /// True once another owner has the storage, or `end` was called. From then on the broker does nothing and sends
+    /// nothing.
+    fenced: Cell<bool>,
+    ending: Cell<bool>,
+    this: Weak<Inner>,
+}
+
+#[wasm_bindgen]
+impl BrokerHost {
+    /// Opens the storage and starts the broker. Besides the broker's own options, `config` has `database`, the name of the
+    /// database, without which everything is kept in memory, and `ownerEpoch`, the number of the cluster's owner: see
+    /// `beginOwnership`. `post` gets messages for the page; `reserve` is the reserve of the database.
+    pub async fn open(
+        config: JsValue,
+        post: Function,
+        reserve: Option<Reserve>,
+    ) -> Result<BrokerHost, JsValue> {
+        report_panics(post.clone());
+        let broker_config = BrokerConfig::from_js(&config)?;
+        let database: Option<String> = field(&config, "database")?;
+        let opened = Store::open(database.as_deref(), field(&config, "ownerEpoch")?, reserve).await;
+        let (store, opened) = opened.map_err(|reason| JsValue::from_str(&reason))?;
+        let broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
+        let inner = Rc::new_cyclic(|this| Inner {
+            broker: RefCell::new(broker),
+            store,
+            io: IoQueue::default(),
+            peers: RefCell::default(),
+            clients: Clients::default(),
+            timer: Timer::new(this, |inner: &Inner| inner.give(Input::Tick)),
+            page: Page::new(post),
+            metrics_scheduled: Cell::new(false),
+            reports: Cell::new(0),
+            stopping: Cell::new(false),
+            fenced: Cell::new(false),
+            ending: Cell::new(false),
+            this: this.clone(),
+        });
+        inner.carry_out();
+        inner.look_for_room_soon();
+        Ok(BrokerHost { inner })
+    }
+
+    /// Connects this broker with a peer, which has the other end of the port.
+    #[wasm_bindgen(js_name = connectPeer)]
+    pub fn connect_peer(&self, broker: i32, port: MessagePort) {
+        let id = BrokerId(broker);
+        self.disconnect_peer(broker);
+        let this = self.inner.this.clone();
+        let link = PeerLink::open(port, move |lane, answer, bytes| {
+            if let Some(inner) = this.upgrade() {
+                let from = Conn::Peer { broker: id, lane, outbound: answer };
+                inner.give(Input::Frame { from, bytes });
+            }
+        });
+        self.inner.peers.borrow_mut().insert(id, link);
+        self.each_peer_conn(id, |conn| Input::Opened { conn, host: String::new() });
+    }
+
+    /// The peer's worker has ended: closes all connections with it.
+    #[wasm_bindgen(js_name = disconnectPeer)]
+    pub fn disconnect_peer(&self, broker: i32) {
+        let id = BrokerId(broker);
+        let link = self.inner.peers.borrow_mut().remove(&id);
+        if let Some(link) = link {
+            link.close();
+            self.each_peer_conn(id, Input::Closed);
+        }
+    }
+
+    /// Accepts a client's connection: a port that carries Kafka's protocol, and `null` to close. `host`: the client's
+    /// tab or worker. For a client that came through TCP, `host` is its address, and `reached` the address at which it has
+    /// reached this broker. The broker then also reports the bytes that it has read: see `clients`.
+    #[wasm_bindgen(js_name = connectClient)]
+    pub fn connect_client(&self, port: MessagePort, host: String, reached: Option<String>) {
+        let this = self.inner.this.clone();
+        let conn = self.inner.clients.open(port, host.clone(), reached.is_some(), move |number, data| {
+            if let Some(inner) = this.upgrade() {
+                inner.client_message(number, data);
+            }
+        });
+        self.inner.give(Input::Opened { conn, host });
+        if let Some(host) = reached {
+            self.inner.give(Input::Reached { conn, host });
+        }
+    }
+
+    /// Sets the TCP port of each broker: a list of `[id, port]`.
+    pub fn advertise(&self, ports: &JsValue) -> Result<(), JsValue> {
+        let ports: Vec<(i32, u16)> = FromJs::from_js(ports)?;
+        self.inner.give(Input::Ports(ports.into_iter().map(|(id, port)| (BrokerId(id), port)).collect()));
+        Ok(())
+    }
+
+    /// A tab or worker has ended: closes its connections, and those of the tab's workers.
+    #[wasm_bindgen(js_name = disconnectHost)]
+    pub fn disconnect_host(&self, host: &str) {
+        for number in self.inner.clients.of_host(host) {
+            self.inner.client_message(number, &JsValue::NULL);
+        }
+    }
+
+    /// Sets the faults for frames that this broker sends to a peer.
+    #[wasm_bindgen(js_name = setLink)]
+    pub fn set_link(&self, broker: i32, cut: bool, delay_ms: u32, loss_ratio: f64) {
+        if let Some(link) = self.inner.peers.borrow().get(&BrokerId(broker)) {
+            link.set_faults(LinkFaults { cut, delay_ms, loss_ratio });
+        }
+    }
+
+    /// Begins a controlled shutdown. Posts `{ type: 'stopped' }` when it is done.
+    #[wasm_bindgen(js_name = shutDown)]
+    pub fn shut_down(&self) {
+        self.inner.give(Input::ShutDown);
+    }
+
+    /// Simulates a crash in a worker that must not be terminated: one whose storage is in memory, or whose browser does not
+    /// clean up after it (see `webkit`). The broker stops at once. When its current transaction has ended, closes the
+    /// database and posts `{ type: 'ended' }`.
+    pub fn end(&self) {
+        self.inner.fenced.set(true);
+        self.inner.ending.set(true);
+        if !self.inner.io.is_running() {
+            self.inner.let_go();
+        }
+    }
+
+    fn each_peer_conn(&self, broker: BrokerId, input: impl Fn(Conn) -> Input) {
+        for lane in Lane::ALL {
+            for outbound in [false, true] {
+                self.inner.give(input(Conn::Peer { broker, lane, outbound }));
+            }
+        }
+    }
+}
+
+impl Inner {
+    fn give(&self, input: Input) {
+        if self.fenced.get() {
+            return;
+        }
+        let counts_time = self.broker.borrow().counts_time();
+        let begun = if counts_time { clock::now_ms() } else { 0.0 };
+        self.broker.borrow_mut().handle(clock::now(), input);
+        self.carry_out();
+        if counts_time {
+            let took = Duration::from_secs_f64((clock::now_ms() - begun).max(0.0) / 1000.0);
+            self.broker.borrow_mut().handle(clock::now(), Input::Worked(took));
+            self.carry_out();
+        }
+    }
+
+    fn client_message(&self, number: u64, data: &JsValue) {
+        if let Some(input) = self.clients.receive(number, data) {
+            self.give(input);
+        }
+    }
+
+    fn carry_out(&self) {
+        let now = clock::now();
+        loop {
+            let output = self.broker.borrow_mut().poll_output();
+            match output {
+                Output::Send { to, bytes } => self.send(to, &bytes),
+                Output::Close(Conn::Client(number)) => self.clients.close(number),
+                Output::Close(Conn::Peer { .. }) => {}
+                Output::Submit { io, op } => self.io.push(io, op),
+                Output::Event(ClusterEvent::ReadyToStop) => self.stopping.set(true),
+                Output::Event(event) => self.page.push_event(now, event),
+                Output::Wait(deadline) => {
+                    self.timer.schedule(deadline);
+                    break;
+                }
+            }
+        }
+        self.clients.report_read(|conn| self.broker.borrow().is_behind(conn));
+        self.run_io();
+        self.schedule_events();
+        self.schedule_metrics();
+        if self.stopping.get() && !self.io.is_running() {
+            self.page.flush_events();
+            self.page.post_type("stopped");
+        }
+    }
+
+    fn send(&self, to: Conn, bytes: &[u8]) {
+        match to {
+            Conn::Client(number) => {
+                if let Some(taken) = self.clients.send(number, bytes) {
+                    self.broker.borrow_mut().handle(clock::now(), taken);
+                }
+            }
+            Conn::Peer { broker, lane, outbound } => {
+                let link = self.peers.borrow().get(&broker).cloned();
+                if let Some(link) = link {
+                    link.send(lane, !outbound, bytes);
+                }
+            }
+        }
+    }
+
+    fn schedule_events(&self) {
+        if self.page.begin_flush() {
+            self.after(EVENTS_EVERY_MS, |inner| inner.page.flush_events());
+        }
+    }
+
+    fn schedule_metrics(&self) {
+        if !self.metrics_scheduled.replace(true) {
+            self.after(METRICS_EVERY_MS, Inner::report_metrics);
+        }
+    }
+
+    fn report_metrics(&self) {
+        self.metrics_scheduled.set(false);
+        if self.reports.replace(self.reports.get() + 1).is_multiple_of(REPORTS_A_MEASUREMENT) {
+            self.measure();
+        }
+        self.page.post_metrics(&self.broker.borrow().metrics());
+    }
+
+    /// Runs `action` later, if the broker still exists then.
+    fn after(&self, delay_ms: u32, action: fn(&Inner)) {
+        let this = self.this.clone();
+        Timeout::new(delay_ms, move || {
+            if let Some(inner) = this.upgrade() {
+                action(&inner);
+            }
+        })
+        .forget();
+    }
+}

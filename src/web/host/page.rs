@@ -1,0 +1,150 @@
+//! A broker's messages to the page: events, metrics, and how the broker has ended.
+
+use std::cell::RefCell;
+
+use js_sys::{Array, Function, Object, Reflect};
+use serde::Serialize;
+use wasm_bindgen::JsValue;
+
+use tabmq_base::event::{ClusterEvent, StateKey};
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+
+/// A page of wasm memory.
+const PAGE_BYTES: f64 = 65536.0;
+
+thread_local! {
+    /// The function that reports a panic to the page. It is here because a panic hook can't hold a JavaScript function.
+    static PAGE: RefCell<Option<Function>> = const { RefCell::new(None) };
+}
+
+/// The page, as a broker's worker reaches it.
+pub struct Page {
+    /// `post(message)` sends a message to the page.
+    post: Function,
+    events: RefCell<EventBuffer>,
+}
+
+/// Why a broker must not use its storage any more.
+pub enum Fence {
+    /// The database has been taken over by another tab, or by a restarted worker of this broker.
+    OtherOwner,
+    /// The browser has deleted the database.
+    DataDeleted,
+}
+
+impl Page {
+    pub fn new(post: Function) -> Page {
+        Page { post, events: RefCell::default() }
+    }
+
+    /// Keeps an event until the next `flush_events`.
+    pub fn push_event(&self, now: Instant, event: ClusterEvent) {
+        self.events.borrow_mut().push(now, event);
+    }
+
+    /// True once for the events that are kept: the caller must then schedule `flush_events`.
+    pub fn begin_flush(&self) -> bool {
+        let mut events = self.events.borrow_mut();
+        !events.events.is_empty() && !std::mem::replace(&mut events.scheduled, true)
+    }
+
+    pub fn flush_events(&self) {
+        let events = self.events.borrow_mut().take();
+        let list = Array::new();
+        for (at, event) in events {
+            // Cannot fail: an event has only numbers, strings and lists.
+            if let Ok(value) = serde_wasm_bindgen::to_value(&event) {
+                let _ = Reflect::set(&value, &"at".into(), &JsValue::from_f64(at.0 as f64));
+                if event.state_key().is_some() {
+                    let _ = Reflect::set(&value, &"frequent".into(), &JsValue::TRUE);
+                }
+                list.push(&value);
+            }
+        }
+        if list.length() > 0 {
+            let message = message("events");
+            let _ = Reflect::set(&message, &"events".into(), &list);
+            let memory = JsValue::from_f64(core::arch::wasm32::memory_size::<0>() as f64 * PAGE_BYTES);
+            let _ = Reflect::set(&message, &"memoryBytes".into(), &memory);
+            self.post(&message);
+        }
+    }
+
+    pub fn post_metrics(&self, metrics: &impl Serialize) {
+        // Metrics, like events, are plain objects.
+        let plain = serde_wasm_bindgen::Serializer::json_compatible();
+        if let Ok(report) = metrics.serialize(&plain) {
+            let message = message("metrics");
+            let _ = Reflect::set(&message, &"report".into(), &report);
+            self.post(&message);
+        }
+    }
+
+    /// Reports that the broker has ended because its storage is lost.
+    pub fn post_fenced(&self, why: Fence) {
+        let message = message("crashed");
+        let (field, reason) = match why {
+            Fence::OtherOwner => (
+                "fenced",
+                "fenced: another tab has taken the cluster over, and storage takes nothing from this broker any more",
+            ),
+            Fence::DataDeleted => ("dataDeleted", "its data was deleted while it was running"),
+        };
+        let _ = Reflect::set(&message, &"reason".into(), &reason.into());
+        let _ = Reflect::set(&message, &field.into(), &JsValue::TRUE);
+        self.post(&message);
+    }
+
+    pub fn post_type(&self, kind: &str) {
+        self.post(&message(kind));
+    }
+
+    fn post(&self, message: &JsValue) {
+        // Fails only if the page is gone.
+        let _ = self.post.call1(&JsValue::NULL, message);
+    }
+}
+
+fn message(kind: &str) -> JsValue {
+    let message: JsValue = Object::new().into();
+    let _ = Reflect::set(&message, &"type".into(), &kind.into());
+    message
+}
+
+/// A panic (a broken invariant) ends this broker. Reports its message to the page.
+pub fn report_panics(post: Function) {
+    PAGE.set(Some(post));
+    std::panic::set_hook(Box::new(|info| {
+        let message = message("crashed");
+        let _ = Reflect::set(&message, &"reason".into(), &info.to_string().into());
+        PAGE.with_borrow(|page| page.as_ref().map(|post| post.call1(&JsValue::NULL, &message)));
+    }));
+}
+
+/// Events to send to the page, in order. Of frequent events only the latest per key is kept.
+#[derive(Default)]
+struct EventBuffer {
+    /// `None` in place of an event that a later one with the same key has replaced.
+    events: Vec<Option<(Instant, ClusterEvent)>>,
+    latest: SortedMap<StateKey, usize>,
+    scheduled: bool,
+}
+
+impl EventBuffer {
+    fn push(&mut self, now: Instant, event: ClusterEvent) {
+        if let Some(key) = event.state_key()
+            && let Some(replaced) = self.latest.insert(key, self.events.len())
+            && let Some(place) = self.events.get_mut(replaced)
+        {
+            *place = None;
+        }
+        self.events.push(Some((now, event)));
+    }
+
+    fn take(&mut self) -> impl Iterator<Item = (Instant, ClusterEvent)> + use<> {
+        self.scheduled = false;
+        self.latest.clear();
+        std::mem::take(&mut self.events).into_iter().flatten()
+    }
+}

@@ -1,0 +1,57 @@
+//! The timer that gives a broker or a client its next `Tick`.
+
+use std::cell::RefCell;
+use std::rc::{Rc, Weak};
+
+use gloo_timers::callback::Timeout;
+
+use tabmq_base::time::Instant;
+
+use super::clock;
+
+/// The longest timeout. Browsers fire one of more than 2^31 ms at once.
+const WAIT_MS_MAX: u128 = 60_000;
+
+/// Calls `tick` at a deadline, or earlier. To drop it is to cancel it.
+pub struct Timer {
+    /// The running timeout, and the deadline that it was set for.
+    pending: RefCell<Option<(Instant, Timeout)>>,
+    tick: Box<dyn Fn()>,
+}
+
+impl Timer {
+    pub fn new<T: 'static>(owner: &Weak<T>, tick: impl Fn(&T) + 'static) -> Rc<Timer> {
+        let owner = owner.clone();
+        let tick = move || {
+            if let Some(owner) = owner.upgrade() {
+                tick(&owner);
+            }
+        };
+        Rc::new(Timer { pending: RefCell::default(), tick: Box::new(tick) })
+    }
+
+    /// If the deadline moves back, the old timeout stays, and its tick leads to the next one: cheaper than a new timeout in
+    /// each turn.
+    pub fn schedule(self: &Rc<Self>, deadline: Option<Instant>) {
+        let mut pending = self.pending.borrow_mut();
+        let early = |(at, _): &(Instant, Timeout)| deadline.is_none_or(|deadline| *at <= deadline);
+        if pending.as_ref().is_some_and(early) {
+            return;
+        }
+        *pending = deadline.map(|at| {
+            let wait = at.since(clock::now()).as_millis().min(WAIT_MS_MAX) as u32;
+            let this = Rc::downgrade(self);
+            let timeout = Timeout::new(wait, move || {
+                if let Some(timer) = this.upgrade() {
+                    timer.cancel();
+                    (timer.tick)();
+                }
+            });
+            (at, timeout)
+        });
+    }
+
+    pub fn cancel(&self) {
+        self.pending.take();
+    }
+}
