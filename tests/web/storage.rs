@@ -1,11 +1,10 @@
 //! Tests the storage with a real IndexedDB, in a dedicated worker.
-#![cfg(target_arch = "wasm32")]
 
 use std::cell::Cell;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use js_sys::{Array, Uint8Array};
+use js_sys::{Array, Function, Uint8Array};
 use rexie::{ObjectStore, Rexie, TransactionMode};
 use tabmq::log::io::{Chunk, Claim, IoError, IoId, IoOp, IoResult, SegmentRow};
 use tabmq::storage::{Storage, conformance, recovered};
@@ -13,14 +12,9 @@ use tabmq::types::{LogId, Offset};
 use tabmq::web::indexed_db::IndexedDb;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::spawn_local;
-use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};
+use wasm_bindgen_test::wasm_bindgen_test;
 
-wasm_bindgen_test_configure!(run_in_dedicated_worker);
-
-async fn execute(db: &IndexedDb, op: IoOp) -> IoResult {
-    let mut results = db.execute(vec![(IoId(1), op)]).await;
-    results.pop().expect("one operation, one result").1
-}
+use crate::support::execute;
 
 struct Subject(IndexedDb);
 
@@ -249,10 +243,11 @@ async fn a_database_of_a_newer_version_is_refused_and_stays_as_it_is() {
 
 /// Returns a function that closes a connection as a browser does by force (IndexedDB 3.0, "close a database
 /// connection"): it aborts the current transactions, then closes. A script can't abort a transaction after `commit`, as
-/// a browser can, so `commit` does nothing here.
-fn closing_by_force() -> js_sys::Function {
+/// a browser can, so `commit` does nothing here. The second function restores IndexedDB for the other tests.
+fn closing_by_force() -> (Function, Function) {
     let text = "(() => {
         const live = new Map()
+        const commit = IDBTransaction.prototype.commit
         IDBTransaction.prototype.commit = () => {}
         const begin = IDBDatabase.prototype.transaction
         IDBDatabase.prototype.transaction = function (...given) {
@@ -262,7 +257,7 @@ fn closing_by_force() -> js_sys::Function {
             for (const end of ['complete', 'abort']) transaction.addEventListener(end, () => live.get(this)?.delete(transaction))
             return transaction
         }
-        return () => {
+        const close = () => {
             let aborted = 0
             for (const [database, transactions] of live) {
                 for (const transaction of transactions) try { transaction.abort(); aborted++ } catch {}
@@ -271,8 +266,14 @@ fn closing_by_force() -> js_sys::Function {
             live.clear()
             return aborted
         }
+        const restore = () => {
+            IDBTransaction.prototype.commit = commit
+            IDBDatabase.prototype.transaction = begin
+        }
+        return [close, restore]
     })()";
-    js_sys::eval(text).unwrap().unchecked_into()
+    let functions: Array = js_sys::eval(text).unwrap().unchecked_into();
+    (functions.get(0).unchecked_into(), functions.get(1).unchecked_into())
 }
 
 #[wasm_bindgen_test]
@@ -280,7 +281,7 @@ async fn a_connection_that_the_browser_closes_again_and_again_under_load_loses_a
     const NAME: &str = "test/reopened";
     const APPENDS: i64 = 300;
     IndexedDb::delete(NAME).await.unwrap();
-    let close = closing_by_force();
+    let (close, restore) = closing_by_force();
     let db = Rc::new(IndexedDb::open(NAME).await.unwrap());
     let log = LogId::METADATA;
     let chunk = |base: i64| Chunk { base: Offset(base), bytes: vec![base as u8; 5000].into() };
@@ -331,6 +332,7 @@ async fn a_connection_that_the_browser_closes_again_and_again_under_load_loses_a
     while matches!(found, IoResult::Failed(_)) {
         found = execute(&db, read()).await;
     }
+    restore.call0(&JsValue::NULL).unwrap();
     let all: Vec<Chunk> = (0..next).map(chunk).collect();
     assert!(
         found == IoResult::Read(all),

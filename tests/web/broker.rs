@@ -1,12 +1,12 @@
 //! Tests a broker's host in a dedicated worker: Kafka's protocol over a MessagePort, records in IndexedDB.
-#![cfg(target_arch = "wasm32")]
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use bytes::Bytes;
 use futures_channel::oneshot;
-use js_sys::{Array, ArrayBuffer, Function, Object, Reflect, Uint8Array};
+use js_sys::{ArrayBuffer, Function, Uint8Array};
+use serde_json::json;
 use tabmq::protocol::frame::FrameReader;
 use tabmq::protocol::messages::*;
 use tabmq::protocol::records::{BatchBuilder, BatchOptions, decode_records};
@@ -14,25 +14,30 @@ use tabmq::protocol::{
     ApiKey, ErrorCode, Request, Response, StrBytes, batch, decode_response, encode_request,
 };
 use tabmq::web::BrokerHost;
+use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
-use wasm_bindgen::{JsCast, JsValue};
-use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};
+use wasm_bindgen_test::wasm_bindgen_test;
 use web_sys::{MessageChannel, MessageEvent, MessagePort};
 
-wasm_bindgen_test_configure!(run_in_dedicated_worker);
+use crate::support::to_js;
 
-fn config(database: &str) -> JsValue {
-    let config = Object::new();
-    let set = |name: &str, value: JsValue| Reflect::set(&config, &name.into(), &value).unwrap();
-    set("nodeId", 1.into());
-    set("clusterId", "web-test".into());
-    set("voters", Array::of1(&1.into()).into());
-    set("host", "broker-1".into());
-    set("port", 9092.into());
-    set("profile", "lab".into());
-    set("database", database.into());
-    set("config", Object::new().into());
-    config.into()
+/// Opens a cluster of one broker in this worker.
+async fn open(database: &str) -> BrokerHost {
+    let config = json!({
+        "nodeId": 1,
+        "clusterId": "web-test",
+        "voters": [1],
+        "host": "broker-1",
+        "port": 9092,
+        "profile": "lab",
+        "database": database,
+        "config": {},
+    });
+    // A host takes over the panic hook of its worker, but the test runner needs its own to show why a test fails.
+    let hook = std::panic::take_hook();
+    let host = BrokerHost::open(to_js(config), Function::new_no_args(""), None).await;
+    std::panic::set_hook(hook);
+    host.unwrap()
 }
 
 /// A client that sends a request and waits for the response.
@@ -143,8 +148,7 @@ async fn values(client: &mut Client, name: &str) -> Vec<String> {
 async fn records_acked_over_a_port_are_there_when_the_broker_is_opened_again() {
     let database = "test/broker";
     tabmq::web::indexed_db::IndexedDb::delete(database).await.unwrap();
-    let quiet = Function::new_no_args("");
-    let host = BrokerHost::open(config(database), quiet.clone(), None).await.unwrap();
+    let host = open(database).await;
     let mut client = Client::connect(&host);
     wait_for_leader(&mut client, "orders").await;
     assert_eq!(produce(&mut client, "orders", "first").await, 0);
@@ -154,7 +158,7 @@ async fn records_acked_over_a_port_are_there_when_the_broker_is_opened_again() {
     drop(client);
     drop(host);
 
-    let host = BrokerHost::open(config(database), quiet, None).await.unwrap();
+    let host = open(database).await;
     let mut client = Client::connect(&host);
     wait_for_leader(&mut client, "orders").await;
     assert_eq!(values(&mut client, "orders").await, ["first", "second"]);

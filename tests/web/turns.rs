@@ -1,5 +1,4 @@
 //! Only the latest owner of a database can write to it. Tested with a real IndexedDB, in a dedicated worker.
-#![cfg(target_arch = "wasm32")]
 
 use bytes::Bytes;
 use rexie::{Rexie, TransactionMode};
@@ -7,16 +6,11 @@ use tabmq::log::io::{Chunk, Claim, IoId, IoOp, IoResult, SegmentRow};
 use tabmq::storage::{Storage, conformance, recovered};
 use tabmq::types::{LogId, Offset};
 use tabmq::web::indexed_db::IndexedDb;
-use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};
+use wasm_bindgen_test::wasm_bindgen_test;
 
-wasm_bindgen_test_configure!(run_in_dedicated_worker);
+use crate::support::execute;
 
 const LOG: LogId = LogId::METADATA;
-
-async fn execute(db: &IndexedDb, op: IoOp) -> IoResult {
-    let mut results = db.execute(vec![(IoId(1), op)]).await;
-    results.pop().expect("one operation, one result").1
-}
 
 fn append(base: i64, value: u8) -> IoOp {
     let chunks = vec![Chunk { base: Offset(base), bytes: vec![value; 10].into() }];

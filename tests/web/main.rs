@@ -1,0 +1,27 @@
+//! tabmq in a headless browser: `cargo test --target wasm32-unknown-unknown`, or `wasm-pack test --headless --chrome`.
+//!
+//! To see what the project is, read these in order:
+//!
+//! - `partitioner`: a key's partition is the one that Kafka's own clients choose;
+//! - `log`: a partition's log in IndexedDB;
+//! - `workers`: three brokers in Web Workers, a producer and a consumer;
+//! - `rebalance`: the members of a group share a topic;
+//! - `election`: a leader is killed, and no acknowledged record is lost.
+//!
+//! `cluster` runs the brokers and clients for the last three, and shows how to embed the wasm without the npm package.
+//! `broker`, `storage` and `turns` test the browser layer in detail.
+#![cfg(target_arch = "wasm32")]
+
+mod broker;
+mod cluster;
+mod election;
+mod log;
+mod partitioner;
+mod rebalance;
+mod storage;
+mod support;
+mod turns;
+mod workers;
+
+// Brokers use IndexedDB from a worker, so the tests do, too.
+wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);

@@ -1,0 +1,54 @@
+//! What several subjects need: output, waiting, and values for JavaScript.
+
+use gloo_timers::future::TimeoutFuture;
+use js_sys::{Date, JSON};
+use serde::de::DeserializeOwned;
+use tabmq::log::io::{IoId, IoOp, IoResult};
+use tabmq::storage::Storage;
+use tabmq::web::indexed_db::IndexedDb;
+use wasm_bindgen::JsValue;
+use wasm_bindgen::prelude::wasm_bindgen;
+
+/// The limit of every wait. Only a failing test reaches it, even on a busy machine.
+pub const TIMEOUT_MS: u32 = 60_000;
+
+#[wasm_bindgen]
+extern "C" {
+    /// Writes a line of the test runner's output. `console.log` would be shown only for a test that fails.
+    #[wasm_bindgen(js_name = __wbg_test_output_writeln)]
+    pub fn write_line(line: &str);
+}
+
+/// Prints a step of a test, above the line with its result.
+macro_rules! step {
+    ($($format:tt)*) => {
+        $crate::support::write_line(&format!("    {}", format_args!($($format)*)))
+    };
+}
+pub(crate) use step;
+
+/// Waits until `probe` has a value. `what` completes "waiting until ...".
+pub async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<T>) -> T {
+    let deadline = Date::now() + f64::from(TIMEOUT_MS);
+    loop {
+        if let Some(value) = probe().await {
+            return value;
+        }
+        assert!(Date::now() < deadline, "timed out after {TIMEOUT_MS} ms, waiting until {what}");
+        TimeoutFuture::new(20).await;
+    }
+}
+
+pub fn to_js(value: serde_json::Value) -> JsValue {
+    JSON::parse(&value.to_string()).unwrap()
+}
+
+pub fn from_js<T: DeserializeOwned>(value: JsValue) -> T {
+    serde_wasm_bindgen::from_value(value).unwrap()
+}
+
+/// Runs one storage operation in a transaction of its own.
+pub async fn execute(db: &IndexedDb, op: IoOp) -> IoResult {
+    let mut results = db.execute(vec![(IoId(1), op)]).await;
+    results.pop().expect("one operation, one result").1
+}
