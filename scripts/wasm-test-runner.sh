@@ -26,4 +26,8 @@ esac
 # The browser's path differs between systems, so it is added to a copy of webdriver.json, beside the test binary.
 export WASM_BINDGEN_TEST_WEBDRIVER_JSON=$1.webdriver.json
 sed "s|\"$options\": {|& \"binary\": \"$binary\",|" "$ROOT/webdriver.json" >"$WASM_BINDGEN_TEST_WEBDRIVER_JSON"
-exec wasm-bindgen-test-runner "$@"
+
+# `cargo test --quiet` passes its flag on, and wasm-bindgen's runner would refuse it.
+args=()
+for arg in "$@"; do [ "$arg" = --quiet ] || args+=("$arg"); done
+exec wasm-bindgen-test-runner "${args[@]}"
