@@ -41,9 +41,8 @@ doc:            ## the package's reference in target/doc/package/, the Rust docu
 	@scripts/api-reference.sh
 	@RUSTDOCFLAGS='-D warnings' cargo doc --no-deps --document-private-items
 
-bench:          ## the log natively, then the browser beside other stores
-	@cargo bench -p tabmq-benches
-	@scripts/bench-browser.sh
+bench: build    ## measure the figures of docs/BENCHMARKS.md (minutes; only some: make bench ARGS='stores kafka')
+	@node benches/run.mjs $(ARGS)
 
 setup:          ## only install the tools, those of every test
 	@scripts/setup.sh more

@@ -57,7 +57,7 @@ step_js() {
   [ -f dist/sdk/tabmq.d.ts ] || scripts/build-sdk.sh
   [ -f dist/lab/lab.d.ts ] || scripts/build-lab.sh
   # The last ones check the package's types with the strict settings of an app.
-  for project in tsconfig.json tests/tsconfig.json tests/package/types/tsconfig*.json; do $BIN/tsc --project "$project"; done
+  for project in tsconfig.json {tests,benches}/tsconfig.json tests/package/types/tsconfig*.json; do $BIN/tsc --project "$project"; done
 }
 step_tests() { node scripts/run-tests.mjs quick; }
 step_tests-more() {

@@ -1,7 +1,7 @@
 // Which cluster the page opens, and what it says when one can't be opened.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../support/browser.mjs'
-import { weigh } from '../support/weights.mjs'
+import { weigh } from '../../benches/sizes/weigh.mjs'
+import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, openPage, picture, ready, says, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
@@ -236,7 +236,7 @@ testMore(
 testMore(
   'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, and the Lab 75 kB more',
   async (t) => {
-    const { page, libraries, editor, lab, ...rest } = await weigh()
+    const { page, libraries, editor, lab, ...rest } = await weigh(fromRoot('dist'))
     t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, package ${rest.package}`)
     assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
     assert.ok(page + libraries < 330_000, `${page + libraries}`)

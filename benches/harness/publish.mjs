@@ -1,0 +1,18 @@
+// Writes results into a Markdown page.
+import { readFileSync, writeFileSync } from 'node:fs'
+
+/**
+ * Replaces what stands between `<!-- bench:ID -->` and the next `<!-- /bench -->`.
+ * @param {string} file @param {Record<string, string>} blocks by id
+ */
+export function publish(file, blocks) {
+  let page = readFileSync(file, 'utf8')
+  for (const [id, block] of Object.entries(blocks)) {
+    const mark = `<!-- bench:${id} -->`
+    const from = page.indexOf(mark)
+    const to = page.indexOf('<!-- /bench -->', from)
+    if (from < 0 || to < 0) throw new Error(`${file} lacks the marks of "${id}".`)
+    page = `${page.slice(0, from)}${mark}\n\n${block}\n\n${page.slice(to)}`
+  }
+  writeFileSync(file, page)
+}

@@ -1,0 +1,30 @@
+// Finds the repository's files and the tools of scripts/env.sh.
+import { execFileSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+
+/** @param {string} path from the root of the repository */
+export const fromRoot = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+
+/**
+ * Runs a script with the tools of scripts/env.sh, and returns what it has printed. Its stderr is passed on.
+ * @param {string} script for bash, in the root of the repository @param {Record<string, string>} [env]
+ */
+export const shell = (script, env = {}) =>
+  execFileSync('bash', ['-c', `. scripts/env.sh; ${script}`], {
+    cwd: fromRoot(''),
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+    encoding: 'utf8',
+  }).trim()
+
+/** @param {string} program */
+export const isInstalled = (program) => shell(`command -v ${program} || true`) !== ''
+
+/** Empty if there is none. */
+export const chromiumPath = () => shell('find_browsers; echo "$CHROMIUM"')
+
+/** Such as "Chromium 156". Empty if there is none. */
+export function chromiumVersion() {
+  const path = chromiumPath()
+  return path && execFileSync(path, ['--version', '--no-sandbox'], { encoding: 'utf8', stdio: 'pipe' }).split('.')[0]
+}

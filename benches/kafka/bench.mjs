@@ -1,0 +1,83 @@
+// The same kafkajs with Apache Kafka and with tabmq: in Node, in a tab through `tabmq attach`, and in that tab itself.
+import { Kafka, logLevel } from 'kafkajs'
+import { column, median, ratio, spread, whole } from '../harness/figures.js'
+import { Skip, progress, report, rounds, sized } from '../harness/job.mjs'
+import { shell } from '../harness/tools.mjs'
+import { openTab, startApacheKafka, startTabmq, stopAll } from './servers.mjs'
+import { writeAndRead } from './workload.js'
+
+/** @typedef {(round: import('./workload.js').Round) => Promise<import('./workload.js').Rates>} Setup */
+
+const APACHE = 'Apache Kafka'
+const BATCHES = sized(200, 25)
+/** Batches that do not count. Java needs longer to compile its code. */
+const [WARM_UP, JAVA_WARM_UP] = [sized(50, 1), sized(600, 1)]
+
+export function prepare() {
+  shell('node tests/support/kafkajs/build.mjs')
+  // Downloads the jars.
+  if (shell('scripts/kafka-tools.sh --version') === 'SKIPPED')
+    throw new Skip('Apache Kafka needs a JDK 17 or later and Maven: install them.')
+}
+
+export async function measure() {
+  const rows = []
+  for (const brokers of [1, 3]) {
+    rows.push(...(await compare(brokers, await startAll(brokers))))
+    await stopAll()
+  }
+  await report('kafka', ['brokers', 'setup', 'write, records/s', 'of Kafka', 'read, records/s', 'of Kafka'], rows)
+}
+
+/** @param {string} address @returns {Setup} */
+const overTcp = (address) => (round) => {
+  const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
+  const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry })
+  return writeAndRead(kafka, (bytes) => Buffer.from(bytes), round)
+}
+
+/** @param {number} brokers @returns {Promise<Record<string, Setup>>} */
+async function startAll(brokers) {
+  progress(`${brokers} broker(s): starting`)
+  const apache = await startApacheKafka(brokers)
+  const options = ['--brokers', `${brokers}`, '--config', 'group.initial.rebalance.delay.ms=0']
+  const listening = await startTabmq(options, /^broker 1 is at (\S+)\n/m)
+  const call = await openTab()
+  const [attached] = await call('open', brokers, await startTabmq(['attach'], /^ +(ws:\S+)\n/m))
+  return {
+    [APACHE]: overTcp(apache),
+    'Node, in memory': overTcp(listening),
+    // Left out with three brokers, where it would take a quarter of the time.
+    ...(brokers === 1 && { '`attach`': overTcp(attached) }),
+    'in the page': (round) => call('kafkajs', round),
+    'in the page, in memory': (round) => call('kafkajsInMemory', round),
+    "in the page, tabmq's client": (round) => call('ownClient', round),
+  }
+}
+
+/** The setups take turns, so that other load slows all of them. @param {number} replicas @param {Record<string, Setup>} setups */
+async function compare(replicas, setups) {
+  let topics = 0
+  /** @param {string} name @param {number} batches */
+  const run = (name, batches) => setups[name]({ topic: `speed-${topics++}`, replicas, batches })
+  const names = Object.keys(setups)
+  progress('warming up')
+  for (const name of names) await run(name, name === APACHE ? JAVA_WARM_UP : WARM_UP)
+  /** @type {Record<string, import('./workload.js').Rates>[]} */
+  const results = []
+  for (const round of rounds(3)) {
+    progress(`round ${round}`)
+    /** @type {(typeof results)[number]} */
+    const rates = {}
+    for (const name of names) rates[name] = await run(name, BATCHES)
+    results.push(rates)
+  }
+  return names.map((name) => {
+    const own = results.map((rates) => rates[name])
+    const cells = /** @type {const} */ (['write', 'read']).flatMap((what) => {
+      const ratios = results.map((rates) => rates[name][what] / rates[APACHE][what])
+      return [whole(median(column(own, what))), name === APACHE ? '' : spread(ratios, ratio)]
+    })
+    return [replicas, name, ...cells]
+  })
+}

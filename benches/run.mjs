@@ -1,0 +1,124 @@
+// Runs benchmarks and prints their tables: `node benches/run.mjs --help`. docs/BENCHMARKS.md has their methods.
+import { existsSync, readFileSync } from 'node:fs'
+import { availableParallelism, cpus, loadavg, type } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { publish } from './harness/publish.mjs'
+import { supervise } from './harness/supervise.mjs'
+import { chromiumVersion, fromRoot } from './harness/tools.mjs'
+
+/**
+ * Each is a folder with a bench.mjs. `seconds`: about what it takes on two idle cores. `prepares`: it exports `prepare`,
+ * which compiles or downloads. `native`: it needs no build of the package.
+ * @type {Record<string, { what: string, seconds: number, prepares?: boolean, native?: boolean }>}
+ */
+const BENCHMARKS = {
+  sizes: { what: 'what a page downloads', seconds: 2 },
+  'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
+  stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 75, prepares: true },
+  kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 125, prepares: true },
+  transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
+  failover: { what: 'from a killed leader to the next ack', seconds: 40 },
+  partitions: { what: 'idle load and throughput with many partitions', seconds: 20 },
+  'take-over': { what: "from the end of the owner's tab to the next ack", seconds: 35 },
+  large: { what: 'writing, reading and opening a large log', seconds: 35 },
+  flushes: { what: 'calls of fsync for each ack (needs strace)', seconds: 8 },
+  page: { what: 'frames and long tasks of the page under load', seconds: 35 },
+  lab: { what: "the Lab's replay, seeks and memory", seconds: 12 },
+  log: { what: 'the log as native code', seconds: 15, prepares: true, native: true },
+  simulator: { what: 'events per second of the simulator', seconds: 8, prepares: true, native: true },
+}
+const PREPARE_SECONDS_MAX = 1800
+
+const USAGE = `node benches/run.mjs [NAME...] [OPTION...]
+
+${Object.entries(BENCHMARKS)
+  .map(([name, { what }]) => `  ${name.padEnd(17)}${what}`)
+  .join('\n')}
+
+  --write          put the tables and the hardware into docs/BENCHMARKS.md
+  --dist FOLDER    measure this build instead of dist/
+  --scale N        N times as many rounds
+  --smoke          the smallest sizes, only to see that a benchmark runs
+  --prepare        only compile and download what the benchmarks need
+  --limit SECONDS  the time limit of each benchmark`
+
+/** @param {string} reason @returns {never} */
+function refuse(reason) {
+  console.error(`tabmq: ${reason}`)
+  process.exit(2)
+}
+
+function readArguments() {
+  const [flag, text] = /** @type {const} */ ([{ type: 'boolean' }, { type: 'string' }])
+  const options = { help: flag, write: flag, smoke: flag, prepare: flag, dist: text, scale: text, limit: text }
+  try {
+    return parseArgs({ options, allowPositionals: true })
+  } catch (error) {
+    return refuse(`${error.message.split('. ')[0]}; --help lists the options.`)
+  }
+}
+
+/** @param {'scale' | 'limit'} option */
+function wholeNumber(option) {
+  const text = given[option]
+  if (text === undefined) return undefined
+  return /^[1-9]\d{0,3}$/.test(text) ? Number(text) : refuse(`--${option} takes a whole number from 1 to 9999.`)
+}
+
+/** Only the release build's figures are published. Another one may be named for a comparison. */
+function checkBuild() {
+  if (!existsSync(join(dist, 'sdk/index.js'))) refuse(`There is no build in ${dist}: run \`make build\`.`)
+  const file = join(dist, 'profile.txt')
+  const profile = existsSync(file) ? readFileSync(file, 'utf8').trim() : 'release'
+  if (profile !== 'release' && (given.write || !(given.dist || given.smoke)))
+    refuse(`${dist} has the profile "${profile}", not "release": run \`make build\`.`)
+}
+
+const { values: given, positionals } = readArguments()
+if (given.help) {
+  console.log(USAGE)
+  process.exit(0)
+}
+const names = positionals.length > 0 ? positionals : Object.keys(BENCHMARKS)
+for (const name of names)
+  if (!Object.hasOwn(BENCHMARKS, name)) refuse(`There is no benchmark "${name}"; --help lists them.`)
+const [scale = 1, limit] = [wholeNumber('scale'), wholeNumber('limit')]
+if (given.write && (given.smoke || scale > 1))
+  refuse('--write takes neither --smoke nor --scale, because the page states the sizes and rounds.')
+const dist = given.dist ? resolve(given.dist) : fromRoot('dist')
+if (!given.prepare && names.some((name) => !BENCHMARKS[name].native)) checkBuild()
+const settings = { dist, scale, smoke: given.smoke ?? false }
+
+/** The benchmarks that were skipped or have failed. @type {Map<string, import('./harness/supervise.mjs').Problem>} */
+const problems = new Map()
+
+// Before any measuring, so that no compiler runs beside a benchmark.
+for (const name of names.filter((name) => BENCHMARKS[name].prepares)) {
+  console.log(`== ${name}: preparing`)
+  const problem = await supervise({ ...settings, name, step: 'prepare' }, PREPARE_SECONDS_MAX, () => {})
+  if (problem) problems.set(name, problem)
+}
+
+if (!given.prepare) {
+  const hardware = `Measured on ${availableParallelism()} cores of ${cpus()[0].model.trim()}, with ${[type(), `Node ${process.versions.node}`, chromiumVersion()].filter(Boolean).join(', ')}.`
+  console.log(`${hardware} The load average is ${loadavg()[0].toFixed(1)}.`)
+  const ready = names.filter((name) => !problems.has(name))
+  const begun = performance.now()
+  for (const [at, name] of ready.entries()) {
+    const { what, seconds } = BENCHMARKS[name]
+    console.log(`\n== ${name} (${at + 1} of ${ready.length}): ${what}`)
+    const started = performance.now()
+    const secondsMax = limit ?? 2 * seconds * scale + 30
+    const problem = await supervise({ ...settings, name, step: 'measure' }, secondsMax, (id, table) => {
+      console.log(`\n${table}\n`)
+      if (given.write) publish(fromRoot('docs/BENCHMARKS.md'), { [id]: table, hardware })
+    })
+    if (problem) problems.set(name, problem)
+    console.log(`== ${name}: ${problem?.outcome ?? 'done'} after ${Math.round((performance.now() - started) / 1000)} s`)
+  }
+  console.log(`\n${Math.round((performance.now() - begun) / 1000)} s in all`)
+}
+
+for (const [name, { outcome, reason }] of problems) console.log(`${name} ${outcome}: ${reason}`)
+if ([...problems.values()].some(({ outcome }) => outcome === 'failed')) process.exitCode = 1

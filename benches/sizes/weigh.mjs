@@ -1,0 +1,31 @@
+// What a visitor of the site downloads, over all its views. A test holds the limits with the same function.
+import { readFile, readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+
+/** No visitor of the site loads these files: only the page of `npx tabmq pipe --ui` does. */
+const FOR_KAFKA = /^js\/(source\/(kafka|survey|changes)|views\/cluster\/kafka)\.js$/
+/** The files of the package that the page loads. The others are for other sites, for Node and for development. */
+const PACKAGE = ['index.js', 'model.js', 'archive.js', 'tabmq_bg.wasm'].map((name) => `sdk/${name}`)
+
+/** A file's bytes after gzip. @param {string} path */
+export const gzipped = async (path) => gzipSync(await readFile(path), { level: 9 }).length
+
+/** @param {string} name of a file in the build */
+function partOf(name) {
+  if (name === 'vendor/codemirror.js') return 'editor'
+  if (name.startsWith('vendor/')) return 'libraries'
+  if (name.startsWith('sdk/')) return 'package'
+  if (name.startsWith('lab/')) return 'labWasm'
+  return /\/(lab|lessons|glossary)\//.test(name) ? 'lab' : 'page'
+}
+
+/** The bytes of each part after gzip. @param {string} dist the folder of a build */
+export async function weigh(dist) {
+  const weights = { page: 0, libraries: 0, editor: 0, package: 0, lab: 0, labWasm: 0 }
+  for (const name of await readdir(dist, { recursive: true })) {
+    if (!/\.(js|css|html|wasm)$/.test(name) || (name.startsWith('sdk/') && !PACKAGE.includes(name))) continue
+    if (!FOR_KAFKA.test(name)) weights[partOf(name)] += await gzipped(join(dist, name))
+  }
+  return weights
+}
