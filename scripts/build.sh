@@ -41,7 +41,7 @@ page() {
 build() {
   local out=$site
   if has page; then
-    out=${CARGO_TARGET_DIR:-target}/sites/$(echo "$site" | cksum | cut -d ' ' -f 1)
+    out=$stage
     rm -rf "$out"
     page "$out"
   fi
@@ -54,7 +54,9 @@ build() {
   fi
 }
 
-locked "$site" build
+# The same for make and for Trunk, because its path is in comments of the bundles.
+stage=${CARGO_TARGET_DIR:-$ROOT/target}/site/$profile
+locked "$site" locked "$stage" build
 if has page && has pack; then
   say "built ${site#"$ROOT"/}/ with the profile $profile in $SECONDS s; the package has $(gzip -9c "$site/sdk/tabmq_bg.wasm" | wc -c | tr -d ' ') bytes of wasm gzipped"
 fi

@@ -4,6 +4,7 @@ import { watch } from 'node:fs'
 import { join } from 'node:path'
 import { serveAtPort } from './serve.mjs'
 import { followWithLab, giveUpLab, root, say, step } from './steps.mjs'
+import { watchTree } from './watch.mjs'
 
 /** Editors write a file in several steps. This long after the first one, in ms, the file is complete. */
 const SETTLED_MS = 100
@@ -55,16 +56,11 @@ function schedule(job) {
   })
 }
 
-/** @param {string} folder @param {RegExp} names of the files that count @param {() => void} changed */
-function onChange(folder, names, changed, recursive = true) {
-  watch(join(root, folder), { recursive }, (_, name) => names.test(name ?? '') && changed())
-}
-
 const RUST = /\.rs$|Cargo\.toml$/
-onChange('src', RUST, () => schedule(buildAll))
-onChange('lab', RUST, () => schedule(buildAll))
-onChange('.', RUST, () => schedule(buildAll), false)
-onChange('www/sdk', /\.js$/, () => schedule(bundleSdk))
-onChange('www', /^(?!sdk\/).*\.(js|css|html|json)$/, () => schedule(reload))
+watch(root, (_, name) => name === 'Cargo.toml' && schedule(buildAll))
+for (const folder of ['src', 'lab']) watchTree(join(root, folder), (path) => RUST.test(path) && schedule(buildAll))
+watchTree(join(root, 'www'), (path) => {
+  if (/\.(js|css|html|json)$/.test(path)) schedule(path.startsWith(join(root, 'www/sdk/')) ? bundleSdk : reload)
+})
 say('building the page (the first time takes 2 to 3 min on 2 cores)')
 schedule(buildAll)
