@@ -5,7 +5,7 @@ import { figure, ratio } from '../harness/figures.js'
 import { job, progress, report, scratchFolder, sized } from '../harness/job.mjs'
 import { shell } from '../harness/tools.mjs'
 
-/** The simulator's profile, so that the two native benchmarks compile the engine once. */
+/** The profile `bench` would inherit the release's optimization for size, and take minutes to link. */
 const CARGO_BENCH = 'cargo bench --package tabmq-benches --profile sim --bench log'
 const LIMIT = 'log/crc32c (the limit)'
 
