@@ -12,7 +12,7 @@ use crate::types::{
 /// state: of these the host sends only the latest per frame and [`StateKey`].
 ///
 /// The host adds `at`, `broker`, and `frequent: true` to the fields of an event, so no event may have fields of these
-/// names. `www/sdk/events.d.ts` has the types for JavaScript; `tests/native/sources/events_are_typed.rs` compares the two.
+/// names. After a change, run `node scripts/event-types.mjs`: it generates the types for JavaScript from this file.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum ClusterEvent {

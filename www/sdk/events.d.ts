@@ -1,147 +1,418 @@
 // The events of a cluster and of its clients.
 
 /**
- * The fields of each type of event. src/event.rs describes the events of brokers. Offsets and epochs are Kafka's.
- * Events that report a current state (`partitionProgress`, `logSegments`, `consumerFetched`, `offsetsCommitted`,
- * `sharedRecords`, `transactionState`) come at most once per frame, with the latest state of each partition or
- * transactional id.
+ * The fields of each type of event. Offsets and epochs are Kafka's. Events that are marked as frequent report a current
+ * state. They come at most once per frame, with the latest state of each partition or transactional id.
  */
 export interface ClusterEventFacts {
-  /** This broker's role in the Raft quorum changed. */
+  // Generated from src/base/event.rs by scripts/event-types.mjs.
+  /** This node's role in the Raft quorum changed. */
   quorumRole: {
+    /** `unattached`, `voted`, `prospective`, `candidate`, `follower`, `leader`, `resigned`, `observer`. */
     role: 'unattached' | 'voted' | 'prospective' | 'candidate' | 'follower' | 'leader' | 'resigned' | 'observer'
+    /** The quorum's epoch. */
     epoch: number
+    /** The quorum's leader, if this node knows it. */
     leader?: number
   }
-  /** This broker became the active controller. */
-  controllerActive: { epoch: number }
-  metadataSnapshot: { end: number; epoch: number; bytes: number; fetched: boolean }
-  quorumVoters: { voters: number[] }
-  /** `registered`: still fenced. `running`: may lead partitions. */
-  brokerState: { state: 'registered' | 'running' }
-  /** This broker was frozen for so long that other brokers may have become leaders. */
-  paused: { forMs: number }
-  brokerRegistered: { id: number }
-  brokerFenced: { id: number }
-  brokerUnfenced: { id: number }
-  brokerUnregistered: { id: number }
-  topicCreated: { topic: string; partitions: number; replicationFactor: number }
-  /** `partitions`: the new number of partitions. */
-  partitionsCreated: { topic: string; partitions: number }
-  /** No `value`: the config has its default again. */
-  configChanged: { topic: string; name: string; value?: string }
-  topicDeleted: { topic: string }
-  /** A decision of the controller. `elected`: a leader was elected. `unclean`: it may lack committed records. */
-  partitionChanged: {
+  /** This node has become the active controller. */
+  controllerActive: {
+    /** The quorum's epoch. */
+    epoch: number
+  }
+  /** This node has a new snapshot of the metadata log. */
+  metadataSnapshot: {
+    /** The snapshot has the state of all records below this offset. */
+    end: number
+    /** The epoch of the last record below `end`. */
+    epoch: number
+    /** Size of the snapshot. */
+    bytes: number
+    /** True if the snapshot was fetched from the leader, false if this node wrote it. */
+    fetched: boolean
+  }
+  /** The quorum's voters changed, according to this node's log. */
+  quorumVoters: {
+    /** The new set of voters. */
+    voters: number[]
+  }
+  /** The state of this broker at the controller changed. */
+  brokerState: {
+    /** `registered` (fenced) or `running` (may lead partitions). */
+    state: 'registered' | 'running'
+  }
+  /** This broker was frozen for so long that other brokers may have become leaders. It checks this before it continues. */
+  paused: {
+    /** Duration in ms. */
+    forMs: number
+  }
+  /** The controller registered a broker. */
+  brokerRegistered: {
+    /** The broker concerned. */
+    id: number
+  }
+  /** The controller fenced a broker: until it is back it leads no partition and is in no ISR. */
+  brokerFenced: {
+    /** The broker concerned. */
+    id: number
+  }
+  /** The controller unfenced a broker: it may lead partitions. */
+  brokerUnfenced: {
+    /** The broker concerned. */
+    id: number
+  }
+  /** The controller created a topic. */
+  topicCreated: {
+    /** The topic. */
     topic: string
+    /** Number of partitions. */
+    partitions: number
+    /** Number of replicas of each partition. */
+    replicationFactor: number
+  }
+  /** The controller added partitions to a topic. */
+  partitionsCreated: {
+    /** The topic. */
+    topic: string
+    /** The new number of partitions. */
+    partitions: number
+  }
+  /** The controller changed a config of a topic. Not emitted for the configs that a topic is created with. */
+  configChanged: {
+    /** The topic. */
+    topic: string
+    /** The config. */
+    name: string
+    /** The new value. Absent: the config has its default again. */
+    value?: string
+  }
+  /** The controller deleted a topic. */
+  topicDeleted: {
+    /** The topic. */
+    topic: string
+  }
+  /** The controller unregistered a broker: it has left the cluster. */
+  brokerUnregistered: {
+    /** The broker concerned. */
+    id: number
+  }
+  /** The controller changed a partition: a new leader, another ISR, or other replicas. */
+  partitionChanged: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
     partition: number
+    /** The leader. Absent while no replica of the ISR is alive. */
     leader?: number
+    /** The leader epoch. */
     leaderEpoch: number
+    /** Incremented with each change of the partition. */
     partitionEpoch: number
+    /** Replicas, preferred leader first. During a reassignment the new replicas, followed by those to remove. */
     replicas: number[]
+    /** Replicas that a reassignment is adding. */
     adding: number[]
+    /** Replicas that the reassignment will remove. */
     removing: number[]
+    /** The in-sync replicas. */
     isr: number[]
+    /** Replicas that may lead when the ISR is empty (KIP-966). */
     elr: number[]
+    /** True if this change elected a leader. */
     elected: boolean
+    /** True if the elected leader may lack committed records. */
     unclean: boolean
   }
   /** This broker's role in a partition changed. */
   partitionRole: {
+    /** The topic. */
     topic: string
+    /** The partition. */
     partition: number
+    /** `leader`, `follower`, or `offline` (no leader known). */
     role: 'leader' | 'follower' | 'offline'
+    /** The leader. */
     leader?: number
+    /** The leader epoch. */
     leaderEpoch: number
+    /** Incremented with each change of the partition. */
     partitionEpoch: number
+    /** Replicas, preferred leader first. */
     replicas: number[]
+    /** The in-sync replicas. */
     isr: number[]
   }
+  /** The offsets of a replica on this broker. Frequent. */
   partitionProgress: {
+    /** The topic. */
     topic: string
+    /** The partition. */
     partition: number
+    /** The log start offset. */
     logStart: number
+    /** Consumers see records below this. */
     highWatermark: number
+    /** The last stable offset: consumers with `read_committed` see records below this. */
     lastStable: number
+    /** The offset of the next record. */
     logEnd: number
+    /** Size of the log. */
     bytes: number
   }
-  /** Base offset and size in bytes of each segment. */
-  logSegments: { topic: string; partition: number; segments: [number, number][] }
-  consumerFetched: { clientId: string; topic: string; partition: number; offset: number }
-  truncated: { topic: string; partition: number; from: number; to: number }
-  segmentRolled: { topic: string; partition: number; base: number }
-  segmentsDeleted: { topic: string; partition: number; from: number; to: number; bytes: number; reason: string }
-  logCompacting: { topic: string; partition: number; permille: number; to: number }
-  logCompactionStopped: { topic: string; partition: number; to: number }
-  logCompacted: {
+  /** The segments of a log on this broker, when it is opened and after each change. Frequent. */
+  logSegments: {
+    /** The topic. */
     topic: string
+    /** The partition. */
     partition: number
-    from: number
-    to: number
-    bytesBefore: number
-    bytesAfter: number
-    recordsRemoved: number
+    /**
+     * Base offset and size of each segment, ascending. The last one is active; `partitionProgress` reports how it
+     * grows.
+     */
+    segments: [number, number][]
   }
-  logRecovered: { topic: string; partition: number; end: number; bytesCut: number; reason: string }
-  logDamaged: { topic: string; partition: number; from: number; to?: number }
-  /**
-   * `host`: the address of the member's client, as in DescribeGroups. A group of the classic protocol has the states
-   * PreparingRebalance and CompletingRebalance, a consumer group Assigning and Reconciling. `generation`: the epoch of
-   * a consumer or share group.
-   */
-  groupState: {
-    group: string
-    kind: 'classic' | 'consumer' | 'share'
-    state: 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Assigning' | 'Reconciling' | 'Stable' | 'Dead'
-    generation: number
-    members: { id: string; clientId: string; host: string; isStatic: boolean }[]
+  /** A client fetched from a partition that this broker leads. Frequent. */
+  consumerFetched: {
+    /** The client id in the request. */
+    clientId: string
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The offset from which it fetched. */
+    offset: number
+  }
+  /** A replica on this broker truncated its log to match its leader's. */
+  truncated: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The log end offset before. */
+    from: number
+    /** The log end offset after. */
+    to: number
+  }
+  /** A log of this broker started a new segment. */
+  segmentRolled: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The segment's base offset. */
+    base: number
+  }
+  /** Retention deleted a log's oldest segments on this broker. */
+  segmentsDeleted: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The log start offset before. */
+    from: number
+    /** The log start offset now. */
+    to: number
+    /** Bytes freed. */
+    bytes: number
+    /** `retention.ms` or `retention.bytes`. */
     reason: string
   }
-  /** A group has committed an offset, or a new coordinator has loaded it. */
-  offsetsCommitted: { group: string; topic: string; partition: number; offset: number }
+  /** This broker is compacting a log. Emitted at the beginning and after each 5% of the work. Frequent. */
+  logCompacting: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The fraction of the work that is done, in thousandths: 0 to 999. */
+    permille: number
+    /** The end of the part to compact (exclusive). */
+    to: number
+  }
   /**
-   * Dead letters of a share group could not be written to its topic for them, and are lost. `topic` and `partition`:
-   * where the original records are. `reason`: a sentence, or Kafka's name of the error.
+   * The compaction of a log on this broker stopped early: configs changed, the log was truncated, a write failed, or
+   * storage is damaged. The part that was compacted stays so.
    */
-  deadLettersLost: { group: string; topic: string; partition: number; count: number; reason: string }
+  logCompactionStopped: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The end of the compacted part (exclusive). */
+    to: number
+  }
+  /** A compaction removed records from a log on this broker whose keys have later records. */
+  logCompacted: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The start of the compacted part. */
+    from: number
+    /** The end of the compacted part (exclusive). */
+    to: number
+    /** Size of the part before. */
+    bytesBefore: number
+    /** Size of the part now. */
+    bytesAfter: number
+    /** Number of records removed. */
+    recordsRemoved: number
+  }
+  /** When a log was opened, its end was damaged and was cut off. */
+  logRecovered: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The new log end offset, which is the first lost offset. */
+    end: number
+    /** Bytes that were cut off. */
+    bytesCut: number
+    /** The damage, in words. */
+    reason: string
+  }
   /**
-   * The records that a share group has begun to read in a partition, from the partition's leader. All records before
-   * `start` are finished, and `finished` of those between `start` and `end`. Members have `acquired` records now:
-   * `held` lists them (`lockedUntil`: ms since the epoch). `returned` has those that members gave back or lost and
-   * nobody has: first and last offset, and the deliveries so far. Each list has at most 100 entries.
+   * A closed segment in this broker's storage is damaged. If other replicas are in sync, one of them becomes leader,
+   * and this broker fetches the records again. Otherwise reads of the damaged records are refused, and later records
+   * are served.
+   */
+  logDamaged: {
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The first offset that can't be read. */
+    from: number
+    /** The next offset that can be read, if it is known. */
+    to?: number
+  }
+  /** A group's state changed on its coordinator. */
+  groupState: {
+    /** The group. */
+    group: string
+    /** Kafka's name of its type: `classic`, `consumer` (KIP-848) or `share` (KIP-932). */
+    kind: 'classic' | 'consumer' | 'share'
+    /**
+     * Kafka's state name: `Empty`, `Stable` or `Dead`; for a classic group also `PreparingRebalance` and
+     * `CompletingRebalance`, for a consumer group `Assigning` and `Reconciling`.
+     */
+    state: 'Empty' | 'Stable' | 'Dead' | 'PreparingRebalance' | 'CompletingRebalance' | 'Assigning' | 'Reconciling'
+    /** The generation, or the epoch of a consumer or share group. */
+    generation: number
+    /** The members. */
+    members: {
+      /** The member id. */
+      id: string
+      /** The client id. */
+      clientId: string
+      /** The client's address, as in DescribeGroups. */
+      host: string
+      /** True if the member has a `group.instance.id` and so keeps its assignment across a restart (KIP-345). */
+      isStatic: boolean
+    }[]
+    /** The reason for the change, in words. */
+    reason: string
+  }
+  /** A group has committed an offset, or a new coordinator has loaded it. Frequent. */
+  offsetsCommitted: {
+    /** The group. */
+    group: string
+    /** The topic. */
+    topic: string
+    /** The partition. */
+    partition: number
+    /** The next offset the group will read. */
+    offset: number
+  }
+  /** A share group's dead letters could not be written, and are lost (KIP-1191). */
+  deadLettersLost: {
+    /** The group. */
+    group: string
+    /** The topic of the originals. */
+    topic: string
+    /** The partition of the originals. */
+    partition: number
+    /** Number of records. */
+    count: number
+    /** The reason, in words, or Kafka's name of the error. */
+    reason: string
+  }
+  /**
+   * The records of a partition that a share group has begun to read and not finished, from the partition's leader.
+   * Frequent.
    */
   sharedRecords: {
+    /** The group. */
     group: string
+    /** The topic. */
     topic: string
+    /** The partition. */
     partition: number
+    /** The epoch in which this broker leads the partition. A later leader knows nothing of these acquisitions. */
     leaderEpoch: number
+    /** All records before this offset are finished. */
     start: number
+    /** No member has got a record from this offset on. */
     end: number
+    /** Number of finished records between `start` and `end`. */
     finished: number
+    /** Number of records that members have now. */
     acquired: number
-    held: { first: number; last: number; member: string; deliveries: number; lockedUntil: number }[]
+    /** Those records, ascending: at most the first 100 entries. */
+    held: {
+      /** The first offset. */
+      first: number
+      /** The last offset. */
+      last: number
+      /** The member id. */
+      member: string
+      /** How often the records were delivered, this time included. */
+      deliveries: number
+      /** When the member loses them, unless it has acknowledged them or extended its lock, ms since the Unix epoch. */
+      lockedUntil: number
+    }[]
+    /**
+     * Records that members gave back or lost, and that no member has now: first and last offset, and the number of
+     * deliveries so far. At most the first 100 entries.
+     */
     returned: [number, number, number][]
   }
-  /**
-   * The state of a producer's transactional id; `Dead`: it was not used for long, and is deleted. `startedAt`: when its
-   * transaction began, ms since the epoch. The coordinator aborts a transaction after `timeoutMs`.
-   */
+  /** The state of a transactional id changed on its coordinator. Frequent. */
   transactionState: {
+    /** The transactional id. */
     id: string
+    /**
+     * Kafka's state name: `Empty`, `Ongoing`, `PrepareCommit`, `PrepareAbort`, `CompleteCommit`, `CompleteAbort`, or
+     * `Dead` when the coordinator has deleted an unused id.
+     */
     state: 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort' | 'Dead'
+    /** The producer id. */
     producerId: number
+    /** The producer epoch. */
     epoch: number
+    /** The partitions of the open transaction. */
     partitions: { topic: string; partition: number }[]
+    /** When the transaction began, ms since the Unix epoch. */
     startedAt?: number
+    /** The coordinator aborts a transaction that is open for longer, ms. */
     timeoutMs: number
   }
-  storageFailed: { reason: string }
-  /** The browser's quota is reached: this broker takes no records until there is room again. */
+  /** A write to storage failed. None of its records was acknowledged. */
+  storageFailed: {
+    /** The storage's error message. */
+    reason: string
+  }
+  /** The browser's quota is reached: this broker refuses records of clients until there is room. */
   storageFull: {}
+  /** This broker's storage has room again. */
   storageHasRoom: {}
-  connectionRefused: { reason: string }
+  /** This broker closed a connection because of an invalid request. */
+  connectionRefused: {
+    /** The error in the request. */
+    reason: string
+  }
+  /** The controlled shutdown is complete: the host may end this broker. */
   readyToStop: {}
+  // End of the generated part.
 
   /** The state of a broker's worker. Only changed fields are set. */
   workerState: {

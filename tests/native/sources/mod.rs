@@ -1,4 +1,3 @@
 //! Checks of the source text.
 
-mod events_are_typed;
 mod rules;

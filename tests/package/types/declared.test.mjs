@@ -1,4 +1,4 @@
-// Compares the hand-written types with the package's exports. `tests/native/sources/events_are_typed.rs` does the same for events.
+// Compares the hand-written types with the package's exports.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { test } from 'node:test'

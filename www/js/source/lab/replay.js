@@ -1,6 +1,7 @@
 // Makes the events of a live cluster from the facts of a run. While listeners handle an event, `now` is that event's
 // time. So rates and charts come out the same, whether the clock has played or jumped.
 import { ClusterModel } from '../../../sdk/model.js'
+import { FREQUENT } from './frequent-events.js'
 
 /**
  * @typedef {import('../../lab/types.js').Fact} Fact
@@ -9,16 +10,6 @@ import { ClusterModel } from '../../../sdk/model.js'
 
 /** What brokers' clocks show at the start of a run (lab/src/fact.rs). */
 const ORIGIN = Date.UTC(2027, 0, 1)
-/** As `state_key` in src/base/event.rs. */
-const FREQUENT = new Set([
-  'partitionProgress',
-  'logSegments',
-  'logCompacting',
-  'consumerFetched',
-  'offsetsCommitted',
-  'sharedRecords',
-  'transactionState',
-])
 const NO_FAULTS = { cut: false, delayMs: 0, lossRatio: 0 }
 
 /** Only goes forward. */
