@@ -1,5 +1,5 @@
-// The version of the messages between tabs (tabs/presence.js), and between a page and its workers (messages.d.ts). After a
-// site's update, an open tab or a cached script may still be of the previous release.
+// The version of the messages between tabs (tabs/presence.js), and between a page and its workers (messages.d.ts).
+// After a site's update, an open tab or a cached script may still be of the previous release.
 
 /** Raise it when a message changes so that the other side would misread it. A tab or script that sends none counts as another version. */
 export const MESSAGES_VERSION = 1

@@ -1,5 +1,6 @@
-// What a MessagePort is between two tabs, over a WebSocket: for pages that join a cluster in Node (tabs/websocket-join.js). Messages
-// may contain maps and undefined, and a port, whose data passes through the same WebSocket.
+// What a MessagePort is between two tabs, over a WebSocket: for pages that join a cluster in Node
+// (tabs/websocket-join.js). Messages may contain maps and undefined, and a port, whose data passes through the same
+// WebSocket.
 import { deserialize, serialize } from '@ungap/structured-clone'
 import { relay } from './tunnel.js'
 

@@ -1,5 +1,5 @@
-// `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (remote/pipe.js), this
-// process opens a TCP connection, and passes the bytes on unread.
+// `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (remote/pipe.js),
+// this process opens a TCP connection, and passes the bytes on unread.
 import { connectKafka } from '../index.js'
 import { PORT_MAX, addressOf, placeAt } from '../base/index.js'
 import { AHEAD_BYTES, Tunnel, VERSION } from '../net/index.js'

@@ -1,4 +1,5 @@
-// `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process (tabs/websocket-join.js).
+// `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process
+// (tabs/websocket-join.js).
 import { randomUUID } from 'node:crypto'
 import { FarPort, Tunnel, VERSION } from '../net/index.js'
 import { Entrance } from './entrance.js'
