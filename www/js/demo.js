@@ -151,7 +151,8 @@ export class Demo {
         event.leader !== undefined &&
         event.leaderEpoch > epoch,
     )
-    if (event) this.#election = { leader: event.leader, epoch: event.leaderEpoch, afterMs: Math.max(0, event.at - at) }
+    if (event?.type === 'partitionChanged' && event.leader !== undefined)
+      this.#election = { leader: event.leader, epoch: event.leaderEpoch, afterMs: Math.max(0, event.at - at) }
     return this.#election
   }
 

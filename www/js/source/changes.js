@@ -41,7 +41,12 @@ export class Changes {
 
   /** @param {string} type @param {object} facts `frequent: true` keeps the event out of the timeline */
   tell(type, facts) {
-    const event = { type, broker: null, at: Date.now(), ...facts }
+    const event = /** @type {import('./cluster-source.js').ClusterEvent} */ ({
+      type,
+      broker: null,
+      at: Date.now(),
+      ...facts,
+    })
     this.model.apply(event)
     this.#listener(event)
   }

@@ -1,15 +1,18 @@
 // The source of the views' data: a snapshot and then events, and the actions on a cluster. The live cluster (live.js)
 // is one source. A real Kafka cluster (kafka.js) and a run of the Lab (lab/source.js) are the others.
 
+/** @template {ClusterEvent['type']} Type @typedef {Extract<ClusterEvent, { type: Type }>} EventOf */
+
 /**
  * @typedef {import('../../sdk/model.js').Broker} Broker
  * @typedef {import('../../sdk/model.js').Partition} Partition
  * @typedef {import('../../sdk/model.js').Group} Group
  * @typedef {import('../../sdk/model.js').Transaction} Transaction
  * @typedef {{ cut: boolean, delayMs: number, lossRatio: number }} LinkFaults of one direction
- * @typedef {{ type: string, broker: number | null, at: number, [field: string]: any }} ClusterEvent src/base/event.rs lists
- *   them; the page adds `workerState` and `linkChanged`, and without a broker `ownerGone`, `ownerChanged` and
- *   `ownerFailed`. The Lab adds `secondPassed`, `clockStopped` and `rewound` (forget everything: all events follow again)
+ * @typedef {import('../../sdk/index.js').ClusterEvent | PageEvent} ClusterEvent
+ * @typedef {{ type: 'surveyed' | 'secondPassed' | 'clockStopped' | 'rewound', broker: null, at: number, frequent?: boolean,
+ *   reason?: string }} PageEvent `surveyed`: of a real Kafka cluster. The others are the Lab's; after `rewound`, forget
+ *   everything: all events follow again
  *
  * @typedef {object} Snapshot the current state; the caller may keep and change it
  * @property {Map<number, Broker>} brokers

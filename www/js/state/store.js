@@ -237,7 +237,7 @@ export class Store {
     this.timeline.splice(place, 0, event)
     if (this.timeline.length > TIMELINE_MAX) this.timeline.shift()
     // Elections of internal topics would replace more interesting events on the cards.
-    if (event.topic?.startsWith('__')) return
+    if ('topic' in event && event.topic?.startsWith('__')) return
     for (const { kind, id } of concerns(event)) {
       const name = `${kind}/${id}`
       if ((this.recent.get(name)?.at ?? 0) <= event.at) this.recent.set(name, event)
@@ -304,7 +304,7 @@ export class Store {
     if (event.type === 'storageFailed' && broker !== null) this.refusing.add(broker)
     if (event.type === 'workerState' && broker !== null) {
       this.refusing.delete(broker)
-      if (['crashed', 'stopped'].includes(event.facts.state)) this.#silence(broker)
+      if (['crashed', 'stopped'].includes(event.facts.state ?? '')) this.#silence(broker)
     }
     if (event.type === 'linkChanged')
       this.links.set(`${event.broker}>${event.to}`, {
@@ -331,7 +331,10 @@ export class Store {
     this.#schedule()
   }
 
-  /** Counts the growth of a replica's log since its last report. @param {ClusterEvent} event */
+  /**
+   * Counts the growth of a replica's log since its last report.
+   * @param {import('../source/cluster-source.js').EventOf<'partitionProgress'>} event
+   */
   #progressed(event) {
     const { broker, topic, partition, highWatermark } = event
     if (broker === null) return

@@ -4,6 +4,7 @@ import { ClusterModel } from '../../../sdk/model.js'
 import { FREQUENT } from './frequent-events.js'
 
 /**
+ * @typedef {import('../cluster-source.js').ClusterEvent} ClusterEvent
  * @typedef {import('../../lab/types.js').Fact} Fact
  * @typedef {import('../../lab/types.js').Sight} Sight
  */
@@ -22,7 +23,7 @@ export class Replay {
   /** What frozen brokers were before. @type {Map<number, { facts: object, wasController: boolean }>} */
   #frozen = new Map()
 
-  /** @param {(event: import('../cluster-source.js').ClusterEvent) => void} listener */
+  /** @param {(event: ClusterEvent) => void} listener */
   constructor(listener) {
     this.#listener = listener
   }
@@ -52,7 +53,7 @@ export class Replay {
 
   /** @param {string} type @param {number | null} broker */
   #tell(type, broker, fields = {}) {
-    const event = { frequent: FREQUENT.has(type), ...fields, type, broker, at: this.now }
+    const event = /** @type {ClusterEvent} */ ({ frequent: FREQUENT.has(type), ...fields, type, broker, at: this.now })
     this.model.apply(event)
     this.#listener(event)
   }

@@ -60,8 +60,8 @@ class DeadLetters extends View {
   /** The last time that a broker could not write the group's dead letters. */
   #loss() {
     const loss = app.store.timeline
-      .filter(({ type, group }) => type === 'deadLettersLost' && group === this.group)
-      .at(-1)
+      .filter((event) => event.type === 'deadLettersLost')
+      .findLast(({ group }) => group === this.group)
     if (!loss) return ''
     const params = { time: time(loss.at), reason: inReadersWords(loss.reason) }
     return html`<b class="bad">${t('groups.deadLettersLost', params)}</b>`

@@ -124,7 +124,8 @@ class LagPanel extends View {
   /** The events of a group, and the user's actions on it. @param {number} from seconds since the epoch */
   #marks(from) {
     const told = app.store.timeline
-      .filter((event) => event.type === 'groupState' && event.group === this.group)
+      .filter((event) => event.type === 'groupState')
+      .filter(({ group }) => group === this.group)
       .map(({ at, kind, state, generation, members }) => ({
         at,
         label:

@@ -90,20 +90,22 @@ function settle() {
 }
 
 /** @param {import('../../source/cluster-source.js').ClusterEvent} event */
-function take({ type, topic, name, value = null }) {
+function take(event) {
   // The brokers now run in another tab, and events may be missing.
-  if (type === 'ownerChanged') {
+  if (event.type === 'ownerChanged') {
     known.clear()
     changes.clear()
     return
   }
-  if (type !== 'configChanged') {
+  if (!('topic' in event)) return
+  const { topic } = event
+  if (event.type !== 'configChanged') {
     known.delete(topic)
     changes.delete(topic)
     return
   }
   const told = changes.get(topic) ?? new Map()
-  changes.set(topic, told.set(name, value))
+  changes.set(topic, told.set(event.name, event.value ?? null))
   const found = known.get(topic)
   if (found) found.entries = asTold(topic, found.entries)
 }
