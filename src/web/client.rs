@@ -1,5 +1,5 @@
 //! Producer and consumer for JavaScript: connects the clients of `tabmq_client`, which do no I/O, with
-//! MessagePorts, and turns each call into a promise. The public API is in `www/sdk/kafka.js`, which calls this module.
+//! MessagePorts, and turns each call into a promise. The public API is in `www/sdk/kafka/kafka.js`, which calls this module.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;

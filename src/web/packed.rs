@@ -1,5 +1,5 @@
 //! Passes records between wasm and JavaScript: all bytes in one array and all numbers in another, because each call
-//! between the two costs as much as a small record. `www/sdk/packed.js` is the other side.
+//! between the two costs as much as a small record. `www/sdk/kafka/common/packed.js` is the other side.
 //!
 //! Numbers of a producer's call: number of the call, acks, codec (as in a batch), timeout in ms, number of topics. For
 //! each topic: its index in the list of names, the number of records, and the numbers of these records.

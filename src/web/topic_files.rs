@@ -1,5 +1,5 @@
 //! Exports and imports topics in the page, in Kafka's file formats (`files`), through `client::Copier`.
-//! `www/sdk/files.js` calls this module and stores the files; this module holds at most one response or one file in
+//! `www/sdk/files/topic-files.js` calls this module and stores the files; this module holds at most one response or one file in
 //! memory.
 
 use std::cell::{Cell, RefCell};

@@ -1,6 +1,6 @@
 //! The reserve of a broker's database (see `storage::space`), and what makes a browser give back the space of deleted rows.
 //!
-//! The reserve is two files beside the database, kept by the package (`www/sdk/reserve.js`): a file that is deleted frees its
+//! The reserve is two files beside the database, kept by the package (`www/sdk/broker/storage-reserve.js`): a file that is deleted frees its
 //! part of the quota at once. A row does not (see `reclaiming`).
 
 use wasm_bindgen::JsValue;
@@ -10,7 +10,7 @@ use tabmq_storage::space::{PARTS, Space};
 
 #[wasm_bindgen]
 extern "C" {
-    /// `Reserve` of `www/sdk/reserve.js`.
+    /// `Reserve` of `www/sdk/broker/storage-reserve.js`.
     pub type Reserve;
 
     /// Sets aside what is missing. Gives how many parts there are, one more with room beside them; null where the browser has
