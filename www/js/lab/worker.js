@@ -23,7 +23,8 @@ const OPERATIONS = {
     runs.delete(id)
   },
   call: (id, /** @type {object[]} */ calls) => calls.map((call) => runOf(id).call(JSON.stringify(call))),
-  playLesson,
+  // While the Lab is being built, the import has no value before `loading` ends (scripts/pending-lab.js).
+  playLesson: (lesson) => playLesson(lesson),
   memoryBytes: async () => (await loading).memory.buffer.byteLength,
 }
 
