@@ -95,11 +95,8 @@ impl Broker {
                     Call { turn: Turn { now, fx: &mut self.fx }, token, version },
                 );
             }
-            PartRequest::Groups(GroupRequest::DeleteGroups(request)) => {
-                if let Some((asked, request)) = self.delete_share_states(asked, request) {
-                    self.serve_group(asked, request.into());
-                }
-            }
+            // The states of share groups are deleted before the groups.
+            PartRequest::Groups(GroupRequest::DeleteGroups(request)) => Serve::serve(self, request, asked),
             PartRequest::Groups(request) => self.serve_group(asked, request),
             PartRequest::Transactions(request) => request.serve_by(
                 &mut self.coordinators.transactions,
@@ -121,7 +118,7 @@ impl Broker {
         }
     }
 
-    pub(super) fn serve_group(&mut self, asked: Asked, request: GroupRequest) {
+    fn serve_group(&mut self, asked: Asked, request: GroupRequest) {
         let Asked { now, token, version, client } = asked;
         let feature = match request {
             GroupRequest::ConsumerGroupHeartbeat(_) | GroupRequest::ConsumerGroupDescribe(_) => {

@@ -50,6 +50,7 @@ use tabmq_log::io::{IoId, IoOp, IoResult};
 use tabmq_protocol::newest_version;
 use tabmq_quorum::Quorum;
 use tabmq_replica::{ReplicaManager, Space};
+use tabmq_share::Shares;
 
 use connections::{ConnOutput, Connections, Place};
 use control::ControlPlane;
@@ -60,7 +61,6 @@ use markers::Markers;
 use metrics::Metrics;
 use producer_ids::ProducerIds;
 use quotas::Quotas;
-use shares::Shares;
 use verifier::Verifier;
 
 /// What a host reports to its broker.
@@ -280,7 +280,9 @@ impl Broker {
             Input::Ports(ports) => self.connections.set_ports(ports),
             Input::Closed(conn) => {
                 let unanswered = self.connections.closed(conn);
-                self.shares.disconnected(conn);
+                if let Some(conn) = shares::client_conn(conn) {
+                    self.shares.disconnected(conn);
+                }
                 self.serve_waiting(now);
                 if let Conn::Peer { broker, .. } = conn {
                     for id in unanswered {
@@ -374,7 +376,7 @@ impl Broker {
             self.end_recheck(now);
             self.drive_coordinators(now);
             self.end_transactions(now);
-            self.serve_shares(now);
+            self.with_shares(now, Shares::tick);
             let controller = self.quorum.leader();
             let turn = &mut Turn { now, fx: &mut self.fx };
             if self.known_controller != controller {
@@ -518,7 +520,7 @@ impl Broker {
             Asker::Forwarder => self.forwarder.on_response(turn, id, result),
             Asker::Verifier => self.coordinator_answered(now, id, &result),
             Asker::Markers => self.markers.answered(now, id, &result),
-            Asker::Shares => self.share_answered(now, id, result),
+            Asker::Shares => self.with_shares(now, |shares, cx| shares.answered(cx, id, result)),
         }
     }
 

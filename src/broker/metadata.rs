@@ -19,9 +19,9 @@ use tabmq_protocol::messages::{
     MetadataResponse,
 };
 use tabmq_protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
+use tabmq_share::share_key;
 
 use super::dispatch::Asked;
-use super::shares::share_key;
 use super::{Broker, Origin};
 
 /// The first version in which a FindCoordinator request may have several keys.

@@ -1,5 +1,5 @@
 //! ShareGroupHeartbeat 1 and ShareGroupDescribe 1 (KIP-932): the members of share groups. Which records each gets is not the
-//! group coordinator's concern: the leader of a partition gives them out (`broker/shares`).
+//! group coordinator's concern: the leader of a partition gives them out (`tabmq_share`).
 //!
 //! The request's member epoch says what the member wants: 0 to join, -1 to leave; any other epoch is the member's own.
 

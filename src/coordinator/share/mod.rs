@@ -1,6 +1,6 @@
 //! The share coordinator (KIP-932): how far each share group is in each partition, kept on `__share_group_state`.
 //!
-//! The leader of a partition gives its records to the members of share groups (`broker/shares`). It reads the group's state
+//! The leader of a partition gives its records to the members of share groups (`tabmq_share`). It reads the group's state
 //! here when the group begins to read the partition, and writes it after each change. The state of a partition that no
 //! group has read yet is empty. A leader that reads the state fences the leaders before it: they can no longer write.
 //!

@@ -11,13 +11,13 @@
 //!
 //! The share coordinators may have a state for any partition, so requests without partitions are about all.
 
-use tabmq_base::config::{KeyType, SHARES_TOPIC};
+use tabmq_base::config::SHARES_TOPIC;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Instant, earliest};
 use tabmq_base::types::{BrokerId, LogId, PartitionIndex, TopicId, TopicName};
-use tabmq_controller::{SHARE_VERSION, Topic};
+use tabmq_controller::Topic;
 use tabmq_coordinator::{ShareKey, partition_for};
-use tabmq_effects::{PeerResult, ReplyToken, Turn};
+use tabmq_effects::{PeerResult, ReplyToken};
 use tabmq_protocol::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,
 };
@@ -36,12 +36,10 @@ use tabmq_protocol::messages::{
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse, InitializeShareGroupStateRequest,
     ReadShareGroupStateSummaryRequest,
 };
-use tabmq_protocol::{ErrorCode, Refuse, Request, Response, Serve, StrBytes};
+use tabmq_protocol::{ErrorCode, Refuse, Request, Response, StrBytes};
 
-use super::super::Broker;
-use super::super::dispatch::Asked;
-use super::RETRY;
 use super::questions::{LATEST, Question, list_offsets};
+use super::{Asked, Context, RETRY, Shares};
 
 /// A client's request that waits for other brokers.
 #[derive(Debug, Clone)]
@@ -84,39 +82,108 @@ enum Verb {
     Write(i32),
 }
 
-impl Broker {
-    /// Begins to delete the states of the share groups that the request names. Gives the request back if there is none.
-    pub(in super::super) fn delete_share_states(
+impl Shares {
+    /// Serves DescribeShareGroupOffsets.
+    pub fn describe_offsets(
         &mut self,
+        cx: &mut Context<'_>,
         asked: Asked,
-        request: DeleteGroupsRequest,
-    ) -> Option<(Asked, DeleteGroupsRequest)> {
-        let groups = &self.coordinators.groups;
-        let named = request.groups_names.iter().map(|name| name.as_str());
-        let named = named.filter(|name| groups.idle_share_group(name).is_ok_and(|epoch| epoch.is_some()));
-        let keys: Vec<(ShareKey, i64)> = named.flat_map(|name| self.all_keys(name)).collect();
-        if keys.is_empty() {
-            return Some((asked, request));
+        request: DescribeShareGroupOffsetsRequest,
+    ) {
+        let mut keys = Vec::new();
+        for group in request.groups.iter().filter(|group| cx.describe_error(group).is_none()) {
+            let Some(topics) = &group.topics else {
+                keys.extend(cx.all_keys(&group.group_id));
+                continue;
+            };
+            for topic in topics {
+                let known = cx.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
+                let of_topic = known.into_iter().flat_map(|(id, known)| keys_of(&group.group_id, id, known));
+                keys.extend(of_topic.filter(|(key, _)| topic.partitions.contains(&key.log.partition.0)));
+            }
         }
-        self.begin_job(asked, request.into(), Verb::Delete, keys);
-        None
+        if cx.image.topic_named(&TopicName::from(SHARES_TOPIC.name)).is_none() {
+            keys.clear();
+        }
+        self.begin_job(cx, asked, request.into(), Verb::Read, keys);
     }
 
-    /// Each partition of each topic, if there are states of share groups.
-    fn all_keys(&self, group: &str) -> Vec<(ShareKey, i64)> {
-        let exists = self.image.topic_named(&TopicName::from(SHARES_TOPIC.name)).is_some();
-        let topics = self.image.topics().filter(|_| exists);
-        topics.flat_map(|(id, topic)| keys_of(group, id, topic)).collect()
+    /// Serves AlterShareGroupOffsets.
+    pub fn alter_offsets(
+        &mut self,
+        cx: &mut Context<'_>,
+        asked: Asked,
+        request: AlterShareGroupOffsetsRequest,
+    ) {
+        let epoch = match cx.idle_share_group(&request.group_id) {
+            Ok(epoch) => epoch.unwrap_or_default() + 1,
+            Err((error, message)) => {
+                return cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message));
+            }
+        };
+        let mut keys = Vec::new();
+        for topic in &request.topics {
+            let known = cx.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
+            for (key, _) in known.into_iter().flat_map(|(id, known)| keys_of(&request.group_id, id, known)) {
+                let mut asked = topic.partitions.iter();
+                if let Some(asked) = asked.find(|asked| asked.partition_index == key.log.partition.0) {
+                    keys.push((key, asked.start_offset.max(-1)));
+                }
+            }
+        }
+        self.begin_job(cx, asked, request.into(), Verb::Write(epoch), keys);
     }
 
-    fn begin_job(&mut self, asked: Asked, request: Request, verb: Verb, keys: Vec<(ShareKey, i64)>) {
-        let (now, token) = (asked.now, asked.token);
+    /// Serves DeleteShareGroupOffsets.
+    pub fn delete_offsets(
+        &mut self,
+        cx: &mut Context<'_>,
+        asked: Asked,
+        request: DeleteShareGroupOffsetsRequest,
+    ) {
+        let group = &request.group_id;
+        let found = cx.idle_share_group(group).and_then(|epoch| {
+            epoch.ok_or_else(|| (ErrorCode::GroupIdNotFound, format!("Group {} not found.", group.as_str())))
+        });
+        if let Err((error, message)) = found {
+            return cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message));
+        }
+        let named = |topic: &TopicName| {
+            request.topics.iter().any(|asked| asked.topic_name.as_str() == topic.as_str())
+        };
+        let keys = cx
+            .all_keys(group)
+            .into_iter()
+            .filter(|(key, _)| cx.image.topic(key.log.topic_id).is_some_and(|topic| named(&topic.name)));
+        let keys = keys.collect();
+        self.begin_job(cx, asked, request.into(), Verb::Read, keys);
+    }
+
+    /// Serves DeleteGroups: deletes the states of the share groups that it names, and then passes it to the group coordinator.
+    pub fn delete_groups(&mut self, cx: &mut Context<'_>, asked: Asked, request: DeleteGroupsRequest) {
+        let named = request.groups_names.iter().map(|name| name.as_str());
+        let named = named.filter(|name| cx.groups.idle_share_group(name).is_ok_and(|epoch| epoch.is_some()));
+        let keys: Vec<(ShareKey, i64)> = named.flat_map(|name| cx.all_keys(name)).collect();
+        match keys.is_empty() {
+            true => cx.delete_groups(asked, request),
+            false => self.begin_job(cx, asked, request.into(), Verb::Delete, keys),
+        }
+    }
+
+    fn begin_job(
+        &mut self,
+        cx: &mut Context<'_>,
+        asked: Asked,
+        request: Request,
+        verb: Verb,
+        keys: Vec<(ShareKey, i64)>,
+    ) {
+        let token = asked.token;
         // A partition's leader has found no state, and only asks whether the partition was added.
         let is_for_leader = asked.client.is_none();
         let end = if is_for_leader { Ok(0) } else { Err(ErrorCode::LeaderNotAvailable.code()) };
         let mut found = SortedMap::new();
-        for (key, _) in keys.iter().filter(|(key, _)| self.coordinators.groups.was_added(&key.group, key.log))
-        {
+        for (key, _) in keys.iter().filter(|(key, _)| cx.groups.was_added(&key.group, key.log)) {
             found.insert(key.clone(), Found { start: 0, finished: 0, leader_epoch: 0, end });
         }
         let job = Job {
@@ -130,18 +197,23 @@ impl Broker {
             retries: 0,
         };
         if is_for_leader {
-            let has_failed =
-                keys.first().is_none_or(|(key, _)| self.coordinators.groups.serves(&key.group).is_err());
-            return self.end_job(now, Job { has_failed, ..job });
+            let has_failed = keys.first().is_none_or(|(key, _)| cx.groups.serves(&key.group).is_err());
+            return cx.end_job(Job { has_failed, ..job });
         }
-        self.shares.jobs.insert(token, job);
-        self.ask_coordinators(now, token, verb, keys);
-        self.go_on(now, token);
+        self.jobs.insert(token, job);
+        self.ask_coordinators(cx, token, verb, keys);
+        self.go_on(cx, token);
     }
 
     /// Asks the share coordinators, each for all its states at once. With each key goes the offset to write.
-    fn ask_coordinators(&mut self, now: Instant, token: ReplyToken, verb: Verb, keys: Vec<(ShareKey, i64)>) {
-        let count = self.image.topic_named(&TopicName::from(SHARES_TOPIC.name));
+    fn ask_coordinators(
+        &mut self,
+        cx: &mut Context<'_>,
+        token: ReplyToken,
+        verb: Verb,
+        keys: Vec<(ShareKey, i64)>,
+    ) {
+        let count = cx.image.topic_named(&TopicName::from(SHARES_TOPIC.name));
         let count = count.map_or(1, |(_, topic)| topic.partitions.len());
         // A handful of groups and of partitions of the topic.
         let mut places: Vec<(PartitionIndex, Vec<(ShareKey, i64)>)> = Vec::new();
@@ -157,13 +229,13 @@ impl Broker {
         for (_, keys) in places {
             let Some((first, _)) = keys.first() else { continue };
             let group = first.group.clone();
-            let found = self.coordinator_of(now, KeyType::Share as i8, &first.to_string());
-            let Some(job) = self.shares.jobs.get_mut(&token) else { return };
+            let found = cx.coordinator(SHARES_TOPIC, &first.to_string());
+            let Some(job) = self.jobs.get_mut(&token) else { return };
             match found {
-                Err(_) => job.has_failed = true,
-                Ok((coordinator, ..)) => {
+                None => job.has_failed = true,
+                Some(coordinator) => {
                     job.unanswered += 1;
-                    self.ask(coordinator, verb.body(&group, &keys), Question::States(token, group));
+                    self.ask(cx, coordinator, verb.body(&group, &keys), Question::States(token, group));
                 }
             }
         }
@@ -172,12 +244,12 @@ impl Broker {
     /// A share coordinator has answered.
     pub(super) fn states_answered(
         &mut self,
-        now: Instant,
+        cx: &mut Context<'_>,
         token: ReplyToken,
         group: &str,
         result: PeerResult,
     ) {
-        let Some(job) = self.shares.jobs.get_mut(&token) else { return };
+        let Some(job) = self.jobs.get_mut(&token) else { return };
         job.unanswered -= 1;
         job.has_failed |= match result {
             Ok(Response::DeleteShareGroupState(response)) => {
@@ -210,15 +282,15 @@ impl Broker {
             }
             _ => true,
         };
-        self.go_on(now, token);
+        self.go_on(cx, token);
     }
 
     /// Asks the partitions' leaders for the ends of the partitions that were found.
-    fn ask_ends(&mut self, token: ReplyToken) {
-        let Some(job) = self.shares.jobs.get(&token) else { return };
+    fn ask_ends(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
+        let Some(job) = self.jobs.get(&token) else { return };
         let mut leaders: Vec<(BrokerId, Vec<LogId>)> = Vec::new();
         for log in job.found.keys().map(|key| key.log) {
-            let state = self.image.partition(log.topic_id, log.partition);
+            let state = cx.image.partition(log.topic_id, log.partition);
             let Some(leader) = state.and_then(|state| state.leader) else { continue };
             match leaders.iter_mut().find(|(id, _)| *id == leader) {
                 Some((_, logs)) if logs.contains(&log) => {}
@@ -227,24 +299,24 @@ impl Broker {
             }
         }
         for (leader, logs) in leaders {
-            let named = logs.iter().filter_map(|log| Some((self.image.topic(log.topic_id)?, log.partition)));
+            let named = logs.iter().filter_map(|log| Some((cx.image.topic(log.topic_id)?, log.partition)));
             let body = list_offsets(named.map(|(topic, partition)| (&topic.name, partition, LATEST)));
-            if let Some(job) = self.shares.jobs.get_mut(&token) {
+            if let Some(job) = self.jobs.get_mut(&token) {
                 job.unanswered += 1;
             }
-            self.ask(leader, body, Question::Ends(token, logs));
+            self.ask(cx, leader, body, Question::Ends(token, logs));
         }
     }
 
     /// A leader has answered.
     pub(super) fn ends_answered(
         &mut self,
-        now: Instant,
+        cx: &mut Context<'_>,
         token: ReplyToken,
         logs: &[LogId],
         result: PeerResult,
     ) {
-        let Some(job) = self.shares.jobs.get_mut(&token) else { return };
+        let Some(job) = self.jobs.get_mut(&token) else { return };
         job.unanswered -= 1;
         if let Ok(Response::ListOffsets(response)) = result {
             // In the order of the request, with one partition a topic.
@@ -255,58 +327,75 @@ impl Broker {
                 of_log.for_each(|(_, found)| found.end = end);
             }
         }
-        self.go_on(now, token);
+        self.go_on(cx, token);
     }
 
     /// Takes the next step when all have answered.
-    fn go_on(&mut self, now: Instant, token: ReplyToken) {
-        let Some(job) = self.shares.jobs.get_mut(&token).filter(|job| job.unanswered == 0) else { return };
+    fn go_on(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
+        let Some(job) = self.jobs.get_mut(&token).filter(|job| job.unanswered == 0) else { return };
         if job.has_failed && matches!(job.request, Request::AlterShareGroupOffsets(_)) {
-            job.retry_at = Some(now + RETRY);
-            self.shares.next_deadline = earliest(self.shares.next_deadline, job.retry_at);
+            job.retry_at = Some(cx.turn.now + RETRY);
+            self.next_deadline = earliest(self.next_deadline, job.retry_at);
             return;
         }
         let is_first = !std::mem::replace(&mut job.is_second, true);
         if is_first && !job.has_failed {
             match job.request {
                 Request::DescribeShareGroupOffsets(_) => {
-                    self.ask_ends(token);
-                    return self.go_on(now, token);
+                    self.ask_ends(cx, token);
+                    return self.go_on(cx, token);
                 }
                 Request::DeleteShareGroupOffsets(_) => {
                     let keys = job.found.keys().map(|key| (key.clone(), 0)).collect();
-                    self.ask_coordinators(now, token, Verb::Delete, keys);
-                    return self.go_on(now, token);
+                    self.ask_coordinators(cx, token, Verb::Delete, keys);
+                    return self.go_on(cx, token);
                 }
                 _ => {}
             }
         }
-        if let Some(job) = self.shares.jobs.remove(&token) {
-            self.end_job(now, job);
+        if let Some(job) = self.jobs.remove(&token) {
+            cx.end_job(job);
         }
     }
 
     /// Begins failed jobs again. Returns when the next one is due.
-    pub(super) fn retry_jobs(&mut self, now: Instant) -> Option<Instant> {
-        let due = self.shares.jobs.iter().filter(|(_, job)| job.retry_at.is_some_and(|at| at <= now));
+    pub(super) fn retry_jobs(&mut self, cx: &mut Context<'_>) -> Option<Instant> {
+        let due = self.jobs.iter().filter(|(_, job)| job.retry_at.is_some_and(|at| at <= cx.turn.now));
         let due: Vec<ReplyToken> = due.map(|(token, _)| *token).collect();
         for token in due {
-            let Some(job) = self.shares.jobs.remove(&token) else { continue };
+            let Some(job) = self.jobs.remove(&token) else { continue };
             match job.request {
                 Request::AlterShareGroupOffsets(request) if job.retries < RETRIES_MAX => {
                     // From the beginning, because the group may have members by now.
-                    Serve::serve(self, request, Asked { now, ..job.asked });
-                    if let Some(again) = self.shares.jobs.get_mut(&token) {
+                    self.alter_offsets(cx, job.asked, request);
+                    if let Some(again) = self.jobs.get_mut(&token) {
                         again.retries = job.retries + 1;
                     }
                 }
-                _ => self.end_job(now, job),
+                _ => cx.end_job(job),
             }
         }
-        self.shares.jobs.values().filter_map(|job| job.retry_at).min()
+        self.jobs.values().filter_map(|job| job.retry_at).min()
+    }
+}
+
+impl Context<'_> {
+    /// As `GroupCoordinator::idle_share_group`, with an error if the cluster has no share groups.
+    fn idle_share_group(&self, group: &str) -> Result<Option<i32>, (ErrorCode, String)> {
+        match self.lacks_share_groups() {
+            true => Err((ErrorCode::UnsupportedVersion, String::new())),
+            false => self.groups.idle_share_group(group),
+        }
     }
 
-    fn end_job(&mut self, now: Instant, Job { asked, request, found, has_failed, .. }: Job) {
+    /// Each partition of each topic, if there are states of share groups.
+    fn all_keys(&self, group: &str) -> Vec<(ShareKey, i64)> {
+        let exists = self.image.topic_named(&TopicName::from(SHARES_TOPIC.name)).is_some();
+        let topics = self.image.topics().filter(|_| exists);
+        topics.flat_map(|(id, topic)| keys_of(group, id, topic)).collect()
+    }
+
+    fn end_job(&mut self, Job { asked, request, found, has_failed, .. }: Job) {
         let (token, version) = (asked.token, asked.version);
         let response: Response = match request {
             request if has_failed => request.refuse(version, ErrorCode::CoordinatorNotAvailable, ""),
@@ -316,23 +405,21 @@ impl Broker {
             }
             Request::DeleteShareGroupOffsets(request) => {
                 let stays = |id| found.keys().all(|key| key.log.topic_id != id);
-                let turn = &mut Turn { now, fx: &mut self.fx };
-                self.coordinators.groups.forget_share_topics(turn, &request.group_id, &stays);
+                self.groups.forget_share_topics(&mut self.turn, &request.group_id, &stays);
                 self.deleted(&request, &found).into()
             }
             Request::AlterShareGroupOffsets(request) => {
                 let refusal = request.refuse(version, ErrorCode::NotCoordinator, "");
                 let answers = (self.altered(&request), refusal);
-                let turn = &mut Turn { now, fx: &mut self.fx };
-                return self.coordinators.groups.raise_share_group(turn, token, &request.group_id, answers);
+                return self.groups.raise_share_group(&mut self.turn, token, &request.group_id, answers);
             }
             Request::DeleteGroups(request) => {
-                return self.serve_group(Asked { now, ..asked }, request.into());
+                return self.delete_groups(asked, request);
             }
             // No other request begins a job.
             _ => return,
         };
-        self.fx.reply(token, response);
+        self.turn.fx.reply(token, response);
     }
 
     fn described(
@@ -397,7 +484,7 @@ impl Broker {
     fn describe_error(&self, group: &DescribeShareGroupOffsetsRequestGroup) -> Option<ErrorCode> {
         match self.lacks_share_groups() {
             true => Some(ErrorCode::UnsupportedVersion),
-            false if group.topics.is_none() => self.coordinators.groups.serves(&group.group_id).err(),
+            false if group.topics.is_none() => self.groups.serves(&group.group_id).err(),
             false => None,
         }
     }
@@ -441,6 +528,10 @@ impl Broker {
         });
         DeleteShareGroupOffsetsResponse::default().with_responses(topics.collect())
     }
+
+    fn delete_groups(&mut self, Asked { token, version, client, .. }: Asked, request: DeleteGroupsRequest) {
+        self.groups.handle(&mut self.turn, token, version, client.unwrap_or_default(), request.into());
+    }
 }
 
 fn keys_of(group: &str, topic_id: TopicId, topic: &Topic) -> impl Iterator<Item = (ShareKey, i64)> {
@@ -479,84 +570,5 @@ impl Verb {
                     .with_start_offset(*start))
             }
         }
-    }
-}
-
-impl Serve<DescribeShareGroupOffsetsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DescribeShareGroupOffsetsRequest, asked: Asked) {
-        let mut keys = Vec::new();
-        for group in request.groups.iter().filter(|group| self.describe_error(group).is_none()) {
-            let Some(topics) = &group.topics else {
-                keys.extend(self.all_keys(&group.group_id));
-                continue;
-            };
-            for topic in topics {
-                let known = self.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
-                let of_topic = known.into_iter().flat_map(|(id, known)| keys_of(&group.group_id, id, known));
-                keys.extend(of_topic.filter(|(key, _)| topic.partitions.contains(&key.log.partition.0)));
-            }
-        }
-        if self.image.topic_named(&TopicName::from(SHARES_TOPIC.name)).is_none() {
-            keys.clear();
-        }
-        self.begin_job(asked, request.into(), Verb::Read, keys);
-    }
-}
-
-impl Serve<AlterShareGroupOffsetsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: AlterShareGroupOffsetsRequest, asked: Asked) {
-        let epoch = match self.idle_share_group(&request.group_id) {
-            Ok(epoch) => epoch.unwrap_or_default() + 1,
-            Err((error, message)) => {
-                return self.fx.reply(asked.token, request.refuse(asked.version, error, &message));
-            }
-        };
-        let mut keys = Vec::new();
-        for topic in &request.topics {
-            let known = self.image.topic_named(&TopicName::from(topic.topic_name.as_str()));
-            for (key, _) in known.into_iter().flat_map(|(id, known)| keys_of(&request.group_id, id, known)) {
-                let mut asked = topic.partitions.iter();
-                if let Some(asked) = asked.find(|asked| asked.partition_index == key.log.partition.0) {
-                    keys.push((key, asked.start_offset.max(-1)));
-                }
-            }
-        }
-        self.begin_job(asked, request.into(), Verb::Write(epoch), keys);
-    }
-}
-
-impl Serve<DeleteShareGroupOffsetsRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: DeleteShareGroupOffsetsRequest, asked: Asked) {
-        let group = &request.group_id;
-        let found = self.idle_share_group(group).and_then(|epoch| {
-            epoch.ok_or_else(|| (ErrorCode::GroupIdNotFound, format!("Group {} not found.", group.as_str())))
-        });
-        if let Err((error, message)) = found {
-            return self.fx.reply(asked.token, request.refuse(asked.version, error, &message));
-        }
-        let named = |topic: &TopicName| {
-            request.topics.iter().any(|asked| asked.topic_name.as_str() == topic.as_str())
-        };
-        let keys = self
-            .all_keys(group)
-            .into_iter()
-            .filter(|(key, _)| self.image.topic(key.log.topic_id).is_some_and(|topic| named(&topic.name)));
-        let keys = keys.collect();
-        self.begin_job(asked, request.into(), Verb::Read, keys);
-    }
-}
-
-impl Broker {
-    /// As `GroupCoordinator::idle_share_group`, with an error if the cluster has no share groups.
-    fn idle_share_group(&self, group: &str) -> Result<Option<i32>, (ErrorCode, String)> {
-        match self.lacks_share_groups() {
-            true => Err((ErrorCode::UnsupportedVersion, String::new())),
-            false => self.coordinators.groups.idle_share_group(group),
-        }
-    }
-
-    /// True if the cluster's features are without share groups.
-    pub(super) fn lacks_share_groups(&self) -> bool {
-        self.caught_up && self.image.feature(SHARE_VERSION) == 0
     }
 }

@@ -1,7 +1,6 @@
 //! The requests with which this part of the broker asks the others, and their answers.
 
-use tabmq_base::config::{KeyType, ShareStart};
-use tabmq_base::time::Instant;
+use tabmq_base::config::{OFFSETS_TOPIC, SHARES_TOPIC, ShareStart};
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, PartitionIndex, TopicName};
 use tabmq_coordinator::{ShareKey, ShareState, StateBatch};
 use tabmq_effects::{Asker, Lane, PeerResult, ReplyToken, RequestId};
@@ -18,9 +17,8 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Request, Response, StrBytes};
 
-use super::super::Broker;
 use super::partition::{Dead, SharePartition};
-use super::{AckResult, RETRY};
+use super::{AckResult, Context, RETRY, Shares};
 
 /// ListOffsets' timestamps for the end and the start of a log.
 pub(super) const LATEST: i64 = -1;
@@ -79,34 +77,40 @@ pub(super) fn fetch_body(log: LogId, position: i64, bytes: usize, read_committed
         .with_topics(vec![topic])
 }
 
-impl Broker {
-    pub(super) fn ask(&mut self, to: BrokerId, body: impl Into<Request>, question: Question) {
-        let timeout = self.config.request_timeout();
+impl Shares {
+    pub(super) fn ask(
+        &mut self,
+        cx: &mut Context<'_>,
+        to: BrokerId,
+        body: impl Into<Request>,
+        question: Question,
+    ) {
+        let timeout = cx.config.request_timeout();
         let lane = if let Question::DeadLetters(..) = question { Lane::DeadLetters } else { Lane::Shares };
-        let id = self.fx.request(Asker::Shares, to, lane, body.into(), timeout);
-        self.shares.questions.insert(id, question);
+        let id = cx.turn.fx.request(Asker::Shares, to, lane, body.into(), timeout);
+        self.questions.insert(id, question);
     }
 
     /// The broker that has the group's state of a partition. Otherwise ask again later.
-    fn share_coordinator(&mut self, now: Instant, key: &ShareKey) -> Option<BrokerId> {
-        let found = self.coordinator_of(now, KeyType::Share as i8, &key.to_string());
-        if found.is_err() {
-            self.retry_later(now, key);
+    fn share_coordinator(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<BrokerId> {
+        let found = cx.coordinator(SHARES_TOPIC, &key.to_string());
+        if found.is_none() {
+            self.retry_later(cx, key);
         }
-        found.ok().map(|(broker, ..)| broker)
+        found
     }
 
-    fn retry_later(&mut self, now: Instant, key: &ShareKey) {
-        if let Some(shared) = self.shares.partitions.get_mut(key) {
-            shared.retry_at = Some(now + RETRY);
+    fn retry_later(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
+        if let Some(shared) = self.partitions.get_mut(key) {
+            shared.retry_at = Some(cx.turn.now + RETRY);
             shared.is_asking = false;
         }
     }
 
     /// Asks the share coordinator how far the group is.
-    pub(super) fn ask_state(&mut self, now: Instant, key: &ShareKey) {
-        let Some(coordinator) = self.share_coordinator(now, key) else { return };
-        let Some(shared) = self.shares.partitions.get_mut(key) else { return };
+    pub(super) fn ask_state(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
+        let Some(coordinator) = self.share_coordinator(cx, key) else { return };
+        let Some(shared) = self.partitions.get_mut(key) else { return };
         shared.is_asking = true;
         let epoch = shared.epoch;
         let partition =
@@ -116,19 +120,19 @@ impl Broker {
         let body = ReadShareGroupStateRequest::default()
             .with_group_id(StrBytes::from_string(key.group.clone()))
             .with_topics(vec![topic]);
-        self.ask(coordinator, body, Question::State(key.clone(), epoch));
+        self.ask(cx, coordinator, body, Question::State(key.clone(), epoch));
     }
 
     /// Asks the group coordinator about a partition without a state. It has a start offset for one that was added.
-    fn ask_added(&mut self, now: Instant, key: &ShareKey) {
-        let Some(shared) = self.shares.partitions.get(key) else { return };
+    fn ask_added(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
+        let Some(shared) = self.partitions.get(key) else { return };
         if key.log.partition.0 == 0 || shared.config.start == ShareStart::Earliest {
-            return self.ask_start(now, key, None);
+            return self.ask_start(cx, key, None);
         }
         let question = Question::Added(key.clone(), shared.epoch);
-        let found = self.coordinator_of(now, KeyType::Group as i8, &key.group);
-        let (Ok((coordinator, ..)), Some(topic)) = (found, self.image.topic(key.log.topic_id)) else {
-            return self.retry_later(now, key);
+        let found = cx.coordinator(OFFSETS_TOPIC, &key.group);
+        let (Some(coordinator), Some(topic)) = (found, cx.image.topic(key.log.topic_id)) else {
+            return self.retry_later(cx, key);
         };
         let topic = DescribeShareGroupOffsetsRequestTopic::default()
             .with_topic_name(StrBytes::from_string(topic.name.to_string()).into())
@@ -136,10 +140,15 @@ impl Broker {
         let group = DescribeShareGroupOffsetsRequestGroup::default()
             .with_group_id(StrBytes::from_string(key.group.clone()).into())
             .with_topics(Some(vec![topic]));
-        self.ask(coordinator, DescribeShareGroupOffsetsRequest::default().with_groups(vec![group]), question);
+        self.ask(
+            cx,
+            coordinator,
+            DescribeShareGroupOffsetsRequest::default().with_groups(vec![group]),
+            question,
+        );
     }
 
-    fn added_answered(&mut self, now: Instant, key: &ShareKey, result: &PeerResult) {
+    fn added_answered(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: &PeerResult) {
         let group = match result {
             Ok(Response::DescribeShareGroupOffsets(response)) => response.groups.first(),
             _ => None,
@@ -148,31 +157,31 @@ impl Broker {
             .filter(|group| group.error_code == 0)
             .and_then(|group| group.topics.first()?.partitions.first());
         match found.filter(|found| found.error_code == 0) {
-            None => self.retry_later(now, key),
-            Some(found) => self.ask_start(now, key, (found.start_offset >= 0).then_some(EARLIEST)),
+            None => self.retry_later(cx, key),
+            Some(found) => self.ask_start(cx, key, (found.start_offset >= 0).then_some(EARLIEST)),
         }
     }
 
     /// Asks the replicas where a new group begins.
-    fn ask_start(&mut self, now: Instant, key: &ShareKey, timestamp: Option<i64>) {
-        let Some(shared) = self.shares.partitions.get(key) else { return };
+    fn ask_start(&mut self, cx: &mut Context<'_>, key: &ShareKey, timestamp: Option<i64>) {
+        let Some(shared) = self.partitions.get(key) else { return };
         let epoch = shared.epoch;
         let timestamp = timestamp.unwrap_or(match shared.config.start {
             ShareStart::Earliest => EARLIEST,
             ShareStart::Latest => LATEST,
             ShareStart::Since(duration) => {
-                now.as_timestamp().saturating_sub(duration.as_millis() as i64).max(0)
+                cx.turn.now.as_timestamp().saturating_sub(duration.as_millis() as i64).max(0)
             }
         });
-        let Some(topic) = self.image.topic(key.log.topic_id) else { return self.retry_later(now, key) };
+        let Some(topic) = cx.image.topic(key.log.topic_id) else { return self.retry_later(cx, key) };
         let body = list_offsets([(&topic.name, key.log.partition, timestamp)].into_iter());
-        self.ask(self.config.node_id, body, Question::Start(key.clone(), epoch));
+        self.ask(cx, cx.config.node_id, body, Question::Start(key.clone(), epoch));
     }
 
     /// Sends the group's new state to the share coordinator.
-    pub(super) fn ask_to_write(&mut self, now: Instant, key: &ShareKey, state: &ShareState) {
-        let Some(coordinator) = self.share_coordinator(now, key) else {
-            return self.write_ended(now, key, Err(ErrorCode::CoordinatorNotAvailable));
+    pub(super) fn ask_to_write(&mut self, cx: &mut Context<'_>, key: &ShareKey, state: &ShareState) {
+        let Some(coordinator) = self.share_coordinator(cx, key) else {
+            return self.write_ended(cx, key, Err(ErrorCode::CoordinatorNotAvailable));
         };
         let batches = state.batches.iter().map(|batch| {
             write::StateBatch::default()
@@ -193,12 +202,12 @@ impl Broker {
         let body = WriteShareGroupStateRequest::default()
             .with_group_id(StrBytes::from_string(key.group.clone()))
             .with_topics(vec![topic]);
-        self.ask(coordinator, body, Question::Write(key.clone(), LeaderEpoch(state.leader_epoch)));
+        self.ask(cx, coordinator, body, Question::Write(key.clone(), LeaderEpoch(state.leader_epoch)));
     }
 
-    /// Handles an answer.
-    pub(in super::super) fn share_answered(&mut self, now: Instant, id: RequestId, result: PeerResult) {
-        let question = self.shares.questions.remove(&id);
+    /// Takes the result of a request of `Asker::Shares`.
+    pub fn answered(&mut self, cx: &mut Context<'_>, id: RequestId, result: PeerResult) {
+        let question = self.questions.remove(&id);
         if let Some(
             Question::State(key, epoch)
             | Question::Added(key, epoch)
@@ -209,15 +218,15 @@ impl Broker {
             | Question::DeadLetters(key, epoch, _),
         ) = &question
         {
-            if self.shares.partitions.get(key).is_none_or(|shared| shared.epoch != *epoch) {
+            if self.partitions.get(key).is_none_or(|shared| shared.epoch != *epoch) {
                 return;
             }
-            self.shares.touched.push(key.clone());
+            self.touched.push(key.clone());
         }
         match (question, result) {
-            (Some(Question::State(key, _)), result) => self.state_read(now, &key, result),
-            (Some(Question::Added(key, _)), result) => self.added_answered(now, &key, &result),
-            (Some(Question::Start(key, _)), result) => self.start_found(now, &key, result),
+            (Some(Question::State(key, _)), result) => self.state_read(cx, &key, result),
+            (Some(Question::Added(key, _)), result) => self.added_answered(cx, &key, &result),
+            (Some(Question::Start(key, _)), result) => self.start_found(cx, &key, result),
             (Some(Question::Write(key, _)), result) => {
                 let code = match result {
                     Ok(Response::WriteShareGroupState(response)) => {
@@ -227,35 +236,33 @@ impl Broker {
                     _ => None,
                 };
                 let error = code.map_or(Some(ErrorCode::RequestTimedOut), ErrorCode::try_from_code);
-                self.write_ended(now, &key, error.map_or(Ok(()), Err));
+                self.write_ended(cx, &key, error.map_or(Ok(()), Err));
             }
-            (Some(Question::Records(key, _)), result) => self.shared_read(now, &key, result),
-            (Some(Question::Originals(key, _, dead)), result) => self.originals_read(now, &key, dead, result),
-            (Some(Question::DeadLetters(key, _, dead)), result) => {
-                self.dead_written(now, &key, &dead, result)
-            }
+            (Some(Question::Records(key, _)), result) => self.shared_read(cx, &key, result),
+            (Some(Question::Originals(key, _, dead)), result) => self.originals_read(cx, &key, dead, result),
+            (Some(Question::DeadLetters(key, _, dead)), result) => self.dead_written(cx, &key, &dead, result),
             (Some(Question::States(token, group)), result) => {
-                self.states_answered(now, token, &group, result);
+                self.states_answered(cx, token, &group, result);
             }
-            (Some(Question::Ends(token, logs)), result) => self.ends_answered(now, token, &logs, result),
+            (Some(Question::Ends(token, logs)), result) => self.ends_answered(cx, token, &logs, result),
             (None, _) => {}
         }
     }
 
-    fn state_read(&mut self, now: Instant, key: &ShareKey, result: PeerResult) {
+    fn state_read(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: PeerResult) {
         let found = match result {
             Ok(Response::ReadShareGroupState(response)) => response.results.into_iter().next(),
             _ => None,
         };
         let found = found.and_then(|topic| topic.partitions.into_iter().next());
         let Some(state) = found.filter(|state| state.error_code == 0) else {
-            return self.retry_later(now, key);
+            return self.retry_later(cx, key);
         };
-        if let Some(shared) = self.shares.partitions.get_mut(key) {
+        if let Some(shared) = self.partitions.get_mut(key) {
             shared.state_epoch = state.state_epoch;
         }
         if state.start_offset < 0 {
-            return self.ask_added(now, key);
+            return self.ask_added(cx, key);
         }
         let batches: Vec<StateBatch> = state
             .state_batches
@@ -267,48 +274,48 @@ impl Broker {
                 deliveries: batch.delivery_count,
             })
             .collect();
-        if let Some(shared) = self.shares.partitions.get(key) {
+        if let Some(shared) = self.partitions.get(key) {
             let records = SharePartition::new(state.start_offset, &batches, &shared.config);
             self.begin_sharing(key, records);
         }
     }
 
-    fn start_found(&mut self, now: Instant, key: &ShareKey, result: PeerResult) {
+    fn start_found(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: PeerResult) {
         let found = match result {
             Ok(Response::ListOffsets(response)) => response.topics.into_iter().next(),
             _ => None,
         };
         let found = found.and_then(|topic| topic.partitions.into_iter().next());
         match found.filter(|found| found.error_code == 0).map(|found| found.offset) {
-            None => self.retry_later(now, key),
+            None => self.retry_later(cx, key),
             // All records are older.
-            Some(..0) => self.ask_start(now, key, Some(LATEST)),
+            Some(..0) => self.ask_start(cx, key, Some(LATEST)),
             Some(offset) => self.begin_sharing(key, SharePartition::begun(offset)),
         }
     }
 
     fn begin_sharing(&mut self, key: &ShareKey, records: SharePartition) {
-        if let Some(shared) = self.shares.partitions.get_mut(key) {
+        if let Some(shared) = self.partitions.get_mut(key) {
             shared.is_asking = false;
             shared.records = Some(records);
         }
     }
 
-    fn write_ended(&mut self, now: Instant, key: &ShareKey, result: Result<(), ErrorCode>) {
-        let Some(shared) = self.shares.partitions.get_mut(key) else { return };
+    fn write_ended(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: Result<(), ErrorCode>) {
+        let Some(shared) = self.partitions.get_mut(key) else { return };
         let Some(records) = &mut shared.records else { return };
         let number = records.end_write(result.is_ok());
         match result {
-            Ok(()) => self.shares.written(key, number, AckResult::Done),
+            Ok(()) => self.written(key, number, AckResult::Done),
             // Another broker leads the partition now, or the group was deleted.
             Err(ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch | ErrorCode::InvalidRequest) => {
-                self.shares.forget(key)
+                self.forget(key)
             }
             Err(_) => {
-                shared.retry_at = Some(now + RETRY);
+                shared.retry_at = Some(cx.turn.now + RETRY);
                 let message = "The share coordinator could not write the acknowledgement.";
                 let failed = AckResult::Failed(ErrorCode::CoordinatorNotAvailable, message);
-                self.shares.written(key, number, failed);
+                self.written(key, number, failed);
             }
         }
     }

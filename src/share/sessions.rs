@@ -6,7 +6,7 @@ use tabmq_base::types::LogId;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
 
-use super::super::connections::Conn;
+use super::Conn;
 
 /// The epoch that opens a session.
 pub(super) const OPENS: i32 = 0;
@@ -108,13 +108,13 @@ mod tests {
     use tabmq_base::types::{PartitionIndex, TopicId};
 
     fn log(index: i32) -> LogId {
-        LogId { topic_id: TopicId(uuid::Uuid::from_u128(1)), partition: PartitionIndex(index) }
+        LogId { topic_id: TopicId(tabmq_base::types::Uuid::from_u128(1)), partition: PartitionIndex(index) }
     }
 
     #[test]
     fn a_session_keeps_its_partitions_and_counts_its_requests() {
         let key = ("g".to_owned(), "m".to_owned());
-        let conn = Some(Conn::Client(1));
+        let conn = Some(Conn(1));
         let mut sessions = Sessions::default();
         assert_eq!(sessions.fetch(&key, 1, conn, vec![], &[]), Err(ErrorCode::ShareSessionNotFound));
         assert_eq!(sessions.fetch(&key, 0, conn, vec![log(0), log(1)], &[]), Ok(vec![log(0), log(1)]));
@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(sessions.acknowledge(&key, 2), Ok(()));
         assert_eq!(sessions.fetch(&key, 3, conn, vec![], &[]), Ok(vec![log(1), log(2)]));
         assert!(sessions.has("g", log(2)) && !sessions.has("g", log(0)));
-        assert_eq!(sessions.disconnected(Conn::Client(1)).len(), 1);
+        assert_eq!(sessions.disconnected(Conn(1)).len(), 1);
         assert!(!sessions.close(&key));
     }
 }

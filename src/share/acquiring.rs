@@ -14,16 +14,14 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 
-use tabmq_base::time::Instant;
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::PeerResult;
 use tabmq_protocol::Response;
 
-use super::super::Broker;
 use super::cache::{Cache, Demand, Stretch};
 use super::partition::Wanted;
 use super::questions::{Question, fetch_body};
-use super::{Fetch, Found, RETRY, Shares};
+use super::{Context, Fetch, Found, RETRY, Shares};
 
 const SPARE_BYTES: usize = 24 * 1024 * 1024;
 const CACHED_BYTES_MAX: usize = 48 * 1024 * 1024;
@@ -39,13 +37,20 @@ struct Offer {
     stretch: Stretch,
 }
 
-impl Broker {
+impl Shares {
     /// Acquires records for a fetch, or has them read first. True if a partition's records have changed.
-    pub(super) fn acquire_for(&mut self, now: Instant, group: &str, member: &str, fetch: &mut Fetch) -> bool {
+    pub(super) fn acquire_for(
+        &mut self,
+        cx: &mut Context<'_>,
+        group: &str,
+        member: &str,
+        fetch: &mut Fetch,
+    ) -> bool {
+        let now = cx.turn.now;
         let may_read = fetch.reading.is_empty() || now <= fetch.deadline;
         let mut ends = std::mem::take(&mut fetch.reading);
         if ends.is_empty() {
-            ends = self.unread_partitions(now, group, fetch);
+            ends = self.unread_partitions(cx, group, fetch);
         }
         let (mut offers, mut has_skipped) = (Vec::new(), false);
         let (mut left, mut bytes, mut reads, mut is_full) = (fetch.records_max, 0, 0, false);
@@ -53,9 +58,9 @@ impl Broker {
             if is_full || reads == READS_MAX || (left <= 0 && bytes >= fetch.bytes_min) {
                 break;
             }
-            let Some(shared) = self.shares.partitions.get_mut(key) else { continue };
+            let Some(shared) = self.partitions.get_mut(key) else { continue };
             // The last sweep may have been before a change of the leader or of the log start offset.
-            let led = self.replicas.led(key.log).filter(|(epoch, ..)| *epoch == shared.epoch);
+            let led = cx.replicas.led(key.log).filter(|(epoch, ..)| *epoch == shared.epoch);
             let (Some(records), Some((_, log_start, _))) = (&mut shared.records, led) else { continue };
             records.log_begins(log_start.0);
             let Some(position) = records.position(&shared.config) else { continue };
@@ -79,7 +84,7 @@ impl Broker {
             let is_short = (lacks || bytes < fetch.bytes_min) && stretch.next < *end && !is_full;
             let wanted = shared.cache.bytes_for(stretch.lacking).max(fetch.bytes_min.saturating_sub(bytes));
             let waits = is_short
-                && (shared.is_reading || (may_read && self.read_shared(now, key, stretch.next, wanted)));
+                && (shared.is_reading || (may_read && self.read_shared(cx, key, stretch.next, wanted)));
             reads += usize::from(waits);
             left -= (if waits { *end } else { stretch.next } - position).clamp(0, count);
             if stretch.bytes > 0 {
@@ -93,25 +98,30 @@ impl Broker {
         if offers.is_empty() || (bytes < fetch.bytes_min && !is_full && now < fetch.deadline) {
             return has_skipped;
         }
-        self.acquire_offers(now, &Rc::from(member), fetch, offers) || has_skipped
+        self.acquire_offers(cx, &Rc::from(member), fetch, offers) || has_skipped
     }
 
     /// The partitions that may have records for a fetch, each with its high watermark, in the order in which they are used.
-    fn unread_partitions(&mut self, now: Instant, group: &str, fetch: &Fetch) -> Vec<(ShareKey, i64)> {
+    fn unread_partitions(
+        &mut self,
+        cx: &mut Context<'_>,
+        group: &str,
+        fetch: &Fetch,
+    ) -> Vec<(ShareKey, i64)> {
         let (mut cached, mut others) = (Vec::new(), Vec::new());
-        let has_spare = self.shares.cached_bytes() <= SPARE_BYTES;
+        let has_spare = self.cached_bytes() <= SPARE_BYTES;
         for log in fetch.partitions.iter().copied() {
             // The member may have changed its session through another connection. `tend` drops a partition that no session
             // has, and this would load it again without end.
-            if !self.shares.sessions.has(group, log) {
+            if !self.sessions.has(group, log) {
                 continue;
             }
-            let Some((_, _, high_watermark)) = self.replicas.led(log) else { continue };
-            let Some(shared) = self.shared(group, log) else { continue };
+            let Some((_, _, high_watermark)) = cx.replicas.led(log) else { continue };
+            let Some(shared) = self.shared(cx, group, log) else { continue };
             let key = || ShareKey { group: group.to_owned(), log };
             let Some(records) = &shared.records else {
-                if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= now) {
-                    self.ask_state(now, &key());
+                if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= cx.turn.now) {
+                    self.ask_state(cx, &key());
                 }
                 continue;
             };
@@ -127,16 +137,17 @@ impl Broker {
 
     fn acquire_offers(
         &mut self,
-        now: Instant,
+        cx: &mut Context<'_>,
         member: &Rc<str>,
         fetch: &mut Fetch,
         offers: Vec<Offer>,
     ) -> bool {
+        let now = cx.turn.now;
         let mut left = fetch.records_max;
         let mut has_changed = false;
-        let reads_ahead = self.shares.cached_bytes() <= SPARE_BYTES;
+        let reads_ahead = self.cached_bytes() <= SPARE_BYTES;
         for Offer { key, position, stretch } in offers {
-            let Some(shared) = self.shares.partitions.get_mut(&key).filter(|_| left > 0) else { continue };
+            let Some(shared) = self.partitions.get_mut(&key).filter(|_| left > 0) else { continue };
             let Some(records) = &mut shared.records else { continue };
             let (config, exactly, together) = (&shared.config, fetch.exactly, fetch.batch_size);
             let offsets: Vec<(i64, i64)> =
@@ -163,17 +174,18 @@ impl Broker {
             let ahead = shared.cache.stretch(end, Demand::until(end.saturating_add(2 * count)));
             let wanted = shared.cache.bytes_for(count);
             if reads_ahead && ahead.lacking > 0 {
-                self.read_shared(now, &key, ahead.next, wanted);
+                self.read_shared(cx, &key, ahead.next, wanted);
             }
         }
-        self.shares.evict();
+        self.evict();
         has_changed
     }
 
     /// Begins to read about `bytes` of a partition into its cache. False if there is nothing to read, or not now.
-    fn read_shared(&mut self, now: Instant, key: &ShareKey, from: i64, bytes: usize) -> bool {
-        let Some((_, _, high_watermark)) = self.replicas.led(key.log) else { return false };
-        let Some(shared) = self.shares.partitions.get_mut(key) else { return false };
+    fn read_shared(&mut self, cx: &mut Context<'_>, key: &ShareKey, from: i64, bytes: usize) -> bool {
+        let now = cx.turn.now;
+        let Some((_, _, high_watermark)) = cx.replicas.led(key.log) else { return false };
+        let Some(shared) = self.partitions.get_mut(key) else { return false };
         let seen = Some((from, high_watermark.0));
         let waits = shared.is_reading || shared.retry_at.is_some_and(|at| at > now);
         if waits || from >= high_watermark.0 || shared.nothing_at == seen {
@@ -183,13 +195,13 @@ impl Broker {
         let read_committed = shared.config.read_committed;
         let question = Question::Records(key.clone(), shared.epoch);
         let body = fetch_body(key.log, from, bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX), read_committed);
-        self.ask(self.config.node_id, body, question);
+        self.ask(cx, cx.config.node_id, body, question);
         true
     }
 
     /// The read that `read_shared` began has ended.
-    pub(super) fn shared_read(&mut self, now: Instant, key: &ShareKey, result: PeerResult) {
-        let Some(shared) = self.shares.partitions.get_mut(key) else { return };
+    pub(super) fn shared_read(&mut self, cx: &mut Context<'_>, key: &ShareKey, result: PeerResult) {
+        let Some(shared) = self.partitions.get_mut(key) else { return };
         shared.is_reading = false;
         // `None` if the group's isolation level has changed meanwhile.
         let seen = shared.nothing_at.take();
@@ -205,12 +217,10 @@ impl Broker {
                     shared.nothing_at = seen;
                 }
             }
-            _ => shared.retry_at = Some(now + RETRY),
+            _ => shared.retry_at = Some(cx.turn.now + RETRY),
         }
     }
-}
 
-impl Shares {
     fn cached_bytes(&self) -> usize {
         self.partitions.values().map(|shared| shared.cache.bytes()).sum()
     }

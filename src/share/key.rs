@@ -9,7 +9,7 @@ const SHARE_VERSION: i16 = 6;
 const BASE64_URL: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 /// Reads a key. The group's name may have colons.
-pub(in super::super) fn share_key(version: i16, key: &str) -> Result<ShareKey, (ErrorCode, &'static str)> {
+pub fn share_key(version: i16, key: &str) -> Result<ShareKey, (ErrorCode, &'static str)> {
     if version < SHARE_VERSION {
         return Err((ErrorCode::InvalidRequest, "Share coordinators need version 6 of FindCoordinator."));
     }

@@ -5,7 +5,7 @@
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant};
+use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, LogId, PartitionIndex, TopicId};
 use tabmq_coordinator::{SHARE_MEMBER_ID_MAX, ShareKey};
 use tabmq_effects::ReplyToken;
@@ -18,13 +18,11 @@ use tabmq_protocol::messages::share_fetch_response::{
 use tabmq_protocol::messages::{
     self, GroupId, ShareAcknowledgeRequest, ShareAcknowledgeResponse, ShareFetchRequest, ShareFetchResponse,
 };
-use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
+use tabmq_protocol::{ErrorCode, Refuse, Response, StrBytes};
 
-use super::super::Broker;
-use super::super::dispatch::Asked;
 use super::partition::{Ack, RENEW};
 use super::sessions::{CLOSES, OPENS, SessionKey};
-use super::{AckResult, Fetch, Waiting};
+use super::{AckResult, Asked, Context, Fetch, Shares, Waiting};
 
 /// The first version in which members may hold records for longer.
 const RENEW_VERSION: i16 = 2;
@@ -85,14 +83,39 @@ fn is_valid(acks: &[Ack], version: i16, renews: bool) -> bool {
     })
 }
 
-impl Broker {
+impl Shares {
+    /// Takes a ShareFetch. `tick` answers it, unless it is refused.
+    pub fn fetch(&mut self, cx: &mut Context<'_>, asked: Asked, request: ShareFetchRequest) {
+        match self.accept_share_fetch(cx, &asked, &request) {
+            Ok(waiting) => self.park(asked.token, waiting),
+            Err((error, message)) => {
+                cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message))
+            }
+        }
+    }
+
+    /// Takes a ShareAcknowledge. `tick` answers it, unless it is refused.
+    pub fn acknowledge(&mut self, cx: &mut Context<'_>, asked: Asked, request: ShareAcknowledgeRequest) {
+        match self.accept_share_acknowledge(cx, &asked, &request) {
+            Ok(waiting) => self.park(asked.token, waiting),
+            Err((error, message)) => {
+                cx.turn.fx.reply(asked.token, request.refuse(asked.version, error, &message))
+            }
+        }
+    }
+
+    fn park(&mut self, token: ReplyToken, waiting: Waiting) {
+        self.waiting.insert(token, waiting);
+    }
+
     /// The member's session. Its group has the newest configs from now on.
     fn share_session(
         &mut self,
+        cx: &Context<'_>,
         group: Option<&GroupId>,
         member: Option<&StrBytes>,
     ) -> Result<SessionKey, Refused> {
-        if self.lacks_share_groups() {
+        if cx.lacks_share_groups() {
             return refused(ErrorCode::UnsupportedVersion, "");
         }
         let Some(group) = group else {
@@ -100,8 +123,8 @@ impl Broker {
         };
         match member.filter(|member| !member.is_empty() && member.len() <= SHARE_MEMBER_ID_MAX) {
             Some(member) => {
-                let config = self.share_config(group.as_str());
-                self.shares.of_group(group.as_str()).for_each(|shared| shared.configure(config));
+                let config = cx.share_config(group.as_str());
+                self.of_group(group.as_str()).for_each(|shared| shared.configure(config));
                 Ok((group.to_string(), member.to_string()))
             }
             None => refused(ErrorCode::InvalidRequest, "Invalid member id in the request."),
@@ -110,21 +133,21 @@ impl Broker {
 
     fn acknowledge_shared(
         &mut self,
-        now: Instant,
+        cx: &Context<'_>,
         (group, member): &SessionKey,
         (log, acks): &Acks,
     ) -> AckResult {
-        if let Some(error) = self.share_error(*log) {
+        if let Some(error) = cx.share_error(*log) {
             return AckResult::Failed(error, "");
         }
-        self.shares.touched.push(ShareKey { group: group.clone(), log: *log });
-        let shared = self.shared(group, *log);
+        self.touched.push(ShareKey { group: group.clone(), log: *log });
+        let shared = self.shared(cx, group, *log);
         let Some((records, config)) =
             shared.and_then(|shared| Some((shared.records.as_mut()?, shared.config)))
         else {
             return AckResult::Failed(ErrorCode::InvalidRecordState, "The record is not acquired.");
         };
-        match records.acknowledge(now, member, acks, &config) {
+        match records.acknowledge(cx.turn.now, member, acks, &config) {
             Ok(_) if mutated(Mutation::AcceptBeforeWritten) => AckResult::Done,
             Ok(write) => write.map_or(AckResult::Done, AckResult::Writing),
             Err((error, message)) => AckResult::Failed(error, message),
@@ -133,6 +156,7 @@ impl Broker {
 
     fn acknowledge_all(
         &mut self,
+        cx: &Context<'_>,
         asked: &Asked,
         session: &SessionKey,
         acks: Vec<Acks>,
@@ -141,7 +165,7 @@ impl Broker {
         let each = acks.into_iter().map(|one| {
             let result = match is_valid(&one.1, asked.version, renews) {
                 true if one.1.is_empty() => AckResult::Done,
-                true => self.acknowledge_shared(asked.now, session, &one),
+                true => self.acknowledge_shared(cx, session, &one),
                 false => AckResult::Failed(ErrorCode::InvalidRequest, ""),
             };
             (one.0, result)
@@ -149,8 +173,13 @@ impl Broker {
         each.collect()
     }
 
-    fn accept_share_fetch(&mut self, asked: &Asked, request: &ShareFetchRequest) -> Result<Waiting, Refused> {
-        let session = self.share_session(request.group_id.as_ref(), request.member_id.as_ref())?;
+    fn accept_share_fetch(
+        &mut self,
+        cx: &Context<'_>,
+        asked: &Asked,
+        request: &ShareFetchRequest,
+    ) -> Result<Waiting, Refused> {
+        let session = self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let limits = [
             ("maxBytes", request.max_bytes),
             ("minBytes", request.min_bytes),
@@ -173,19 +202,19 @@ impl Broker {
             topic.partitions.iter().map(log)
         });
         let forgotten: Vec<LogId> = forgotten.collect();
-        let conn = self.conn_of(asked.token);
+        let conn = asked.conn;
         let partitions = if epoch == CLOSES {
-            self.shares.sessions.acknowledge(&session, epoch).map(|()| Vec::new())
+            self.sessions.acknowledge(&session, epoch).map(|()| Vec::new())
         } else {
             let added = named.into_iter().map(|(log, _)| log).collect();
-            self.shares.sessions.fetch(&session, epoch, conn, added, &forgotten)
+            self.sessions.fetch(&session, epoch, conn, added, &forgotten)
         };
         let partitions = partitions.map_err(|error| (error, String::new()))?;
-        let results = self.acknowledge_all(asked, &session, acks, request.is_renew_ack);
+        let results = self.acknowledge_all(cx, asked, &session, acks, request.is_renew_ack);
         let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
         let fetch = Fetch {
             partitions,
-            deadline: asked.now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
+            deadline: cx.turn.now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             // No response has more than `max_bytes`.
             bytes_min: (request.min_bytes.max(0) as usize).min(bytes_max),
             bytes_max,
@@ -202,31 +231,34 @@ impl Broker {
 
     fn accept_share_acknowledge(
         &mut self,
+        cx: &Context<'_>,
         asked: &Asked,
         request: &ShareAcknowledgeRequest,
     ) -> Result<Waiting, Refused> {
-        let session = self.share_session(request.group_id.as_ref(), request.member_id.as_ref())?;
+        let session = self.share_session(cx, request.group_id.as_ref(), request.member_id.as_ref())?;
         let epoch = request.share_session_epoch;
-        self.shares.sessions.acknowledge(&session, epoch).map_err(|error| (error, String::new()))?;
-        let acks = self.acknowledge_all(asked, &session, acks!(request.topics), request.is_renew_ack);
-        let (conn, closes) = (self.conn_of(asked.token), epoch == CLOSES);
+        self.sessions.acknowledge(&session, epoch).map_err(|error| (error, String::new()))?;
+        let acks = self.acknowledge_all(cx, asked, &session, acks!(request.topics), request.is_renew_ack);
+        let (conn, closes) = (asked.conn, epoch == CLOSES);
         Ok(Waiting { session, conn, closes, acks, fetch: None })
     }
 
     /// Answers a member's request, and closes its session if it asked for that.
-    pub(super) fn answer_member(&mut self, token: ReplyToken) {
-        let Some(waiting) = self.shares.waiting.remove(&token) else { return };
-        let lock = self.share_config(&waiting.session.0).lock_duration.as_millis() as i32;
+    pub(super) fn answer_member(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
+        let Some(waiting) = self.waiting.remove(&token) else { return };
+        let lock = cx.share_config(&waiting.session.0).lock_duration.as_millis() as i32;
         let response: Response = match waiting.fetch {
-            Some(fetch) => self.fetched(fetch, &waiting.acks, lock).into(),
-            None => self.acknowledged(&waiting.acks, lock).into(),
+            Some(fetch) => cx.fetched(fetch, &waiting.acks, lock).into(),
+            None => cx.acknowledged(&waiting.acks, lock).into(),
         };
-        self.fx.reply(token, response);
-        if waiting.closes && self.shares.sessions.close(&waiting.session) {
-            self.shares.gone.push(waiting.session);
+        cx.turn.fx.reply(token, response);
+        if waiting.closes && self.sessions.close(&waiting.session) {
+            self.gone.push(waiting.session);
         }
     }
+}
 
+impl Context<'_> {
     fn fetched(&self, fetch: Fetch, acks: &[(LogId, AckResult)], lock: i32) -> ShareFetchResponse {
         let mut partitions: SortedMap<LogId, PartitionData> = SortedMap::new();
         let empty = |log: &LogId| PartitionData::default().with_partition_index(log.partition.0);
@@ -336,28 +368,6 @@ impl Broker {
             (messages::BrokerId(id.0), StrBytes::from_string(broker.host.clone()), i32::from(broker.port))
         };
         named.map(endpoint).collect()
-    }
-}
-
-impl Serve<ShareFetchRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: ShareFetchRequest, asked: Asked) {
-        match self.accept_share_fetch(&asked, &request) {
-            Ok(waiting) => drop(self.shares.waiting.insert(asked.token, waiting)),
-            Err((error, message)) => {
-                self.fx.reply(asked.token, request.refuse(asked.version, error, &message));
-            }
-        }
-    }
-}
-
-impl Serve<ShareAcknowledgeRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: ShareAcknowledgeRequest, asked: Asked) {
-        match self.accept_share_acknowledge(&asked, &request) {
-            Ok(waiting) => drop(self.shares.waiting.insert(asked.token, waiting)),
-            Err((error, message)) => {
-                self.fx.reply(asked.token, request.refuse(asked.version, error, &message));
-            }
-        }
     }
 }
 

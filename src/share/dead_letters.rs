@@ -24,11 +24,10 @@ use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProdu
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, RecordHeader, decode_records};
 use tabmq_protocol::{ErrorCode, Request, Response};
 
-use super::super::Broker;
-use super::RETRY;
 use super::cache::Demand;
 use super::partition::{Dead, SharePartition};
 use super::questions::{Question, fetch_body};
+use super::{Context, RETRY, Shares};
 
 const ENABLED: &str = "errors.deadletterqueue.group.enable";
 /// Dead letters that could not be written for this long are lost. Kafka tries five times, which takes at least 15 s.
@@ -58,38 +57,37 @@ struct Place {
     bytes_max: usize,
 }
 
-impl Broker {
+impl Shares {
     /// Begins to write a partition's dead letters if there are any.
-    pub(super) fn bury_dead(&mut self, now: Instant, key: &ShareKey) {
-        let Some(shared) = self.shares.partitions.get_mut(key) else { return };
-        shared.burial.retry_at = shared.burial.retry_at.filter(|at| *at > now);
+    pub(super) fn bury_dead(&mut self, cx: &mut Context<'_>, key: &ShareKey) {
+        let Some(shared) = self.partitions.get_mut(key) else { return };
+        shared.burial.retry_at = shared.burial.retry_at.filter(|at| *at > cx.turn.now);
         if shared.burial.is_busy || shared.burial.retry_at.is_some() {
             return;
         }
         let dead = shared.records.as_ref().map(SharePartition::dead).unwrap_or_default();
         let Some(first) = dead.first().map(|dead| dead.first) else { return };
-        let own = self.image.configs(&Resource::Group(key.group.clone()));
-        let config = DeadLetterConfig::new(&self.config, &own);
-        match self.place_for_dead(now, key, &config.topic) {
-            Err((passes, reason)) => self.burial_failed(now, key, &dead, passes, reason),
+        let own = cx.image.configs(&Resource::Group(key.group.clone()));
+        let config = DeadLetterConfig::new(cx.config, &own);
+        match cx.place_for_dead(key, &config.topic) {
+            Err((passes, reason)) => self.burial_failed(cx, key, &dead, passes, reason),
             Ok(_) if config.copies => {
                 let cached = self.cached_originals(key, &dead);
                 if !cached.is_empty() {
-                    return self.copy_originals(now, key, dead, &cached);
+                    return self.copy_originals(cx, key, dead, &cached);
                 }
                 let body = fetch_body(key.log, first, READ_BYTES, false);
-                self.ask_for_dead(key, self.config.node_id, body, |epoch| {
+                self.ask_for_dead(cx, key, cx.config.node_id, body, |epoch| {
                     Question::Originals(key.clone(), epoch, dead)
                 });
             }
-            Ok(place) => self.write_dead(now, key, dead, &[], &place),
+            Ok(place) => self.write_dead(cx, key, dead, &[], &place),
         }
     }
 
     /// The batches in the cache from the first dead record on.
     fn cached_originals(&self, key: &ShareKey, dead: &[Dead]) -> Vec<Bytes> {
-        let (Some(shared), Some(first), Some(last)) =
-            (self.shares.partitions.get(key), dead.first(), dead.last())
+        let (Some(shared), Some(first), Some(last)) = (self.partitions.get(key), dead.first(), dead.last())
         else {
             return Vec::new();
         };
@@ -100,14 +98,14 @@ impl Broker {
     /// The originals were read, or some of them.
     pub(super) fn originals_read(
         &mut self,
-        now: Instant,
+        cx: &mut Context<'_>,
         key: &ShareKey,
         dead: Vec<Dead>,
         result: PeerResult,
     ) {
-        if let (Some((_, log_start, _)), Some(first)) = (self.replicas.led(key.log), dead.first())
+        if let (Some((_, log_start, _)), Some(first)) = (cx.replicas.led(key.log), dead.first())
             && first.first < log_start.0
-            && let Some(shared) = self.shares.partitions.get_mut(key)
+            && let Some(shared) = self.partitions.get_mut(key)
         {
             // The first record was deleted during the read. The next read begins with one that exists.
             shared.burial.is_busy = false;
@@ -120,11 +118,11 @@ impl Broker {
         let read = read.and_then(|topic| topic.partitions.into_iter().next()?.records).unwrap_or_default();
         let found: Vec<Bytes> =
             batches(&read).map_while(Result::ok).map(|(_, range)| read.slice(range)).collect();
-        self.copy_originals(now, key, dead, &found);
+        self.copy_originals(cx, key, dead, &found);
     }
 
     /// Writes the dead letters of the originals in these batches.
-    fn copy_originals(&mut self, now: Instant, key: &ShareKey, mut dead: Vec<Dead>, found: &[Bytes]) {
+    fn copy_originals(&mut self, cx: &mut Context<'_>, key: &ShareKey, mut dead: Vec<Dead>, found: &[Bytes]) {
         let mut originals = Vec::new();
         let (mut end, mut inflated) = (None, 0);
         let is_wanted =
@@ -148,16 +146,22 @@ impl Broker {
                 dead.first <= dead.last
             });
         }
-        let own = self.image.configs(&Resource::Group(key.group.clone()));
-        let topic = DeadLetterConfig::new(&self.config, &own).topic;
-        match self.place_for_dead(now, key, &topic) {
-            Err((passes, reason)) => self.burial_failed(now, key, &dead, passes, reason),
-            Ok(place) => self.write_dead(now, key, dead, &originals, &place),
+        let own = cx.image.configs(&Resource::Group(key.group.clone()));
+        let topic = DeadLetterConfig::new(cx.config, &own).topic;
+        match cx.place_for_dead(key, &topic) {
+            Err((passes, reason)) => self.burial_failed(cx, key, &dead, passes, reason),
+            Ok(place) => self.write_dead(cx, key, dead, &originals, &place),
         }
     }
 
     /// The leader of the partition for dead letters has answered.
-    pub(super) fn dead_written(&mut self, now: Instant, key: &ShareKey, dead: &[Dead], result: PeerResult) {
+    pub(super) fn dead_written(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        dead: &[Dead],
+        result: PeerResult,
+    ) {
         let error = match result {
             Ok(Response::Produce(response)) => {
                 let topic = response.responses.first();
@@ -169,12 +173,12 @@ impl Broker {
         };
         match error {
             None => self.buried(key, dead),
-            Some(error) => self.burial_failed(now, key, dead, error.is_retriable(), wire_name(error)),
+            Some(error) => self.burial_failed(cx, key, dead, error.is_retriable(), wire_name(error)),
         }
     }
 
     fn buried(&mut self, key: &ShareKey, dead: &[Dead]) {
-        if let Some(shared) = self.shares.partitions.get_mut(key) {
+        if let Some(shared) = self.partitions.get_mut(key) {
             shared.burial = Burial::default();
             if let Some(records) = &mut shared.records {
                 records.bury(dead);
@@ -183,8 +187,16 @@ impl Broker {
     }
 
     /// Tries again later, or gives these dead letters up.
-    fn burial_failed(&mut self, now: Instant, key: &ShareKey, dead: &[Dead], passes: bool, reason: String) {
-        let Some(shared) = self.shares.partitions.get_mut(key) else { return };
+    fn burial_failed(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        dead: &[Dead],
+        passes: bool,
+        reason: String,
+    ) {
+        let now = cx.turn.now;
+        let Some(shared) = self.partitions.get_mut(key) else { return };
         let since = *shared.burial.failing_since.get_or_insert(now);
         if passes && now < since + RETRY_MAX && !mutated(Mutation::GiveUpDeadLetters) {
             shared.burial.is_busy = false;
@@ -192,8 +204,8 @@ impl Broker {
             return;
         }
         self.buried(key, dead);
-        let topic = self.image.topic(key.log.topic_id).map(|topic| topic.name.clone());
-        self.fx.event(ClusterEvent::DeadLettersLost {
+        let topic = cx.image.topic(key.log.topic_id).map(|topic| topic.name.clone());
+        cx.turn.fx.event(ClusterEvent::DeadLettersLost {
             group: key.group.clone(),
             topic: topic.unwrap_or_else(|| TopicName::from("")),
             partition: key.log.partition,
@@ -202,8 +214,48 @@ impl Broker {
         });
     }
 
+    /// Writes dead letters, as many as fit into a batch.
+    fn write_dead(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        mut dead: Vec<Dead>,
+        originals: &[Record],
+        place: &Place,
+    ) {
+        let topic = cx.image.topic(key.log.topic_id).map(|topic| topic.name.to_string());
+        let topic = topic.unwrap_or_else(|| key.log.topic_id.to_string());
+        let records = batch(cx.turn.now, key, &topic, &mut dead, originals, place.bytes_max);
+        let data = PartitionProduceData::default().with_index(place.partition.0).with_records(Some(records));
+        let data = TopicProduceData::default().with_topic_id(place.topic.0).with_partition_data(vec![data]);
+        let body = ProduceRequest::default()
+            .with_acks(ACKS_ALL)
+            .with_timeout_ms(cx.config.request_timeout().as_millis() as i32)
+            .with_topic_data(vec![data]);
+        self.ask_for_dead(cx, key, place.leader, body, |epoch| {
+            Question::DeadLetters(key.clone(), epoch, dead)
+        });
+    }
+
+    fn ask_for_dead(
+        &mut self,
+        cx: &mut Context<'_>,
+        key: &ShareKey,
+        to: BrokerId,
+        body: impl Into<Request>,
+        question: impl FnOnce(LeaderEpoch) -> Question,
+    ) {
+        if let Some(shared) = self.partitions.get_mut(key) {
+            shared.burial.is_busy = true;
+            let question = question(shared.epoch);
+            self.ask(cx, to, body, question);
+        }
+    }
+}
+
+impl Context<'_> {
     /// The partition for the dead letters of `key`. The error says if it may pass, and its reason.
-    fn place_for_dead(&mut self, now: Instant, key: &ShareKey, name: &str) -> Result<Place, (bool, String)> {
+    fn place_for_dead(&mut self, key: &ShareKey, name: &str) -> Result<Place, (bool, String)> {
         let lasting = |reason: String| Err((false, reason));
         if name.is_empty() {
             return lasting("the group no longer has a topic for them".to_owned());
@@ -220,56 +272,21 @@ impl Broker {
                 let configs = [(ENABLED, "true"), ("message.timestamp.type", "CreateTime")];
                 let configs = configs.map(|(name, value)| (name, value.to_owned())).into();
                 let creation = Creation { partitions: -1, replication_factor: -1, configs };
-                self.create_topic(now, None, name, creation);
+                self.create_topic(name, creation);
             }
             return Err((creates, format!("the topic {name} does not exist")));
         };
         let own = self.image.configs(&Resource::Topic(named));
-        if topic_value(&self.config, ENABLED, own.get(ENABLED).map(String::as_str)) != "true" {
+        if topic_value(self.config, ENABLED, own.get(ENABLED).map(String::as_str)) != "true" {
             return lasting(format!("the topic {name} does not have {ENABLED}"));
         }
         let partition = PartitionIndex(key.log.partition.0 % found.partitions.len().max(1) as i32);
         match found.partitions.get(&partition).and_then(|state| state.leader) {
             None => Err((true, wire_name(ErrorCode::LeaderNotAvailable))),
             Some(leader) => {
-                let bytes_max = TopicConfig::resolve(&self.config, &own).max_message_bytes;
+                let bytes_max = TopicConfig::resolve(self.config, &own).max_message_bytes;
                 Ok(Place { leader, topic, partition, bytes_max })
             }
-        }
-    }
-
-    /// Writes dead letters, as many as fit into a batch.
-    fn write_dead(
-        &mut self,
-        now: Instant,
-        key: &ShareKey,
-        mut dead: Vec<Dead>,
-        originals: &[Record],
-        place: &Place,
-    ) {
-        let topic = self.image.topic(key.log.topic_id).map(|topic| topic.name.to_string());
-        let topic = topic.unwrap_or_else(|| key.log.topic_id.to_string());
-        let records = batch(now, key, &topic, &mut dead, originals, place.bytes_max);
-        let data = PartitionProduceData::default().with_index(place.partition.0).with_records(Some(records));
-        let data = TopicProduceData::default().with_topic_id(place.topic.0).with_partition_data(vec![data]);
-        let body = ProduceRequest::default()
-            .with_acks(ACKS_ALL)
-            .with_timeout_ms(self.config.request_timeout().as_millis() as i32)
-            .with_topic_data(vec![data]);
-        self.ask_for_dead(key, place.leader, body, |epoch| Question::DeadLetters(key.clone(), epoch, dead));
-    }
-
-    fn ask_for_dead(
-        &mut self,
-        key: &ShareKey,
-        to: BrokerId,
-        body: impl Into<Request>,
-        question: impl FnOnce(LeaderEpoch) -> Question,
-    ) {
-        if let Some(shared) = self.shares.partitions.get_mut(key) {
-            shared.burial.is_busy = true;
-            let question = question(shared.epoch);
-            self.ask(to, body, question);
         }
     }
 }
@@ -342,7 +359,8 @@ mod tests {
 
     #[test]
     fn a_batch_has_as_many_dead_letters_as_fit_and_leaves_out_a_copy_that_is_too_large() {
-        let log = LogId { topic_id: TopicId(uuid::Uuid::from_u128(1)), partition: PartitionIndex(3) };
+        let log =
+            LogId { topic_id: TopicId(tabmq_base::types::Uuid::from_u128(1)), partition: PartitionIndex(3) };
         let key = ShareKey { group: "g".to_owned(), log };
         let value = |bytes: usize| Some(Bytes::from(vec![7; bytes]));
         let original = |offset: i64, bytes| {

@@ -1,12 +1,15 @@
 //! Share groups (KIP-932) at the leaders of their partitions: ShareFetch and ShareAcknowledge 1-2. The members of a share
 //! group take single records of a partition, acknowledge them, and get those again that others did not finish.
 //!
+//! `Shares` has all their state. The broker passes requests, responses and time to it, each with a `Context`.
+//!
 //! This part of the broker is a client of the others, and asks them in Kafka's own requests: the replicas for records (Fetch)
 //! and for where a new group begins (ListOffsets), and the share coordinator for the group's state. Some of these requests
 //! go to this broker itself.
 //!
 //! | file | contents |
 //! |---|---|
+//! | `context` | what the broker lends for one call |
 //! | `partition` | which records are available, acquired and finished |
 //! | `sessions` | which partitions each member fetches |
 //! | `requests` | ShareFetch and ShareAcknowledge: checks and responses |
@@ -17,8 +20,12 @@
 //! | `key` | the key with which FindCoordinator asks for a share coordinator |
 //! | `offsets` | clients' requests about how far groups are |
 
+// Unit tests run natively only.
+#![cfg(not(all(test, target_arch = "wasm32")))]
+
 mod acquiring;
 mod cache;
+mod context;
 mod dead_letters;
 mod key;
 mod offsets;
@@ -33,13 +40,10 @@ use tabmq_base::config::ShareGroupConfig;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest, sweep_pause};
 use tabmq_base::types::{LeaderEpoch, LogId, TopicPartition};
-use tabmq_controller::{Resource, SHARE_VERSION};
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::{ReplyToken, RequestId};
 use tabmq_protocol::ErrorCode;
 
-use super::Broker;
-use super::connections::Conn;
 use cache::Cache;
 use dead_letters::Burial;
 use offsets::Job;
@@ -47,16 +51,15 @@ use partition::{Acquired, SharePartition};
 use questions::Question;
 use sessions::{SessionKey, Sessions};
 
-pub(super) use key::share_key;
+pub use context::{Asked, Conn, Context, MissingTopic};
+pub use key::share_key;
 
-/// The first `share.version` with dead letters.
-const DEAD_LETTERS_VERSION: i16 = 2;
 /// The pause before a failed request to another part of the cluster is repeated.
 const RETRY: Duration = Duration::from_millis(100);
 
 /// The share groups' partitions that this broker leads, and the requests of their members.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Shares {
+pub struct Shares {
     sessions: Sessions,
     partitions: SortedMap<ShareKey, Shared>,
     waiting: SortedMap<ReplyToken, Waiting>,
@@ -147,7 +150,7 @@ struct Found {
 
 impl Shares {
     /// A connection was closed. Its members lose their records.
-    pub(super) fn disconnected(&mut self, conn: Conn) {
+    pub fn disconnected(&mut self, conn: Conn) {
         self.gone.extend(self.sessions.disconnected(conn));
         for waiting in self.waiting.values_mut().filter(|waiting| waiting.conn == Some(conn)) {
             if let Some(fetch) = &mut waiting.fetch {
@@ -156,8 +159,8 @@ impl Shares {
         }
     }
 
-    /// The time at which `Broker::serve_shares` must be called next.
-    pub(super) fn next_deadline(&self) -> Option<Instant> {
+    /// The time at which `tick` must be called next.
+    pub fn next_deadline(&self) -> Option<Instant> {
         self.next_deadline
     }
 
@@ -193,94 +196,94 @@ impl Shares {
         let error = ErrorCode::NotLeaderOrFollower;
         self.written(key, u64::MAX, AckResult::Failed(error, "This broker no longer leads the partition."));
     }
-}
 
-impl Broker {
-    /// Does what is due for the share groups, and answers the requests that can be answered.
-    pub(super) fn serve_shares(&mut self, now: Instant) {
-        self.shares.next_deadline = None;
-        if self.replicas.is_suspended() {
+    /// Does what is due for the share groups, and answers the requests that can be answered. Call it after every
+    /// input.
+    pub fn tick(&mut self, cx: &mut Context<'_>) {
+        let now = cx.turn.now;
+        self.next_deadline = None;
+        if cx.replicas.is_suspended() {
             return;
         }
-        self.shares.release_gone();
-        let retry = self.retry_jobs(now);
+        self.release_gone();
+        let retry = self.retry_jobs(cx);
         let next = loop {
-            let sweep_at = self.shares.swept_at + sweep_pause(self.shares.partitions.len());
-            let sweeps = now >= sweep_at || now < self.shares.swept_at;
-            let mut keys = std::mem::take(&mut self.shares.touched);
+            let sweep_at = self.swept_at + sweep_pause(self.partitions.len());
+            let sweeps = now >= sweep_at || now < self.swept_at;
+            let mut keys = std::mem::take(&mut self.touched);
             let mut next = retry;
             if sweeps {
-                keys = self.shares.partitions.keys().cloned().collect();
-                self.shares.swept_at = now;
+                keys = self.partitions.keys().cloned().collect();
+                self.swept_at = now;
             } else {
                 next = earliest(next, Some(sweep_at));
             }
             for key in keys {
-                let deadline = self.tend(now, &key);
+                let deadline = self.tend(cx, &key);
                 next = earliest(next, deadline);
             }
-            let tokens: Vec<ReplyToken> = self.shares.waiting.keys().copied().collect();
+            let tokens: Vec<ReplyToken> = self.waiting.keys().copied().collect();
             let mut has_changed = false;
             for token in tokens {
-                has_changed |= self.proceed(now, token, sweeps);
-                next = earliest(next, self.shares.waiting.get(&token).and_then(Waiting::deadline));
+                has_changed |= self.proceed(cx, token, sweeps);
+                next = earliest(next, self.waiting.get(&token).and_then(Waiting::deadline));
             }
             if !has_changed {
                 break next;
             }
         };
         // The members that have just left still have records.
-        self.shares.next_deadline = if self.shares.gone.is_empty() { next } else { Some(now) };
+        self.next_deadline = if self.gone.is_empty() { next } else { Some(now) };
     }
 
     /// Takes back records that members have held for too long, and writes what has changed. Returns when to call it again.
-    fn tend(&mut self, now: Instant, key: &ShareKey) -> Option<Instant> {
-        let led = self.replicas.led(key.log);
-        let shared = self.shares.partitions.get_mut(key)?;
+    fn tend(&mut self, cx: &mut Context<'_>, key: &ShareKey) -> Option<Instant> {
+        let now = cx.turn.now;
+        let led = cx.replicas.led(key.log);
+        let shared = self.partitions.get_mut(key)?;
         let Some((_, log_start, _)) = led.filter(|(epoch, ..)| *epoch == shared.epoch) else {
-            self.shares.forget(key);
+            self.forget(key);
             return None;
         };
         // First, because the originals of dead letters can't be read from below the log start offset.
         if let Some(records) = &mut shared.records {
             records.log_begins(log_start.0);
         }
-        self.bury_dead(now, key);
-        let shared = self.shares.partitions.get_mut(key)?;
+        self.bury_dead(cx, key);
+        let shared = self.partitions.get_mut(key)?;
         let waits = shared.retry_at.filter(|at| *at > now);
         let Some(records) = &mut shared.records else {
             if !shared.is_asking && waits.is_none() {
-                self.ask_state(now, key);
+                self.ask_state(cx, key);
             }
-            return self.shares.partitions.get(key).and_then(|shared| shared.retry_at.filter(|at| *at > now));
+            return self.partitions.get(key).and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
         records.expire(now, &shared.config);
         shared.cache.drop_before(records.start());
         if records.has_news()
-            && let Some(topic) = self.image.topic(key.log.topic_id)
+            && let Some(topic) = cx.image.topic(key.log.topic_id)
         {
             let tp = TopicPartition { topic: topic.name.clone(), partition: key.log.partition };
-            self.fx.events.push_back(records.event(&key.group, tp, shared.epoch));
+            cx.turn.fx.events.push_back(records.event(&key.group, tp, shared.epoch));
         }
         let deadline = records.next_deadline();
         if waits.is_none()
             && let Some(state) = records.begin_write(shared.state_epoch, shared.epoch.0)
         {
-            self.ask_to_write(now, key, &state);
-        } else if records.is_written() && !shared.is_reading && !self.shares.sessions.has(&key.group, key.log)
-        {
-            self.shares.partitions.remove(key);
+            self.ask_to_write(cx, key, &state);
+        } else if records.is_written() && !shared.is_reading && !self.sessions.has(&key.group, key.log) {
+            self.partitions.remove(key);
             return None;
         }
-        let shared = self.shares.partitions.get(key)?;
+        let shared = self.partitions.get(key)?;
         let retry = earliest(shared.retry_at.filter(|at| *at > now), shared.burial.retry_at);
         earliest(deadline, retry)
     }
 
     /// Answers a member's request, or has records read for it. True if a partition's records have changed.
-    fn proceed(&mut self, now: Instant, token: ReplyToken, sweeps: bool) -> bool {
-        let Some(waiting) = self.shares.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing())
-        else {
+    fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken, sweeps: bool) -> bool {
+        let now = cx.turn.now;
+        let Some(waiting) = self.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing()) else {
             return false;
         };
         let rests = |fetch: &Fetch| fetch.is_idle && fetch.records_max > 0 && now < fetch.deadline;
@@ -288,45 +291,38 @@ impl Broker {
             return false;
         }
         let wants = |fetch: &mut Fetch| {
-            let has_partition = fetch.partitions.iter().any(|log| self.replicas.led(*log).is_some());
+            let has_partition = fetch.partitions.iter().any(|log| cx.replicas.led(*log).is_some());
             fetch.records_max > 0 && fetch.bytes_max > 0 && has_partition
         };
         let (mut has_changed, mut waits) = (false, false);
         if let Some(mut fetch) = waiting.fetch.take_if(wants) {
             let (group, member) = waiting.session.clone();
-            has_changed = self.acquire_for(now, &group, &member, &mut fetch);
+            has_changed = self.acquire_for(cx, &group, &member, &mut fetch);
             waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || now < fetch.deadline);
             fetch.is_idle = !has_changed && fetch.reading.is_empty();
-            if let Some(waiting) = self.shares.waiting.get_mut(&token) {
+            if let Some(waiting) = self.waiting.get_mut(&token) {
                 waiting.fetch = Some(fetch);
             }
         }
         if !waits {
-            self.answer_member(token);
+            self.answer_member(cx, token);
         }
         has_changed
     }
 
-    fn share_config(&self, group: &str) -> ShareGroupConfig {
-        let own = self.image.configs(&Resource::Group(group.to_owned()));
-        let config = ShareGroupConfig::new(&self.config, &own);
-        let dead_letters = config.dead_letters && self.image.feature(SHARE_VERSION) >= DEAD_LETTERS_VERSION;
-        ShareGroupConfig { dead_letters, ..config }
-    }
-
     /// The group's partition, if this broker leads it. Its state is loaded if it is new.
-    fn shared(&mut self, group: &str, log: LogId) -> Option<&mut Shared> {
-        let (epoch, ..) = self.replicas.led(log)?;
+    fn shared(&mut self, cx: &Context<'_>, group: &str, log: LogId) -> Option<&mut Shared> {
+        let (epoch, ..) = cx.replicas.led(log)?;
         let key = ShareKey { group: group.to_owned(), log };
-        let known = self.shares.partitions.get(&key).map(|shared| shared.epoch);
+        let known = self.partitions.get(&key).map(|shared| shared.epoch);
         if known != Some(epoch) {
             if known.is_some() {
-                self.shares.forget(&key);
+                self.forget(&key);
             }
             let new = Shared {
                 epoch,
                 state_epoch: 0,
-                config: self.share_config(group),
+                config: cx.share_config(group),
                 records: None,
                 is_asking: false,
                 retry_at: None,
@@ -336,9 +332,9 @@ impl Broker {
                 nothing_at: None,
                 burial: Burial::default(),
             };
-            self.shares.partitions.insert(key.clone(), new);
+            self.partitions.insert(key.clone(), new);
         }
-        self.shares.partitions.get_mut(&key)
+        self.partitions.get_mut(&key)
     }
 }
 

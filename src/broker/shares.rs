@@ -1,0 +1,66 @@
+//! Passes requests, responses and time to the share groups (`tabmq_share`).
+
+use tabmq_base::time::Instant;
+use tabmq_effects::Turn;
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::{
+    AlterShareGroupOffsetsRequest, DeleteGroupsRequest, DeleteShareGroupOffsetsRequest,
+    DescribeShareGroupOffsetsRequest, ShareAcknowledgeRequest, ShareFetchRequest,
+};
+use tabmq_share::{Context, MissingTopic, Shares};
+
+use super::Broker;
+use super::connections::Conn;
+use super::dispatch::Asked;
+
+impl Broker {
+    /// Calls the share groups, and then creates the topics that they lack.
+    pub(super) fn with_shares(&mut self, now: Instant, call: impl FnOnce(&mut Shares, &mut Context<'_>)) {
+        let mut cx = Context {
+            turn: Turn { now, fx: &mut self.fx },
+            config: &self.config,
+            image: &self.image,
+            caught_up: self.caught_up,
+            replicas: &self.replicas,
+            groups: &mut self.coordinators.groups,
+            missing_topics: Vec::new(),
+        };
+        call(&mut self.shares, &mut cx);
+        let replies = cx.turn.fx.replies.len();
+        for MissingTopic { name, creation, replies_before } in cx.missing_topics {
+            // On the active controller a creation answers fetches of the metadata. Replies keep the order of their causes.
+            let later = self.fx.replies.split_off(self.fx.replies.len() - (replies - replies_before));
+            self.create_topic(now, None, &name, creation);
+            self.fx.replies.extend(later);
+        }
+    }
+}
+
+/// The share groups' name of a connection. `None` for a peer's: only clients are members.
+pub(super) fn client_conn(conn: Conn) -> Option<tabmq_share::Conn> {
+    match conn {
+        Conn::Client(id) => Some(tabmq_share::Conn(id)),
+        Conn::Peer { .. } => None,
+    }
+}
+
+macro_rules! served_by_shares {
+    ($($request:ident => $method:ident,)*) => {$(
+        impl Serve<$request, Asked, ()> for Broker {
+            fn serve(&mut self, request: $request, Asked { now, token, version, client }: Asked) {
+                let conn = self.conn_of(token).and_then(client_conn);
+                let asked = tabmq_share::Asked { token, version, client, conn };
+                self.with_shares(now, |shares, cx| shares.$method(cx, asked, request));
+            }
+        }
+    )*};
+}
+
+served_by_shares! {
+    ShareFetchRequest => fetch,
+    ShareAcknowledgeRequest => acknowledge,
+    DescribeShareGroupOffsetsRequest => describe_offsets,
+    AlterShareGroupOffsetsRequest => alter_offsets,
+    DeleteShareGroupOffsetsRequest => delete_offsets,
+    DeleteGroupsRequest => delete_groups,
+}
