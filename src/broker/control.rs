@@ -11,8 +11,7 @@ use tabmq_effects::{Reply, ReplyToken, Turn};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
-use super::Broker;
-use super::dispatch::Asked;
+use super::{Asked, Broker};
 
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
 

@@ -19,9 +19,8 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
-use super::Broker;
-use super::dispatch::Asked;
 use super::metadata::CLUSTER_OPERATIONS;
+use super::{Asked, Broker};
 
 /// `EndpointType`.
 const BROKERS: i8 = 1;

@@ -12,9 +12,8 @@ use tabmq_protocol::messages::describe_topic_partitions_response::{
 use tabmq_protocol::messages::{self, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 use tabmq_protocol::{ErrorCode, Refuse, Serve, StrBytes};
 
-use super::Broker;
-use super::dispatch::Asked;
 use super::metadata::TOPIC_OPERATIONS;
+use super::{Asked, Broker};
 
 /// Maximum number of partitions in a response (Kafka's `max.request.partition.size.limit`).
 const PARTITIONS_MAX: usize = 2000;

@@ -19,22 +19,10 @@ use tabmq_protocol::{
 
 use super::connections::Conn;
 use super::quotas::fetch_bytes_max;
-use super::{Broker, Origin, api_versions, repeats};
+use super::{Asked, Broker, Origin, api_versions, repeats};
 
 /// UpdateFeatures' `UpgradeType`.
 const SAFE_DOWNGRADE: i8 = 2;
-
-/// The context of a request that the broker serves itself.
-#[derive(Debug, Clone)]
-pub(super) struct Asked {
-    pub(super) now: Instant,
-    /// Identifies the request in `Effects::reply`.
-    pub(super) token: ReplyToken,
-    /// The version of the response.
-    pub(super) version: i16,
-    /// `None` for a request of a broker.
-    pub(super) client: Option<ClientInfo>,
-}
 
 impl Broker {
     /// Serves a request that came in on the connection `from`.

@@ -13,7 +13,7 @@ use tabmq_effects::{Asker, Lane, PeerResult, Reply, RequestId, Turn};
 use tabmq_protocol::messages::{EnvelopeRequest, EnvelopeResponse};
 use tabmq_protocol::{ErrorCode, Request, Response, decode_response, encode_request, encode_response};
 
-use super::dispatch::Asked;
+use super::Asked;
 
 /// Time between two attempts.
 const RETRY: Duration = Duration::from_millis(50);
@@ -37,7 +37,7 @@ struct Forwarded {
 
 impl Forwarder {
     /// Forwards a request. The client gets a response by `deadline` at the latest.
-    pub fn accept(&mut self, asked: Asked, body: Request, deadline: Instant) {
+    pub(super) fn accept(&mut self, asked: Asked, body: Request, deadline: Instant) {
         self.next += 1;
         let retry_at = Some(asked.now);
         let forwarded = Forwarded { asked, body, deadline, retry_at };

@@ -43,7 +43,7 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, Offset, TopicName};
 use tabmq_controller::{Changes, Controller, MetadataImage};
-use tabmq_coordinator::{GroupCoordinator, ShareCoordinator, TransactionCoordinator};
+use tabmq_coordinator::{ClientInfo, GroupCoordinator, ShareCoordinator, TransactionCoordinator};
 use tabmq_effects::{Asker, Effects, PeerError, PeerResult, Reply, ReplyToken, RequestId, StorageUser, Turn};
 use tabmq_log::Opened;
 use tabmq_log::io::{IoId, IoOp, IoResult};
@@ -145,6 +145,18 @@ pub enum Output {
     Event(ClusterEvent),
     /// There are no more outputs. Call `handle` with `Input::Tick` at this time, unless a later `Wait` replaces it.
     Wait(Option<Instant>),
+}
+
+/// The context of a request that the broker serves itself.
+#[derive(Debug, Clone)]
+struct Asked {
+    now: Instant,
+    /// Identifies the request in `Effects::reply`.
+    token: ReplyToken,
+    /// The version of the response.
+    version: i16,
+    /// `None` for a request of a broker.
+    client: Option<ClientInfo>,
 }
 
 /// The receiver of a response.

@@ -21,8 +21,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ApiKey, ErrorCode, Refuse, Serve, StrBytes, newest_version};
 use tabmq_share::share_key;
 
-use super::dispatch::Asked;
-use super::{Broker, Origin};
+use super::{Asked, Broker, Origin};
 
 /// The first version in which a FindCoordinator request may have several keys.
 const BATCHED_VERSION: i16 = 4;

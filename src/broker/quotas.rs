@@ -23,10 +23,9 @@ use tabmq_protocol::messages::describe_client_quotas_response::{EntityData, Entr
 use tabmq_protocol::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
 
-use super::Broker;
 use super::connections::Request;
-use super::dispatch::Asked;
 use super::metrics::batch_bytes;
+use super::{Asked, Broker};
 
 const PRODUCED: &str = "producer_byte_rate";
 const FETCHED: &str = "consumer_byte_rate";

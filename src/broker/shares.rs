@@ -9,9 +9,8 @@ use tabmq_protocol::messages::{
 };
 use tabmq_share::{Context, MissingTopic, Shares};
 
-use super::Broker;
 use super::connections::Conn;
-use super::dispatch::Asked;
+use super::{Asked, Broker};
 
 impl Broker {
     /// Calls the share groups, and then creates the topics that they lack.

@@ -18,8 +18,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Refuse, Response, Serve, StrBytes};
 use tabmq_replica::{Unverified, Verified};
 
-use super::Broker;
-use super::dispatch::Asked;
+use super::{Asked, Broker};
 
 /// The first version of Produce that adds its partitions to the transaction.
 const PRODUCE_ADDS_VERSION: i16 = 12;

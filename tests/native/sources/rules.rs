@@ -23,7 +23,6 @@ const BANNED: &[(&str, &str)] = &[
 
 /// Existing circles of imports between the files and folders of a folder. When you have removed one, delete it here.
 const CIRCLES: &[(&str, &[&str])] = &[
-    ("broker", &["dispatch", "quotas"]),
     ("base/config", &["brokers", "topics"]),
     ("controller", &["quotas", "record", "topics"]),
     ("log", &["cleaner", "config", "partition_log", "truncation"]),
