@@ -388,6 +388,7 @@ impl Broker {
             self.end_recheck(now);
             self.drive_coordinators(now);
             self.end_transactions(now);
+            self.replicas.take_changed_logs().for_each(|log| self.shares.log_changed(log));
             self.with_shares(now, Shares::tick);
             let controller = self.quorum.leader();
             let turn = &mut Turn { now, fx: &mut self.fx };

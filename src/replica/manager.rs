@@ -60,6 +60,8 @@ pub struct ReplicaManager {
     local_reads: LocalReads,
     /// High watermarks of partitions led here that moved since `take_progress`.
     progress: SortedMap<LogId, Offset>,
+    /// The partitions that turns have touched since `take_changed_logs`.
+    touched_logs: Vec<LogId>,
     /// The size of the storage, if the host knows it.
     space: Option<Space>,
 }
@@ -92,6 +94,7 @@ impl ReplicaManager {
             lookups: Lookups::default(),
             local_reads: LocalReads::default(),
             progress: SortedMap::new(),
+            touched_logs: Vec::new(),
             space: None,
         };
         let replicas = &mut manager.replicas;
@@ -442,6 +445,13 @@ impl ReplicaManager {
             .collect()
     }
 
+    /// The partitions that are new or removed, or for which `led` gives another result than at the last call.
+    pub fn take_changed_logs(&mut self) -> impl Iterator<Item = LogId> {
+        let Replicas { touched, partitions, .. } = &mut self.replicas;
+        let logs = self.touched_logs.drain(..).chain(touched.iter().copied());
+        logs.filter(|log| partitions.get_mut(log).is_none_or(|partition| partition.led_changed()))
+    }
+
     /// The role changes of internal topics' partitions since the last call, in order.
     pub fn take_role_changes(&mut self) -> Vec<RoleChange> {
         std::mem::take(&mut self.replicas.role_changes)
@@ -469,8 +479,7 @@ impl ReplicaManager {
 
     /// The leader epoch, the log start offset and the high watermark of a partition that this broker leads.
     pub fn led(&self, log: LogId) -> Option<(LeaderEpoch, Offset, Offset)> {
-        let partition = self.replicas.led_in(log, None).ok()?;
-        Some((partition.leader_epoch, partition.log.log_start_offset(), partition.high_watermark))
+        self.replicas.partitions.get(&log)?.led()
     }
 
     /// A replica's log.
@@ -520,6 +529,7 @@ impl ReplicaManager {
             self.markers.wake(&self.replicas, turn, log);
             if has_news {
                 self.fetches.wake(&mut self.replicas, turn, log);
+                self.touched_logs.push(log);
             }
             self.deletions.wake(&self.replicas, turn, log);
         }

@@ -67,6 +67,8 @@ pub(super) struct Partition {
     pub(super) role: Role,
     pub(super) cleaning: Cleaning,
     progress_told: Option<(Offset, Offset, Offset, Offset)>,
+    /// The result of `led` at the last `led_changed`.
+    led_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed ones.
     segments_told: Option<(Offset, usize, u64)>,
     /// The offset in the last event about damage. Readers may find the same damage many times.
@@ -99,6 +101,7 @@ impl Partition {
             role: Role::Offline,
             cleaning: Cleaning::default(),
             progress_told: None,
+            led_told: None,
             segments_told: None,
             damage_told: None,
             damaged_at: None,
@@ -215,6 +218,17 @@ impl Partition {
             replicas: self.replicas.clone(),
             isr: self.isr.clone(),
         }
+    }
+
+    /// The leader epoch, the log start offset and the high watermark, if this broker leads.
+    pub(super) fn led(&self) -> Option<(LeaderEpoch, Offset, Offset)> {
+        self.leading().map(|_| (self.leader_epoch, self.log.log_start_offset(), self.high_watermark))
+    }
+
+    /// True at the first call, and if the result of `led` has changed since the last call.
+    pub(super) fn led_changed(&mut self) -> bool {
+        let led = self.led();
+        self.led_told.replace(led) != Some(led)
     }
 
     /// The event with the replica's offsets, if they have changed since the last call.

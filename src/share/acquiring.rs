@@ -18,7 +18,7 @@ use tabmq_coordinator::ShareKey;
 use tabmq_effects::PeerResult;
 use tabmq_protocol::Response;
 
-use super::cache::{Cache, Demand, Stretch};
+use super::cache::{Demand, Stretch};
 use super::partition::Wanted;
 use super::questions::{Question, fetch_body};
 use super::{Context, Fetch, Found, RETRY, Shares};
@@ -59,10 +59,7 @@ impl Shares {
                 break;
             }
             let Some(shared) = self.partitions.get_mut(key) else { continue };
-            // The last sweep may have been before a change of the leader or of the log start offset.
-            let led = cx.replicas.led(key.log).filter(|(epoch, ..)| *epoch == shared.epoch);
-            let (Some(records), Some((_, log_start, _))) = (&mut shared.records, led) else { continue };
-            records.log_begins(log_start.0);
+            let Some(records) = &mut shared.records else { continue };
             let Some(position) = records.position(&shared.config) else { continue };
             let (until, count) = records.reach(left.max(0), &shared.config);
             let demand = Demand {
@@ -74,6 +71,7 @@ impl Shares {
             let stretch = shared.cache.stretch(position, demand);
             if stretch.bytes == 0 && stretch.next > position {
                 records.skip(position, stretch.next);
+                self.touch(key);
                 has_skipped = true;
                 continue;
             }
@@ -106,14 +104,15 @@ impl Shares {
         &mut self,
         cx: &mut Context<'_>,
         group: &str,
-        fetch: &Fetch,
+        fetch: &mut Fetch,
     ) -> Vec<(ShareKey, i64)> {
         let (mut cached, mut others) = (Vec::new(), Vec::new());
-        let has_spare = self.cached_bytes() <= SPARE_BYTES;
-        for log in fetch.partitions.iter().copied() {
+        let has_spare = self.cached_bytes <= SPARE_BYTES;
+        for index in std::mem::take(&mut fetch.candidates) {
+            let Some(log) = fetch.partitions.get(index).copied() else { continue };
             // The member may have changed its session through another connection. `tend` drops a partition that no session
             // has, and this would load it again without end.
-            if !self.sessions.has(group, log) {
+            if !self.schedule.is_fetched(group, log) {
                 continue;
             }
             let Some((_, _, high_watermark)) = cx.replicas.led(log) else { continue };
@@ -122,6 +121,7 @@ impl Shares {
             let Some(records) = &shared.records else {
                 if !shared.is_asking && shared.retry_at.is_none_or(|at| at <= cx.turn.now) {
                     self.ask_state(cx, &key());
+                    self.touch(&key());
                 }
                 continue;
             };
@@ -129,6 +129,7 @@ impl Shares {
                 let is_cached = || shared.cache.stretch(position, Demand::until(position + 1)).bytes > 0;
                 let list = if !has_spare && is_cached() { &mut cached } else { &mut others };
                 list.push((key(), high_watermark.0));
+                fetch.candidates.insert(index);
             }
         }
         cached.append(&mut others);
@@ -145,9 +146,13 @@ impl Shares {
         let now = cx.turn.now;
         let mut left = fetch.records_max;
         let mut has_changed = false;
-        let reads_ahead = self.cached_bytes() <= SPARE_BYTES;
+        let reads_ahead = self.cached_bytes <= SPARE_BYTES;
         for Offer { key, position, stretch } in offers {
-            let Some(shared) = self.partitions.get_mut(&key).filter(|_| left > 0) else { continue };
+            if left <= 0 {
+                break;
+            }
+            self.touch(&key);
+            let Some(shared) = self.partitions.get_mut(&key) else { continue };
             let Some(records) = &mut shared.records else { continue };
             let (config, exactly, together) = (&shared.config, fetch.exactly, fetch.batch_size);
             let offsets: Vec<(i64, i64)> =
@@ -196,6 +201,7 @@ impl Shares {
         let question = Question::Records(key.clone(), shared.epoch);
         let body = fetch_body(key.log, from, bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX), read_committed);
         self.ask(cx, cx.config.node_id, body, question);
+        self.touch(key);
         true
     }
 
@@ -213,7 +219,8 @@ impl Shares {
         match topic.and_then(|topic| topic.partitions.into_iter().next()) {
             Some(read) if read.error_code == 0 => {
                 let aborted = read.aborted_transactions.unwrap_or_default();
-                if !shared.cache.add(from, &read.records.unwrap_or_default(), aborted) {
+                let records = read.records.unwrap_or_default();
+                if !shared.change_cache(&mut self.cached_bytes, |cache| cache.add(from, &records, aborted)) {
                     shared.nothing_at = seen;
                 }
             }
@@ -221,21 +228,22 @@ impl Shares {
         }
     }
 
-    fn cached_bytes(&self) -> usize {
-        self.partitions.values().map(|shared| shared.cache.bytes()).sum()
-    }
-
     /// Keeps the caches within `CACHED_BYTES_MAX`, except for what is being collected for a fetch.
     fn evict(&mut self) {
-        if self.cached_bytes() <= CACHED_BYTES_MAX {
+        if self.cached_bytes <= CACHED_BYTES_MAX {
             return;
         }
-        for shared in self.partitions.values_mut() {
-            if let Some(records) = &shared.records {
-                shared.cache.drop_before(records.position(&shared.config).unwrap_or(records.end()));
+        let mut trimmed = Vec::new();
+        for (key, shared) in self.partitions.iter_mut() {
+            let Some(records) = &shared.records else { continue };
+            let (next, bytes) =
+                (records.position(&shared.config).unwrap_or(records.end()), self.cached_bytes);
+            shared.change_cache(&mut self.cached_bytes, |cache| cache.drop_before(next));
+            if self.cached_bytes < bytes {
+                trimmed.push(key.clone());
             }
         }
-        while self.cached_bytes() > CACHED_BYTES_MAX {
+        while self.cached_bytes > CACHED_BYTES_MAX {
             let fetches = || self.waiting.values().filter_map(|waiting| waiting.fetch.as_ref());
             let is_awaited =
                 |key: &ShareKey| fetches().any(|fetch| fetch.reading.iter().any(|(one, _)| one == key));
@@ -243,8 +251,10 @@ impl Shares {
                 .partitions
                 .iter_mut()
                 .filter(|(key, shared)| shared.cache.bytes() > 0 && !is_awaited(key));
-            let Some((_, oldest)) = idle.min_by_key(|(_, shared)| shared.used_at) else { return };
-            oldest.cache = Cache::default();
+            let Some((key, oldest)) = idle.min_by_key(|(_, shared)| shared.used_at) else { break };
+            oldest.change_cache(&mut self.cached_bytes, std::mem::take);
+            trimmed.push(key.clone());
         }
+        trimmed.iter().for_each(|key| self.touch(key));
     }
 }

@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `context` | what the broker lends for one call |
 //! | `partition` | which records are available, acquired and finished |
+//! | `schedule` | which partitions and requests a turn visits |
 //! | `sessions` | which partitions each member fetches |
 //! | `requests` | ShareFetch and ShareAcknowledge: checks and responses |
 //! | `acquiring` | which records a fetch gets, and when they are read |
@@ -32,14 +33,15 @@ mod offsets;
 mod partition;
 mod questions;
 mod requests;
+mod schedule;
 mod sessions;
 
 use bytes::Bytes;
 
 use tabmq_base::config::ShareGroupConfig;
-use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant, earliest, sweep_pause};
-use tabmq_base::types::{LeaderEpoch, LogId, TopicPartition};
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{LeaderEpoch, LogId, PartitionIndex, TopicId, TopicPartition, Uuid};
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::{ReplyToken, RequestId};
 use tabmq_protocol::ErrorCode;
@@ -49,6 +51,7 @@ use dead_letters::Burial;
 use offsets::Job;
 use partition::{Acquired, SharePartition};
 use questions::Question;
+use schedule::{Schedule, Task};
 use sessions::{SessionKey, Sessions};
 
 pub use context::{Asked, Conn, Context, MissingTopic};
@@ -67,10 +70,11 @@ pub struct Shares {
     jobs: SortedMap<ReplyToken, Job>,
     /// Members that are gone but may still have records.
     gone: Vec<SessionKey>,
-    /// The partitions that got acknowledgements or answers. They are tended at once, the others in the next sweep.
-    touched: Vec<ShareKey>,
-    /// When all partitions were last tended.
-    swept_at: Instant,
+    schedule: Schedule,
+    /// The bytes in the caches of all partitions.
+    cached_bytes: usize,
+    /// The groups with a partition that was loaded with newer configs than the others have.
+    mixed_configs: SortedSet<String>,
     next_deadline: Option<Instant>,
 }
 
@@ -88,6 +92,7 @@ struct Shared {
     is_asking: bool,
     /// Ask nothing before.
     retry_at: Option<Instant>,
+    /// Changed only by `change_cache`.
     cache: Cache,
     /// When the cache was last filled or used.
     used_at: Instant,
@@ -135,8 +140,8 @@ struct Fetch {
     /// While it waits for reads: the partitions with records, and their high watermarks when it began to wait. It does not
     /// wait for later records.
     reading: Vec<(ShareKey, i64)>,
-    /// No partition had records for it. It looks again in the next sweep.
-    is_idle: bool,
+    /// The indexes of the `partitions` that may have records for it. Each of the others has none until it changes.
+    candidates: SortedSet<usize>,
     found: Vec<Found>,
 }
 
@@ -151,12 +156,18 @@ struct Found {
 impl Shares {
     /// A connection was closed. Its members lose their records.
     pub fn disconnected(&mut self, conn: Conn) {
-        self.gone.extend(self.sessions.disconnected(conn));
-        for waiting in self.waiting.values_mut().filter(|waiting| waiting.conn == Some(conn)) {
+        self.gone.extend(self.sessions.disconnected(&mut self.schedule, conn));
+        for (token, waiting) in self.waiting.iter_mut().filter(|(_, waiting)| waiting.conn == Some(conn)) {
             if let Some(fetch) = &mut waiting.fetch {
                 fetch.records_max = 0;
+                self.schedule.mark(Task::Request(*token));
             }
         }
+    }
+
+    /// A replica's leader epoch, role, log start offset or high watermark has changed. Call it before `tick`.
+    pub fn log_changed(&mut self, log: LogId) {
+        self.schedule.mark_log(log);
     }
 
     /// The time at which `tick` must be called next.
@@ -165,34 +176,93 @@ impl Shares {
     }
 
     /// The partitions that a group reads from this broker.
-    fn of_group(&mut self, group: &str) -> impl Iterator<Item = &mut Shared> {
-        self.partitions.iter_mut().filter(move |(key, _)| key.group == group).map(|(_, shared)| shared)
+    fn of_group(&self, group: &str) -> impl Iterator<Item = (&ShareKey, &Shared)> {
+        let log = LogId { topic_id: TopicId(Uuid::nil()), partition: PartitionIndex(i32::MIN) };
+        let later = self.partitions.range(ShareKey { group: group.to_owned(), log }..);
+        later.take_while(move |(key, _)| key.group == group)
+    }
+
+    /// Changes each partition of a group. `change` returns true if the partition must be visited.
+    fn change_group(&mut self, group: &str, change: &dyn Fn(&mut Shared, &mut usize) -> bool) {
+        let keys: Vec<ShareKey> = self.of_group(group).map(|(key, _)| key.clone()).collect();
+        for key in keys {
+            if self.partitions.get_mut(&key).is_some_and(|shared| change(shared, &mut self.cached_bytes)) {
+                self.touch(&key);
+            }
+        }
+    }
+
+    /// True if the group's first partition has other configs.
+    fn differs(&self, group: &str, config: &ShareGroupConfig) -> bool {
+        self.of_group(group).next().is_some_and(|(_, shared)| shared.config != *config)
+    }
+
+    /// Gives the partitions of a group its newest configs.
+    fn configure(&mut self, group: &str, config: ShareGroupConfig) {
+        if self.mixed_configs.remove(group) || self.differs(group, &config) {
+            self.change_group(group, &|shared, cached_bytes| {
+                if config.read_committed != shared.config.read_committed {
+                    shared.change_cache(cached_bytes, std::mem::take);
+                    shared.nothing_at = None;
+                }
+                std::mem::replace(&mut shared.config, config) != config
+            });
+        }
     }
 
     /// Takes back the records of members that are gone.
     fn release_gone(&mut self) {
         for (group, member) in std::mem::take(&mut self.gone) {
-            for shared in self.of_group(&group) {
-                if let Some(records) = &mut shared.records {
-                    records.release(&member, &shared.config);
-                }
+            self.change_group(&group, &|shared, _| {
+                let Some(records) = &mut shared.records else { return false };
+                records.release(&member, &shared.config);
+                records.has_news()
+            });
+        }
+    }
+
+    /// Has a partition and the requests that wait for it visited. Each change of a partition outside `tend` needs this.
+    fn touch(&mut self, key: &ShareKey) {
+        // Only once, because each of many requests may change the partition in one pass.
+        if self.schedule.mark(Task::Partition(key.clone())) {
+            self.wake(key);
+        }
+    }
+
+    /// Has the requests that wait for a partition visited.
+    fn wake(&mut self, key: &ShareKey) {
+        for watcher in self.schedule.watchers(key).to_vec() {
+            let fetch = self.waiting.get_mut(&watcher.token).and_then(|waiting| waiting.fetch.as_mut());
+            if let (Some(fetch), Some(index)) = (fetch, watcher.index) {
+                fetch.candidates.insert(index);
             }
+            self.schedule.mark(Task::Request(watcher.token));
         }
     }
 
     /// The acknowledgements that the write `number` or an earlier one has are done or have failed.
     fn written(&mut self, key: &ShareKey, number: u64, result: AckResult) {
-        let of_group = self.waiting.values_mut().filter(|waiting| waiting.session.0 == key.group);
-        for (log, ack) in of_group.flat_map(|waiting| &mut waiting.acks) {
-            if *log == key.log && matches!(ack, AckResult::Writing(write) if *write <= number) {
-                *ack = result;
+        for watcher in self.schedule.watchers(key) {
+            let Some(waiting) = self.waiting.get_mut(&watcher.token) else { continue };
+            for (log, ack) in &mut waiting.acks {
+                if *log == key.log && matches!(ack, AckResult::Writing(write) if *write <= number) {
+                    *ack = result;
+                }
             }
+        }
+    }
+
+    fn unload(&mut self, key: &ShareKey) {
+        self.cached_bytes -= self.partitions.remove(key).map_or(0, |shared| shared.cache.bytes());
+        self.schedule.set_loaded(key, false);
+        if self.of_group(&key.group).next().is_none() {
+            self.mixed_configs.remove(&key.group);
         }
     }
 
     /// Forgets a partition that this broker no longer leads.
     fn forget(&mut self, key: &ShareKey) {
-        self.partitions.remove(key);
+        self.unload(key);
         let error = ErrorCode::NotLeaderOrFollower;
         self.written(key, u64::MAX, AckResult::Failed(error, "This broker no longer leads the partition."));
     }
@@ -207,33 +277,31 @@ impl Shares {
         }
         self.release_gone();
         let retry = self.retry_jobs(cx);
-        let next = loop {
-            let sweep_at = self.swept_at + sweep_pause(self.partitions.len());
-            let sweeps = now >= sweep_at || now < self.swept_at;
-            let mut keys = std::mem::take(&mut self.touched);
-            let mut next = retry;
-            if sweeps {
-                keys = self.partitions.keys().cloned().collect();
-                self.swept_at = now;
-            } else {
-                next = earliest(next, Some(sweep_at));
-            }
-            for key in keys {
-                let deadline = self.tend(cx, &key);
-                next = earliest(next, deadline);
-            }
-            let tokens: Vec<ReplyToken> = self.waiting.keys().copied().collect();
-            let mut has_changed = false;
-            for token in tokens {
-                has_changed |= self.proceed(cx, token, sweeps);
-                next = earliest(next, self.waiting.get(&token).and_then(Waiting::deadline));
-            }
-            if !has_changed {
-                break next;
-            }
-        };
+        while self.pass(cx) {}
+        let next = earliest(retry, self.schedule.next_deadline());
         // The members that have just left still have records.
         self.next_deadline = if self.gone.is_empty() { next } else { Some(now) };
+    }
+
+    /// Visits the partitions and the requests that are due. True if a request has changed a partition's records.
+    fn pass(&mut self, cx: &mut Context<'_>) -> bool {
+        self.schedule.expire(cx.turn.now);
+        let (mut last, mut has_changed) = (None, false);
+        while let Some(task) = self.schedule.take_after(last.as_ref()) {
+            let deadline = match &task {
+                Task::Partition(key) => {
+                    self.wake(key);
+                    self.tend(cx, key)
+                }
+                Task::Request(token) => {
+                    has_changed |= self.proceed(cx, *token);
+                    self.waiting.get(token).and_then(Waiting::deadline)
+                }
+            };
+            self.schedule.set_timer(&task, deadline);
+            last = Some(task);
+        }
+        has_changed
     }
 
     /// Takes back records that members have held for too long, and writes what has changed. Returns when to call it again.
@@ -259,7 +327,9 @@ impl Shares {
             return self.partitions.get(key).and_then(|shared| shared.retry_at.filter(|at| *at > now));
         };
         records.expire(now, &shared.config);
-        shared.cache.drop_before(records.start());
+        let start = records.start();
+        shared.change_cache(&mut self.cached_bytes, |cache| cache.drop_before(start));
+        let records = shared.records.as_mut()?;
         if records.has_news()
             && let Some(topic) = cx.image.topic(key.log.topic_id)
         {
@@ -271,8 +341,9 @@ impl Shares {
             && let Some(state) = records.begin_write(shared.state_epoch, shared.epoch.0)
         {
             self.ask_to_write(cx, key, &state);
-        } else if records.is_written() && !shared.is_reading && !self.sessions.has(&key.group, key.log) {
-            self.partitions.remove(key);
+        } else if records.is_written() && !shared.is_reading && !self.schedule.is_fetched(&key.group, key.log)
+        {
+            self.unload(key);
             return None;
         }
         let shared = self.partitions.get(key)?;
@@ -281,15 +352,10 @@ impl Shares {
     }
 
     /// Answers a member's request, or has records read for it. True if a partition's records have changed.
-    fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken, sweeps: bool) -> bool {
-        let now = cx.turn.now;
+    fn proceed(&mut self, cx: &mut Context<'_>, token: ReplyToken) -> bool {
         let Some(waiting) = self.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing()) else {
             return false;
         };
-        let rests = |fetch: &Fetch| fetch.is_idle && fetch.records_max > 0 && now < fetch.deadline;
-        if !sweeps && waiting.fetch.as_ref().is_some_and(rests) {
-            return false;
-        }
         let wants = |fetch: &mut Fetch| {
             let has_partition = fetch.partitions.iter().any(|log| cx.replicas.led(*log).is_some());
             fetch.records_max > 0 && fetch.bytes_max > 0 && has_partition
@@ -297,9 +363,13 @@ impl Shares {
         let (mut has_changed, mut waits) = (false, false);
         if let Some(mut fetch) = waiting.fetch.take_if(wants) {
             let (group, member) = waiting.session.clone();
+            let was_reading = !fetch.reading.is_empty();
             has_changed = self.acquire_for(cx, &group, &member, &mut fetch);
-            waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || now < fetch.deadline);
-            fetch.is_idle = !has_changed && fetch.reading.is_empty();
+            waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || cx.turn.now < fetch.deadline);
+            // During its reads it has not looked at later records.
+            if waits && was_reading && fetch.reading.is_empty() {
+                self.schedule.mark(Task::Request(token));
+            }
             if let Some(waiting) = self.waiting.get_mut(&token) {
                 waiting.fetch = Some(fetch);
             }
@@ -319,10 +389,14 @@ impl Shares {
             if known.is_some() {
                 self.forget(&key);
             }
+            let config = cx.share_config(group);
+            if self.differs(group, &config) {
+                self.mixed_configs.insert(group.to_owned());
+            }
             let new = Shared {
                 epoch,
                 state_epoch: 0,
-                config: cx.share_config(group),
+                config,
                 records: None,
                 is_asking: false,
                 retry_at: None,
@@ -333,21 +407,31 @@ impl Shares {
                 burial: Burial::default(),
             };
             self.partitions.insert(key.clone(), new);
+            self.schedule.set_loaded(&key, true);
+            self.touch(&key);
         }
         self.partitions.get_mut(&key)
     }
 }
 
 impl Shared {
-    fn configure(&mut self, config: ShareGroupConfig) {
-        if config.read_committed != self.config.read_committed {
-            (self.cache, self.nothing_at) = (Cache::default(), None);
-        }
-        self.config = config;
+    /// Changes the cache, and with it `cached_bytes`, the sum of all caches.
+    fn change_cache<T>(&mut self, cached_bytes: &mut usize, change: impl FnOnce(&mut Cache) -> T) -> T {
+        *cached_bytes -= self.cache.bytes();
+        let result = change(&mut self.cache);
+        *cached_bytes += self.cache.bytes();
+        result
     }
 }
 
 impl Waiting {
+    /// The partitions that it fetches, each with its index, and then those that it acknowledges.
+    fn partitions(&self) -> impl Iterator<Item = (LogId, Option<usize>)> {
+        let fetched = self.fetch.as_ref().map_or(&[][..], |fetch| &fetch.partitions);
+        let fetched = fetched.iter().enumerate().map(|(index, log)| (*log, Some(index)));
+        fetched.chain(self.acks.iter().map(|(log, _)| (*log, None)))
+    }
+
     /// True until its acknowledgements are written.
     fn is_writing(&self) -> bool {
         self.acks.iter().any(|(_, result)| matches!(result, AckResult::Writing(_)))

@@ -181,6 +181,7 @@ impl Shares {
     /// Sends the group's new state to the share coordinator.
     pub(super) fn ask_to_write(&mut self, cx: &mut Context<'_>, key: &ShareKey, state: &ShareState) {
         let Some(coordinator) = self.share_coordinator(cx, key) else {
+            self.touch(key);
             return self.write_ended(cx, key, Err(ErrorCode::CoordinatorNotAvailable));
         };
         let batches = state.batches.iter().map(|batch| {
@@ -221,7 +222,7 @@ impl Shares {
             if self.partitions.get(key).is_none_or(|shared| shared.epoch != *epoch) {
                 return;
             }
-            self.touched.push(key.clone());
+            self.touch(key);
         }
         match (question, result) {
             (Some(Question::State(key, _)), result) => self.state_read(cx, &key, result),

@@ -3,6 +3,8 @@
 //!
 //! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
 
+use std::rc::Rc;
+
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Duration;
@@ -21,6 +23,7 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Refuse, Response, StrBytes};
 
 use super::partition::{Ack, RENEW};
+use super::schedule::{Task, Watcher};
 use super::sessions::{CLOSES, OPENS, SessionKey};
 use super::{AckResult, Asked, Context, Fetch, Shares, Waiting};
 
@@ -105,6 +108,11 @@ impl Shares {
     }
 
     fn park(&mut self, token: ReplyToken, waiting: Waiting) {
+        let group = Rc::from(waiting.session.0.as_str());
+        for (log, index) in waiting.partitions() {
+            self.schedule.watch(&group, log, Watcher { token, index });
+        }
+        self.schedule.mark(Task::Request(token));
         self.waiting.insert(token, waiting);
     }
 
@@ -123,8 +131,7 @@ impl Shares {
         };
         match member.filter(|member| !member.is_empty() && member.len() <= SHARE_MEMBER_ID_MAX) {
             Some(member) => {
-                let config = cx.share_config(group.as_str());
-                self.of_group(group.as_str()).for_each(|shared| shared.configure(config));
+                self.configure(group.as_str(), cx.share_config(group.as_str()));
                 Ok((group.to_string(), member.to_string()))
             }
             None => refused(ErrorCode::InvalidRequest, "Invalid member id in the request."),
@@ -140,7 +147,7 @@ impl Shares {
         if let Some(error) = cx.share_error(*log) {
             return AckResult::Failed(error, "");
         }
-        self.touched.push(ShareKey { group: group.clone(), log: *log });
+        self.touch(&ShareKey { group: group.clone(), log: *log });
         let shared = self.shared(cx, group, *log);
         let Some((records, config)) =
             shared.and_then(|shared| Some((shared.records.as_mut()?, shared.config)))
@@ -207,12 +214,13 @@ impl Shares {
             self.sessions.acknowledge(&session, epoch).map(|()| Vec::new())
         } else {
             let added = named.into_iter().map(|(log, _)| log).collect();
-            self.sessions.fetch(&session, epoch, conn, added, &forgotten)
+            self.sessions.fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
         };
         let partitions = partitions.map_err(|error| (error, String::new()))?;
         let results = self.acknowledge_all(cx, asked, &session, acks, request.is_renew_ack);
         let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
         let fetch = Fetch {
+            candidates: (0..partitions.len()).collect(),
             partitions,
             deadline: cx.turn.now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             // No response has more than `max_bytes`.
@@ -222,7 +230,6 @@ impl Shares {
             batch_size: request.batch_size.into(),
             exactly: request.share_acquire_mode == EXACTLY,
             reading: Vec::new(),
-            is_idle: false,
             found: Vec::new(),
         };
         let closes = epoch == CLOSES;
@@ -246,13 +253,17 @@ impl Shares {
     /// Answers a member's request, and closes its session if it asked for that.
     pub(super) fn answer_member(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
         let Some(waiting) = self.waiting.remove(&token) else { return };
+        let group = Rc::from(waiting.session.0.as_str());
+        for (log, _) in waiting.partitions() {
+            self.schedule.unwatch(&group, log, token);
+        }
         let lock = cx.share_config(&waiting.session.0).lock_duration.as_millis() as i32;
         let response: Response = match waiting.fetch {
             Some(fetch) => cx.fetched(fetch, &waiting.acks, lock).into(),
             None => cx.acknowledged(&waiting.acks, lock).into(),
         };
         cx.turn.fx.reply(token, response);
-        if waiting.closes && self.sessions.close(&waiting.session) {
+        if waiting.closes && self.sessions.close(&mut self.schedule, &waiting.session) {
             self.gone.push(waiting.session);
         }
     }

@@ -1,12 +1,15 @@
 //! Share sessions (KIP-932): the partitions that a member of a share group fetches from this broker, so that its requests have
 //! only the changes. A session ends with its member's connection.
 
+use std::rc::Rc;
+
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::LogId;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
 
 use super::Conn;
+use super::schedule::Schedule;
 
 /// The epoch that opens a session.
 pub(super) const OPENS: i32 = 0;
@@ -28,7 +31,7 @@ struct Session {
     conn: Option<Conn>,
 }
 
-/// The sessions of this broker.
+/// The sessions of this broker. They report each change of their partitions to the `Schedule`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Sessions {
     open: SortedMap<SessionKey, Session>,
@@ -38,6 +41,7 @@ impl Sessions {
     /// Opens or continues a session. Returns its partitions, each time beginning with another one.
     pub(super) fn fetch(
         &mut self,
+        schedule: &mut Schedule,
         key: &SessionKey,
         epoch: i32,
         conn: Option<Conn>,
@@ -45,18 +49,23 @@ impl Sessions {
         forgotten: &[LogId],
     ) -> Result<Vec<LogId>, ErrorCode> {
         if epoch == OPENS {
-            self.open.remove(key);
+            self.close(schedule, key);
             if self.open.len() >= SESSIONS_MAX {
                 return Err(ErrorCode::ShareSessionLimitReached);
             }
             self.open.insert(key.clone(), Session { epoch, partitions: SortedSet::new(), fetches: 0, conn });
         }
         let session = self.continued(key, epoch)?;
+        let group = Rc::from(key.0.as_str());
         for log in added {
-            session.partitions.insert(log);
+            if session.partitions.insert(log) {
+                schedule.set_fetched(&group, log, true);
+            }
         }
         for log in forgotten {
-            session.partitions.remove(log);
+            if session.partitions.remove(log) {
+                schedule.set_fetched(&group, *log, false);
+            }
         }
         let mut partitions: Vec<LogId> = session.partitions.iter().copied().collect();
         let first = session.fetches % partitions.len().max(1);
@@ -84,21 +93,21 @@ impl Sessions {
     }
 
     /// Closes a session. False if there was none.
-    pub(super) fn close(&mut self, key: &SessionKey) -> bool {
-        self.open.remove(key).is_some()
+    pub(super) fn close(&mut self, schedule: &mut Schedule, key: &SessionKey) -> bool {
+        let Some(session) = self.open.remove(key) else { return false };
+        let group = Rc::from(key.0.as_str());
+        session.partitions.iter().for_each(|log| schedule.set_fetched(&group, *log, false));
+        true
     }
 
     /// Closes the sessions of a connection.
-    pub(super) fn disconnected(&mut self, conn: Conn) -> Vec<SessionKey> {
+    pub(super) fn disconnected(&mut self, schedule: &mut Schedule, conn: Conn) -> Vec<SessionKey> {
         let of_conn = self.open.iter().filter(|(_, session)| session.conn == Some(conn));
         let keys: Vec<SessionKey> = of_conn.map(|(key, _)| key.clone()).collect();
-        keys.iter().for_each(|key| drop(self.open.remove(key)));
+        for key in &keys {
+            self.close(schedule, key);
+        }
         keys
-    }
-
-    /// True if a member of the group fetches the partition.
-    pub(super) fn has(&self, group: &str, log: LogId) -> bool {
-        self.open.iter().any(|((of, _), session)| of == group && session.partitions.contains(&log))
     }
 }
 
@@ -115,15 +124,24 @@ mod tests {
     fn a_session_keeps_its_partitions_and_counts_its_requests() {
         let key = ("g".to_owned(), "m".to_owned());
         let conn = Some(Conn(1));
-        let mut sessions = Sessions::default();
-        assert_eq!(sessions.fetch(&key, 1, conn, vec![], &[]), Err(ErrorCode::ShareSessionNotFound));
-        assert_eq!(sessions.fetch(&key, 0, conn, vec![log(0), log(1)], &[]), Ok(vec![log(0), log(1)]));
-        assert_eq!(sessions.fetch(&key, 1, conn, vec![log(2)], &[log(0)]), Ok(vec![log(2), log(1)]));
+        let (mut sessions, schedule) = (Sessions::default(), &mut Schedule::default());
+        assert_eq!(
+            sessions.fetch(schedule, &key, 1, conn, vec![], &[]),
+            Err(ErrorCode::ShareSessionNotFound)
+        );
+        assert_eq!(
+            sessions.fetch(schedule, &key, 0, conn, vec![log(0), log(1)], &[]),
+            Ok(vec![log(0), log(1)])
+        );
+        assert_eq!(
+            sessions.fetch(schedule, &key, 1, conn, vec![log(2)], &[log(0)]),
+            Ok(vec![log(2), log(1)])
+        );
         assert_eq!(sessions.acknowledge(&key, 1), Err(ErrorCode::InvalidShareSessionEpoch));
         assert_eq!(sessions.acknowledge(&key, 2), Ok(()));
-        assert_eq!(sessions.fetch(&key, 3, conn, vec![], &[]), Ok(vec![log(1), log(2)]));
-        assert!(sessions.has("g", log(2)) && !sessions.has("g", log(0)));
-        assert_eq!(sessions.disconnected(Conn(1)).len(), 1);
-        assert!(!sessions.close(&key));
+        assert_eq!(sessions.fetch(schedule, &key, 3, conn, vec![], &[]), Ok(vec![log(1), log(2)]));
+        assert!(schedule.is_fetched("g", log(2)) && !schedule.is_fetched("g", log(0)));
+        assert_eq!(sessions.disconnected(schedule, Conn(1)).len(), 1);
+        assert!(!sessions.close(schedule, &key) && !schedule.is_fetched("g", log(2)));
     }
 }

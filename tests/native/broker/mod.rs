@@ -14,6 +14,7 @@ mod internal_topics;
 mod quotas;
 mod share_backlog;
 mod share_fetch;
+mod share_idle;
 mod storage_that_fails;
 mod time_that_jumps;
 mod transactions;
