@@ -72,7 +72,7 @@ test('each make target and each step of the tests that a page names exists', () 
   )
   const script = read('scripts/test.sh')
   const areSteps = (/** @type {string} */ steps) =>
-    steps.split(' ').every((step) => script.includes(`step_${step.replaceAll('-', '_')}()`))
+    steps.split(' ').every((step) => new RegExp(`^(step|tier)_${step}\\(\\)`, 'm').test(script))
   assert.deepEqual(unknown(/scripts\/test\.sh ([a-z-]+(?: [a-z-]+)*)/g, areSteps), [])
 })
 
