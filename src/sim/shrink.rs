@@ -65,6 +65,6 @@ impl std::fmt::Display for Failure {
         }
         let kept: Vec<String> = self.kept.iter().map(ToString::to_string).collect();
         let kept = if kept.is_empty() { "none".to_owned() } else { kept.join(",") };
-        write!(f, "replay: cargo run --release --bin sim -- --seed {} --faults {kept}", self.seed)
+        write!(f, "replay: cargo run --profile sim --bin sim -- --seed {} --faults {kept}", self.seed)
     }
 }
