@@ -13,13 +13,18 @@ case $#-${1-}-${2-} in
 esac
 # Function names would take a third of the file, and only a stack trace uses them.
 if [ "$2" = release ]; then options+=(--remove-name-section --remove-producers-section); fi
+# LLVM inlines each function that has one caller, which removes the repetitions that gzip uses. At these prices of an instruction and a
+# call, it inlines only what is no longer than its call.
+flags=
+if [ "$profile" = release ]; then flags="'-Cllvm-args=-inline-instr-cost=10000', '-Cllvm-args=-inline-call-penalty=50000'"; fi
 
 scripts/setup.sh rust
 # Chooses the Rust that setup.sh may have installed.
 . scripts/env.sh
 # The other tools are not needed before cargo is done. A pipe runs both at once, and unlike `&` lets Ctrl-C end both.
 { scripts/setup.sh build >&2; } |
-  progress "compiling $what" cargo rustc --package "tabmq-$crate" --profile "$profile" --target "$WASM" --lib --crate-type cdylib
+  progress "compiling $what" cargo rustc --package "tabmq-$crate" --profile "$profile" --target "$WASM" --lib --crate-type cdylib \
+    --config "target.$WASM.rustflags = [$flags]"
 
 compiled=${CARGO_TARGET_DIR:-target}/$WASM/$profile/tabmq_$crate.wasm
 bound=${compiled%.wasm}-bound

@@ -9,6 +9,7 @@
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 600)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
 //   TABMQ_NOTES         a file that gets a line for each file that passed only alone
+//   TABMQ_BUSY          a file that exists while other work takes the processors; to run alone, a file waits for its end
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync } from 'node:fs'
@@ -70,6 +71,9 @@ async function runAll() {
     for (let file; (file = waiting.shift());) results.set(file, await run(file))
   }
   await Promise.all(Array.from({ length: jobs }, work))
+  const isBusy = () => existsSync(process.env.TABMQ_BUSY ?? '')
+  if (isBusy()) console.log('waiting for the steps in the background')
+  while (isBusy()) await pause(200)
   for (const file of files.filter(({ isAlone }) => isAlone)) results.set(file, await run(file))
 
   const notes = []

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
-#   quick   `make test`:      fmt clippy native build-quick js tests wasm
-#   more    `make test-more`: build bugs clients tests-more wasm-firefox
+#   quick   `make test`:      fmt clippy native build-quick js wasm tests
+#   more    `make test-more`: clients bugs install build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
 # A step that fails does not stop the others. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -46,6 +46,13 @@ step_clients() {
   fi
 }
 step_build() { scripts/build.sh; }
+# Trunk must give the site that the step `build` has put into dist/.
+step_trunk() {
+  trunk build --release --dist dist-test/trunk
+  diff -rq --exclude=tabmq.tgz dist dist-test/trunk
+}
+# npm makes a release build of its own.
+step_install() { TABMQ_TIER='by name' by_name tests/package/git-install.test.mjs; }
 step_build-quick() { scripts/build.sh quick; }
 # Lints and types of the JavaScript and the scripts.
 step_js() {
@@ -125,20 +132,21 @@ in_background() {
     echo "== $step, in the background"
     if run "$step" >"$work/$step.log" 2>&1; then tail -n 1 "$work/$step.log"; else cat "$work/$step.log"; fi
   done
+  rm "$TABMQ_BUSY"
 }
 
 # The tests in Node and in browsers often wait, so the compiler works beside them.
+beside() {
+  touch "$TABMQ_BUSY"
+  start background in_background "$@"
+}
 tier_quick() {
-  start background in_background native clippy fmt
-  local background=$!
-  if run build-quick; then run js tests wasm || true; fi
-  wait $background
+  beside native clippy fmt
+  if run build-quick; then run js wasm tests || true; fi
 }
 tier_more() {
-  start background in_background clients bugs
-  local background=$!
-  if run build; then run tests-more wasm-firefox || true; fi
-  wait $background
+  beside clients bugs install
+  if run build; then run trunk wasm-firefox tests-more || true; fi
 }
 
 if [ "${1-}" = --step ]; then "step_$2"; exit; fi
@@ -148,13 +156,16 @@ for name in "$@"; do
 done
 
 work=$(mktemp -d)
-export TABMQ_SKIPS=$work/skips TABMQ_NOTES=$work/notes
+export TABMQ_SKIPS=$work/skips TABMQ_NOTES=$work/notes TABMQ_BUSY=$work/busy
 touch "$TABMQ_SKIPS" "$TABMQ_NOTES" "$work/results"
 # Ctrl-C does not reach the steps' groups.
 trap 'end_groups "$work"/background.group "$work"/*.group; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
 for name in "$@"; do
-  if declare -F "tier_$name" >/dev/null; then "tier_$name"; rm "$work/background.group"; else run "$name" || true; fi
+  if declare -F "step_$name" >/dev/null; then run "$name" || true; continue; fi
+  "tier_$name"
+  wait "$(cat "$work/background.group")"
+  rm "$work/background.group"
 done
 
 echo

@@ -8,7 +8,7 @@ import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { defer } from '../support/defer.mjs'
 import { fromRoot } from '../support/root.mjs'
-import { test, testMore } from '../support/tiers.mjs'
+import { test, testByName } from '../support/tiers.mjs'
 
 const run = promisify(execFile)
 const PROGRAM = `
@@ -42,7 +42,7 @@ test("npm finds the package's name, version and command in the repository's pack
   assert.deepEqual(await read('package.json'), await read('www/sdk/package.json'))
 })
 
-testMore('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
+testByName('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
   const { app, url } = await appAndRepository(t)
   // Another clone's files are all new to Cargo, so it would compile the checkout's output again.
   await run('npm', ['install', url], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR: undefined } })
@@ -56,7 +56,7 @@ testMore('an install from a git URL has the files of the tarball, and they produ
   assert.equal(stdout, 'two apples\n')
 })
 
-testMore('without Rust the install fails with a sentence that says what to do', async (t) => {
+testByName('without Rust the install fails with a sentence that says what to do', async (t) => {
   const { app, url } = await appAndRepository(t)
   // What the shell does for a command that it can't find. Cargo may be in one folder with Node, so no folder leaves the PATH.
   const commands = join(app, 'commands')

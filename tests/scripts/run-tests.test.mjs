@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { defer } from '../support/defer.mjs'
 import { fromRoot } from '../support/root.mjs'
+import { until } from '../support/until.mjs'
 
 const PLAIN = "import { test } from 'node:test'\n"
 const TIERS = `import { test, testMore, testByName } from '${new URL('../support/tiers.mjs', import.meta.url)}'\n`
@@ -23,7 +24,15 @@ async function prepare(t, files) {
   const run = (tier, env = {}) => {
     const child = spawn(process.execPath, [fromRoot('scripts/run-tests.mjs'), tier, '.'], {
       cwd: folder,
-      env: { ...process.env, TABMQ_SKIPS: '', TABMQ_NOTES: '', TABMQ_TIME_LIMIT_S: '', TABMQ_JOBS: '2', ...env },
+      env: {
+        ...process.env,
+        TABMQ_SKIPS: '',
+        TABMQ_NOTES: '',
+        TABMQ_BUSY: '',
+        TABMQ_TIME_LIMIT_S: '',
+        TABMQ_JOBS: '2',
+        ...env,
+      },
     })
     defer(t, () => child.kill())
     let printed = ''
@@ -92,6 +101,20 @@ test('a file that runs alone begins after the others, and has one try', async (t
   const { code, printed } = await run('quick').ended
   assert.equal(code, 1)
   assert.deepEqual(printed.match(/^(ok|FAIL)\b/gm), ['ok', 'FAIL'])
+})
+
+test('a file that runs alone waits for the work beside the runner', async (t) => {
+  const { run, path } = await prepare(t, {
+    alone: `// Runs alone: a reason\n${PLAIN}${FS}test('is alone', () => { if (fs.existsSync(here('busy'))) throw new Error('busy') })`,
+    other: `${PLAIN}test('passes', () => {})`,
+  })
+  await writeFile(path('busy'), '')
+  const { child, ended } = run('quick', { TABMQ_BUSY: path('busy') })
+  let printed = ''
+  child.stdout.on('data', (text) => (printed += text))
+  await until('the runner waits', () => printed.includes('waiting for'))
+  await rm(path('busy'))
+  assert.equal((await ended).code, 0)
 })
 
 test('at its time limit a file fails, and the processes that it started are ended', { timeout: 120_000 }, async (t) => {

@@ -769,7 +769,7 @@ export interface ProducerOptions {
   maxInFlightRequests?: number
   /**
    * True (default): sending to a topic that does not exist creates it. False: the send fails with
-   * UNKNOWN_TOPIC_OR_PARTITION if the topic is still missing after a second.
+   * UNKNOWN_TOPIC_OR_PARTITION if the topic is still missing after five seconds.
    */
   allowAutoTopicCreation?: boolean
   /**
@@ -1093,7 +1093,7 @@ export interface Consumer<T = Value> extends AsyncDisposable, AsyncIterable<Each
    * (KafkaJSTimeout).
    *
    * If a handler fails, it gets the same record again after a pause. After `retry.retries` failed retries the consumer
-   * leaves its group, emits CRASH and restarts. It does not restart after a TypeError, ReferenceError, RangeError,
+   * leaves its group, emits CRASH and restarts. It does not restart after a ReferenceError, RangeError,
    * SyntaxError or an error with `retriable: false`. With the option `onFailure` it gives the record up instead.
    */
   run(options: RunOptions<T>): Promise<void>
