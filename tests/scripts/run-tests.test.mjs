@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { defer } from '../support/defer.mjs'
 import { fromRoot } from '../support/root.mjs'
-import { until } from '../support/until.mjs'
+import { until } from '../support/node.mjs'
 
 const PLAIN = "import { test } from 'node:test'\n"
 const TIERS = `import { test, testMore, testByName } from '${new URL('../support/tiers.mjs', import.meta.url)}'\n`
