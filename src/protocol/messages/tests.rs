@@ -161,7 +161,7 @@ fn in_little_memory(test: &str) -> bool {
     let mut shell = Command::new("sh");
     // The limit is on the address space, which includes the stacks and heaps of the threads.
     shell.args(["-c", "ulimit -v 700000; exec \"$0\" \"$@\""]).arg(me);
-    shell.args(["--exact", &format!("protocol::messages::tests::{test}"), "--test-threads=1"]);
+    shell.args(["--exact", &format!("messages::tests::{test}"), "--test-threads=1"]);
     let output = shell.env(LIMITED, "1").output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(text.contains("1 passed"), "{text}\n{}", String::from_utf8_lossy(&output.stderr));
