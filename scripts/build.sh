@@ -19,8 +19,13 @@ for part in $parts; do
 done
 case $site in /*) ;; *) site=$ROOT/$site ;; esac
 has() { [[ " $parts " = *" $1 "* ]]; }
-# The site is emptied, so a mistyped folder must not be taken for one.
-if has page && [ -n "$(ls -A "$site" 2>/dev/null)" ] && [[ $site != "$ROOT"/dist* && $site != "${TRUNK_STAGING_DIR-}" && ! -f $site/profile.txt ]]; then
+is_site() {
+  case ${site%/} in "$ROOT/dist" | "$ROOT/dist-dev" | "${TRUNK_STAGING_DIR:-$ROOT/dist}") return ;; esac
+  [ -f "$site/sdk/tabmq_bg.wasm" ] && grep -qsxE 'release|quick' "$site/profile.txt"
+}
+mkdir -p "$(dirname "$site")"
+# These parts delete files of the site, so a mistyped folder must not be taken for one.
+if { has page || has pack; } && [ -n "$(ls -A "$site" 2>/dev/null)" ] && ! is_site; then
   die "$site has other files than a built site: name an empty folder"
 fi
 
@@ -49,7 +54,6 @@ build() {
   if has pack; then scripts/pack.sh "$out"; fi
   if has page; then
     rm -rf "$site"
-    mkdir -p "$(dirname "$site")"
     mv "$out" "$site"
   fi
 }
