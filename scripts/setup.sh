@@ -26,7 +26,7 @@ node_and_cargo() {
   if is_mac; then node="brew install node"; fi
   cargo --version >/dev/null 2>&1 || die "Rust is needed to build tabmq: install it from https://rustup.rs, then run the same command again"
   command -v npm >/dev/null || die "Node.js (20 or newer) with npm is missing: $node"
-  [ "$(node -p 'parseInt(process.versions.node)')" -ge 20 ] || die "Node.js 20 or newer is needed, this is $(node -v): $node"
+  [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 20 ] || die "Node.js 20 or newer is needed, this is $(node -v): $node"
   command -v cc >/dev/null || die "a C compiler is missing: $(is_mac && echo xcode-select --install || echo sudo apt-get install build-essential)"
   local want have
   want=$(sed -n 's/^rust-version = "1\.\([0-9]*\).*/\1/p' Cargo.toml)
