@@ -15,9 +15,11 @@ sysroot=$(rustc --print sysroot)
 profdata=$(first_of "$sysroot/lib/rustlib/$host/bin/llvm-profdata" "llvm-profdata-$llvm" \
   "/usr/lib/llvm-$llvm/bin/llvm-profdata") || profdata=
 
-# build FOLDER FLAGS: the two builds use different folders, so that they don't rebuild each other's output
+# build FOLDER FLAG: the two builds use different folders, so that they don't rebuild each other's output
 build() {
-  CARGO_TARGET_DIR="$ROOT/target/$1" RUSTFLAGS="-Ctarget-cpu=native $2" \
+  # RUSTFLAGS would be split at a space in the flag's path.
+  local separator=$'\x1f'
+  CARGO_TARGET_DIR="$ROOT/target/$1" CARGO_ENCODED_RUSTFLAGS="-Ctarget-cpu=native${2:+$separator$2}" \
     cargo build --quiet --profile hunt --bin sim --features hunt
 }
 
