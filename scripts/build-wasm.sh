@@ -16,7 +16,9 @@ if [ "$2" = release ]; then options+=(--remove-name-section --remove-producers-s
 # LLVM inlines each function that has one caller, which removes the repetitions that gzip uses. At these prices of an instruction and a
 # call, it inlines only what is no longer than its call.
 flags=
-if [ "$profile" = release ]; then flags="'-Cllvm-args=-inline-instr-cost=10000', '-Cllvm-args=-inline-call-penalty=50000'"; fi
+if [ "$profile" = release ]; then flags="-Cllvm-args=-inline-instr-cost=10000 -Cllvm-args=-inline-call-penalty=50000"; fi
+# The variable replaces Cargo's config.
+if [ -n "${RUSTFLAGS+set}" ]; then RUSTFLAGS="$RUSTFLAGS $flags"; fi
 
 scripts/setup.sh rust
 # Chooses the Rust that setup.sh may have installed.
@@ -24,7 +26,7 @@ scripts/setup.sh rust
 # The other tools are not needed before cargo is done. A pipe runs both at once, and unlike `&` lets Ctrl-C end both.
 { scripts/setup.sh build >&2; } |
   progress "compiling $what" cargo rustc --package "tabmq-$crate" --profile "$profile" --target "$WASM" --lib --crate-type cdylib \
-    --config "target.$WASM.rustflags = [$flags]"
+    --config "target.$WASM.rustflags = '$flags'"
 
 compiled=${CARGO_TARGET_DIR:-target}/$WASM/$profile/tabmq_$crate.wasm
 bound=${compiled%.wasm}-bound

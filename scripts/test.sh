@@ -5,7 +5,7 @@
 #   more    `make test-more`: clients bugs install build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
-# A step that fails does not stop the others. Skipped tests are listed at the end; where CI is set, they fail the run.
+# A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
 # shellcheck disable=SC2317,SC2329 # The steps are called by name.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -13,6 +13,7 @@ cd "$ROOT"
 
 # The longest time of one step, in seconds.
 LIMIT_S=${TABMQ_STEP_LIMIT_S:-3600}
+[[ $LIMIT_S =~ ^[1-9][0-9]*$ ]] || die "TABMQ_STEP_LIMIT_S must be a whole number of seconds, not $LIMIT_S"
 BIN=node_modules/.bin
 
 step_fmt() {
@@ -105,6 +106,8 @@ end_when_late() {
   sleep "$LIMIT_S"
   say "$1 is not done after $LIMIT_S s"
   end_groups "$work/$1.group"
+  sleep 10
+  kill -KILL -- "-$(cat "$work/$1.group")"
 }
 
 # run STEP...: runs steps one after the other. Returns 1 if one has failed.
@@ -140,13 +143,14 @@ beside() {
   touch "$TABMQ_BUSY"
   start background in_background "$@"
 }
+not_run() { echo "== $*: not run, because the build has failed" >>"$work/results"; }
 tier_quick() {
   beside native clippy fmt
-  if run build-quick; then run js wasm tests || true; fi
+  if run build-quick; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
   beside clients bugs install
-  if run build; then run trunk wasm-firefox tests-more || true; fi
+  if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
 }
 
 if [ "${1-}" = --step ]; then "step_$2"; exit; fi
