@@ -1,10 +1,10 @@
 // Follows the steps of docs/FIRST_VISIT.md.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { test } from 'node:test'
 import en from '../../www/js/i18n/en.js'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { ready, says } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 const text = await readFile(fromRoot('docs/FIRST_VISIT.md'), 'utf8')
 const labels = [...text.matchAll(/\*\*([^*]+)\*\*/g)].map(([, label]) => label.replace(/\s+/g, ' '))
@@ -21,7 +21,7 @@ test('each label that the first visit names is on the page under that name', () 
   )
 })
 
-test('the first visit can be gone as it is written', { timeout: 360_000 }, async (t) => {
+testMore('the first visit can be gone as it is written', { timeout: 360_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/?lang=en`)
@@ -61,8 +61,11 @@ test('the first visit can be gone as it is written', { timeout: 360_000 }, async
   await page.getByRole('link', { name: 'Browse records' }).click()
   await page.click('.virtual-row >> nth=1')
   await page.click('summary:has-text("The batch\'s bytes")')
-  await page.hover('.hex-bytes [data-at="16"]')
-  await says(page, '[data-hex-field]', /magic/)
+  // The view forgets the pointer when the batch's fields arrive.
+  await until('the byte under the pointer is explained', async () => {
+    await page.hover('.hex-bytes [data-at="16"]')
+    return /magic/.test(await page.textContent('[data-hex-field]'))
+  })
 
   await go('Produce')
   await press('50,000 per second')

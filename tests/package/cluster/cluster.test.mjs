@@ -136,10 +136,13 @@ test('a running consumer keeps the process alive, and a closed cluster does not'
     const cluster = await createCluster()
     const consumer = cluster.kafka({ logLevel: 0 }).consumer({ groupId: 'billing' })
     await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
-    await consumer.run({ eachMessage: async ({ message }) => console.log(message.value.text()) })
+    let handled
+    const isHandled = new Promise((resolve) => (handled = resolve))
+    await consumer.run({ eachMessage: async ({ message }) => handled(console.log(message.value.text())) })
     setTimeout(async () => {
       await cluster.kafka().producer().send({ topic: 'orders', messages: [{ value: 'late' }] })
-      setTimeout(() => cluster.close(), 500)
+      await isHandled
+      await cluster.close()
     }, 500).unref()`)
   assert.deepEqual({ code, out, err }, { code: 0, out: 'late\n', err: '' })
 })
