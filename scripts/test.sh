@@ -28,20 +28,28 @@ step_clippy() {
 }
 step_native() { cargo test --quiet --no-fail-fast; }
 step_unit() { cargo test --quiet --lib; }
+# ignored_tests FILTER...: runs the ignored native tests of each filter, except those that need a real Kafka
+ignored_tests() {
+  local filter test=(cargo test --quiet --test native -- --ignored --skip kafkas_own_brokers)
+  for filter in "$@"; do
+    # Cargo passes if a filter matches nothing, as it would after a module is renamed.
+    [[ $("${test[@]}" --list "$filter") == *': test'* ]] || die "no ignored test matches $filter"
+  done
+  "${test[@]}" "$@"
+}
 # Tests the simulator: it must find each known bug.
-step_bugs() { cargo test --quiet --test native known_bugs -- --ignored; }
+step_bugs() { ignored_tests known_bugs; }
 # Kafka's Java client and tools, and kafka-python.
 step_clients() {
-  local ignored=(--ignored --skip kafkas_own_brokers)
   if command -v javac >/dev/null && command -v mvn >/dev/null; then
     # Downloads the jars once, before the tests need them side by side.
     scripts/kafka-tools.sh --version >/dev/null
-    cargo test --quiet --test native -- other_clients::kafka_clients other_clients::kafka_tools "${ignored[@]}"
+    ignored_tests other_clients::kafka_clients other_clients::kafka_tools
   else
     echo "Kafka's Java client and tools (they need a JDK and Maven)" >>"$TABMQ_SKIPS"
   fi
   if command -v python3 >/dev/null; then
-    cargo test --quiet --test native -- other_clients::kafka_python "${ignored[@]}"
+    ignored_tests other_clients::kafka_python
   else
     echo "kafka-python (it needs Python)" >>"$TABMQ_SKIPS"
   fi
