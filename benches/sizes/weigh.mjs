@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
 /** No visitor of the site loads these files: only the page of `npx tabmq pipe --ui` does. */
-const FOR_KAFKA = /^js\/(source\/(kafka|survey|changes)|views\/cluster\/kafka)\.js$/
+const FOR_KAFKA = /^js\/(source\/(kafka|survey|changes)|views\/network\/kafka)\.js$/
 /** The files of the package that the page loads. The others are for other sites, for Node and for development. */
 const PACKAGE = ['index.js', 'model.js', 'archive.js', 'tabmq_bg.wasm'].map((name) => `sdk/${name}`)
 
@@ -17,7 +17,7 @@ function partOf(name) {
   if (name.startsWith('vendor/')) return 'libraries'
   if (name.startsWith('sdk/')) return 'package'
   if (name.startsWith('lab/')) return 'labWasm'
-  return /\/(lab|lessons|glossary)\//.test(name) ? 'lab' : 'page'
+  return /\/(lab|learn|picture|editor|glossary)(\/|\.js$)/.test(name.replace('code/editor', '')) ? 'lab' : 'page'
 }
 
 /** The bytes of each part after gzip. @param {string} dist the folder of a build */

@@ -13,7 +13,7 @@ const ALL = [
   {
     name: 'cluster',
     tag: 'tabmq-cluster',
-    load: () => import('../views/cluster/cluster.js'),
+    load: () => import('../views/network/network.js'),
     icon: 'M12 3v4M12 17v4M3 12h4M17 12h4M12 9a3 3 0 1 0 0 6 3 3 0 0 0 0-6z',
   },
   {
@@ -46,7 +46,7 @@ const ALL = [
     load: () => import('../views/transactions/transactions.js'),
     icon: 'M7 4H4v16h3M17 4h3v16h-3M8 12l3 3 5-6',
   },
-  { name: 'watch', tag: 'tabmq-watch', load: () => import('../views/watch/watch.js'), icon: 'M3 13h4l3-8 4 14 3-6h4' },
+  { name: 'watch', tag: 'tabmq-watch', load: () => import('../views/charts/charts.js'), icon: 'M3 13h4l3-8 4 14 3-6h4' },
   {
     name: 'note',
     tag: 'tabmq-note',
@@ -56,7 +56,7 @@ const ALL = [
   {
     name: 'lessons',
     tag: 'tabmq-lessons',
-    load: () => import('../views/lessons/lessons.js'),
+    load: () => import('../views/learn/learn.js'),
     icon: 'M2 9l10-5 10 5-10 5zM6 11v5c3 3 9 3 12 0v-5',
     isSimulated: true,
   },
@@ -67,16 +67,16 @@ const ALL = [
     icon: 'M9 3h6M10 3v6l-5 10a1 1 0 0 0 1 2h12a1 1 0 0 0 1-2L14 9V3M7.5 15h9',
     isSimulated: true,
   },
-  { name: 'code', tag: 'tabmq-code', load: () => import('../views/code.js'), icon: 'M9 6l-6 6 6 6M15 6l6 6-6 6' },
+  { name: 'code', tag: 'tabmq-code', load: () => import('../views/code/code.js'), icon: 'M9 6l-6 6 6 6M15 6l6 6-6 6' },
   {
     name: 'share',
     tag: 'tabmq-share',
-    load: () => import('../views/share.js'),
+    load: () => import('../views/share/share.js'),
     icon: 'M12 15V4M8 8l4-4 4 4M5 12v7h14v-7',
   },
 ]
 
-const KAFKA_CLUSTER = { tag: 'tabmq-kafka-cluster', load: () => import('../views/cluster/kafka.js') }
+const KAFKA_CLUSTER = { tag: 'tabmq-kafka-cluster', load: () => import('../views/network/kafka.js') }
 
 /** A real Kafka cluster has no ring, and no experiments: they kill brokers. @type {ViewRoute[]} */
 export const ROUTES =

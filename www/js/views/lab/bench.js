@@ -9,7 +9,7 @@ import { flightsOf } from './flights.js'
 import { details } from './inspector.js'
 import { ledgerView } from './ledger.js'
 import { Part } from './part.js'
-import './picture.js'
+import '../picture/picture.js'
 import { scriptView } from './script.js'
 
 /** @typedef {import('../../lab/session.js').Run} Run */

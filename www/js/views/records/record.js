@@ -7,7 +7,7 @@ import { inspectBatch } from '../../../sdk/index.js'
 import { SHOWN_BYTES, forms, shown } from './bytes.js'
 import { coordinatorEpochOf, markerOf } from './control.js'
 import { app } from '../../app.js'
-import '../live/trace.js'
+import '../play/trace.js'
 import './hex.js'
 
 class RecordView extends View {

@@ -10,12 +10,12 @@ import { addKey } from '../../kit/keys.js'
 import { explain, t } from '../../i18n/index.js'
 import './ring.js'
 import './link-panel.js'
-import './story.js'
-import '../live/live.js'
-import '../storage.js'
+import '../play/story.js'
+import '../play/play.js'
+import '../share/storage.js'
 import '../timeline.js'
 
-useStyles('./cluster.css', import.meta.url)
+useStyles('./network.css', import.meta.url)
 
 class Cluster extends View {
   static slices = ['brokers', 'links', 'page']

@@ -12,10 +12,10 @@ import { inWords } from '../../state/timeline.js'
 import { KINDS, addressOf, filterOf, passes } from './filter.js'
 import { Frames } from './frames.js'
 import '../../kit/chart.js'
-import '../storage.js'
+import '../share/storage.js'
 import '../timeline.js'
 
-useStyles('./watch.css', import.meta.url)
+useStyles('./charts.css', import.meta.url)
 
 /** @typedef {import('../../kit/field.js').Entered} Entered */
 

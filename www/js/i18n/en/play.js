@@ -1,5 +1,20 @@
-// The texts of the live cluster's picture, ledger and traces.
 export default {
+  'demo.title': 'What is going on',
+  'demo.starting': 'Creating a topic, a producer and a group of two consumers…',
+  'demo.sentence':
+    'A producer writes {perSecond} orders a second into topic {topic}: three partitions, each on three brokers. The consumer group {group} reads them: {written} written, {read} read.',
+  'demo.count': '{value}',
+  'demo.try': 'What happens when a leader crashes? This button really ends its worker, in the middle of its work.',
+  'demo.kill': 'Kill the leader of {place} (broker {id})',
+  'demo.noLeader': '{place} has no leader right now',
+  'demo.waiting': 'Broker {killed}, the leader of {place}, is down. The controller notices when its heartbeats stop.',
+  'demo.delay': 'No order has been acked for {took}.',
+  'demo.election':
+    'Broker {killed} crashed. After {after} the controller elected broker {leader} as leader of {place}, in epoch {epoch}.',
+  'demo.restart': 'Start broker {id} again',
+  'demo.stop': 'Stop the demo',
+  'demo.start': 'Start the demo',
+  'demo.stopped': 'A small demo can write orders into topic {topic} and read them with a consumer group.',
   'live.title': 'Records on their way',
   'live.hint':
     "Click a client to stop, slow or crash it. Click a record, or a lane's name, for a trace. The dots repeat some of what just happened, in slow motion.",
@@ -51,16 +66,10 @@ export default {
   'live.step.committed': 'Group {who} has committed offset {to}.',
   'live.step.truncated': 'Broker {who} has cut it from its log.',
   'live.step.lost': "The acknowledged record of {who} is not in the new leader's log.",
-  'lab.state.starting': 'starting',
-  'lab.state.failed': 'failed',
-  'lab.figure.reachedLog': 'reached the log',
-  'lab.figure.offsetsInLog': 'offsets in the log',
-  'lab.figure.unchecked': 'not checked',
   'demo.kept': 'No acknowledged order is lost.',
   'demo.lost': {
     one: 'One acknowledged order is lost.',
     other: '{count} acknowledged orders are lost.',
   },
   'demo.lessons': 'Learn why, in short lessons',
-  'terms.here': 'Terms:',
 }

@@ -7,14 +7,14 @@ import { navigate } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { endOf } from '../../state/lag.js'
-import '../lab/picture.js'
+import '../picture/picture.js'
 import { lastKnown } from '../last-known.js'
 import { Dots } from './dots.js'
 import { liveLedger } from './ledger.js'
 import { clientPanel, recordPanel } from './picked.js'
 import { recordId, sceneOf } from './scene.js'
 
-useStyles('./live.css', import.meta.url)
+useStyles('./play.css', import.meta.url)
 
 /** @typedef {import('../../lab/types.js').Selection} Selection */
 

@@ -1,5 +1,20 @@
-// The texts of the live cluster's picture, ledger and traces.
 export default {
+  'demo.title': '지금 일어나는 일',
+  'demo.starting': '토픽, 프로듀서, 멤버가 둘인 컨슈머 그룹을 만드는 중…',
+  'demo.sentence':
+    '프로듀서가 {topic} 토픽에 초당 주문 {perSecond}개를 씁니다. 토픽에는 파티션(partition)이 세 개 있고, 파티션마다 브로커 세 개에 복제됩니다. 컨슈머 그룹(consumer group) {group}에서 주문을 읽습니다: {written}개 씀, {read}개 읽음.',
+  'demo.count': '{value}',
+  'demo.try': '리더가 갑자기 중단되면 어떻게 될까요? 이 버튼은 작업 중인 워커를 실제로 종료합니다.',
+  'demo.kill': '{place}의 리더(브로커 {id}) 강제 종료',
+  'demo.noLeader': '{place}에 지금 리더가 없음',
+  'demo.waiting': '{place} 파티션의 리더(브로커 {killed})가 중단되었습니다. 컨트롤러는 하트비트가 끊겨야 알아챕니다.',
+  'demo.delay': '{took} 동안 응답(ack)을 받은 주문이 없습니다.',
+  'demo.election':
+    '브로커 {killed} 중단. {after} 뒤에 컨트롤러가 {place} 파티션의 새 리더를 선출했습니다: 브로커 {leader}(에포크 {epoch}).',
+  'demo.restart': '브로커 {id} 다시 시작',
+  'demo.stop': '데모 중지',
+  'demo.start': '데모 시작',
+  'demo.stopped': '데모를 시작하면 {topic} 토픽에 주문을 쓰고 컨슈머 그룹으로 읽습니다.',
   'live.title': '레코드의 흐름',
   'live.hint':
     '클라이언트를 누르면 중지하거나 늦추거나 강제 종료할 수 있습니다. 레코드나 레인 이름을 누르면 레코드를 추적합니다. 점은 방금 일어난 일의 일부를 느리게 다시 보여 줍니다.',
@@ -47,13 +62,7 @@ export default {
   'live.step.committed': '그룹 {who}: 오프셋 {to} 커밋을 마쳤습니다.',
   'live.step.truncated': '브로커 {who}: 로그에서 잘라 냈습니다.',
   'live.step.lost': '{who}에서 응답(ack)을 받은 레코드가 새 리더의 로그에 없습니다.',
-  'lab.state.starting': '시작 중',
-  'lab.state.failed': '실패',
-  'lab.figure.reachedLog': '로그에 기록됨',
-  'lab.figure.offsetsInLog': '로그에 있는 오프셋',
-  'lab.figure.unchecked': '확인 못 함',
   'demo.kept': '응답(ack)을 받은 주문은 하나도 사라지지 않았습니다.',
   'demo.lost': '응답(ack)을 받은 주문 {count}개가 사라졌습니다.',
   'demo.lessons': '짧은 수업으로 이유 알아보기',
-  'terms.here': '용어:',
 }

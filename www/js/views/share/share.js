@@ -1,17 +1,17 @@
 // Keep and share: the clusters of this browser, export and import, clients outside the browser, links with scenarios,
 // and the page's actions as commands.
 import { html } from 'lit'
-import { useStyles } from '../kit/styles.js'
-import { View } from '../kit/view.js'
-import { app } from '../app.js'
-import { t } from '../i18n/index.js'
-import './share/clients-panel.js'
-import './share/clusters.js'
-import './share/commands-panel.js'
-import './share/keep-panel.js'
-import './share/scenario-panel.js'
+import { useStyles } from '../../kit/styles.js'
+import { View } from '../../kit/view.js'
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import './clients-panel.js'
+import './clusters.js'
+import './commands-panel.js'
+import './keep-panel.js'
+import './scenario-panel.js'
 
-useStyles('./share/share.css', import.meta.url)
+useStyles('./share.css', import.meta.url)
 
 class Share extends View {
   static properties = { param: {}, query: { attribute: false } }

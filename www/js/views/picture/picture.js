@@ -8,8 +8,8 @@ import { rove } from '../../kit/roving.js'
 import { useStyles } from '../../kit/styles.js'
 import { term } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
-import { drawFlights } from './flights.js'
-import { laneClass, nodeName, partitionName } from './words.js'
+import { drawFlights } from '../lab/flights.js'
+import { laneClass, nodeName, partitionName } from '../lab/words.js'
 
 useStyles('./picture.css', import.meta.url)
 
@@ -42,7 +42,7 @@ class Picture extends View {
   constructor() {
     super()
     /** @type {Scene} */ this.scene = { brokers: [], links: [], partitions: [], clients: [] }
-    /** @type {import('./flights.js').Flight[]} */ this.flights = []
+    /** @type {import('../lab/flights.js').Flight[]} */ this.flights = []
     /** @type {Selection | null} */ this.selection = null
   }
 

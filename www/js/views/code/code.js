@@ -1,18 +1,18 @@
 // The user's own code for the open cluster: an editor with snippets, and the output beside it.
 import { html, nothing } from 'lit'
-import { useStyles } from '../kit/styles.js'
-import { View } from '../kit/view.js'
-import { stamp } from '../kit/parts.js'
-import { app } from '../app.js'
-import { t } from '../i18n/index.js'
-import { store, stored } from '../kit/settings.js'
-import { runner } from './code/runner.js'
-import { SNIPPETS } from './code/snippets.js'
-import './code/editor.js'
+import { useStyles } from '../../kit/styles.js'
+import { View } from '../../kit/view.js'
+import { stamp } from '../../kit/parts.js'
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import { store, stored } from '../../kit/settings.js'
+import { runner } from './runner.js'
+import { SNIPPETS } from './snippets.js'
+import './editor.js'
 
-useStyles('./code/code.css', import.meta.url)
+useStyles('./code.css', import.meta.url)
 
-/** @typedef {import('../kit/field.js').Entered} Entered */
+/** @typedef {import('../../kit/field.js').Entered} Entered */
 
 /** The minimum time between two updates of the output, in ms. */
 const DRAW_EVERY_MS = 100
@@ -22,7 +22,7 @@ class Code extends View {
   static properties = { param: {}, query: { attribute: false }, chosen: { state: true } }
   #timer = 0
   #follow = true
-  /** The lines that are drawn. A pause keeps them. @type {import('./code/runner.js').Line[]} */ #shown = []
+  /** The lines that are drawn. A pause keeps them. @type {import('./runner.js').Line[]} */ #shown = []
 
   constructor() {
     super()

@@ -11,7 +11,7 @@ import { errorNote } from '../lab/words.js'
 import './editor.js'
 import './lesson.js'
 
-useStyles('./lessons.css', import.meta.url)
+useStyles('./learn.css', import.meta.url)
 
 class Lessons extends View {
   static properties = { param: {}, query: { attribute: false } }

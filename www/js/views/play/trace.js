@@ -5,7 +5,7 @@ import { number, rich, t, time } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 
-useStyles('./live.css', import.meta.url)
+useStyles('./play.css', import.meta.url)
 
 const EVERY_MS = 500
 const STEPS_MAX = 50

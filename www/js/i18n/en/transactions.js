@@ -1,0 +1,42 @@
+export default {
+  'transactions.title': 'Transactions',
+  'transactions.lead':
+    'A producer writes to several partitions, and consumers with read_committed see all of it at once, or nothing.',
+  'transactions.ids': 'Transactional ids',
+  'transactions.empty': 'No producer has used a transaction yet. Begin one below.',
+  'transactions.id': 'Transactional id',
+  'transactions.open': 'Open',
+  'transactions.openTitle': 'Time since the transaction began',
+  'transactions.timeout': 'The coordinator aborts it after {took}.',
+  'transactions.producer': 'id {id}, epoch {epoch}',
+  'transactions.coordinator': 'Coordinator',
+  'transactions.state.Empty': 'The producer has not begun a transaction yet.',
+  'transactions.state.Ongoing': 'The transaction is open: consumers with read_committed wait at its first record.',
+  'transactions.state.PrepareCommit': 'It will be committed: the markers are being written to its partitions.',
+  'transactions.state.PrepareAbort': 'It will be aborted: the markers are being written to its partitions.',
+  'transactions.state.CompleteCommit': 'The last transaction was committed.',
+  'transactions.state.CompleteAbort': 'The last transaction was aborted.',
+  'transactions.commit': 'Commit',
+  'transactions.abort': 'Abort',
+  'transactions.ending': 'Ending transaction {id}…',
+  'transactions.committed': 'Transaction {id} is committed.',
+  'transactions.aborted': 'Transaction {id} is aborted.',
+  'transactions.terminateTitle': 'Abort this transaction of another client',
+  'transactions.terminate': 'Abort transaction {id}?',
+  'transactions.terminateText':
+    'Its records stay hidden from consumers with read_committed. Its producer is fenced: the next call fails, and the program must start a new producer.',
+  'transactions.hanging': { one: '{count} hanging transaction', other: '{count} hanging transactions' },
+  'transactions.hangingHint':
+    'These partitions have records of an open transaction that no coordinator knows. Nobody will end it, so consumers with read_committed wait until you abort it.',
+  'transactions.hangs': 'from offset {offset}, by producer {id} (epoch {epoch}), last written {time}',
+  'transactions.aborting': 'Aborting the transaction in {place}…',
+  'transactions.hangingAborted': 'The transaction in {place} is aborted. Consumers read on.',
+  'transactions.try': 'Begin a transaction',
+  'transactions.tryHint':
+    "It stays open until you commit or abort it above, for at most {took}. Then its coordinator aborts it. Meanwhile, look at the topic's page to see what it hides.",
+  'transactions.begin': 'Write and leave open',
+  'transactions.begun': {
+    one: 'Transaction {id} is open, with {count} record in {topic}.',
+    other: 'Transaction {id} is open, with {count} records in {topic}.',
+  },
+}
