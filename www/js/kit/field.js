@@ -16,6 +16,7 @@
 // shows the reason and offers Cancel (waiting.js). An error with the `option` or `field` of one of the form's fields is
 // shown beside that field, any other error below the form.
 import { html, nothing } from 'lit'
+import { Directive, directive } from 'lit/directive.js'
 import { live } from 'lit/directives/live.js'
 import { explain, number, t } from '../i18n/index.js'
 import { GivenUp, Waiting } from './waiting.js'
@@ -106,7 +107,7 @@ export class Form {
     this.#note = null
     if (wrong) {
       this.#host.requestUpdate()
-      document.getElementById(`${this.id}-${wrong}`)?.focus()
+      this.#show(wrong)
       return
     }
     this.busy = true
@@ -117,8 +118,10 @@ export class Form {
     } catch (error) {
       const name = error?.field ?? error?.option
       if (error instanceof GivenUp) this.#note = { text: () => error.message, tone: '' }
-      else if (Object.hasOwn(this.values, name)) this.errors[name] = explain(error)
-      else this.#note = { text: () => explain(error), tone: 'bad' }
+      else if (Object.hasOwn(this.values, name)) {
+        this.errors[name] = explain(error)
+        this.#show(name)
+      } else this.#note = { text: () => explain(error), tone: 'bad' }
     }
     this.busy = false
     this.#host.requestUpdate()
@@ -133,6 +136,13 @@ export class Form {
       <p class="note ${this.#note?.tone ?? ''}" role="status" data-note=${name || nothing}>
         ${this.#note?.text() ?? ''}
       </p>`
+  }
+
+  /** Focuses a field, and opens the section that it is in. @param {string} name */
+  #show(name) {
+    const control = document.getElementById(`${this.id}-${name}`)
+    control?.closest('details')?.setAttribute('open', '')
+    control?.focus()
   }
 
   /** @param {string} name */
@@ -173,6 +183,7 @@ export function field(form, name, look) {
           id=${id}
           name=${name}
           rows="4"
+          dir="auto"
           class=${mono ? 'mono' : ''}
           .value=${live(value)}
           ?disabled=${disabled}
@@ -204,6 +215,7 @@ export function field(form, name, look) {
             inputmode=${type === 'number' ? 'decimal' : 'text'}
             autocomplete="off"
             spellcheck="false"
+            dir=${type === 'number' ? nothing : 'auto'}
             size=${width ?? 18}
             class="${mono ? 'mono' : ''} ${type}"
             .value=${live(String(value))}
@@ -224,6 +236,25 @@ export function field(form, name, look) {
   </div>`
 }
 
+class OpenWhen extends Directive {
+  #was = false
+
+  /** @param {unknown} _isWanted */
+  render(_isWanted) {}
+
+  /** @param {import('lit').ElementPart} part @param {[unknown]} given */
+  update({ element }, [isWanted]) {
+    if (isWanted && !this.#was) element.setAttribute('open', '')
+    this.#was = Boolean(isWanted)
+  }
+}
+
+/**
+ * `<details ${openWhen(isEmpty)}>` opens a section when the condition becomes true. Only the user closes it, which a
+ * bound `open` attribute would do, too. A form opens the section of a wrong field by itself.
+ */
+export const openWhen = directive(OpenWhen)
+
 /** Of an input, a select or a text area. @typedef {Event & { target: HTMLInputElement }} Entered */
 
 /** A rule: a whole number from `min` to `max`. @param {number} min @param {number} max @returns {Rule} */
@@ -236,3 +267,7 @@ export const wholeNumber = (min, max) => (text) => {
 
 /** A rule: some text. @returns {Rule} */
 export const needed = () => (text) => (String(text).trim() === '' ? t('form.needed') : '')
+
+/** A rule: a name that Kafka accepts for a topic. @type {Rule} */
+export const topicName = (text) =>
+  /^[A-Za-z0-9._-]{1,249}$/.test(text) && text !== '.' && text !== '..' ? '' : t('produce.wrongTopic')
