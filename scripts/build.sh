@@ -36,6 +36,8 @@ page() {
   # Removes comments and spaces from the page's modules, file by file. They are not bundled and keep their names.
   find www/js -name '*.js' -print0 |
     xargs -0 node_modules/.bin/esbuild --minify-whitespace --minify-syntax --outdir="$1/js" --outbase=www/js --log-level=warning
+  # But each language is one file, because the page waits for it.
+  node_modules/.bin/esbuild www/js/i18n/{en,ko}.js --bundle --format=esm --minify --charset=utf8 --outdir="$1/js/i18n" --log-level=warning
   mkdir "$1/lab"
   cp scripts/pending-lab.js "$1/lab/lab.js"
   echo building >"$1/lab/status.txt"

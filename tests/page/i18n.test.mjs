@@ -100,10 +100,8 @@ test('each reason and error of the catalogue is one that brokers, clients or tab
   assert.deepEqual(unknown, [])
 })
 
-test('what clients say about a failed call is Korean on the Korean page', async (t) => {
-  Object.assign(globalThis, { document: { documentElement: {} } })
-  t.after(() => Reflect.deleteProperty(globalThis, 'document'))
-  setLanguage('ko')
+test('what clients say about a failed call is Korean on the Korean page', async () => {
+  await setLanguage('ko')
   const elsewhere = /copier is closed/
   const said = (await sourcesOf()).matchAll(/ClientError::new\(FailureKind::\w+, "([^"]+)"/g)
   const client = [...said].map(([, sentence]) => sentence).filter((sentence) => !elsewhere.test(sentence))
@@ -120,10 +118,8 @@ test('what clients say about a failed call is Korean on the Korean page', async 
 
 const isNotKorean = (sentence) => !/[가-힣]/.test(explain({ message: sentence }))
 
-test('why a batch or a file is refused, and why a broker can not leave, is Korean on the Korean page', async (t) => {
-  Object.assign(globalThis, { document: { documentElement: {} } })
-  t.after(() => Reflect.deleteProperty(globalThis, 'document'))
-  setLanguage('ko')
+test('why a batch or a file is refused, and why a broker can not leave, is Korean on the Korean page', async () => {
+  await setLanguage('ko')
   const source = await sourcesOf()
   const found = (pattern) => [...source.matchAll(pattern)].map(([, sentence]) => sentence)
   const batches = found(/BatchError::(?:Records|Inconsistent)\("([^"]+)"/g)

@@ -13,8 +13,10 @@ import { Store } from './state/store.js'
 import { isEmbedded } from './shell/embedded.js'
 import './shell/shell.js'
 
-applySettings()
-const shell = /** @type {any} */ (document.querySelector('tabmq-shell'))
+await applySettings()
+// Made here, because it needs the texts.
+const shell = /** @type {any} */ (document.createElement('tabmq-shell'))
+document.body.prepend(shell)
 const isLab = option('source') === 'lab'
 if (!isLab) await shell.clusterNeeded
 const started = performance.now()

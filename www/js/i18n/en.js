@@ -17,6 +17,8 @@ import timeline from './en/timeline.js'
 import topics from './en/topics.js'
 import transactions from './en/transactions.js'
 
+export { default as glossary } from './glossary/en.js'
+
 export default {
   ...charts,
   ...code,

@@ -1,16 +1,24 @@
 // The page's texts in the reader's language. `t('broker.kill')`; `t('topics.created', { topic })`; parameters that are
 // numbers are written as the language writes them, `{ bytes: n }` as a size. An entry with `one` and `other` is chosen
-// by the parameter `count`.
-import en from './en.js'
-import ko from './ko.js'
+// by the parameter `count`. In Korean, `{topic}{을/를}` gets the particle that fits. Only the chosen language is loaded, so
+// there are no texts until `setLanguage` has resolved.
+import { particle, textOf } from './particles.js'
 import { entryOf } from './reasons.js'
 
-/** @type {Record<string, Record<string, string | { one?: string, other: string }>>} */
-const CATALOGUES = { en, ko }
-/** By the name each language has for itself. */
+/**
+ * @typedef {Record<string, { name: string, text: string, forms: string[] }>} Glossary
+ * @typedef {{ default: Record<string, string | { one?: string, other: string }>, glossary: Glossary }} Catalogue
+ */
+
+/** @type {Record<string, () => Promise<Catalogue>>} */
+const CATALOGUES = { en: () => import('./en.js'), ko: () => import('./ko.js') }
+/** By the name each language has for itself. @type {Record<string, string>} */
 export const LANGUAGES = { en: 'English', ko: '한국어' }
 
 let language = 'en'
+let lastWanted = language
+/** @type {Catalogue} */
+let catalogue = { default: {}, glossary: {} }
 let plural = new Intl.PluralRules('en')
 /** @type {Map<string, any>} */
 const formats = new Map()
@@ -18,6 +26,7 @@ const formats = new Map()
 const listeners = new Set()
 
 export const lang = () => language
+export const glossary = () => catalogue.glossary
 
 /** Calls `listener` when the language changes. Returns a function that removes it. @param {() => void} listener */
 export function onLanguage(listener) {
@@ -27,12 +36,16 @@ export function onLanguage(listener) {
   }
 }
 
-/** @param {string} wanted */
-export function setLanguage(wanted) {
-  language = Object.hasOwn(CATALOGUES, wanted) ? wanted : 'en'
+/** Loads a language and changes to it. If it can't be loaded, rejects and changes nothing. @param {string} wanted */
+export async function setLanguage(wanted) {
+  const tag = (lastWanted = Object.hasOwn(CATALOGUES, wanted) ? wanted : 'en')
+  const loaded = await CATALOGUES[tag]()
+  if (tag !== lastWanted) return
+  catalogue = loaded
+  language = tag
   plural = new Intl.PluralRules(language)
   formats.clear()
-  document.documentElement.lang = language
+  globalThis.document?.documentElement.setAttribute('lang', language)
   for (const listener of [...listeners]) listener()
 }
 
@@ -51,12 +64,15 @@ export function rich(key, params = {}) {
 
 /** @param {string} key @param {Record<string, any>} params */
 function parts(key, params) {
-  const entry = CATALOGUES[language][key] ?? CATALOGUES.en[key]
+  const entry = catalogue.default[key]
   if (entry === undefined) throw new Error(`there is no text '${key}'`)
   /** @type {Record<string, string>} */
   const forms = typeof entry === 'string' ? { other: entry } : entry
   const text = forms[plural.select(params.count)] ?? forms.other
-  return text.split(/\{(\w+)\}/).map((part, index) => (index % 2 === 0 ? part : shown(params[part])))
+  const all = []
+  for (const [index, part] of text.split(/\{(\w+|[가-힣]*\/[가-힣]*)\}/).entries())
+    all.push(index % 2 === 0 ? part : part.includes('/') ? particle(textOf(all), part) : shown(params[part]))
+  return all
 }
 
 /** @param {any} value */

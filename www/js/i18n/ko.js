@@ -17,6 +17,8 @@ import timeline from './ko/timeline.js'
 import topics from './ko/topics.js'
 import transactions from './ko/transactions.js'
 
+export { default as glossary } from './glossary/ko.js'
+
 export default {
   ...charts,
   ...code,

@@ -1,7 +1,7 @@
 // Finds what brokers and clients say in the English catalogue, so that the page can say it in the reader's language.
 // Each sentence of theirs is a `reason.*` (why something happened) or an `error.*` with values put in. Other sentences,
 // such as a browser's own, are in no catalogue.
-import en from './en.js'
+import en from './en/errors.js'
 
 /**
  * What a parameter may be; the others are names and numbers. An `error` may be another such sentence.

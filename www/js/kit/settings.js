@@ -1,6 +1,6 @@
 // What the page keeps in localStorage, under `tabmq.<name>`: the user's settings (language, theme, shortcuts), code, lessons
 // and progress. A value that a newer page has stored is neither used nor replaced.
-import { LANGUAGES, setLanguage, t } from '../i18n/index.js'
+import { LANGUAGES, onLanguage, setLanguage, t } from '../i18n/index.js'
 import { option } from '../app.js'
 
 export const THEMES = ['auto', 'light', 'dark']
@@ -15,6 +15,7 @@ export const VERSIONS = { all: 1, lesson: 1, draft: 1 }
 /** What is not in localStorage, because it has refused or has a newer value. Lost on a reload. @type {Map<string, string>} */
 const refused = new Map()
 let hasToldOfNewer = false
+const hasTexts = new Promise((resolve) => onLanguage(() => resolve(true)))
 
 /**
  * A stored setting, or null.
@@ -41,6 +42,8 @@ export function store(name, value) {
   }
 }
 
+const warn = async (/** @type {string} */ text) => (await import('./toasts.js')).toast(text, 'bad')
+
 /** Tells the user, once. @param {string} name */
 function isNewer(name) {
   const known = VERSIONS[name.split('.')[0]]
@@ -48,7 +51,7 @@ function isNewer(name) {
     Number(localStorage.getItem('tabmq.version')) > VERSIONS.all ||
     (known > 0 && versionOf(localStorage.getItem(`tabmq.${name}`)) > known)
   // Later, because the first settings are read before the page has its language.
-  if (found && !hasToldOfNewer) import('./toasts.js').then(({ toast }) => toast(t('settings.newer'), 'bad'))
+  if (found && !hasToldOfNewer) hasTexts.then(() => warn(t('settings.newer')))
   hasToldOfNewer ||= found
   return found
 }
@@ -63,16 +66,22 @@ function versionOf(json) {
 }
 
 /** Applies the language and theme from the address, from an earlier choice, or from the browser. */
-export function applySettings() {
-  const preferred = navigator.languages.map((tag) => tag.slice(0, 2)).find((tag) => Object.hasOwn(LANGUAGES, tag))
-  setLanguage(option('lang') ?? stored('lang') ?? preferred ?? 'en')
+export async function applySettings() {
   showTheme(theme())
+  const preferred = navigator.languages.map((tag) => tag.slice(0, 2)).find((tag) => Object.hasOwn(LANGUAGES, tag))
+  await setLanguage(option('lang') ?? stored('lang') ?? preferred ?? 'en').catch((error) => {
+    // There is no catalogue to take this from.
+    document.body.textContent =
+      'The page could not be loaded: reload it. 페이지를 불러오지 못했습니다. 새로 고쳐 주세요.'
+    document.body.dataset.failed = error.name
+    throw error
+  })
 }
 
 /** @param {string} language */
-export function chooseLanguage(language) {
+export async function chooseLanguage(language) {
   store('lang', language)
-  setLanguage(language)
+  await setLanguage(language).catch(() => warn(t('language.notLoaded', { name: LANGUAGES[language] })))
 }
 
 export function theme() {

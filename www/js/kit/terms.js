@@ -3,26 +3,21 @@
 //   ${withTerms('The [[isr|in-sync replicas]] of a partition')}     marked terms, and the first of each other one
 //   ${term('lag', t('groups.lag'))}
 import { html } from 'lit'
-import en from '../i18n/glossary/en.js'
-import ko from '../i18n/glossary/ko.js'
 import lessons from '../i18n/glossary/lessons.js'
-import { lang, t } from '../i18n/index.js'
+import { glossary, lang, t } from '../i18n/index.js'
 import { View } from './view.js'
-
-/** @typedef {Record<string, { name: string, text: string, forms: string[] }>} Glossary */
 
 /** The distance of an explanation from the window's edges, in px. */
 const MARGIN = 8
 
-/** @returns {Glossary} */
-export const glossary = () => (lang() === 'ko' ? ko : en)
+export { glossary }
 
 /** The address of the lesson that shows a term. @param {string} id */
 export const lessonOf = (id) => `#/lessons/${/** @type {Record<string, string>} */ (lessons)[id]}`
 
 /** @param {string} id @param {string} words */
 export const term = (id, words) =>
-  Object.hasOwn(en, id) ? html`<tabmq-term .term=${id} .words=${words}></tabmq-term>` : words
+  Object.hasOwn(glossary(), id) ? html`<tabmq-term .term=${id} .words=${words}></tabmq-term>` : words
 
 /** A line with the terms of a form or a table, whose labels and sorting buttons can't hold a button. @param {string[]} ids */
 export const termLine = (...ids) =>

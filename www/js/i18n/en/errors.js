@@ -1,4 +1,5 @@
 export default {
+  'language.notLoaded': 'The texts in {name} could not be loaded. Check the connection, and reload the page.',
   'reason.membersJoined': { one: '{count} member joined', other: '{count} members joined' },
   'reason.joined': '{id} joined',
   'reason.rejoined': '{id} rejoined',

@@ -1,4 +1,5 @@
 export default {
+  'language.notLoaded': '{name} 문구를 불러오지 못했습니다. 연결을 확인하고 페이지를 새로 고치세요.',
   'reason.membersJoined': '멤버 {count}개가 참여함',
   'reason.joined': '{id} 참여',
   'reason.rejoined': '{id} 다시 참여',
