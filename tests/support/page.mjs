@@ -18,16 +18,25 @@ export const ready = (page) =>
  * @param {{ open: (url: string) => Promise<Page> }} browser @param {{ url: string }} site
  * @param {{ view?: string, query?: string }} [options]
  */
-export async function openPage(browser, site, { view = 'cluster', query = 'demo=off&lang=en' } = {}) {
+export async function openPage(browser, site, { view = 'network', query = 'demo=off&lang=en' } = {}) {
   const page = await browser.open(`${site.url}/?${query}#/${view}`)
   await ready(page)
   return page
 }
 
-/** Goes to a view with the navigation, as a person would. @param {Page} page @param {string} view */
+const TABS = ['topics', 'records', 'groups', 'transactions', 'charts', 'network']
+
+/** Goes to a view as a person would: by its entry, and in Inspect by its tab. @param {Page} page @param {string} view */
 export async function goTo(page, view) {
-  await page.click(`nav a[href="#/${view}"]`)
-  await page.waitForSelector(`tabmq-${view}`)
+  view = { cluster: 'network', watch: 'charts', lessons: 'learn' }[view] ?? view
+  if (TABS.includes(view)) {
+    if (!(await page.isVisible('.inspect-tabs'))) await page.click('[data-entry=inspect]')
+    await page.click(`.inspect-tabs a[href="#/${view}"]`)
+  } else if (['produce', 'lab'].includes(view)) {
+    // Their links are in Play and Learn, whose own tests follow them.
+    await page.evaluate((view) => void (location.hash = `#/${view}`), view)
+  } else await page.click(`[data-entry=${view}]`)
+  await page.waitForSelector(`main > tabmq-${view}${view === 'network' ? ', main > tabmq-kafka-cluster' : ''}`)
 }
 
 /**

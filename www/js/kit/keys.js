@@ -1,12 +1,12 @@
-// Keyboard shortcuts. A view adds its own while it is shown: `this.own(addKey({ key: 'k', label: () => t('keys.kill'),
-// run }))`. `?` lists them all. They do nothing in text fields, together with a modifier key, or when they are switched
-// off in that list.
+// Keyboard shortcuts. A view adds its own while it is shown: `this.own(addKey({ key: '.', label: () => t('…'), run }))`.
+// `?` lists them all. They do nothing in text fields, or when they are switched off in that list. Typing that has lost
+// its focus presses bare keys, so those only do what is harmless: all else is a chord, with Alt and Shift.
 import { html } from 'lit'
 import { openDialog } from './dialog.js'
 import { t } from '../i18n/index.js'
 import { store, stored } from './settings.js'
 
-/** @typedef {{ key: string, label: () => string, run: () => void }} Key */
+/** @typedef {{ key: string, label: () => string, run: () => void, isChord?: boolean }} Key */
 
 /** @type {Key[]} */
 let keys = []
@@ -28,12 +28,13 @@ const types = (target) =>
 
 /** @param {KeyboardEvent} event */
 function pressed(event) {
-  if (!enabled || event.ctrlKey || event.metaKey || event.altKey || event.isComposing || types(event.composedPath()[0]))
-    return
+  if (!enabled || event.ctrlKey || event.metaKey || event.isComposing || types(event.composedPath()[0])) return
   if (document.querySelector('dialog[open]')) return
   // Space presses a button that has the focus.
   if (event.key === ' ' && document.activeElement?.matches('button, summary')) return
-  const found = keys.findLast(({ key }) => key === event.key)
+  // With Alt and Shift, `key` is whatever the keyboard's layout has there.
+  const chord = event.altKey && event.shiftKey && event.code.replace(/^(Key|Digit)/, '')
+  const found = keys.findLast(({ key, isChord }) => (isChord ? key === chord : key === event.key && !event.altKey))
   if (!found) return
   event.preventDefault()
   found.run()
@@ -55,9 +56,13 @@ export function showKeys() {
     body: (dialog) =>
       html` <dl class="keys">
           ${keys.map(
-            ({ key, label }) =>
+            ({ key, label, isChord }) =>
               html`<div>
-                <dt><kbd>${{ ' ': t('keys.space'), ArrowLeft: '←', ArrowRight: '→' }[key] ?? key}</kbd></dt>
+                <dt>
+                  <kbd
+                    >${isChord ? 'Alt+Shift+' : ''}${{ ' ': t('keys.space'), ArrowLeft: '←', ArrowRight: '→' }[key] ?? key}</kbd
+                  >
+                </dt>
                 <dd>${label()}</dd>
               </div>`,
           )}

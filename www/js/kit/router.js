@@ -1,10 +1,33 @@
 // The part of the address after `#`: `#/topics/orders?partition=2` is the view `topics`, of `orders`, with a query.
+import { option } from '../app.js'
 
 /** @typedef {{ name: string, param: string, query: URLSearchParams }} Route */
 
+/** Play needs a live cluster of tabmq: not a run of the Lab, and not a real Kafka cluster. */
+const hasPlay = () => !option('pipe') && option('source') !== 'lab'
+
+/** The name of the first view. */
+export const home = () => (hasPlay() ? 'play' : 'network')
+
+/** A view's own path, for any path that leads to it. Released addresses stay here for good. @param {string} path */
+function ownPath(path) {
+  const [name] = path.split('/')
+  const rest = path.slice(name.length)
+  if (name === '') return home()
+  if (name === 'play' && !hasPlay()) return 'produce'
+  if (name === 'note' || (name === 'lessons' && rest.length < 2)) return 'learn'
+  if (name === 'inspect') return 'topics'
+  if (name === 'watch') return `charts${rest}`
+  if (name === 'cluster') return `network${rest}`
+  return path
+}
+
+/** The address as its view writes it. */
+export const ownHash = () => location.hash.replace(/^#?\/?([^?]*)/, (_, path) => `#/${ownPath(path)}`)
+
 /** @returns {Route} */
 export function route() {
-  const [path, query = ''] = location.hash.replace(/^#\/?/, '').split('?')
+  const [path, query = ''] = ownHash().slice(2).split('?')
   const [name, ...rest] = path.split('/')
   let param = rest.join('/')
   try {

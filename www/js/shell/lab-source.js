@@ -1,7 +1,7 @@
 // The page with `?source=lab`: the clock above each view, and the run and its time in each view's address.
 import { html } from 'lit'
 import { t } from '../i18n/index.js'
-import { navigate, route } from '../kit/router.js'
+import { navigate, ownHash, route } from '../kit/router.js'
 import { useStyles } from '../kit/styles.js'
 import { toast } from '../kit/toasts.js'
 import { packed, sourceAddress, writeAddress } from '../lab/address.js'
@@ -14,8 +14,8 @@ useStyles('./lab-source.css', import.meta.url)
 
 /** Shared by the entries of the history between two jumps. Among them, Back changes the view and leaves the clock. */
 let leg = Math.random()
-/** True in the view Lessons, which has its own session and writes its own address. */
-const isLesson = () => route().name === 'lessons'
+/** True in the course, which has its own session and writes its own address. */
+const isLesson = () => ['learn', 'lessons'].includes(route().name)
 
 export async function openLab() {
   leg = history.state?.leg ?? leg
@@ -37,10 +37,10 @@ export async function openLab() {
 /** @param {boolean} isJump */
 function remember(isJump) {
   if (!session.run || isLesson()) return
-  const { name, query } = route()
+  const { query } = route()
   query.set('t', String(session.now))
   query.set('script', packed(session.run.sight.script))
-  const hash = `${name ? location.hash.split('?')[0] : '#/cluster'}?${query}`
+  const hash = `${ownHash().split('?')[0]}?${query}`
   const isNew = isJump && hash !== location.hash
   if (isNew) leg = Math.random()
   writeAddress(hash, isNew, { leg })
@@ -59,12 +59,12 @@ class LabBar extends Part {
 
   connectedCallback() {
     super.connectedCallback()
-    // Only the Lab and the view Cluster show the answer to "Why?".
+    // Only the Lab and the view Network show the answer to "Why?".
     let known = session.focus.selection
     this.own(
       session.watch(() => {
         const { selection } = session.focus
-        if (selection && selection !== known && route().name !== 'cluster') navigate('#/lab')
+        if (selection && selection !== known && route().name !== 'network') navigate('#/lab')
         known = selection
       }),
     )
@@ -74,14 +74,14 @@ class LabBar extends Part {
     this.classList.toggle('stands', !session.isPlaying)
     return html`<p data-note="lab">
         <span>${t('lab.source.note')}</span> <a href="#/lab">${t('lab.source.back')}</a>
-        <a href=${sourceAddress(null, '#/cluster')} data-do="leave-lab">${t('lab.source.leave')}</a>
+        <a href=${sourceAddress(null, '#/play')} data-do="leave-lab">${t('lab.source.leave')}</a>
       </p>
       <tabmq-clock .session=${session}></tabmq-clock>`
   }
 }
 customElements.define('tabmq-lab-bar', LabBar)
 
-/** The Lab's picture and panels, for the view Cluster. */
+/** The Lab's picture and panels, for the view Network. */
 class LabClients extends Part {
   session = session
 

@@ -118,7 +118,7 @@ export async function opening(name, storage) {
 }
 
 /** The address of this page for another cluster. @param {string} name @param {string} [hash] */
-export function addressOf(name, hash = '#/cluster') {
+export function addressOf(name, hash = '#/play') {
   const address = new URL(location.href)
   for (const one of ['name', 'takeOver', 'storage']) address.searchParams.delete(one)
   if (name !== FIRST) address.searchParams.set('name', name)

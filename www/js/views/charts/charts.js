@@ -219,7 +219,7 @@ class Watch extends View {
     </div>`
   }
 }
-customElements.define('tabmq-watch', Watch)
+customElements.define('tabmq-charts', Watch)
 
 /** The figures for the charts. @param {number} seconds @param {Frames} counted */
 function figuresOf(seconds, counted) {

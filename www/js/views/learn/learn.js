@@ -88,4 +88,4 @@ class Lessons extends View {
     this.requestUpdate()
   }
 }
-customElements.define('tabmq-lessons', Lessons)
+customElements.define('tabmq-learn', Lessons)

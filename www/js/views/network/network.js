@@ -49,7 +49,7 @@ class Cluster extends View {
             .pointed=${kind === 'broker' ? Number(ids[0]) : null}
             .link=${kind === 'link' ? ids.map(Number) : null}
           ></tabmq-ring>
-          ${app.ledger ? html`<tabmq-live></tabmq-live>` : ''}
+          ${app.ledger ? html`<tabmq-play></tabmq-play>` : ''}
         </div>
         <div class="side">
           ${kind === 'link' && ids.length === 2 ? html`<tabmq-link-panel .ends=${ids.map(Number)}></tabmq-link-panel>` : ''}
@@ -83,7 +83,7 @@ class Cluster extends View {
     if (controller !== null) app.source.kill(controller).catch((error) => toast(explain(error), 'bad'))
   }
 }
-customElements.define('tabmq-cluster', Cluster)
+customElements.define('tabmq-network', Cluster)
 
 function quorumInWords() {
   const { voters, together, spare } = app.store.sources.quorum()

@@ -174,4 +174,4 @@ class Live extends View {
     element?.focus({ preventScroll: true })
   }
 }
-customElements.define('tabmq-live', Live)
+customElements.define('tabmq-play', Live)

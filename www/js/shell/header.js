@@ -1,0 +1,158 @@
+// The header: the five entries, the cluster's name, and the settings.
+import { html, nothing } from 'lit'
+import { app } from '../app.js'
+import { LANGUAGES, lang, t } from '../i18n/index.js'
+import { openDialog } from '../kit/dialog.js'
+import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
+import { home, navigate } from '../kit/router.js'
+import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
+import { stylesReady } from '../kit/styles.js'
+import { View } from '../kit/view.js'
+import { ENTRIES, ROUTES, TABS } from './routes.js'
+
+/** @typedef {import('../kit/field.js').Entered} Entered */
+
+/** Paths in a box of 24. @type {Record<string, string>} */
+const ICONS = {
+  auto: 'M12 3a9 9 0 1 0 0 18zM12 3a9 9 0 0 1 0 18',
+  light:
+    'M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM12 2v2M12 20v2M2 12h2M20 12h2M5 5l1.4 1.4M17.6 17.6 19 19M5 19l1.4-1.4M17.6 6.4 19 5',
+  dark: 'M20 14.5A8 8 0 0 1 9.5 4 8 8 0 1 0 20 14.5z',
+  pause: 'M9 6v12M15 6v12',
+  resume: 'M8 5l11 7-11 7z',
+  keys: 'M3 6h18v12H3zM7 10h.1M12 10h.1M17 10h.1M8 14h8',
+  more: 'M4 8h9M17 8h3M4 16h3M11 16h9M15 5v6M9 13v6',
+}
+const icon = (/** @type {string} */ name) =>
+  html`<svg viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]}></path></svg>`
+
+class Header extends View {
+  static properties = { shown: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
+  /** Inspect opens at the tab at which it was left. */ #tab = TABS[0]
+
+  constructor() {
+    super()
+    /** The name of the view. */ this.shown = ''
+    this.hasFailed = false
+    /** @type {number | null} */ this.readyMs = null
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    listenForKeys()
+    const keys = [
+      ...ENTRIES.map((entry, index) => ({
+        key: String(index + 1),
+        label: () => t('keys.goTo', { view: t(`nav.${entry}`) }),
+        run: () => navigate(this.#address(entry)),
+      })),
+      { key: 'P', label: () => t('keys.pause'), run: () => this.#pause() },
+      { key: 'T', label: () => t('keys.theme'), run: () => this.#nextTheme() },
+    ]
+    for (const key of keys) this.own(addKey({ ...key, isChord: true }))
+  }
+
+  /** @param {Map<string, unknown>} changed */
+  willUpdate(changed) {
+    if (TABS.includes(this.shown)) this.#tab = this.shown
+    if (changed.has('readyMs') && this.readyMs !== null)
+      this.own(app.store.watch(['page', 'brokers'], () => this.requestUpdate()))
+  }
+
+  render() {
+    const here = ROUTES.get(this.shown)
+    const link = (/** @type {string} */ entry) =>
+      html`<a href=${this.#address(entry)} data-entry=${entry} aria-current=${here?.entry === entry ? 'true' : nothing}
+        >${t(`nav.${entry}`)}</a
+      >`
+    return html`<header class="bar">
+      <a class="brand" href="#/${home()}" aria-label="tabmq"
+        ><svg viewBox="0 0 32 32" aria-hidden="true">
+          <path class="edge" d="M16 7 7 24h18z"></path>
+          <circle cx="16" cy="7" r="4.5"></circle>
+          <circle cx="7" cy="24" r="4.5"></circle>
+          <circle cx="25" cy="24" r="4.5"></circle></svg
+        ><b>tabmq</b></a
+      >
+      <nav class="entries" aria-label=${t('shell.views')}>${ENTRIES.map(link)}</nav>
+      <button type="button" class="icon more" popovertarget="tools" aria-label=${t('shell.settings')}>
+        ${icon('more')}
+      </button>
+      <div class="tools" id="tools" popover>
+        ${here?.isSimulated ? '' : this.#cluster()}
+        <select
+          name="lang"
+          aria-label=${t('shell.language')}
+          @change=${(/** @type {Entered} */ event) => chooseLanguage(event.target.value)}
+        >
+          ${Object.entries(LANGUAGES).map(([tag, name]) => html`<option value=${tag} lang=${tag} .selected=${tag === lang()}>${name}</option>`)}
+        </select>
+        <button type="button" data-theme=${theme()} title=${t(`shell.theme.${theme()}`)} @click=${this.#nextTheme}>
+          ${icon(theme())}<span>${t(`shell.theme.${theme()}`)}</span>
+        </button>
+        <button type="button" data-do="keys" title="${t('keys.title')} (?)" @click=${showKeys}>
+          ${icon('keys')}<span>${t('keys.title')}</span>
+        </button>
+      </div>
+    </header>`
+  }
+
+  /** The open cluster's state, name and pause. */
+  #cluster() {
+    const { source, store } = app
+    const name = html`<span class="hidden">${t('shell.cluster')} </span><bdi>${source?.name}</bdi>`
+    const button = html`<button type="button" title=${t('share.switch')} @click=${showClusters}>${name}</button>`
+    return html`<p
+        id="status"
+        role="status"
+        class=${this.hasFailed ? 'bad' : ''}
+        title=${this.readyMs === null ? nothing : t('shell.ready', { ms: Math.round(this.readyMs) })}
+      >
+        ${this.#status()}
+      </p>
+      <div class="cluster-name" data-slot="cluster">${source ? (source.isFar ? name : button) : ''}</div>
+      ${
+        source?.isLab
+          ? ''
+          : html`<button
+              type="button"
+              class="pause"
+              aria-pressed=${store?.paused ? 'true' : 'false'}
+              ?disabled=${!store}
+              title=${t('shell.pauseTitle')}
+              @click=${this.#pause}
+            >
+              ${icon(store?.paused ? 'resume' : 'pause')}<span>${t(store?.paused ? 'shell.goOn' : 'shell.pause')}</span>
+            </button>`
+      }`
+  }
+
+  /** @param {string} entry */
+  #address(entry) {
+    return `#/${entry === 'inspect' ? this.#tab : entry}`
+  }
+
+  #status() {
+    if (this.hasFailed) return t('shell.notStarted')
+    if (this.readyMs === null) return t('shell.starting')
+    if (app.source.isKafka && app.store.sources.owner()) return t('silent.kafka')
+    const brokers = app.store.brokers()
+    return t('shell.up', { up: brokers.filter(({ id }) => app.store.sources.isUp(id)).length, count: brokers.length })
+  }
+
+  #pause() {
+    if (!ROUTES.get(this.shown)?.isSimulated && !app.source?.isLab) app.store?.pause(!app.store.paused)
+  }
+
+  #nextTheme() {
+    chooseTheme(THEMES[(THEMES.indexOf(theme()) + 1) % THEMES.length])
+    this.requestUpdate()
+  }
+}
+customElements.define('tabmq-header', Header)
+
+async function showClusters() {
+  await import('../views/share/clusters.js')
+  await stylesReady()
+  openDialog({ title: () => t('share.clusters'), wide: true, body: () => html`<tabmq-clusters></tabmq-clusters>` })
+}
