@@ -21,6 +21,7 @@ node_modules/.bin/esbuild node_modules/uplot/dist/uPlot.esm.js --minify --log-le
 # Not an ES module. `stream` is used only in Node.
 node_modules/.bin/esbuild node_modules/papaparse/papaparse.js --bundle --external:stream --format=esm --minify --log-level=warning \
   --outfile="$out/vendor/papaparse.js"
+node_modules/.bin/esbuild uqr --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/uqr.js"
 cp node_modules/fflate/esm/browser.js "$out/vendor/fflate.js"
 cp node_modules/vega-datasets/data/{flights-20k.json,weather.csv,stocks.csv,penguins.json} "$out/data/"
 # Bundles the editor's dozen packages, which import each other by name. Only the view with the editor loads this file.

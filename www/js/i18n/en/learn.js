@@ -202,4 +202,13 @@ export default {
   'lessons.nextLesson': 'Next lesson',
   'lessons.free': 'Play freely from here',
   'lessons.edit': 'Edit a copy',
+  'present.begin': 'Present',
+  'present.end': 'Stop presenting',
+  'present.link': 'Copy link',
+  'present.address': 'Link',
+  'present.clipboard.copied': 'Copied. The link opens what you see now, in this language.',
+  'present.clipboard.refused': 'The browser did not allow copying. Copy the link from the field.',
+  'present.code': 'The link as a QR code',
+  'present.noCode': 'There is no QR code: {reason}',
+  'present.tooLong': 'the link has more than {max} characters.',
 }

@@ -163,4 +163,13 @@ export default {
   'lessons.nextLesson': '다음 수업',
   'lessons.free': '여기서부터 자유롭게',
   'lessons.edit': '복사해서 고치기',
+  'present.begin': '발표',
+  'present.end': '발표 끝내기',
+  'present.link': '링크 복사',
+  'present.address': '링크',
+  'present.clipboard.copied': '복사했습니다. 링크를 열면 지금 이 화면이 같은 언어로 나옵니다.',
+  'present.clipboard.refused': '브라우저가 복사를 막았습니다. 위 칸에서 링크를 직접 복사하세요.',
+  'present.code': '링크의 QR 코드',
+  'present.noCode': 'QR 코드를 만들지 못했습니다: {reason}',
+  'present.tooLong': '링크가 {max}자를 넘습니다.',
 }
