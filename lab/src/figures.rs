@@ -6,11 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use tabmq::protocol::ErrorCode;
 use tabmq::protocol::error::wire_name;
-use tabmq::types::TopicPartition;
+use tabmq::types::{Offset, TopicPartition};
 
+use crate::command::Name;
 use crate::fact::{Place, Process, RecordId};
 use crate::ledger::{Entry, Fate, Ledger, Partition, Reading, Slot, Told};
 use crate::stage::Stage;
+
+/// The most ranges of offsets or numbers that are named.
+const RANGES_MAX: usize = 8;
 
 /// What can be counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
@@ -91,6 +95,8 @@ pub struct Count {
     pub value: i64,
     /// Where the counted records are, such as `orders-0: 4–6, 9`.
     pub offsets: String,
+    /// Their numbers in the picture: see `ranges`.
+    pub numbers: Vec<[i64; 2]>,
 }
 
 impl Figure {
@@ -130,9 +136,8 @@ impl Figure {
         use Measure::*;
         let (ledger, now) = (&stage.lab.ledger, stage.now());
         let with_fate = |fate| places(self.records(ledger).filter(|entry| entry.fate(now) == fate));
-        let slots = |chosen: fn(&Slot) -> bool| {
-            tally(self.slots(ledger).filter(|(_, slot)| chosen(slot)).map(|(place, _)| Some(place)))
-        };
+        let slots =
+            |chosen: fn(&Slot) -> bool| in_slots(ledger, self.slots(ledger).filter(|(_, slot)| chosen(slot)));
         let sum = |of: fn(&Partition) -> i64| {
             plain(self.partitions(ledger).map(|(_, partition)| of(partition)).sum::<i64>())
         };
@@ -173,7 +178,7 @@ impl Figure {
             ProcessedAgain => read(&|group| processed(ledger, group, false)),
             OutOfOrder => read(&|group| overtaken(group, |_| Some(()))),
             KeyOutOfOrder => read(&|group| overtaken(group, |id| ledger.records[id].key.clone())),
-            Skipped | Lag => self.unread(ledger),
+            Skipped | Lag => self.unread(stage),
             Idle => {
                 let members =
                     stage.actors.iter().filter(|actor| actor.group().is_some_and(|group| self.is(group)));
@@ -279,7 +284,7 @@ impl Figure {
         let again = visible.filter(|(place, slot)| {
             !seen.insert((ledger.records[slot.record].original, place.tp.topic.clone()))
         });
-        tally(again.map(|(place, _)| Some(place)))
+        in_slots(ledger, again)
     }
 
     fn latency(&self, ledger: &Ledger) -> Count {
@@ -298,31 +303,34 @@ impl Figure {
         plain(homes.values().filter(|partitions| partitions.len() > 1).count())
     }
 
-    /// `lag`: the readable records from a group's committed offset on. `skipped`: those before it that nobody processed.
-    fn unread(&self, ledger: &Ledger) -> Count {
-        let mut found = Vec::new();
+    /// `lag`: the readable records from a group's committed offset on. `skipped`: see `is_skipped`.
+    fn unread(&self, stage: &Stage) -> Count {
+        let (ledger, mut found) = (&stage.lab.ledger, Vec::new());
         for (name, group) in &ledger.groups {
             let read = ledger.partitions.iter().filter(|(tp, _)| group.topics.contains(&tp.topic));
             for (tp, partition) in read.filter(|(tp, _)| self.is(name) || self.covers(tp)) {
                 let committed = group.committed.get(tp).copied().unwrap_or_default();
-                let slots = partition
-                    .slots
-                    .range(..partition.offsets.high_watermark)
-                    .filter(|(_, slot)| !slot.is_aborted);
+                let slots = partition.slots.range(..partition.offsets.high_watermark);
                 let slots = slots.filter(|(offset, slot)| match self.measure {
-                    Measure::Lag => **offset >= committed && !slot.is_deleted,
-                    // Compaction has left a later record in its place.
-                    _ if slot.is_deleted && **offset >= partition.offsets.start => false,
-                    _ => {
-                        **offset < committed
-                            && group.uses.get(&slot.record).is_none_or(|uses| uses.processed == 0)
-                    }
+                    Measure::Lag => **offset >= committed && !slot.is_deleted && !slot.is_aborted,
+                    _ => is_skipped(stage, name, tp, **offset, slot),
                 });
-                found.extend(slots.map(|(offset, _)| Some(Place { tp: tp.clone(), offset: *offset })));
+                found.extend(slots.map(|(offset, slot)| (Place { tp: tp.clone(), offset: *offset }, slot)));
             }
         }
-        tally(found.into_iter())
+        in_slots(ledger, found.into_iter())
     }
+}
+
+/// True if a group has committed an offset behind a record that no member has processed or is about to.
+pub fn is_skipped(stage: &Stage, name: &Name, tp: &TopicPartition, offset: Offset, slot: &Slot) -> bool {
+    let ledger = &stage.lab.ledger;
+    let group = &ledger.groups[name];
+    // Compaction has left a later record in its place.
+    let is_replaced = || slot.is_deleted && offset >= ledger.partitions[tp].offsets.start;
+    group.committed.get(tp).is_some_and(|committed| offset < *committed)
+        && !(slot.is_aborted || group.has_processed(slot.record) || is_replaced())
+        && !stage.actors.iter().any(|actor| actor.group() == Some(name) && actor.holds(slot.record))
 }
 
 /// Each time that a group processed a record for the first time, or not for the first time. Two copies of one original
@@ -345,35 +353,46 @@ fn overtaken<S: Ord>(group: &Reading, series: impl Fn(RecordId) -> Option<S>) ->
 }
 
 fn plain(value: impl TryInto<i64>) -> Count {
-    Count { value: value.try_into().unwrap_or(i64::MAX), offsets: String::new() }
+    Count { value: value.try_into().unwrap_or(i64::MAX), ..Count::default() }
 }
 
 fn places<'a>(entries: impl Iterator<Item = &'a Entry>) -> Count {
-    tally(entries.map(|entry| entry.place.clone()))
+    tally(entries.map(|entry| (entry.place.clone(), entry)))
 }
 
-fn tally(places: impl Iterator<Item = Option<Place>>) -> Count {
-    let mut value = 0;
+fn in_slots<'a>(ledger: &Ledger, slots: impl Iterator<Item = (Place, &'a Slot)>) -> Count {
+    tally(slots.map(|(place, slot)| (Some(place), &ledger.records[slot.record])))
+}
+
+fn tally<'a>(records: impl Iterator<Item = (Option<Place>, &'a Entry)>) -> Count {
+    let mut numbers = Vec::new();
     let mut partitions = BTreeMap::<TopicPartition, Vec<i64>>::new();
-    for place in places.inspect(|_| value += 1).flatten() {
-        partitions.entry(place.tp).or_default().push(place.offset.0);
+    for (place, entry) in records {
+        numbers.push(entry.number.into());
+        if let Some(place) = place {
+            partitions.entry(place.tp).or_default().push(place.offset.0);
+        }
     }
     let texts: Vec<String> =
-        partitions.into_iter().map(|(tp, offsets)| format!("{tp}: {}", ranges(offsets))).collect();
-    Count { value, offsets: texts.join("; ") }
+        partitions.into_iter().map(|(tp, offsets)| format!("{tp}: {}", listed(&ranges(offsets)))).collect();
+    Count { value: numbers.len() as i64, offsets: texts.join("; "), numbers: ranges(numbers) }
+}
+
+/// The first and the last value of each range without a gap. One range more than `RANGES_MAX` says that there are more.
+fn ranges(mut values: Vec<i64>) -> Vec<[i64; 2]> {
+    values.sort_unstable();
+    values.dedup();
+    values.chunk_by(|a, b| a + 1 == *b).take(RANGES_MAX + 1).map(|run| [run[0], run[run.len() - 1]]).collect()
 }
 
 /// `4–6, 9`
-fn ranges(mut offsets: Vec<i64>) -> String {
-    const RANGES_MAX: usize = 8;
-    offsets.sort_unstable();
-    offsets.dedup();
-    let runs = offsets.chunk_by(|a, b| a + 1 == *b).take(RANGES_MAX + 1).enumerate().map(|run| match run {
-        (..RANGES_MAX, [only]) => only.to_string(),
-        (..RANGES_MAX, [first, .., last]) => format!("{first}–{last}"),
-        _ => "…".to_owned(),
+fn listed(ranges: &[[i64; 2]]) -> String {
+    let texts = ranges.iter().enumerate().map(|range| match range {
+        (RANGES_MAX.., _) => "…".to_owned(),
+        (_, [first, last]) if first == last => first.to_string(),
+        (_, [first, last]) => format!("{first}–{last}"),
     });
-    runs.collect::<Vec<_>>().join(", ")
+    texts.collect::<Vec<_>>().join(", ")
 }
 
 /// Comparisons that must all hold.

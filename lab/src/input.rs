@@ -6,9 +6,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The version of scripts and lessons that this build reads and writes.
-pub const VERSION: u64 = 1;
-
 /// A mistake in a script, a lesson or a call. Nothing of the input was done.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct InputError {
@@ -52,16 +49,17 @@ pub fn read<T: DeserializeOwned>(json: &Value) -> Read<T> {
         .map_err(|error| InputError::new(error.path().to_string().trim_matches('.'), error.inner()))
 }
 
-/// Reads a whole file. The version is checked first: a later one may have fields that this build does not know.
-pub fn read_versioned<T: DeserializeOwned>(json: &Value) -> Read<T> {
+/// Reads a whole file of version 1 to `newest`. The version is checked first: a later one may have fields that this
+/// build does not know.
+pub fn read_versioned<T: DeserializeOwned>(json: &Value, newest: u64) -> Read<T> {
     let mut json = json.clone();
     match json.as_object_mut().and_then(|fields| fields.remove("version")?.as_u64()) {
-        Some(VERSION) => read(&json),
-        Some(later) if later > VERSION => Err(InputError::new(
+        Some(later) if later > newest => Err(InputError::new(
             "version",
-            format!("a later tabmq made this file, in version {later}; this one reads version {VERSION}"),
+            format!("a later tabmq made this file, in version {later}; this one reads version {newest}"),
         )),
-        _ => Err(InputError::new("version", format!("must be {VERSION}"))),
+        Some(1..) => read(&json),
+        _ => Err(InputError::new("version", format!("must be {newest}"))),
     }
 }
 

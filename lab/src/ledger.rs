@@ -42,6 +42,8 @@ pub struct Entry {
     pub told: Told,
     /// Where the record is, or was last.
     pub place: Option<Place>,
+    /// The partition that the producer has reported. With acks=0 the record may never have arrived there.
+    pub sent_to: Option<i32>,
     /// How often the record is in its partition. What retention or compaction deleted still counts.
     pub copies: u32,
 }
@@ -75,7 +77,7 @@ pub enum Fate {
 impl Entry {
     /// The record's partition, which gives it its colour.
     pub fn lane(&self) -> Option<i32> {
-        Some(self.place.as_ref()?.tp.partition.0)
+        self.place.as_ref().map(|place| place.tp.partition.0).or(self.sent_to)
     }
 
     pub fn fate(&self, now: i32) -> Fate {
@@ -135,6 +137,8 @@ pub struct Slot {
 pub struct Reading {
     pub topics: Vec<TopicName>,
     pub uses: BTreeMap<RecordId, Use>,
+    /// By original: how often it or a copy of it was processed.
+    pub times: BTreeMap<RecordId, u32>,
     /// The records in the order in which they were first processed.
     pub order: Vec<RecordId>,
     /// Of a share group: the start offsets.
@@ -143,6 +147,12 @@ pub struct Reading {
     pub unowned: BTreeMap<TopicPartition, i32>,
     /// The sum of all such times that have ended, in ms.
     pub paused_ms: i32,
+}
+
+impl Reading {
+    pub fn has_processed(&self, record: RecordId) -> bool {
+        self.uses.get(&record).is_some_and(|uses| uses.processed > 0)
+    }
 }
 
 #[derive(Clone, Copy, Default, Serialize)]

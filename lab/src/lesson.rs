@@ -14,6 +14,9 @@ use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require
 use crate::run::Run;
 use crate::script::Script;
 
+/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them.
+const VERSION: u64 = 2;
+
 /// A text by language.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "BTreeMap<String, String>")]
@@ -43,9 +46,11 @@ pub struct Lesson {
     #[serde(default)]
     seed: u32,
     cluster: Option<Value>,
+    layers: Option<Vec<Layer>>,
     steps: Vec<Step>,
     answers: Vec<Answer>,
     runs: Vec<Setting>,
+    #[serde(default)]
     goals: Vec<Goal>,
     /// The figures by which the runs are compared.
     #[serde(default)]
@@ -63,9 +68,25 @@ struct Step {
     _show: Option<Panel>,
     #[serde(rename = "about")]
     _about: Option<Vec<About>>,
+    layers: Option<Vec<Layer>>,
     ms: Whole<1, 60_000>,
     #[serde(default)]
     commands: Vec<Value>,
+}
+
+/// A detail that the picture can show.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+enum Layer {
+    Offsets,
+    Keys,
+    Copies,
+    Replicas,
+    Watermark,
+    Commits,
+    Quorum,
+    Acks,
+    Segments,
 }
 
 #[derive(Debug, Deserialize)]
@@ -123,7 +144,9 @@ impl Lesson {
     /// Reads a lesson's file.
     pub fn read(text: &str) -> Read<Self> {
         let json = parse(text)?;
-        let lesson: Self = read_versioned(&json)?;
+        let lesson: Self = read_versioned(&json, VERSION)?;
+        let has_layers = lesson.layers.is_some() || lesson.steps.iter().any(|step| step.layers.is_some());
+        require(json["version"] != 1 || !has_layers, "version", "must be 2 in a lesson with `layers`")?;
         // serde would take a list of values for an object, but the page does not.
         for list in ["steps", "answers", "runs", "goals"] {
             require(
@@ -279,7 +302,7 @@ impl Lesson {
             .collect()
     }
 
-    /// The figures in `figures`, and as `{lost}` or `{@lost}` in verdicts: place, name, figure.
+    /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts: place, name, figure.
     fn named_figures(&self) -> Read<Vec<(String, &str, Figure)>> {
         let listed =
             self.figures.iter().enumerate().map(|(index, name)| (format!("figures[{index}]"), name.as_str()));
@@ -290,7 +313,8 @@ impl Lesson {
                 .values()
                 .flat_map(|text| text.split('{').skip(1))
                 .filter_map(|rest| rest.split_once('}'));
-            names.map(move |(name, _)| (format!("runs[{index}].verdict"), name.trim_start_matches('@')))
+            names
+                .map(move |(name, _)| (format!("runs[{index}].verdict"), name.trim_start_matches(['@', '#'])))
         });
         let parsed = listed.chain(quoted).map(|(place, name)| match Figure::parse(name) {
             Ok(figure) => Ok((place, name, figure)),

@@ -140,6 +140,7 @@ impl Leader<'_> {
             sent_at: self.recorder.now,
             told: Told::Unknown,
             place: None,
+            sent_to: None,
             copies: 0,
         });
         id

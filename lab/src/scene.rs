@@ -12,14 +12,16 @@ use tabmq::types::{BrokerId, Offset, TopicPartition};
 use crate::actors::{Actor, Spec};
 use crate::command::Name;
 use crate::fact::RecordId;
-use crate::figures::{Figure, Kind, Measure};
+use crate::figures::{Figure, Kind, Measure, is_skipped};
 use crate::hosts::CUT_PERMILLE;
-use crate::ledger::{Fate, Partition};
+use crate::ledger::{Fate, Partition, Reading, Slot};
 use crate::logs::{each_batch, known_id};
 use crate::stage::Stage;
 
 /// How many of a group's last records the ledger lists.
 const ORDER_MAX: usize = 30;
+/// How many of a partition's last lost records are drawn.
+const LOST_MAX: usize = 12;
 
 /// The cluster with its clients. Each partition has `cells` offsets: its last ones, or those `back` offsets earlier.
 pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
@@ -115,6 +117,16 @@ fn client(stage: &Stage, actor: &Actor) -> Value {
         let mut fates = BTreeMap::<Fate, u32>::new();
         own.for_each(|entry| *fates.entry(entry.fate(stage.now())).or_default() += 1);
         client["fates"] = json!(fates);
+    } else {
+        let received = actor.status.received.iter().zip((1..=actor.status.done).rev());
+        let received = received.map(|(&(record, is_again), id)| {
+            let entry = &stage.lab.ledger.records[record];
+            json!({
+                "id": id, "record": record, "label": format!("#{}", entry.number), "key": entry.key, "lane": entry.lane(),
+                "mark": is_again.then_some("twice"),
+            })
+        });
+        client["received"] = received.collect();
     }
     client
 }
@@ -138,7 +150,43 @@ fn partition(stage: &Stage, tp: &TopicPartition, known: &Partition, cells: i64, 
     json!({
         "topic": tp.topic, "partition": tp.partition, "leader": known.leader, "leaderEpoch": known.leader_epoch,
         "isr": known.isr, "elr": known.elr, "highWatermark": known.offsets.high_watermark, "first": first,
-        "committed": committed, "replicas": Value::from_iter(replicas),
+        "committed": committed, "replicas": Value::from_iter(replicas), "lost": lost(stage, tp, known),
+    })
+}
+
+/// The last records that are gone although somebody counted on them: lost, missing, or deleted unread.
+fn lost(stage: &Stage, tp: &TopicPartition, known: &Partition) -> Vec<Value> {
+    let records = stage.lab.ledger.records.iter().enumerate();
+    let vanished = records
+        .filter(|(_, entry)| entry.topic == tp.topic && entry.lane() == Some(tp.partition.0))
+        .filter(|(_, entry)| matches!(entry.fate(stage.now()), Fate::Lost | Fate::Missing))
+        .map(|(id, entry)| (id, entry.place.as_ref().map(|place| place.offset), None));
+    let deleted = known.slots.iter().filter(|(_, slot)| slot.is_deleted);
+    let unread = deleted
+        .filter(|(offset, slot)| mark(stage, tp, **offset, slot) == Some("skipped"))
+        .map(|(offset, slot)| (slot.record, Some(*offset), Some("skipped")));
+    let mut gone: Vec<_> = vanished.chain(unread).collect();
+    gone.sort_unstable();
+    let last = &gone[gone.len().saturating_sub(LOST_MAX)..];
+    last.iter().map(|&(id, offset, mark)| cell(stage, id, offset, "lost", mark)).collect()
+}
+
+/// What a group has done wrong with a record.
+fn mark(stage: &Stage, tp: &TopicPartition, offset: Offset, slot: &Slot) -> Option<&'static str> {
+    let ledger = &stage.lab.ledger;
+    if ledger.groups.keys().any(|group| is_skipped(stage, group, tp, offset, slot)) {
+        return Some("skipped");
+    }
+    let original = ledger.records[slot.record].original;
+    let repeats = |group: &Reading| group.has_processed(slot.record) && group.times[&original] > 1;
+    ledger.groups.values().any(repeats).then_some("twice")
+}
+
+fn cell(stage: &Stage, id: RecordId, offset: Option<Offset>, state: &str, mark: Option<&str>) -> Value {
+    let entry = &stage.lab.ledger.records[id];
+    json!({
+        "offset": offset, "state": state, "record": id, "number": entry.number, "key": entry.key,
+        "content": entry.content, "mark": mark,
     })
 }
 
@@ -179,10 +227,8 @@ fn stored(
                 Some(_) if record.offset >= known.offsets.high_watermark => "pending",
                 Some(_) => "committed",
             };
-            cells.push(json!({
-                "offset": record.offset, "state": state, "record": id, "number": entry.number, "key": entry.key,
-                "content": entry.content,
-            }));
+            let mark = slot.and_then(|slot| mark(stage, tp, record.offset, slot));
+            cells.push(cell(stage, id, Some(record.offset), state, mark));
         }
     }
     cells

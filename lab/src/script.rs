@@ -8,8 +8,10 @@ use tabmq::config::{BrokerConfig, Profile};
 use tabmq::types::BrokerId;
 
 use crate::command::{Broker, Configs, PARTITIONS_MAX, Time, Timed};
-use crate::input::{InputError, Read, VERSION, read, read_versioned, require, whole};
+use crate::input::{InputError, Read, read, read_versioned, require, whole};
 
+/// The version of scripts that this build reads and writes.
+const VERSION: u64 = 1;
 pub const COMMANDS_MAX: usize = 5000;
 
 /// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing happens unasked.
@@ -65,7 +67,7 @@ struct File {
 
 impl Script {
     pub fn read(json: &Value) -> Read<Self> {
-        let file: File = read_versioned(json)?;
+        let file: File = read_versioned(json, VERSION)?;
         let commands = file.commands.iter().enumerate().map(|(index, json)| {
             Timed::read(json, 0).map(Rc::new).map_err(|error| error.within(&format!("commands[{index}]")))
         });

@@ -68,11 +68,14 @@ impl Desk {
             note(lab, &self.spec.client, Some(record), What::Failed { error: POISON.to_owned() });
             return self.tasks.pop_front();
         }
+        let original = lab.ledger.records[record].original;
         let reading = self.reading(lab);
         let uses = reading.uses.entry(record).or_default();
         uses.processed += 1;
         reading.order.extend((uses.processed == 1).then_some(record));
-        status.done += 1;
+        let times = reading.times.entry(original).or_default();
+        *times += 1;
+        status.count_processed(record, *times > 1);
         note(lab, &self.spec.client, Some(record), What::Processed { place });
         if self.spec.crash_after.is_some_and(|count| count.0 == status.done) {
             status.state = Process::Crashed;

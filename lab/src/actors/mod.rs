@@ -8,6 +8,7 @@ mod sender;
 mod status;
 mod worker;
 
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 use tabmq::protocol::ApiKey;
@@ -15,7 +16,7 @@ use tabmq::protocol::error::wire_name;
 use tabmq::sim::ToClient;
 
 use crate::command::{ConsumerSpec, Content, Name, ProducerSpec, Protocol};
-use crate::fact::{Node, Process, What};
+use crate::fact::{Node, Process, RecordId, What};
 use crate::hosts::Done;
 use crate::observed::Observed;
 use crate::recorder::Cause;
@@ -65,6 +66,7 @@ impl Actor {
             count: count.map(|count| count.0),
             partitions: Vec::new(),
             working: None,
+            received: VecDeque::new(),
         };
         Self { name, topic, spec, status, loses_ack: false, program: None }
     }
@@ -79,6 +81,12 @@ impl Actor {
             Some(Program::Sender(sender)) => self.status.has_more() || !sender.outlet.is_idle(),
             _ => self.status.working.is_some(),
         }
+    }
+
+    /// True if it has fetched a record, and is still going to process it.
+    pub fn holds(&self, record: RecordId) -> bool {
+        let Some(Program::Reader(reader)) = &self.program else { return false };
+        reader.desk.tasks.iter().any(|task| task.record == record)
     }
 
     /// Kafka's name of the error because of which a producer tries again.

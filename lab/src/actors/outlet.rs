@@ -89,6 +89,7 @@ impl Outlet {
             sent_at: lab.recorder.now,
             told: Told::Nothing,
             place: None,
+            sent_to: None,
             copies: 0,
         });
         note(lab, name, Some(id), What::Sent);
@@ -129,6 +130,7 @@ impl Outlet {
         });
         let (now, entry) = (lab.now(), &mut lab.ledger.records[id]);
         entry.told = if self.acks.0 == 0 { Told::Written(now) } else { Told::Acked(now) };
+        entry.sent_to = result.map(|result| result.partition);
         entry.place = place.clone().or(entry.place.take());
         note(lab, &self.line.name, Some(id), What::Acked { place });
     }

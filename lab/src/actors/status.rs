@@ -1,5 +1,7 @@
 //! What is known of a program, whether it runs or not.
 
+use std::collections::VecDeque;
+
 use serde::Serialize;
 
 use crate::fact::{Process, RecordId};
@@ -18,9 +20,19 @@ pub struct Status {
     pub partitions: Vec<i32>,
     /// The record on which a consumer works.
     pub working: Option<RecordId>,
+    /// The last records that a consumer has processed, newest first, each with whether its group had done so before.
+    #[serde(skip)]
+    pub received: VecDeque<(RecordId, bool)>,
 }
 
 impl Status {
+    pub fn count_processed(&mut self, record: RecordId, is_again: bool) {
+        const RECEIVED_MAX: usize = 12;
+        self.done += 1;
+        self.received.push_front((record, is_again));
+        self.received.truncate(RECEIVED_MAX);
+    }
+
     /// True while a producer has records to send.
     pub fn has_more(&self) -> bool {
         self.state == Process::Running && self.count.is_none_or(|count| self.done < count)

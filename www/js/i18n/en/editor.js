@@ -1,4 +1,6 @@
 export default {
+  'lesson.range': '#{first} to #{last}',
+  'lesson.none': 'none',
   'editor.lead':
     'Change this lesson into yours. The cluster plays it before anybody sees it, and says where it disagrees. Your draft is kept in this browser.',
   'editor.try': 'Try the lesson',

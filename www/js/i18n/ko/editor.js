@@ -1,4 +1,6 @@
 export default {
+  'lesson.range': '#{first}~#{last}',
+  'lesson.none': '없음',
   'editor.lead':
     '이 수업을 고쳐서 나만의 수업으로 만드세요. 클러스터가 먼저 실행해 보고 맞지 않는 곳을 알려 줍니다. 초안은 이 브라우저에 보관됩니다.',
   'editor.try': '수업 해 보기',

@@ -1,0 +1,47 @@
+// A lesson's file (docs/LAB.md), and what the engine answers when it has played one (lab/src/lesson.rs).
+import type { Command, Script } from './types.js'
+
+/** By language. */
+export type Text = Record<string, string>
+
+export type Layer =
+  'offsets' | 'keys' | 'copies' | 'replicas' | 'watermark' | 'commits' | 'quorum' | 'acks' | 'segments'
+
+export interface Lesson {
+  version: number
+  title: Text
+  summary: Text
+  question: Text
+  reason: Text
+  seed?: number
+  cluster?: Record<string, unknown>
+  layers?: Layer[]
+  steps: Step[]
+  answers: { text: Text; check: string }[]
+  runs: { label: Text; answer: number; verdict: Text }[]
+  goals?: { text: Text; run?: number; step: number; check: string }[]
+  figures?: string[]
+}
+
+export interface Step {
+  text: Text
+  action?: Text
+  show?: string
+  about?: string[]
+  /** Shown from this step on. */
+  layers?: Layer[]
+  ms: number
+  commands?: Command[]
+}
+
+/** A figure's value, with the offsets and the numbers of the records that it counts. */
+export type Counted = { value: number; offsets: string; numbers?: [first: number, last: number][] }
+
+/** What one run of a lesson has shown. */
+export type Outcome = {
+  script: Script
+  digest: string
+  answers: number[]
+  goals: number[][]
+  figures: Record<string, Counted>
+}
