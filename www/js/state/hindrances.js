@@ -1,7 +1,9 @@
-// Explains why a request to the cluster has not completed yet: first Kafka's error, then the cause as far as the page
-// knows it.
+// Explains why a request to the cluster has not completed yet, as far as the page knows it.
 import { app } from '../app.js'
 import { t } from '../i18n/index.js'
+import { causeOf } from './delay.js'
+
+/** @typedef {import('./delay.js').Delay} Delay */
 
 /** A silence as a sentence. @param {import('./sources.js').Silence} silence */
 export const silenceInWords = ({ why, params }) => t(`silent.${why}`, params)
@@ -12,29 +14,17 @@ export function hindranceOfChanges() {
   return silence ? silenceInWords(silence) : ''
 }
 
-/**
- * The reason why records are not acknowledged yet.
- * @param {{ topic: string, partition: number | null, error: string | null } | null} delay of `producer.waiting()`
- */
+/** What a producer waits for, in a beginner's words; '' if it is not known. @param {Delay | null} delay */
+export function delayInWords(delay) {
+  if (!delay) return hindranceOfChanges()
+  const { cause, needsController } = causeOf(app.store, delay)
+  return `${cause ? t(`delay.${cause.why}`, cause.params) : ''} ${needsController ? hindranceOfChanges() : ''}`.trim()
+}
+
+/** As `delayInWords`, after the partition's name and Kafka's error. @param {Delay | null} delay */
 export function hindranceOfRecords(delay) {
   if (!delay) return hindranceOfChanges()
   const { topic, partition, error } = delay
-  const cause = causeIn(topic, partition)
   const place = partition === null ? topic : `${topic}-${partition}`
-  return [error ? `${place}: ${error}.` : `${place}:`, cause || (error ? '' : t('waiting.ack'))].join(' ').trim()
-}
-
-/** @param {string} topic @param {number | null} index */
-function causeIn(topic, index) {
-  const { sources } = app.store
-  const partition = index === null ? undefined : sources.partitions(topic)[index]
-  if (!partition || sources.owner()) return hindranceOfChanges()
-  const { leader, isr, told, replicas, silence } = partition
-  if (leader === null) return [silence && silenceInWords(silence), hindranceOfChanges()].filter(Boolean).join(' ')
-  if (app.store.refuses(leader)) return t('waiting.storage', { id: leader })
-  const cut = (/** @type {number} */ id) =>
-    id !== leader && (app.store.link(id, leader).cut || app.store.link(leader, id).cut)
-  const absent = told.filter((id) => !sources.isUp(id) || cut(id))
-  if (absent.length) return `${t('waiting.follower', { ids: absent.join(', ') })} ${hindranceOfChanges()}`.trim()
-  return isr.length < replicas.length ? t('waiting.replicas', { count: isr.length, replicas: replicas.length }) : ''
+  return `${place}: ${error ? `${error}. ` : ''}${delayInWords(delay) || (error ? '' : t('delay.topic'))}`.trim()
 }

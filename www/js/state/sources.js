@@ -9,24 +9,25 @@
 //   members, generation and commits of a group      its coordinator: the leader of its partition of __consumer_offsets
 //   transactions of a transactional id              its coordinator: likewise, of __transaction_state
 //   all of it                                       the tab that runs the brokers
+import { linkWorks, tolerance } from './quorum.js'
 
 /**
  * The reason why a source can't report, and the time since when (ms since the epoch). Its text is `silent.<why>`.
  * @typedef {{ since: number, why: 'owner' | 'kafka' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator',
- *   params: Record<string, any> }} Silence
+ *   params: Record<string, string | number> }} Silence
  *
- * @typedef {{ voters: number[], up: number[], together: number, majority: number, spare: number,
- *   controller: number | null, epoch: number }} Quorum up: voters that run; together: how many of them reach each
- *   other; spare: how many more may fail; -1 or less: there is no majority
+ * @typedef {{ voters: number[], up: number[], majority: number, controller: number | null, epoch: number }
+ *   & ReturnType<typeof tolerance>} Quorum up: voters that run
  *
  * @typedef {import('../../sdk/model.js').Partition & { ledBy: number | null, told: number[], silence: Silence | null }}
  *   Known leader and isr as they are now: without brokers that are down. ledBy, told: leader and ISR as the controller
- *   last
- *   reported them
+ *   last reported them
  */
 
 const OFFSETS_TOPIC = '__consumer_offsets'
 const TRANSACTIONS_TOPIC = '__transaction_state'
+/** The defaults of `controller.quorum.fetch.timeout.ms`, by profile. */
+const FETCH_TIMEOUT_MS = { lab: 600, kafka: 2000 }
 const UP = new Set(['running', 'stopping'])
 /** A partition of which only the number is known. */
 const UNHEARD = Object.freeze({
@@ -90,18 +91,23 @@ export class Sources {
     // A starting broker votes before it serves clients, so it counts.
     const up = voters.filter((id) => !['crashed', 'stopped'].includes(brokers.get(id)?.state ?? ''))
     const majority = Math.floor(voters.length / 2) + 1
-    // Voters fetch from the leader, so a majority must reach the same voter.
-    const together = Math.max(0, ...up.map((id) => this.#reach(id, up)))
-    const controller = active !== null && up.includes(active) && this.#reach(active, up) >= majority ? active : null
-    const epoch = controller === null ? 0 : (brokers.get(controller)?.quorumEpoch ?? 0)
-    return { voters, up, together, majority, spare: together - majority, controller, epoch }
+    const timeoutMs = this.#timeoutMs()
+    const works = (/** @type {number} */ a, /** @type {number} */ b) => this.reaches(a, b, timeoutMs)
+    const leads = active !== null && up.includes(active) && up.filter((id) => works(active, id)).length >= majority
+    const epoch = leads ? (brokers.get(active)?.quorumEpoch ?? 0) : 0
+    return { voters, up, majority, ...tolerance(up, majority, works), controller: leads ? active : null, epoch }
   }
 
-  /** The number of voters that a voter can reach, including itself. @param {number} id @param {number[]} up */
-  #reach(id, up) {
-    const speaks = (/** @type {number} */ other) =>
-      other === id || !(this.#store.link(id, other).cut || this.#store.link(other, id).cut)
-    return up.filter(speaks).length
+  /** Whether two brokers answer each other in time: by default in the quorum's. @param {number} a @param {number} b */
+  reaches(a, b, timeoutMs = this.#timeoutMs()) {
+    return a === b || linkWorks([this.#store.link(a, b), this.#store.link(b, a)], timeoutMs)
+  }
+
+  /** The time after which a voter gives up a leader that does not answer. */
+  #timeoutMs() {
+    const { source } = this.#store
+    const { profile = 'lab', config = {} } = (source.isLab || source.isKafka ? null : source.cluster?.settings) ?? {}
+    return Number(config['controller.quorum.fetch.timeout.ms'] ?? FETCH_TIMEOUT_MS[profile])
   }
 
   /** @param {number | null | undefined} id */
