@@ -182,10 +182,10 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await openPage(browser, site)
-    await says(page, '.head .lead', sentence('en', 'cluster.quorum', { up: 3, count: 3, spare: 1 }))
+    await says(page, '.head .lead', sentence('en', 'network.quorum', { up: 3, count: 3, spare: 1 }))
     await atWork(page)
     await kill(page, [3])
-    await says(page, '.head .lead', sentence('en', 'cluster.quorum.last', { up: 2, count: 3 }))
+    await says(page, '.head .lead', sentence('en', 'network.quorum.last', { up: 2, count: 3 }))
     await show(page, '#/topics/orders')
     await until('each partition has a leader again', async () =>
       (await truth(page, 'orders')).partitions.every(({ leader }) => leader),
@@ -207,8 +207,8 @@ testMore(
         await says(page, '[data-condition] .lasting', { en: /^for \d+ (sec|min)$/, ko: /^\d+(초|분)째$/ }[lang])
         await picture(page, `two-dead-${lang}-${view.slice(2)}.png`)
       }
-      await show(page, '#/cluster')
-      await says(page, '.head .lead', sentence(lang, 'cluster.noMajority'))
+      await show(page, '#/network')
+      await says(page, '.head .lead', sentence(lang, 'network.noMajority'))
       const { partitions, up } = await truth(page, 'orders')
       assert.deepEqual(up, [1])
       await show(page, '#/topics/orders')
@@ -303,13 +303,13 @@ testMore(
     await page.close()
     const five = await browser.open(`${site.url}/?demo=off&lang=en&name=of5`)
     await ready(five)
-    await says(five, '.head .lead', sentence('en', 'cluster.quorum', { up: 5, count: 5, spare: 2 }))
+    await says(five, '.head .lead', sentence('en', 'network.quorum', { up: 5, count: 5, spare: 2 }))
     await kill(five, [4, 5])
-    await says(five, '.head .lead', sentence('en', 'cluster.quorum.last', { up: 3, count: 5 }))
+    await says(five, '.head .lead', sentence('en', 'network.quorum.last', { up: 3, count: 5 }))
     const guest = await browser.open(`${site.url}/?demo=off&lang=en&name=of5`)
     await ready(guest)
     await says(guest, '.timeline', /was killed/)
-    await says(guest, '.head .lead', sentence('en', 'cluster.quorum.last', { up: 3, count: 5 }))
+    await says(guest, '.head .lead', sentence('en', 'network.quorum.last', { up: 3, count: 5 }))
     // This tab soon takes over the brokers. Until then it must mark the state as last known.
     await guest.evaluate(() => {
       const { store } = /** @type {any} */ (globalThis).tabmq
@@ -322,7 +322,7 @@ testMore(
     await until('the second tab noticed', () =>
       guest.evaluate(() => /** @type {any} */ (globalThis).silence?.why === 'owner'),
     )
-    await says(guest, '.head .lead', sentence('en', 'cluster.quorum', { up: 5, count: 5, spare: 2 }), {
+    await says(guest, '.head .lead', sentence('en', 'network.quorum', { up: 5, count: 5, spare: 2 }), {
       timeoutMs: 60_000,
     })
   },

@@ -69,7 +69,7 @@ testMore('the page shows and changes a Kafka cluster, and marks its figures when
   await says(page, 'tabmq-timeline', /retention.ms.*7654321/)
   await look('watch')
 
-  await page.click('nav a[href="#/cluster"]')
+  await page.click('nav a[href="#/network"]')
   if (cluster) {
     await cluster.stop(3)
     await says(page, 'tabmq-kafka-cluster table', /Broker 3 ?down or fenced/)

@@ -114,7 +114,7 @@ testMore('a cluster that somebody works with gets no demo', { timeout: 60_000 },
       topics: [{ topic: 'mine', numPartitions: 1, replicationFactor: 3 }],
     }),
   )
-  await page.goto(`${site.url}/?lang=en&again#/cluster`)
+  await page.goto(`${site.url}/?lang=en&again#/network`)
   await page.waitForSelector('body[data-ready]')
   await until('its topic is known', () =>
     page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.model.topics.has('mine')),
@@ -133,7 +133,7 @@ test(
     await page.focus('[data-link="1-2"]')
     await page.keyboard.press('Enter')
     await page.waitForSelector('tabmq-link-panel')
-    assert.equal(new URL(page.url()).hash, '#/cluster/link-1-2')
+    assert.equal(new URL(page.url()).hash, '#/network/link-1-2')
     const links = () => page.evaluate(() => Object.fromEntries(/** @type {any} */ (globalThis).tabmq.store.links))
     await page.check('[data-direction="1>2"] [name=cut]')
     await becomes(async () => (await links())['1>2'], { cut: true, delayMs: 0, lossRatio: 0 })

@@ -253,7 +253,7 @@ test(
     await says(page, '.marks', new RegExp(`Broker ${leader} was killed`))
     await until('partitions are under-replicated', async () => Number(await figure(page, 'isr')) > 0)
     await says(page, '.timeline', /elected broker \d as leader of coffee-orders-\d/)
-    await picture(page, 'watch-killed.png')
+    await picture(page, 'charts-killed.png')
 
     // Filters the timeline by kind, broker and topic. The filter is in the address.
     await page.selectOption('[data-filter] [name=kind]', 'elections')

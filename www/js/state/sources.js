@@ -9,6 +9,7 @@
 //   members, generation and commits of a group      its coordinator: the leader of its partition of __consumer_offsets
 //   transactions of a transactional id              its coordinator: likewise, of __transaction_state
 //   all of it                                       the tab that runs the brokers
+import { isDown } from './brokers.js'
 import { linkWorks, tolerance } from './quorum.js'
 
 /**
@@ -87,9 +88,10 @@ export class Sources {
   /** @returns {Quorum} */
   quorum() {
     const { brokers, controller: active } = this.#store.model
-    const voters = [...brokers.values()].filter(({ roles }) => roles.includes('controller')).map(({ id }) => id)
+    const voting = [...brokers.values()].filter(({ roles }) => roles.includes('controller'))
+    const voters = voting.map(({ id }) => id)
     // A starting broker votes before it serves clients, so it counts.
-    const up = voters.filter((id) => !['crashed', 'stopped'].includes(brokers.get(id)?.state ?? ''))
+    const up = voting.filter((broker) => !isDown(broker)).map(({ id }) => id)
     const majority = Math.floor(voters.length / 2) + 1
     const timeoutMs = this.#timeoutMs()
     const works = (/** @type {number} */ a, /** @type {number} */ b) => this.reaches(a, b, timeoutMs)

@@ -83,6 +83,8 @@ export class Store {
   #watchers = new Set()
   /** @type {Set<Slice>} */ #dirty = new Set()
   #frame = 0
+  /** The timer that asks for the next frame, and its time on the clock `performance.now()`. */
+  #wake = { at: Infinity, timer: 0 }
   #timer = 0
   #detach
   /** @type {Map<string, Meter>} */ #meters = new Map()
@@ -134,6 +136,7 @@ export class Store {
     this.#detach()
     this.history.end()
     clearTimeout(this.#timer)
+    clearTimeout(this.#wake.timer)
     cancelAnimationFrame(this.#frame)
     this.#watchers.clear()
   }
@@ -384,25 +387,35 @@ export class Store {
     }, RATES_EVERY_MS)
   }
 
+  /** Asks for a frame only when a watcher is due: a page that asks for every frame never lets the browser rest. */
   #schedule() {
-    if (this.#frame) return
-    this.#frame = requestAnimationFrame((now) => {
-      this.#frame = 0
-      const dirty = this.#dirty
-      this.#dirty = new Set()
-      let later = false
-      for (const watcher of [...this.#watchers]) {
-        if (!watcher.dirty && ![...dirty].some((slice) => watcher.slices.has(slice))) continue
-        // The 8 ms allow for a frame that comes a little early.
-        if (watcher.due > now + 8 && !dirty.has('page') && !(dirty.has('lags') && watcher.slices.has('lags'))) {
-          watcher.dirty = true
-          later = true
-          continue
-        }
-        Object.assign(watcher, { dirty: false, due: now + watcher.everyMs })
-        watcher.tell()
-      }
-      if (later) this.#schedule()
-    })
+    const dirty = [...this.#dirty]
+    this.#dirty.clear()
+    let due = Infinity
+    for (const watcher of this.#watchers) {
+      const changed = dirty.filter((slice) => watcher.slices.has(slice))
+      watcher.dirty ||= changed.length > 0
+      if (dirty.includes('page') || changed.includes('lags')) watcher.due = 0
+      if (watcher.dirty) due = Math.min(due, watcher.due)
+    }
+    if (this.#frame || due >= this.#wake.at) return
+    clearTimeout(this.#wake.timer)
+    const ask = () => {
+      this.#wake.at = Infinity
+      this.#frame = requestAnimationFrame(() => this.#draw())
+    }
+    const waitMs = due - performance.now()
+    if (waitMs > 0) this.#wake = { at: due, timer: window.setTimeout(ask, waitMs) }
+    else ask()
+  }
+
+  #draw() {
+    this.#frame = 0
+    const now = performance.now()
+    // A timer may end a little early.
+    const due = [...this.#watchers].filter(({ dirty, due }) => dirty && due <= now + 8)
+    for (const watcher of due) Object.assign(watcher, { dirty: false, due: now + watcher.everyMs })
+    this.#schedule()
+    for (const watcher of due) watcher.tell()
   }
 }

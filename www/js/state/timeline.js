@@ -41,7 +41,7 @@ export function hrefOf({ kind, id }) {
     case 'group':
       return `#/groups/${encodeURIComponent(id)}`
     default:
-      return `#/cluster/${kind}-${id}`
+      return `#/network/${kind}-${id}`
   }
 }
 

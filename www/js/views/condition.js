@@ -10,7 +10,7 @@ class Condition extends View {
   static slices = ['page', 'brokers', 'links']
 
   render() {
-    const { sources, model } = app.store
+    const { sources } = app.store
     const silence = sources.controller()
     if (silence?.why !== 'majority') return ''
     const { voters, up, together, majority } = sources.quorum()
@@ -27,13 +27,12 @@ class Condition extends View {
             html`<button
               type="button"
               data-start=${id}
-              ?disabled=${!['crashed', 'stopped'].includes(model.brokers.get(id)?.state ?? '')}
               @click=${() => attempt(t('broker.startingOne', { id }), () => app.source.start(id))}
             >
               ${t('condition.start', { id })}
             </button>`,
         )}
-        ${down.length ? '' : html`<a class="button" href="#/cluster">${t('condition.links')}</a>`}
+        ${together < up.length ? html`<a class="button" href="#/network">${t('condition.links')}</a>` : ''}
       </div>
     </section>`
   }

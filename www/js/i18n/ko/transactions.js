@@ -1,5 +1,5 @@
 export default {
-  'transactions.title': '트랜잭션(transaction)',
+  'transactions.title': '트랜잭션',
   'transactions.lead':
     '프로듀서가 여러 파티션에 쓴 레코드를 read_committed 컨슈머는 한꺼번에 모두 보거나, 전혀 보지 못합니다.',
   'transactions.ids': '트랜잭션 id',
@@ -7,9 +7,9 @@ export default {
   'transactions.id': '트랜잭션 id',
   'transactions.open': '열린 시간',
   'transactions.openTitle': '트랜잭션이 시작된 뒤 지난 시간',
-  'transactions.timeout': '{took}이 지나면 코디네이터가 중단합니다.',
+  'transactions.timeout': '{took}{이/가} 지나면 코디네이터가 중단합니다.',
   'transactions.producer': 'id {id}, 에포크 {epoch}',
-  'transactions.coordinator': '코디네이터(coordinator)',
+  'transactions.coordinator': '코디네이터',
   'transactions.state.Empty': '프로듀서가 아직 트랜잭션을 시작하지 않았습니다.',
   'transactions.state.Ongoing': '트랜잭션이 열려 있어, read_committed 컨슈머는 그 첫 레코드에서 기다립니다.',
   'transactions.state.PrepareCommit': '커밋이 결정되어 파티션마다 마커를 쓰는 중입니다.',

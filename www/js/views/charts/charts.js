@@ -12,7 +12,6 @@ import { inWords } from '../../state/timeline.js'
 import { KINDS, addressOf, filterOf, passes } from './filter.js'
 import { Frames } from './frames.js'
 import '../../kit/chart.js'
-import '../share/storage.js'
 import '../timeline.js'
 
 useStyles('./charts.css', import.meta.url)
@@ -26,9 +25,9 @@ const GROUPS_SHOWN = 8
 const MARKS_LISTED = 6
 /** These charts measure the browser's time, which is not the Lab's. */
 const BY_WALL_CLOCK = ['latency', 'frames']
-const rate = (/** @type {number} */ value) => t('watch.aSecond', { value: number(value, value < 10 ? 1 : 0) })
+const rate = (/** @type {number} */ value) => t('charts.aSecond', { value: number(value, value < 10 ? 1 : 0) })
 
-class Watch extends View {
+class Charts extends View {
   static slices = ['page', 'brokers', 'topics']
   static everyMs = EVERY_MS
   static properties = { param: {}, query: { attribute: false }, window: { state: true } }
@@ -79,7 +78,7 @@ class Watch extends View {
         ? ''
         : html`<section class="panel" data-chart=${name}>
             <tabmq-chart
-              .title=${t(`watch.${name}`)}
+              .title=${t(`charts.${name}`)}
               .data=${data}
               .series=${series}
               .marks=${drawn}
@@ -87,10 +86,10 @@ class Watch extends View {
             ></tabmq-chart>
           </section>`
     return html`<div class="head">
-        <h1>${t('watch.title')}</h1>
-        <p class="lead">${t('watch.lead')}</p>
+        <h1>${t('charts.title')}</h1>
+        <p class="lead">${t('charts.lead')}</p>
         <label
-          >${t('watch.window')}
+          >${t('charts.window')}
           <select
             name="window"
             @change=${(/** @type {Entered} */ event) => {
@@ -106,13 +105,13 @@ class Watch extends View {
           </select></label
         >
       </div>
-      <div class="watch-layout">
+      <div class="charts-layout">
         <div class="charts">
-          ${chart('records', flow, [{ label: t('watch.records.committed'), show: rate }])}
+          ${chart('records', flow, [{ label: t('charts.records.committed'), show: rate }])}
           ${chart('bytes', moved, [
-            { label: t('watch.bytes.in'), show: byteRate },
-            { label: t('watch.bytes.replicated'), show: byteRate },
-            ...(app.source.metrics ? [{ label: t('watch.bytes.out'), show: byteRate }] : []),
+            { label: t('charts.bytes.in'), show: byteRate },
+            { label: t('charts.bytes.replicated'), show: byteRate },
+            ...(app.source.metrics ? [{ label: t('charts.bytes.out'), show: byteRate }] : []),
           ])}
           ${chart(
             'latency',
@@ -129,28 +128,24 @@ class Watch extends View {
                   lag,
                   groups.map((label) => ({
                     label,
-                    show: (/** @type {number} */ value) => t('watch.lag.records', { count: Math.round(value) }),
+                    show: (/** @type {number} */ value) => t('charts.lag.records', { count: Math.round(value) }),
                   })),
                 )
               : html`<section class="panel" data-chart="lag">
-                  <h2>${t('watch.lag')}</h2>
-                  <p class="note">${t('watch.lag.none')}</p>
+                  <h2>${t('charts.lag')}</h2>
+                  <p class="note">${t('charts.lag.none')}</p>
                 </section>`
           }
-          ${chart('isr', isr, [{ label: t('watch.isr.under') }, { label: t('watch.isr.changes'), show: rate }, { label: t('watch.isr.elections'), show: rate }])}
-          ${chart('stored', stored, [{ label: t('watch.stored.all'), show: bytes }])}
+          ${chart('isr', isr, [{ label: t('charts.isr.under') }, { label: t('charts.isr.changes'), show: rate }, { label: t('charts.isr.elections'), show: rate }])}
+          ${chart('stored', stored, [{ label: t('charts.stored.all'), show: bytes }])}
           ${chart('frames', frames, [
-            { label: t('watch.frames.fps'), show: (/** @type {number} */ value) => number(value) },
-            { label: t('watch.frames.longest'), show: (/** @type {number} */ ms) => duration(ms) },
+            { label: t('charts.frames.fps'), show: (/** @type {number} */ value) => number(value) },
+            { label: t('charts.frames.longest'), show: (/** @type {number} */ ms) => duration(ms) },
           ])}
-          <section class="panel">
-            <h2>${t('storage.title')}</h2>
-            <tabmq-storage></tabmq-storage>
-          </section>
         </div>
-        <div class="watch-side">
+        <div class="charts-side">
           <section class="panel">
-            <h2>${t('watch.marks')}</h2>
+            <h2>${t('charts.marks')}</h2>
             ${
               marks.length
                 ? html`<ol class="marks">
@@ -162,7 +157,7 @@ class Watch extends View {
                           html` <li class=${inWords(event)?.tone}>${stamp(at)} ${said(event, more)}</li>`,
                       )}
                   </ol>`
-                : html`<p class="note">${t('watch.marks.none')}</p>`
+                : html`<p class="note">${t('charts.marks.none')}</p>`
             }
           </section>
           <section class="panel">
@@ -189,7 +184,7 @@ class Watch extends View {
       html`<label
         >${label}
         <select name=${name} @change=${choose(name)}>
-          <option value="">${t('watch.all')}</option>
+          <option value="">${t('charts.all')}</option>
           ${options.map(
             ([value, text]) => html`<option value=${value} .selected=${value === filter[name]}>${text}</option>`,
           )}
@@ -203,23 +198,23 @@ class Watch extends View {
     return html`<div class="row" data-filter>
       ${select(
         'kind',
-        t('watch.kind'),
-        Object.keys(KINDS).map((kind) => [kind, t(`watch.kind.${kind}`)]),
+        t('charts.kind'),
+        Object.keys(KINDS).map((kind) => [kind, t(`charts.kind.${kind}`)]),
       )}
       ${select(
         'broker',
-        t('watch.broker'),
+        t('charts.broker'),
         brokers.map((id) => [id, t('broker.name', { id })]),
       )}
       ${select(
         'topic',
-        t('watch.topic'),
+        t('charts.topic'),
         topics.map((topic) => [topic, topic]),
       )}
     </div>`
   }
 }
-customElements.define('tabmq-charts', Watch)
+customElements.define('tabmq-charts', Charts)
 
 /** The figures for the charts. @param {number} seconds @param {Frames} counted */
 function figuresOf(seconds, counted) {
@@ -248,10 +243,13 @@ function figuresOf(seconds, counted) {
   }
 }
 
-/** An event in one line, with the number of similar events at the same time. @param {any} event @param {number} more */
+/**
+ * An event in one line, with the number of similar events at the same time.
+ * @param {import('../../source/cluster-source.js').ClusterEvent} event @param {number} more
+ */
 function said(event, more) {
   const words = inWords(event)
   const what = words ? t(words.key, words.params) : ''
   const line = event.broker === null ? what : `${t('broker.name', { id: event.broker })} ${what}`
-  return more ? t('watch.andMore', { line, more }) : line
+  return more ? t('charts.andMore', { line, more }) : line
 }

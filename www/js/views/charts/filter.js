@@ -1,5 +1,5 @@
 // Selects the events that the timeline shows. The address has the selection:
-// `#/watch?kind=groups&broker=2&topic=orders`.
+// `#/charts?kind=groups&broker=2&topic=orders`.
 import { concerns } from '../../state/timeline.js'
 
 /** The kinds of events, with their event types. @type {Record<string, string[]>} */
@@ -51,7 +51,7 @@ export function filterOf(query) {
 /** @param {Filter} filter */
 export function addressOf(filter) {
   const query = new URLSearchParams(Object.entries(filter).filter(([, value]) => value))
-  return query.size ? `#/watch?${query}` : '#/watch'
+  return query.size ? `#/charts?${query}` : '#/charts'
 }
 
 /** @param {Filter} filter @returns {(event: any) => boolean} */

@@ -5,6 +5,7 @@ import { useStyles } from '../../kit/styles.js'
 import { termLine } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { confirm } from '../../kit/dialog.js'
+import { openWhen } from '../../kit/field.js'
 import { copyAs, emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { during, toast } from '../../kit/toasts.js'
@@ -14,7 +15,7 @@ import { lagOf } from '../../state/lag.js'
 import { list, onMembers } from '../../work/members.js'
 import { commandsOf } from '../../commands/index.js'
 import { memberCard, targetOf } from './member-card.js'
-import { factsOf, inWords, kindOf, meaningOf, stateOf } from './words.js'
+import { factsOf, kindOf, meaningOf, stateOf } from './words.js'
 import './dead-letters.js'
 import './in-flight.js'
 import './lag-panel.js'
@@ -22,6 +23,7 @@ import './member-form.js'
 import './reset.js'
 import { silenceInWords } from '../../state/hindrances.js'
 import { lastKnown } from '../last-known.js'
+import { partitionsInWords } from '../partitions.js'
 import '../timeline.js'
 
 useStyles('../workers.css', import.meta.url)
@@ -31,7 +33,7 @@ class Group extends View {
   static everyMs = 500
   static properties = { group: {}, described: { state: true } }
   #describing = ''
-  #filter = (/** @type {any} */ _event) => true
+  /** @type {(event: import('../../source/cluster-source.js').ClusterEvent) => boolean} */ #filter = () => true
 
   constructor() {
     super()
@@ -54,7 +56,7 @@ class Group extends View {
   willUpdate(changed) {
     const { group } = this
     // The timeline is drawn again when it gets another filter.
-    if (changed.has('group')) this.#filter = (event) => event.group === group
+    if (changed.has('group')) this.#filter = (event) => 'group' in event && event.group === group
   }
 
   updated() {
@@ -81,7 +83,9 @@ class Group extends View {
     const known = app.store.model.groups.get(group)
     const here = list().filter(({ spec }) => spec.group === group)
     if (!known && here.length === 0) {
-      return html`<div class="head"><h1>${group}</h1></div>
+      return html`<div class="head">
+          <h1><bdi>${group}</bdi></h1>
+        </div>
         <section class="panel">
           ${emptyState(t('groups.none', { group }), html`<a href="#/groups">${t('groups.back')}</a>`)}
         </section>`
@@ -91,7 +95,7 @@ class Group extends View {
     const silence = app.store.sources.coordinator(group)
     const shares = kind === 'share'
     return html`<div class="head">
-        <h1><a class="crumb" href="#/groups">${t('groups.title')}</a> ${group}</h1>
+        <h1><a class="crumb" href="#/groups">${t('groups.title')}</a> <bdi>${group}</bdi></h1>
         <p class="lead" data-group>
           ${kindOf(kind)} ${stateOf(kind, state, silence)} ${lastKnown(silence)}
           ${factsOf(kind, generation, members.length, this.described.of === group ? this.described.group : null)}${lag.total === null ? '' : html` · <b>${t('groups.lagOf', { count: lag.total })}</b> ${silence ? '' : lastKnown(lag.silence)}`}<span
@@ -121,7 +125,7 @@ class Group extends View {
             ({ card }) => card,
           )}
         </div>
-        <details class="add" ?open=${here.length === 0}>
+        <details class="add" ${openWhen(here.length === 0)}>
           <summary>${t('groups.addTitle')}</summary>
           <tabmq-member-form .group=${group} .kind=${known ? kind : ''}></tabmq-member-form>
         </details>
@@ -152,7 +156,7 @@ class Group extends View {
                 </section>`
           }
           <section class="panel">
-            <h2>${t('groups.events')}</h2>
+            <h2>${t('timeline.title')}</h2>
             <tabmq-timeline .shown=${60} .filter=${this.#filter}></tabmq-timeline>
           </section>
         </div>
@@ -190,13 +194,13 @@ class Group extends View {
             aria-label=${t('groups.member', { name: clientId })}
           >
             <header class="row spread">
-              <h3>${clientId}</h3>
+              <h3><bdi>${clientId}</bdi></h3>
               <span class="state">${t('groups.other')}</span>
             </header>
             <p class="hint mono">${id}</p>
             <p>
               ${t(shares ? 'groups.sharesPartitions' : 'groups.has')}
-              <b data-assignment>${assignment ? inWords(assignment) || t('groups.nothing') : '…'}</b>
+              <b data-assignment>${assignment ? partitionsInWords(assignment) || t('groups.nothing') : '…'}</b>
             </p>
             ${targetOf(one(id))}
           </article>`,
@@ -247,7 +251,7 @@ async function deleteShared(group) {
   }
 }
 
-/** @param {any[]} members @returns {Map<string, string>} */
+/** @param {import('../../../sdk/index.js').MemberDescription[]} members @returns {Map<string, string>} */
 function ownersOf(members) {
   const owners = new Map()
   for (const { clientId, assignment } of members) {

@@ -1,10 +1,9 @@
-// Groups: the three kinds, a table of all groups, and a demo of a share group. Or the group that the address names
-// (`#/groups/readers`).
+// Groups: a form that starts consumers, a table of all groups, the three kinds, and a demo of a share group. Or the
+// group that the address names (`#/groups/readers`).
 import { html } from 'lit'
 import { useStyles } from '../../kit/styles.js'
 import { withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
-import { emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { number, t } from '../../i18n/index.js'
 import { lagOf } from '../../state/lag.js'
@@ -79,16 +78,15 @@ class Groups extends View {
         <h1>${t('groups.title')}</h1>
         <p class="lead">${withTerms(t('groups.lead'))}</p>
       </div>
-      <div class="kinds">
-        ${KINDS.map(
-          (kind) =>
-            html`<section class="panel" data-kind-of-group=${kind}>
-              <h2>${t(`groups.kindTitle.${kind}`)}</h2>
-              <p>${t(`groups.kindText.${kind}`)}</p>
-              <p class="rate">${t('groups.ofKind', { count: rows.filter((row) => row.kind === kind).length })}</p>
-            </section>`,
-        )}
-      </div>
+      <section class="panel">
+        <h2>${t('groups.new')}</h2>
+        ${
+          app.store.userTopics().length || app.source.isKafka
+            ? ''
+            : html`<p class="hint">${t('groups.needsTopic')} <a href="#/topics">${t('groups.makeTopic')}</a></p>`
+        }
+        <tabmq-member-form></tabmq-member-form>
+      </section>
       <section class="panel">
         <h2>${t('groups.all')}</h2>
         <tabmq-table
@@ -101,7 +99,7 @@ class Groups extends View {
                 id: 'id',
                 label: t('groups.group'),
                 value: (row) => row.id,
-                cell: (row) => html`<a href="#/groups/${encodeURIComponent(row.id)}">${row.id}</a>`,
+                cell: (row) => html`<a href="#/groups/${encodeURIComponent(row.id)}"><bdi>${row.id}</bdi></a>`,
               },
               {
                 id: 'kind',
@@ -141,15 +139,19 @@ class Groups extends View {
               },
             ])
           }
-          .empty=${emptyState(t('groups.empty'))}
+          .empty=${html`<p class="note">${t('groups.empty')}</p>`}
         ></tabmq-table>
       </section>
-      ${app.source.isKafka || app.source.isLab ? '' : html`<tabmq-tasks></tabmq-tasks>`}
-      <section class="panel">
-        <h2>${t('groups.new')}</h2>
-        <p class="hint">${t('groups.newHint')}</p>
-        <tabmq-member-form></tabmq-member-form>
-      </section>`
+      <section class="kinds" aria-label=${t('groups.kinds')}>
+        ${KINDS.map(
+          (kind) =>
+            html`<div data-kind-of-group=${kind}>
+              <h2>${t(`groups.kindTitle.${kind}`)}</h2>
+              <p>${t(`groups.kindText.${kind}`)}</p>
+            </div>`,
+        )}
+      </section>
+      ${app.source.isKafka || app.source.isLab ? '' : html`<tabmq-tasks></tabmq-tasks>`}`
   }
 }
 customElements.define('tabmq-groups', Groups)

@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { explain, number, t } from '../../i18n/index.js'
 import { crash, pace, reject, remove, resume, start, stick, stop } from '../../work/members.js'
-import { inWords } from './words.js'
+import { partitionsInWords } from '../partitions.js'
 
 /** @typedef {import('../../kit/field.js').Entered} Entered */
 /** @typedef {import('../../work/members.js').MemberFigures['latest'][number]} Latest */
@@ -15,7 +15,7 @@ const PACES = [0, 1, 10, 100, 1000, 10000]
  */
 export function targetOf(member) {
   if (!member?.targetAssignment) return ''
-  const target = inWords(member.targetAssignment) || t('groups.nothing')
+  const target = partitionsInWords(member.targetAssignment) || t('groups.nothing')
   return html`<p class="hint" data-target>${t('groups.target', { target, epoch: member.memberEpoch })}</p>`
 }
 
@@ -26,7 +26,7 @@ export function targetOf(member) {
  * @param {boolean} isMember true while the coordinator counts the member
  */
 export function memberCard(entry, silence, described, isMember) {
-  const { id, spec, state, error, figures, memberId, leads, assignment, stuck, out } = entry
+  const { id, spec, state, error, figures, leads, assignment, stuck, out } = entry
   const runs = state === 'starting' || state === 'running'
   const paces = PACES.includes(spec.perSecond) ? PACES : [...PACES, spec.perSecond].sort((a, b) => a - b)
   const inHandler = stuck === 'handler'
@@ -42,17 +42,17 @@ export function memberCard(entry, silence, described, isMember) {
     aria-label=${t('groups.member', { name: spec.clientId })}
   >
     <header class="row spread">
-      <h3>${spec.clientId}</h3>
+      <h3><bdi>${spec.clientId}</bdi></h3>
       ${leads && runs && !out ? html`<span class="badge" title=${t('groups.leadsTitle')}>${t('groups.leads')}</span>` : ''}<span
         class="state"
-        >${isGhost ? t('groups.ghost') : t(`work.${shown}`)}</span
+        >${isGhost ? t('groups.ghost') : t(shown === 'crashed' ? 'state.killed' : shown === 'stuck' ? 'state.frozen' : `work.${shown}`)}</span
       >
     </header>
     ${
       partitions
         ? html`<p>
               ${t(shares ? 'groups.sharesPartitions' : 'groups.has')}
-              <b data-assignment>${inWords(partitions) || t('groups.nothing')}</b>
+              <b data-assignment>${partitionsInWords(partitions) || t('groups.nothing')}</b>
             </p>
             ${targetOf(described)}`
         : ''
@@ -80,7 +80,7 @@ export function memberCard(entry, silence, described, isMember) {
         ? html`<ol class="records mono" aria-label=${t('groups.latest', { name: spec.clientId })}>
               ${(figures?.latest ?? []).map(
                 (/** @type {Latest} */ { topic, partition, offset, key, value }) =>
-                  html`<li>${topic}-${partition} @${offset} ${key ?? '–'} ${value ?? '–'}</li>`,
+                  html`<li>${topic}-${partition} @${offset} <bdi>${key ?? '–'}</bdi> <bdi>${value ?? '–'}</bdi></li>`,
               )}
             </ol>
             <div class="row">
@@ -116,7 +116,6 @@ export function memberCard(entry, silence, described, isMember) {
                 shares
                   ? html`<button
                       type="button"
-                      class="danger"
                       data-do="reject"
                       title=${t('groups.rejectTitle')}
                       @click=${() => reject(id)}
@@ -129,7 +128,6 @@ export function memberCard(entry, silence, described, isMember) {
                       </button>`
                     : html`<button
                         type="button"
-                        class="danger"
                         data-do="stick"
                         title=${t('groups.stickTitle', { ms: number(spec.maxPollInterval) })}
                         @click=${() => stick(id)}
@@ -138,15 +136,14 @@ export function memberCard(entry, silence, described, isMember) {
                       </button>`
               }
             </div>`
-        : html`<p class="hint mono">${memberId}</p>
-            <div class="row">
-              <button type="button" data-do="again" ?disabled=${state === 'stopping'} @click=${() => start(spec, id)}>
-                ${t('produce.again')}
-              </button>
-              <button type="button" data-do="remove" ?disabled=${state === 'stopping'} @click=${() => remove(id)}>
-                ${t('produce.remove')}
-              </button>
-            </div>`
+        : html`<div class="row">
+            <button type="button" data-do="again" ?disabled=${state === 'stopping'} @click=${() => start(spec, id)}>
+              ${t('groups.start')}
+            </button>
+            <button type="button" data-do="remove" ?disabled=${state === 'stopping'} @click=${() => remove(id)}>
+              ${t('produce.remove')}
+            </button>
+          </div>`
     }
   </article>`
 }

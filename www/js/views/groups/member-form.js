@@ -1,5 +1,5 @@
 // The form that starts members of a group, each in its own thread.
-import { html, nothing } from 'lit'
+import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { Form, field, needed, wholeNumber } from '../../kit/field.js'
 import { copyAs } from '../../kit/parts.js'
@@ -20,6 +20,7 @@ class MemberForm extends View {
   static slices = ['topics', 'page']
   static properties = { group: {}, kind: {} }
   /** The kind for which the assignor was chosen. @type {string} */ #assignorOf = DEFAULTS.kind
+  #proposed = ''
 
   constructor() {
     super()
@@ -39,7 +40,7 @@ class MemberForm extends View {
       {
         group: DEFAULTS.group,
         topics: '',
-        members: '2',
+        members: '1',
         perSecond: '',
         fromBeginning: true,
         kind,
@@ -85,8 +86,9 @@ class MemberForm extends View {
   render() {
     const { form } = this
     const topics = app.store.userTopics()
-    if (!form.values.topics && topics.length && !this.group)
-      form.values.topics = topics.find((topic) => topic === app.store.selectedTopic) ?? topics[0]
+    // The field follows the page's topic until the user changes it.
+    if (!this.group && form.values.topics === this.#proposed)
+      form.values.topics = this.#proposed = topics.find((topic) => topic === app.store.selectedTopic) ?? topics[0] ?? ''
     const { kind } = form.values
     const shares = kind === 'share'
     const assignors = ASSIGNORS[/** @type {Kind} */ (kind)]
@@ -95,7 +97,6 @@ class MemberForm extends View {
     this.#assignorOf = kind
     // A classic group and a consumer group become each other (KIP-848); a share group stays one.
     const kinds = this.kind ? KINDS.filter((one) => (one === 'share') === (this.kind === 'share')) : KINDS
-    const advanced = ['sessionTimeout', 'maxPollInterval', 'commitInterval'].some((name) => form.errors[name])
     return html`<form
         novalidate
         class="stacked"
@@ -103,17 +104,17 @@ class MemberForm extends View {
         @submit=${(/** @type {SubmitEvent} */ event) => form.submit(event, (values) => this.#start(values))}
       >
         <div class="row">
+          ${field(form, 'topics', { label: t('groups.topics'), width: 18, list: topics, hint: topics.length > 1 ? t('groups.topicsHint') : '' })}
           ${this.group ? '' : field(form, 'group', { label: t('groups.group'), width: 14, list: [...app.store.model.groups.keys()] })}
-          ${kinds.length > 1 ? field(form, 'kind', { label: t('groups.kind'), type: 'select', options: kinds.map((value) => ({ value, label: t(`groups.kind.${value}`) })) }) : ''}
-          ${field(form, 'topics', { label: t('groups.topics'), width: 18, list: topics, hint: t('groups.topicsHint') })}
-          ${field(form, 'members', { label: t('groups.members'), type: 'number', width: 4 })}
+          ${field(form, 'members', { label: t('groups.consumers'), type: 'number', width: 4 })}
           ${field(form, 'perSecond', { label: t('groups.pace'), type: 'number', width: 9, placeholder: t('groups.pace.full') })}
-          ${assignors.length ? field(form, 'assignor', { label: t('groups.assignor'), type: 'select', options: assignors }) : ''}
-          ${shares ? '' : field(form, 'commit', { label: t('groups.commit'), type: 'select', options: ['auto', 'manual', 'none'].map((value) => ({ value, label: t(`groups.commit.${value}`) })) })}
+          ${kinds.length > 1 ? field(form, 'kind', { label: t('groups.kind'), type: 'select', options: kinds.map((value) => ({ value, label: t(`groups.kind.${value}`) })) }) : ''}
         </div>
-        <details ?open=${advanced || nothing}>
+        <details>
           <summary>${t(shares ? 'groups.moreShare' : 'groups.more')}</summary>
           <div class="row">
+            ${assignors.length ? field(form, 'assignor', { label: t('groups.assignor'), type: 'select', options: assignors }) : ''}
+            ${shares ? '' : field(form, 'commit', { label: t('groups.commit'), type: 'select', options: ['auto', 'manual', 'none'].map((value) => ({ value, label: t(`groups.commit.${value}`) })) })}
             ${kind === 'classic' ? field(form, 'sessionTimeout', { label: 'session.timeout.ms', type: 'number', width: 8 }) : ''}
             ${shares ? '' : field(form, 'maxPollInterval', { label: 'max.poll.interval.ms', type: 'number', width: 9 })}
             ${shares ? '' : field(form, 'commitInterval', { label: 'auto.commit.interval.ms', type: 'number', width: 8, disabled: form.values.commit !== 'auto' })}

@@ -26,7 +26,7 @@ class Tasks extends View {
 
   render() {
     const { state, failure } = tasksDemo
-    return html`<section class="panel" aria-label=${t('tasks.title')} data-tasks=${state}>
+    return html`<section class="tasks-demo" aria-label=${t('tasks.title')} data-tasks=${state}>
       <h2>${t('tasks.title')}</h2>
       ${state === 'running' ? this.#running() : this.#idle()}
       ${failure ? html`<p class="note bad" role="alert">${failure}</p>` : ''}
@@ -34,11 +34,10 @@ class Tasks extends View {
   }
 
   #idle() {
-    return html`<p>${t('tasks.lead')}</p>
+    return html`<p class="note">${t('tasks.lead')}</p>
       <div class="row">
         <button
           type="button"
-          class="primary"
           data-do="start-tasks"
           ?disabled=${tasksDemo.state !== 'stopped'}
           @click=${() => tasksDemo.start()}
@@ -75,7 +74,7 @@ function lane({ id, name, state, task }) {
     <span data-task
       >${
         down
-          ? t(`work.${state}`)
+          ? t(state === 'crashed' ? 'state.killed' : `work.${state}`)
           : task
             ? html`${t('tasks.task', { offset: String(task.first) })}${task.deliveries > 1 ? html` <span class="tag warn">${t('tasks.delivery', { count: task.deliveries })}</span>` : ''}`
             : t('tasks.idle')
@@ -84,7 +83,7 @@ function lane({ id, name, state, task }) {
     ${
       down
         ? html`<button type="button" class="small" data-do="restart-worker" @click=${() => tasksDemo.restart(id)}>
-            ${t('produce.again')}
+            ${t('groups.start')}
           </button>`
         : html`<button
             type="button"

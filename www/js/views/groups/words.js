@@ -38,9 +38,3 @@ export function factsOf(kind, generation, count, described) {
     .filter(Boolean)
     .join(' · ')
 }
-
-/** `orders #0 #1 #2; payments #1` @param {Record<string, number[]>} assignment */
-export function inWords(assignment) {
-  const topics = Object.entries(assignment).filter(([, partitions]) => partitions.length)
-  return topics.map(([topic, partitions]) => `${topic} #${[...partitions].sort((a, b) => a - b).join(' #')}`).join('; ')
-}

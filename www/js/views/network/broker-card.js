@@ -1,38 +1,40 @@
-// A broker's card: its state, its role in the quorum, its partitions, its storage, the latest event, and actions on it.
-import { html, nothing } from 'lit'
+// A broker's card: its state, its role in the quorum, its partitions, the latest event, and actions on it.
+import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { confirm, openDialog } from '../../kit/dialog.js'
-import { during } from '../../kit/toasts.js'
-import { stamp } from '../../kit/parts.js'
+import { during, toast } from '../../kit/toasts.js'
 import { app } from '../../app.js'
 import { byteRate, bytes, explain, inReadersWords, t } from '../../i18n/index.js'
+import { brokerState, isDown } from '../../state/brokers.js'
 import { inWords } from '../../state/timeline.js'
+import { partitionsInWords } from '../partitions.js'
 
-/** Changes of partitions are drawn at once, offsets and bytes a few times per second. */
-const EVERY_MS = 200
+/** @typedef {import('../../state/brokers.js').Broker} Broker */
+/** @typedef {keyof typeof ACTIONS} Action */
+
+/** @satisfies {Record<string, (id: number) => Promise<unknown>>} */
+const ACTIONS = {
+  kill: (id) => app.source.kill(id),
+  stop: (id) => app.source.stop(id),
+  freeze: (id) => app.source.kill(id, { silent: true }),
+  start: (id) => during(t('broker.startingOne', { id }), () => app.source.start(id)),
+  decommission,
+}
 
 class BrokerCard extends View {
-  static slices = ['brokers', 'topics', 'progress', 'traffic', 'timeline', 'page']
-  static everyMs = EVERY_MS
-  static properties = {
-    broker: { attribute: false },
-    compact: { type: Boolean },
-    pointed: { type: Boolean },
-    failure: { state: true },
-  }
-  /** @type {any} */ #dialog = null
+  static slices = ['brokers', 'topics', 'links', 'timeline', 'page']
+  static everyMs = 200
+  static properties = { broker: { attribute: false }, compact: { type: Boolean }, pointed: { type: Boolean } }
 
   constructor() {
     super()
     this.broker = 0
     this.compact = false
     this.pointed = false
-    this.failure = ''
   }
 
   /** @param {Map<string, unknown>} changed */
   updated(changed) {
-    this.#dialog?.update()
     if (changed.has('pointed') && this.pointed) this.scrollIntoView({ block: 'nearest' })
   }
 
@@ -41,185 +43,153 @@ class BrokerCard extends View {
     const broker = store.model.brokers.get(this.broker)
     if (!broker) return ''
     const { id, state } = broker
-    const controller = store.sources.quorum().controller === id
+    const isController = store.sources.quorum().controller === id
     const { leads, outOfSync } = store.duties(id)
-    const happened = store.recent.get(`broker/${id}`)
-    const words = happened && inWords(happened, id)
-    const written = store.rate(`written/${id}`)
-    const led = leads.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    const event = store.recent.get(`broker/${id}`)
+    const words = event && inWords(event, id)
+    const latest = words ? t(words.key, words.params) : ''
+    const trouble = store.refuses(id) ? t('broker.refuses') : isCutOff(broker) ? t('broker.cutOff') : ''
     return html`<article
-      class="broker ${state} ${controller ? 'controller' : ''} ${this.pointed ? 'pointed' : ''}"
+      class="broker ${state} ${isController ? 'controller' : ''} ${this.pointed ? 'pointed' : ''}"
       aria-label=${t('broker.name', { id })}
       data-broker=${id}
     >
-      <header>
-        <h2>${t('broker.name', { id })}</h2>
-        <span class="state">${stateInWords(broker)}</span>
-      </header>
-      <p class="role">
-        ${controller ? html`<span class="badge">${t('broker.controller')}</span> ` : ''}${quorumRole(broker)}
-      </p>
-      <p
-        class="fact"
-        data-fact="leads"
-        title=${leads.map(({ topic, partitions }) => `${topic}: ${partitions.join(' ')}`).join('\n') || nothing}
-      >
-        ${t('broker.leads', { count: led })}${
-          outOfSync ? html`, <b class="bad">${t('broker.outOfSync', { count: outOfSync })}</b>` : ''
-        }
+      <h2>${t('broker.name', { id })}</h2>
+      <p class="state">
+        ${trouble ? html`<b class="bad">${trouble}</b>` : state === 'running' && isController ? html`<span class="badge">${t('broker.controller')}</span>` : t(`state.${brokerState(broker)}`)}
       </p>
       ${
         this.compact
           ? ''
-          : html`<p class="fact" data-fact="stores">
-              ${bytes(store.model.storageBytes(id))}${written > 0 ? html`<span class="rate">+${byteRate(written)}</span>` : ''}${
-                store.refuses(id) ? html`<b class="bad">${t('broker.refuses')}</b>` : ''
-              }
-            </p>`
+          : html`<p class="fact" data-fact="leads">
+                ${t('broker.leads', { count: countOf(leads) })}${outOfSyncInWords(outOfSync)}
+              </p>
+              <p class="happened ${words?.tone ?? ''}" title=${latest} aria-live="polite">${latest}</p>`
       }
-      <p class="happened ${words?.tone ?? ''}" aria-live="polite">
-        ${this.failure ? html`<span class="bad">${this.failure}</span>` : words ? html`${stamp(happened.at)} ${t(words.key, words.params)}` : ''}
-      </p>
       <div class="actions">
-        ${
-          isDown(state)
-            ? html`<button
-                type="button"
-                data-do="start"
-                ?disabled=${store.sources.owner() !== null}
-                @click=${() => this.#act(() => during(t('broker.startingOne', { id }), () => app.source.start(id)))}
-              >
-                ${t('broker.start')}
-              </button>`
-            : html`<button
-                  type="button"
-                  class="danger"
-                  data-do="kill"
-                  @click=${() => this.#act(() => app.source.kill(id))}
-                  ?disabled=${state !== 'running'}
-                >
-                  ${t('broker.kill')}
-                </button>
-                <button
-                  type="button"
-                  data-do="stop"
-                  @click=${() => this.#act(() => app.source.stop(id))}
-                  ?disabled=${state !== 'running'}
-                >
-                  ${t('broker.stop')}
-                </button>`
-        }
+        ${button(isDown(broker) ? 'start' : 'kill', broker)}
+        ${isDown(broker) || this.compact ? '' : [button('stop', broker), button('freeze', broker)]}
         <button
           type="button"
           class="icon"
           data-do="more"
           aria-label=${t('broker.more', { id })}
           title=${t('broker.more', { id })}
-          @click=${() => this.#more()}
+          @click=${() => showDetails(id)}
         >
           ⋯
         </button>
       </div>
     </article>`
   }
-
-  /** @param {() => Promise<unknown>} work */
-  async #act(work) {
-    this.failure = ''
-    try {
-      await work()
-    } catch (error) {
-      this.failure = explain(error)
-    }
-  }
-
-  async #more() {
-    const id = this.broker
-    const dialog = openDialog({
-      title: () => t('broker.name', { id }),
-      body: ({ close }) => {
-        const broker = app.store.model.brokers.get(id)
-        if (!broker) return ''
-        const { leads, follows, outOfSync } = app.store.duties(id)
-        const brief = (/** @type {ReturnType<typeof app.store.duties>['leads']} */ topics) =>
-          topics.map(({ topic, partitions }) => `${topic}: ${partitions.join(' ')}`).join('; ') ||
-          t('broker.noPartition')
-        const act = (/** @type {() => Promise<unknown>} */ work) => {
-          close()
-          this.#act(work)
-        }
-        const up = broker.state === 'running'
-        const action = (
-          /** @type {string} */ name,
-          /** @type {boolean} */ enabled,
-          /** @type {() => Promise<unknown>} */ work,
-          danger = false,
-        ) =>
-          html`<div class="choice">
-            <button
-              type="button"
-              data-do=${name}
-              class=${danger ? 'danger' : ''}
-              ?disabled=${!enabled}
-              @click=${() => act(work)}
-            >
-              ${t(`broker.${name}`)}
-            </button>
-            <p>${t(`broker.${name}.text`)}</p>
-          </div>`
-        return html` <dl class="facts-list">
-            <dt>${t('broker.state')}</dt>
-            <dd>
-              ${stateInWords(broker)}${broker.reason && !['killed', 'frozen'].includes(broker.reason) ? `: ${inReadersWords(broker.reason)}` : ''}
-            </dd>
-            <dt>${t('broker.quorum')}</dt>
-            <dd>${quorumRole(broker)}</dd>
-            <dt>${t('broker.leadsTitle')}</dt>
-            <dd>${brief(leads)}</dd>
-            <dt>${t('broker.followsTitle')}</dt>
-            <dd>
-              ${brief(follows)}${outOfSync ? html`, <b class="bad">${t('broker.outOfSync', { count: outOfSync })}</b>` : ''}
-            </dd>
-            <dt>${t('broker.stores')}</dt>
-            <dd data-stores>
-              ${app.source.isLab ? bytes(app.store.model.storageBytes(id)) : t('broker.storesWith', { stored: { bytes: app.store.model.storageBytes(id) }, memory: { bytes: app.source.memoryBytes(id) } })}
-            </dd>
-          </dl>
-          ${action('kill', up, () => app.source.kill(id), true)}
-          ${action('killSilently', up, () => app.source.kill(id, { silent: true }), true)}
-          ${action('stop', up, () => app.source.stop(id))}
-          ${action('start', isDown(broker.state), () => app.source.start(id))}
-          ${app.source.can('decommission') ? action('decommission', up, () => decommission(id), true) : ''}`
-      },
-    })
-    this.#dialog = dialog
-    await dialog.closed
-    this.#dialog = null
-  }
 }
 customElements.define('tabmq-broker', BrokerCard)
+
+/** @param {Action} action @param {Broker} broker @param {() => void} [before] */
+function button(action, broker, before) {
+  const isEnabled = !app.store.sources.owner() && (action === 'start' ? isDown(broker) : broker.state === 'running')
+  const run = () => {
+    before?.()
+    ACTIONS[action](broker.id).catch((error) => toast(explain(error), 'bad'))
+  }
+  return html`<button
+    type="button"
+    class=${action === 'kill' || action === 'decommission' ? 'danger' : ''}
+    data-do=${action}
+    title=${t(`broker.${action}.text`)}
+    ?disabled=${!isEnabled}
+    @click=${run}
+  >
+    ${t(`broker.${action}`)}
+  </button>`
+}
+
+/** @param {number} id */
+async function showDetails(id) {
+  const dialog = openDialog({ title: () => t('broker.name', { id }), body: ({ close }) => details(id, () => close()) })
+  const slices = [...BrokerCard.slices, 'progress', 'traffic']
+  const unwatch = app.store.watch(slices, () => dialog.update(), { everyMs: BrokerCard.everyMs })
+  await dialog.closed
+  unwatch()
+}
+
+/** @param {number} id @param {() => void} close */
+function details(id, close) {
+  const { store, source } = app
+  const broker = store.model.brokers.get(id)
+  if (!broker) return ''
+  const state = brokerState(broker)
+  const { leads, follows, outOfSync } = store.duties(id)
+  const listed = (/** @type {typeof leads} */ topics) =>
+    partitionsInWords(Object.fromEntries(topics.map(({ topic, partitions }) => [topic, partitions]))) ||
+    t('broker.noPartition')
+  const stored = store.model.storageBytes(id)
+  const written = store.rate(`written/${id}`)
+  const links = store
+    .brokers()
+    .filter((other) => other.id !== id)
+    .map((other) => [Math.min(id, other.id), Math.max(id, other.id)])
+  const actions = /** @type {Action[]} */ (Object.keys(ACTIONS))
+  return html` <dl class="facts-list">
+      <dt>${t('broker.state')}</dt>
+      <dd>
+        ${t(`state.${state}`)}${broker.reason && state === broker.state ? `: ${inReadersWords(broker.reason)}` : ''}
+      </dd>
+      <dt>${t('broker.quorum')}</dt>
+      <dd>${quorumRole(broker)}</dd>
+      <dt>${t('broker.leadsTitle')}</dt>
+      <dd>${listed(leads)}</dd>
+      <dt>${t('broker.followsTitle')}</dt>
+      <dd>${listed(follows)}${outOfSyncInWords(outOfSync)}</dd>
+      <dt>${t('broker.stores')}</dt>
+      <dd data-stores>
+        ${source.isLab ? bytes(stored) : t('broker.storesWith', { stored: { bytes: stored }, memory: { bytes: source.memoryBytes(id) } })}
+        ${written > 0 ? html`<span class="rate">+${byteRate(written)}</span>` : ''}
+      </dd>
+      <dt>${t('link.title')}</dt>
+      <dd class="link-list">
+        ${links.map(([a, b]) => html`<a class="link" href="#/network/link-${a}-${b}" @click=${close}>${a}–${b}</a>`)}
+      </dd>
+    </dl>
+    ${actions
+      .filter((action) => action !== 'decommission' || source.can(action))
+      .map(
+        (action) =>
+          html`<div class="choice">
+            ${button(action, broker, close)}
+            <p>${t(`broker.${action}.text`)}</p>
+          </div>`,
+      )}`
+}
 
 /** Asks for confirmation, because this can't be undone. @param {number} id */
 async function decommission(id) {
   const { leads, follows } = app.store.duties(id)
-  const count = [...leads, ...follows].reduce((sum, { partitions }) => sum + partitions.length, 0)
   const sure = await confirm({
     title: t('broker.decommissionTitle', { id }),
-    text: t('broker.decommissionText', { count }),
+    text: t('broker.decommissionText', { count: countOf([...leads, ...follows]) }),
     action: t('broker.decommission'),
     danger: true,
   })
   if (sure) await during(t('broker.decommissioning', { id }), (signal) => app.source.decommission(id, { signal }))
 }
 
-const isDown = (/** @type {string} */ state) => state === 'crashed' || state === 'stopped'
+/** @param {{ partitions: number[] }[]} topics */
+const countOf = (topics) => topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
 
-/** @param {import('../../source/cluster-source.js').Broker} broker */
-function quorumRole({ state, quorumRole, quorumEpoch, roles }) {
-  if (isDown(state)) return t('quorum.away')
-  if (!roles.includes('controller')) return t('quorum.observer')
-  return quorumRole ? t('quorum.voter', { role: t(`quorum.${quorumRole}`), epoch: quorumEpoch }) : t('quorum.joining')
+/** @param {number} count */
+const outOfSyncInWords = (count) => (count ? html`, <b class="bad">${t('broker.outOfSync', { count })}</b>` : '')
+
+/** True for a broker that runs but can't reach the active controller. @param {Broker} broker */
+function isCutOff(broker) {
+  const { controller } = app.store.sources.quorum()
+  return controller !== null && !isDown(broker) && !app.store.sources.reaches(broker.id, controller)
 }
 
-/** In the model, a frozen broker of the Lab counts as crashed. @param {import('../../source/cluster-source.js').Broker} broker */
-const stateInWords = ({ state, reason }) => (reason === 'frozen' ? t('lab.state.frozen') : t(`state.${state}`))
+/** @param {Broker} broker */
+function quorumRole(broker) {
+  const { quorumRole: role, quorumEpoch: epoch, roles } = broker
+  if (isDown(broker)) return t('quorum.away')
+  if (!roles.includes('controller')) return t('quorum.observer')
+  return role ? t('quorum.voter', { role: t(`quorum.${role}`), epoch }) : t('quorum.joining')
+}

@@ -1,4 +1,4 @@
-// The view Cluster for a Kafka cluster that tabmq does not run: its brokers, its quorum, and the changes that the page saw.
+// The view Network for a Kafka cluster that tabmq does not run: its brokers, its quorum, and the changes that the page saw.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { app } from '../../app.js'
@@ -18,7 +18,7 @@ class KafkaCluster extends View {
     const { clusterId, quorum } = latest() ?? {}
     const voters = quorum?.voters.map(({ replicaId }) => replicaId).join(', ')
     return html`<div class="head">
-        <h1>${t('cluster.title')}</h1>
+        <h1>${t('network.title')}</h1>
         <p class="lead">
           ${t('kafka.id', { id: clusterId })}
           ${quorum ? t('kafka.quorum', { id: String(quorum.leaderId), epoch: quorum.leaderEpoch, voters }) : ''}

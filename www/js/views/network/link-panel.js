@@ -9,6 +9,7 @@ import { byteRate, duration, percent, t } from '../../i18n/index.js'
 import { inWords } from '../../state/timeline.js'
 
 /** @typedef {import('../../kit/field.js').Entered} Entered */
+/** @typedef {import('../../source/cluster-source.js').LinkFaults} LinkFaults */
 
 const DELAYS_MS = [0, 20, 100, 500, 2000]
 const LOSSES = [0, 0.01, 0.05, 0.2, 0.5]
@@ -39,7 +40,7 @@ class LinkPanel extends View {
     return html`<section class="panel link-panel" aria-label=${t('link.between', { a, b })}>
       <div class="row spread">
         <h2 tabindex="-1">${t('link.between', { a, b })}</h2>
-        <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => navigate('#/cluster')}>
+        <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => navigate('#/network')}>
           ×
         </button>
       </div>
@@ -52,6 +53,7 @@ class LinkPanel extends View {
         </button>
       </div>
       ${this.#direction(a, b)}${this.#direction(b, a)}
+      ${isTooSlow(a, b) ? html`<p class="note bad" data-too-slow>${t('link.tooSlow')}</p>` : ''}
       <p class="happened ${words?.tone ?? ''}" aria-live="polite">
         ${words ? html`${stamp(happened.at)} ${t('broker.name', { id: happened.broker })}: ${t(words.key, words.params)}` : ''}
       </p>
@@ -63,8 +65,7 @@ class LinkPanel extends View {
   #direction(from, to) {
     const faults = app.store.link(from, to)
     const rate = app.store.rate(`replicated/${from}>${to}`)
-    const set = (/** @type {Partial<import('../../source/cluster-source.js').LinkFaults>} */ changes) =>
-      change(from, to, changes)
+    const set = (/** @type {Partial<LinkFaults>} */ changes) => change(from, to, changes)
     // Another page or a script may have set a value that is not in the list.
     const of = (/** @type {number[]} */ list, /** @type {number} */ value) =>
       list.includes(value) ? list : [...list, value].sort((x, y) => x - y)
@@ -117,7 +118,7 @@ class LinkPanel extends View {
     </fieldset>`
   }
 
-  /** @param {Partial<import('../../source/cluster-source.js').LinkFaults>} changes */
+  /** @param {Partial<LinkFaults>} changes */
   #both(changes) {
     const [a, b] = this.ends
     change(a, b, changes)
@@ -126,22 +127,21 @@ class LinkPanel extends View {
 }
 customElements.define('tabmq-link-panel', LinkPanel)
 
+/** @param {number} a @param {number} b */
+const isTooSlow = (a, b) => !app.store.sources.reaches(a, b) && app.store.sources.reaches(a, b, Infinity)
+
 /**
  * Uses the current faults, which may not be drawn yet.
- * @param {number} from @param {number} to @param {Partial<import('../../source/cluster-source.js').LinkFaults>} changes
+ * @param {number} from @param {number} to @param {Partial<LinkFaults>} changes
  */
 function change(from, to, changes) {
   app.source.setLink(from, to, { ...app.source.snapshot().links.get(`${from}>${to}`), ...changes })
 }
 
-/**
- * Describes the faults of one direction; '' if there are none.
- * @param {number} from @param {number} to @param {import('../../source/cluster-source.js').LinkFaults} faults
- */
-export function faultsInWords(from, to, { cut, delayMs, lossRatio }) {
-  const found = []
-  if (cut) found.push(t('link.isCut'))
-  if (!cut && delayMs > 0) found.push(`+${duration(delayMs)}`)
-  if (!cut && lossRatio > 0) found.push(t('link.loses', { share: percent(lossRatio) }))
-  return found.length ? `${from}→${to} ${found.join(', ')}` : ''
+/** Describes the faults of one direction; '' if there are none. @param {LinkFaults} faults */
+export function faultsInWords({ cut, delayMs, lossRatio }) {
+  if (cut) return t('link.isCut')
+  return [delayMs && `+${duration(delayMs)}`, lossRatio && t('link.loses', { share: percent(lossRatio) })]
+    .filter(Boolean)
+    .join(', ')
 }

@@ -13,6 +13,7 @@ import { isOpen } from '../../state/transactions.js'
 import { TIMEOUT_MS, begin, end, isOwn, onOwn } from '../../work/transactions.js'
 import { commandsOf } from '../../commands/index.js'
 import { lastKnown, lasting } from '../last-known.js'
+import { ranges } from '../partitions.js'
 import '../../kit/table.js'
 import './hanging.js'
 
@@ -121,7 +122,7 @@ function transactionsNow() {
 
 /** @returns {import('../../kit/table.js').Column<Row>[]} */
 const columns = () => [
-  { id: 'id', label: t('transactions.id'), value: ({ id }) => id, cell: ({ id }) => html`<b>${id}</b>` },
+  { id: 'id', label: t('transactions.id'), value: ({ id }) => id, cell: ({ id }) => html`<b><bdi>${id}</bdi></b>` },
   {
     id: 'state',
     label: t('groups.state'),
@@ -157,20 +158,23 @@ const columns = () => [
     label: t('transactions.coordinator'),
     value: ({ broker }) => broker ?? -1,
     cell: ({ broker }) =>
-      broker === null ? '–' : html`<a href="#/cluster/broker-${broker}">${t('broker.name', { id: broker })}</a>`,
+      broker === null ? '–' : html`<a href="#/network/broker-${broker}">${t('broker.name', { id: broker })}</a>`,
   },
   { id: 'actions', label: '', cell: actions },
 ]
 
-/** Links to the partitions of a transaction: `orders #0 #2`. @param {Row['partitions']} partitions */
+/** Links to the partitions of a transaction: `orders: 0, 2`. @param {Row['partitions']} partitions */
 function places(partitions) {
   /** @type {Map<string, number[]>} */
   const topics = new Map()
-  for (const { topic, partition } of partitions) topics.set(topic, [...(topics.get(topic) ?? []), partition])
+  for (const { topic, partition } of partitions) {
+    if (!topics.has(topic)) topics.set(topic, [])
+    topics.get(topic)?.push(partition)
+  }
   return [...topics].map(
     ([topic, indexes], at) =>
-      html`${at ? ', ' : ''}<a href="#/topics/${encodeURIComponent(topic)}?partition=${indexes[0]}"
-          >${topic} #${indexes.sort((a, b) => a - b).join(' #')}</a
+      html`${at ? '; ' : ''}<a href="#/topics/${encodeURIComponent(topic)}?partition=${Math.min(...indexes)}"
+          >${topic}: ${ranges(indexes)}</a
         >`,
   )
 }

@@ -1,0 +1,13 @@
+// The page's words for the state of a broker.
+
+/** @typedef {import('../source/cluster-source.js').Broker} Broker */
+
+/** True for a broker that Start can bring back. @param {Pick<Broker, 'state'>} broker */
+export const isDown = ({ state }) => state === 'crashed' || state === 'stopped'
+
+/**
+ * The model calls a broker crashed also after Kill and Freeze. The text of the result is `state.<result>`.
+ * @param {{ state?: Broker['state'], reason?: string }} broker
+ */
+export const brokerState = ({ state, reason }) =>
+  state === 'crashed' && (reason === 'killed' || reason === 'frozen') ? reason : state
