@@ -1,6 +1,6 @@
 // A chart, with its figures as text beside it. uPlot is loaded when the first one is drawn.
 //
-//   html`<tabmq-chart title=${t('watch.title')} .series=${[{ label: t('topics.records'), show: byteRate }]}
+//   html`<tabmq-chart title=${t('nav.charts')} .series=${[{ label: t('topics.records'), show: byteRate }]}
 //     .data=${[seconds, written]}></tabmq-chart>`
 //
 // data: the times (seconds since the epoch), then the values of each series, as lists or typed arrays of one length;
@@ -106,23 +106,29 @@ class Chart extends View {
     if (!holder?.isConnected || as !== this.#drawnAs) return
     this.#plot?.destroy()
     const style = getComputedStyle(this)
-    const colour = (/** @type {string} */ name) => style.getPropertyValue(name).trim()
+    // A canvas cannot read `light-dark()`, so an element resolves it.
+    const colour = (/** @type {string} */ name) => {
+      holder.style.color = `var(${name})`
+      return getComputedStyle(holder).color
+    }
+    const marked = colour('--bad')
     const axis = {
       stroke: colour('--soft'),
       grid: { stroke: colour('--line'), width: 1 },
       ticks: { show: false },
-      font: `11px ${style.fontFamily}`,
+      font: `13px ${style.fontFamily}`,
     }
     const show = this.series[0]?.show ?? number
     this.#plot = new UPlot(
       {
         width: holder.clientWidth || 320,
         height: this.height,
+        padding: [12, 32, 0, 0],
         legend: { show: false },
         cursor: { y: false },
         scales: { y: { range: (_, __, max) => [0, max > 0 ? max * 1.1 : 1] } },
         axes: [
-          { ...axis, size: 28, space: 64, incrs: TIME_STEPS, values: (_, ticks) => ticks.map((at) => time(at * 1000)) },
+          { ...axis, size: 28, space: 80, incrs: TIME_STEPS, values: (_, ticks) => ticks.map((at) => time(at * 1000)) },
           {
             ...axis,
             size: (_, labels) => axisWidth(labels),
@@ -139,7 +145,7 @@ class Chart extends View {
             points: { show: false },
           })),
         ],
-        hooks: { draw: [(plot) => this.#mark(plot, colour('--bad'))] },
+        hooks: { draw: [(plot) => this.#mark(plot, marked)] },
       },
       this.data,
       holder,
@@ -171,4 +177,4 @@ class Chart extends View {
 customElements.define('tabmq-chart', Chart)
 
 /** The width of an axis, which depends on its labels. @param {string[] | null} labels */
-const axisWidth = (labels) => Math.max(48, 16 + 6.5 * Math.max(0, ...(labels ?? []).map(({ length }) => length)))
+const axisWidth = (labels) => Math.max(48, 16 + 7.8 * Math.max(0, ...(labels ?? []).map(({ length }) => length)))

@@ -80,11 +80,13 @@ export class Shell extends View {
 
   /** What stands above each view of the open cluster. */
   #notices() {
+    // Play says it in its own sentence.
+    const condition = this.#shown === 'play' ? '' : html`<tabmq-condition></tabmq-condition>`
     return html`${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
     ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
     ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
     ${app.source?.isLab ? html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>` : ''} ${settingsNote()}
-    ${this.readyMs === null ? '' : html`<tabmq-elsewhere></tabmq-elsewhere><tabmq-condition></tabmq-condition><tabmq-full-storage></tabmq-full-storage>`}`
+    ${this.readyMs === null ? '' : html`<tabmq-elsewhere></tabmq-elsewhere>${condition}<tabmq-full-storage></tabmq-full-storage>`}`
   }
 
   updated() {
