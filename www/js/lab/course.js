@@ -1,19 +1,55 @@
 // The lessons in their order (www/lessons/), and how far the reader has come.
-import { lang, t } from '../i18n/index.js'
+import { t } from '../i18n/index.js'
 import { VERSIONS, store, stored } from '../kit/settings.js'
 import { Mistake } from './engine.js'
 
+/**
+ * The table of contents: chapters, their statements, and for each statement the lesson that shows it and those that go
+ * deeper. The texts are `learn.<statement>.title` and `.text`.
+ * @type {Record<string, Record<string, string[]>>}
+ */
 export const CHAPTERS = {
-  begin: ['decoupling', 'bootstrap'],
-  partitions: ['no-key', 'keys', 'hot-key', 'more-partitions', 'global-order'],
-  reading: ['idle-consumer', 'two-groups', 'replay'],
-  writing: ['linger', 'acks-0', 'acks-1', 'acks-all', 'min-isr', 'no-spare-replica', 'unclean-election', 'idempotence'],
-  consumers: ['commit-order', 'max-poll', 'rebalance', 'lag'],
-  once: ['exactly-once', 'side-effect'],
-  keeping: ['retention', 'compaction'],
-  beyond: ['poison', 'split'],
+  queue: {
+    decoupled: ['decoupling'],
+    shared: ['idle-consumer', 'lag', 'rebalance'],
+    again: ['commit-order', 'max-poll', 'exactly-once', 'side-effect'],
+  },
+  records: {
+    offsets: ['replay'],
+    immutable: ['compaction'],
+    retention: ['two-groups', 'retention'],
+    disk: ['restart'],
+    keys: ['keys', 'hot-key'],
+    keyless: ['no-key'],
+    order: ['global-order'],
+    batches: ['linger'],
+  },
+  servers: {
+    replicas: ['acks-all', 'min-isr', 'no-spare-replica'],
+    acks: ['acks-1', 'acks-0', 'idempotence'],
+    election: ['election', 'unclean-election'],
+    quorum: ['split'],
+    bootstrap: ['bootstrap'],
+    growth: ['more-brokers', 'more-partitions'],
+  },
+  choice: { others: ['poison'], never: ['no-queue'] },
 }
-export const LESSONS = Object.values(CHAPTERS).flat()
+export const LESSONS = Object.values(CHAPTERS).flatMap((statements) => Object.values(statements).flat())
+
+/** From "why a queue" to an election, for a reader who knows nothing yet. */
+export const SHORT_PATH = [
+  'decoupling',
+  'idle-consumer',
+  'two-groups',
+  'keys',
+  'restart',
+  'commit-order',
+  'election',
+  'acks-1',
+]
+
+/** The address of a lesson's beginning. @param {string} id @param {boolean} [isShort] true on the short path */
+export const lessonAddress = (id, isShort) => `#/lessons/${id}${isShort ? '?path=short' : ''}`
 
 const FETCH_WAIT_MS = 30000
 
@@ -27,13 +63,10 @@ export async function fetchLesson(id) {
   return response.text()
 }
 
-/** A lesson's text in the reader's language, or in the one that it has. @param {import('./types.js').Text} text */
-export const said = (text) => text[lang()] || text.en || Object.values(text).find(Boolean) || ''
-
 /**
  * @typedef {object} Progress
  * @property {(number | null)[]} predictions the chosen answer for each run
- * @property {number[]} goals those that are met
+ * @property {number[]} goals not shown; released pages ignore a progress without it
  * @property {number[]} verdicts the runs that were seen to their end
  */
 
@@ -49,6 +82,9 @@ export function progressOf(id) {
     return noProgress()
   }
 }
+
+/** @param {string} id */
+export const isDone = (id) => progressOf(id).verdicts.length > 0
 
 /** @param {string} id @param {Progress} progress */
 export function keepProgress(id, progress) {

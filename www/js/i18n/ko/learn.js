@@ -1,167 +1,105 @@
 export default {
-  'note.title': '배우기',
-  'note.lead':
-    '메시지 큐가 하는 일을 문장 18개로 정리했습니다. 버튼을 누르면 지금 열려 있는 클러스터에서 직접 해 봅니다.',
-  'note.chapter.queue': '프로그램 사이의 큐',
-  'note.chapter.records': '레코드와 그 위치',
-  'note.chapter.servers': '고장 날 수 있는 서버',
-  'note.chapter.choice': '어떤 큐를, 언제 쓸까',
-  'note.show': '해 보기',
-  'note.again': '다시 해 보기',
-  'note.working': '클러스터가 일하고 있습니다…',
-  'note.now': '책보다 새로운 사실:',
-  'note.records': '{topic}의 레코드 보기',
-  'note.gaveUp': '끝내지 못함',
-  'note.finished': '끝냄',
-  'note.notTold': '알 수 없음',
-  'note.ms': '{ms}ms',
-  'note.noSpare': '브로커 하나가 없어도 되는 클러스터가 필요합니다. 멈춘 브로커를 시작하거나 브로커를 추가하세요.',
-  'note.partitioner.sticky': '프로듀서가 고름',
-  'note.partitioner.turns': '차례대로',
-  'note.col.acks': 'acks 값',
-  'note.col.address': '주소',
-  'note.col.after': '파티션 6개일 때',
-  'note.col.before': '파티션 3개일 때',
-  'note.col.broker': '브로커',
-  'note.col.delivery': '전달 횟수',
-  'note.col.first': '파티션 0',
-  'note.col.second': '파티션 1',
-  'note.col.third': '파티션 2',
-  'note.col.followers': '팔로워',
-  'note.col.isr': '동기화됨',
-  'note.col.key': '키',
-  'note.col.leader': '리더',
-  'note.col.majority': '과반수',
-  'note.col.member': '작업자',
-  'note.col.offset': '오프셋',
-  'note.col.partition': '파티션',
-  'note.col.partitioner': '파티셔너',
-  'note.col.records': '레코드',
-  'note.col.result': '결과',
-  'note.col.spare': '고장 나도 되는 수',
-  'note.col.time': '응답까지',
-  'note.col.value': '값',
-  'note.col.voters': '투표자',
-  'note.decoupled.title': '보내는 프로그램과 받는 프로그램이 동시에 실행될 필요가 없습니다',
-  'note.decoupled.text':
+  'learn.title': '메시지 큐는 어떻게 동작할까요?',
+  'learn.lead': '큐가 어떻게 될지 먼저 예상하고, 진짜 브로커로 확인해 보세요. 미리 알아야 할 것은 없습니다.',
+  'learn.path': '핵심 코스',
+  'learn.path.text': '큐가 왜 필요한지부터 리더 선출까지, 수업 {count}개를 15분쯤이면 마칩니다.',
+  'learn.path.done': '수업 {count}개를 모두 마쳤습니다. 아래에 수업이 더 있습니다.',
+  'learn.path.action.start': '시작하기',
+  'learn.path.action.continue': '이어서 하기',
+  'learn.path.action.repeat': '처음부터 다시',
+  'learn.done': '(완료)',
+  'learn.changed': '지금은 이렇습니다:',
+  'learn.onYourOwn': '직접 해 보기',
+  'learn.lab': '마음대로 명령을 내리고, 시간을 멈추거나 되돌리고, 두 실행을 비교해 봅니다.',
+  'learn.editor': '수업을 고치거나 새로 만들어 링크로 나눕니다.',
+  'learn.chapter.queue': '프로그램 사이의 큐',
+  'learn.chapter.records': '레코드와 그 위치',
+  'learn.chapter.servers': '고장 날 수 있는 서버',
+  'learn.chapter.choice': '어떤 큐를, 언제 쓸까',
+  'learn.decoupled.title': '보내는 프로그램과 받는 프로그램이 동시에 실행될 필요가 없습니다',
+  'learn.decoupled.text':
     '프로듀서는 토픽에 레코드를 쓰고 자기 일을 계속합니다. 컨슈머는 준비되었을 때 읽습니다. 서로를 알 필요가 없고, 컨슈머가 느리거나 고장 나도 프로듀서는 기다리지 않습니다.',
-  'note.decoupled.seen':
-    '레코드 {count}개를 보낼 때는 읽는 컨슈머가 없었습니다. 나중에 시작한 컨슈머가 {after} 뒤에 모두 받았습니다.',
-  'note.shared.title': '작업자들이 일을 나눕니다',
-  'note.shared.text':
+  'learn.shared.title': '작업자들이 일을 나눕니다',
+  'learn.shared.text':
     '그룹 이름이 같은 컨슈머들은 토픽의 파티션을 나누어 맡으므로, 각 레코드는 그중 하나가 처리합니다. 하나가 끝나면 나머지가 그 파티션을 이어받습니다. 파티션 수보다 많은 작업자는 할 일이 없습니다.',
-  'note.shared.seen': '한 그룹의 작업자 셋이 레코드 {count}개를 한 번씩 처리했습니다.',
-  'note.again.title': '확인되지 않은 작업은 다시 맡겨집니다',
-  'note.again.text':
-    '작업자는 작업을 마치면 확인(acknowledge)합니다. 실패하거나 잠금 시간을 넘기면, 브로커가 그 작업을 작업자 중 하나에게 다시 맡깁니다.',
-  'note.again.now':
-    '카프카에서 작업을 하나씩 확인하는 것은 4.2부터 공유 그룹(share group)입니다. 컨슈머 그룹은 어디까지 읽었는지만 기억합니다.',
-  'note.again.seen': '첫 작업자가 작업을 돌려주어, 모두 {count}번 전달되었습니다.',
-  'note.offsets.title': '토픽은 파티션으로 이루어지고, 레코드마다 파티션 안의 오프셋이 있습니다',
-  'note.offsets.text':
+  'learn.again.title': '확인 응답이 없는 작업은 다시 맡깁니다',
+  'learn.again.text':
+    '작업자는 작업을 마치면 확인 응답을 보냅니다. 그 전에 실패하거나 너무 오래 걸리면 작업자 중 하나가 그 작업을 다시 받습니다. 그래서 같은 작업을 두 번 할 수도 있습니다.',
+  'learn.again.now':
+    '컨슈머 그룹은 어디까지 읽었는지만 기억합니다. 작업마다 확인 응답을 보내려면 카프카 4.2부터 있는 공유 그룹을 씁니다.',
+  'learn.offsets.title': '토픽은 파티션으로 이루어지고, 레코드마다 파티션 안의 오프셋이 있습니다',
+  'learn.offsets.text':
     '파티션은 로그입니다. 새 레코드는 끝에 붙고 오프셋이 하나씩 커집니다. 토픽, 파티션, 오프셋을 알면 그 레코드를 다시 찾아 거기서부터 또 읽을 수 있습니다.',
-  'note.offsets.seen': '보낸 레코드 {count}개의 위치입니다.',
-  'note.immutable.title': '레코드는 바뀌지 않습니다',
-  'note.immutable.text': '고친 내용은 새 레코드로 씁니다. 그래서 언제 읽더라도 모두가 같은 기록을 봅니다.',
-  'note.immutable.seen': '주문을 고쳤습니다. 토픽에는 두 레코드가 모두 있습니다.',
-  'note.retention.title': '레코드는 읽었는지와 관계없이 일주일 동안 남습니다',
-  'note.retention.text':
-    '읽어도 지워지지 않으므로 여러 그룹이 같은 토픽을 읽을 수 있고, 새 그룹은 첫 레코드부터 시작할 수 있습니다. 보관 기간은 설정 retention.ms로 정합니다.',
-  'note.retention.now':
-    '레코드가 하나씩이 아니라 파티션의 세그먼트가 통째로 지워집니다. 쓰고 있는 세그먼트는 남으므로, 조용한 토픽에는 일주일보다 오래된 레코드도 있습니다.',
-  'note.retention.seen': '이 토픽은 레코드를 {count}일 동안 보관합니다. 세그먼트 하나는 최대 {size}입니다.',
-  'note.keys.title': '키가 같은 레코드는 같은 파티션으로 갑니다',
-  'note.keys.text':
-    '프로듀서가 키의 해시로 파티션을 계산합니다. 그래서 한 고객의 주문은 모두 한 파티션에, 보낸 순서대로 있습니다.',
-  'note.keys.seen': '키마다 3개씩 레코드 {count}개를 보냈습니다. 키마다 파티션은 하나입니다.',
-  'note.keyless.title': '키가 없는 레코드는 파티션에 나누어집니다',
-  'note.keyless.text':
-    '어디에 속하는지 정해지지 않았으므로 프로듀서가 고릅니다. 시간이 지나면 파티션마다 비슷한 수가 됩니다.',
-  'note.keyless.now':
-    '이제 프로듀서는 레코드마다 차례를 바꾸지 않습니다. 카프카 2.4부터는 한 파티션의 배치를 채운 다음 다른 파티션으로 옮겨 요청을 줄입니다. 그래서 레코드 몇 개는 한 파티션에 모일 수 있습니다.',
-  'note.keyless.seen': '두 가지 방법으로 레코드를 {count}개씩, 하나씩 차례로 보냈습니다.',
-  'note.order.title': '한 파티션 안의 레코드만 순서가 있습니다',
-  'note.order.text':
+  'learn.immutable.title': '레코드는 바뀌지 않습니다',
+  'learn.immutable.text':
+    '고친 내용은 새 레코드로 씁니다. 컴팩션이 나중에 같은 키의 예전 레코드를 지울 수는 있어도, 내용을 바꾸지는 않습니다.',
+  'learn.retention.title': '레코드는 읽든 안 읽든 일주일 동안 남습니다',
+  'learn.retention.text':
+    '읽어도 지워지지 않으므로 여러 그룹이 같은 토픽을 읽을 수 있습니다. 보관 기간은 retention.ms로 정합니다. 세그먼트의 가장 새 레코드까지 기간이 지나면 그 세그먼트를 통째로 지웁니다.',
+  'learn.disk.title': '레코드는 디스크에 있어서 다시 시작해도 남습니다',
+  'learn.disk.text':
+    '브로커는 레코드를 파일에 씁니다. 브로커를 모두 중지했다가 다시 시작해도 레코드는 그대로이고, 그룹은 읽던 곳부터 이어서 읽습니다.',
+  'learn.keys.title': '키가 같은 레코드는 같은 파티션으로 갑니다',
+  'learn.keys.text':
+    '프로듀서가 키의 해시로 파티션을 계산합니다. 그래서 한 고객의 티켓은 모두 한 파티션에, 보낸 순서대로 쌓입니다.',
+  'learn.keyless.title': '키가 없는 레코드는 여러 파티션에 흩어집니다',
+  'learn.keyless.text': '갈 곳이 정해져 있지 않으므로 프로듀서가 고릅니다. 길게 보면 파티션마다 비슷한 양을 받습니다.',
+  'learn.keyless.now':
+    '카프카 2.4부터는 레코드마다 파티션을 바꾸지 않습니다. 배치 하나를 채울 때까지 같은 파티션에 보내서 요청을 줄입니다.',
+  'learn.order.title': '순서는 한 파티션 안에서만 지켜집니다',
+  'learn.order.text':
     '컨슈머는 한 파티션의 레코드를 오프셋 순서대로 받습니다. 파티션 사이에는 순서가 없습니다. 모든 레코드에 순서가 필요하면 파티션도, 작업자도 하나여야 합니다.',
-  'note.order.seen': '1부터 9까지 세 파티션에 차례로 보냈습니다. 컨슈머가 읽은 순서: {read}.',
-  'note.batches.title': '요청 하나에 레코드 여러 개를 담습니다',
-  'note.batches.text':
+  'learn.batches.title': '요청 하나에 레코드 여러 개를 담습니다',
+  'learn.batches.text':
     '레코드가 하나든 백 개든 요청 하나의 비용은 비슷합니다. 그래서 프로듀서는 레코드를 잠시 모으고, 브로커는 배치 하나로 저장하고 전달합니다.',
-  'note.batches.seen': '레코드 {count}개를 하나씩 기다리며 보내면 {single}, 배치 하나로 보내면 {together} 걸렸습니다.',
-  'note.replicas.title': '파티션마다 리더가 있고, 팔로워가 리더를 복제합니다',
-  'note.replicas.text':
-    '프로듀서는 리더에 씁니다. 팔로워는 리더에서 가져와, 필요할 때 대신할 준비를 합니다. 모든 레코드를 가진 복제본을 동기화되었다고 합니다.',
-  'note.replicas.seen': '이 토픽의 각 파티션은 브로커 {count}개에 있습니다.',
-  'note.acks.title': '언제 기록되었다고 볼지는 프로듀서가 정합니다',
-  'note.acks.text':
-    'acks=0이면 응답을 기다리지 않습니다. acks=1이면 리더가 레코드를 가졌을 때, acks=all이면 동기화된 모든 복제본도 가졌을 때 응답합니다.',
-  'note.acks.now':
-    '카프카 3.0부터 기본값은 acks=all입니다. 레코드를 잃지 않으려면 토픽에 min.insync.replicas=2와 unclean.leader.election.enable=false도 있어야 합니다.',
-  'note.acks.seen':
-    '방법마다 레코드를 하나씩 보냈습니다. 응답이 없으면 프로듀서는 오프셋도, 레코드가 사라졌다는 사실도 알 수 없습니다.',
-  'note.election.title': '리더가 고장 나면 팔로워가 이어받습니다',
-  'note.election.text':
-    '브로커 하나가 조용해지면 나머지가 알아차리고, 컨트롤러가 동기화된 팔로워를 새 리더로 정합니다. 프로듀서는 새 리더에 닿을 때까지 다시 시도합니다.',
-  'note.election.seen':
-    '브로커 {killed}을(를) 종료했습니다. {after} 뒤에는 브로커 {next}이(가) 파티션을 이끌며 다음 레코드를 받았습니다. 확인된 레코드 {count}개가 모두 있습니다.',
-  'note.quorum.title': '홀수 개의 서버에서 코디네이터가 브로커를 지켜봅니다',
-  'note.quorum.text':
+  'learn.replicas.title': '파티션마다 리더가 있고, 팔로워가 리더를 복사합니다',
+  'learn.replicas.text':
+    '프로듀서는 리더에 씁니다. 팔로워는 리더의 레코드를 복사해 두었다가 필요하면 리더를 대신합니다. 최근에 리더를 따라잡은 적이 있으면 동기화된 팔로워로 치므로, 가장 새 레코드는 아직 없을 수도 있습니다.',
+  'learn.acks.title': '언제 기록되었다고 볼지는 프로듀서가 정합니다',
+  'learn.acks.text':
+    'acks=0이면 응답을 기다리지 않습니다. acks=1이면 리더가 레코드를 받았을 때, acks=all이면 동기화된 레플리카가 모두 받았을 때 확인 응답이 옵니다.',
+  'learn.acks.now':
+    '카프카 3.0부터 기본값은 acks=all입니다. 하나도 잃지 않으려면 토픽에 min.insync.replicas=2를 주고 언클린 선출도 꺼야 합니다.',
+  'learn.election.title': '리더가 고장 나면 팔로워가 이어받습니다',
+  'learn.election.text':
+    '브로커의 응답이 끊기면 컨트롤러가 알아차리고, 동기화된 팔로워를 새 리더로 정합니다. 프로듀서는 새 리더에 닿을 때까지 다시 시도합니다.',
+  'learn.quorum.title': '홀수 대의 서버에서 뽑힌 컨트롤러가 브로커를 지켜봅니다',
+  'learn.quorum.text':
     '각 파티션의 리더를 정하는 일을 합니다. 결정하려면 서버의 과반수가 필요합니다. 네 번째 서버는 도움이 되지 않습니다. 넷의 과반수는 셋이므로, 셋일 때처럼 하나만 고장 나도 됩니다.',
-  'note.quorum.now':
-    '예전에는 ZooKeeper가 이 일을 했습니다. 카프카 4.0부터는 없습니다. 브로커 몇 개가 직접 쿼럼(KRaft)의 투표자가 되고, 그중 하나가 컨트롤러입니다.',
-  'note.quorum.seen': '이 클러스터의 투표자는 {count}개이고, 지금 {spare}개까지 고장 나도 됩니다.',
-  'note.bootstrap.title': '브로커 하나의 주소만 알면 모두 찾을 수 있습니다',
-  'note.bootstrap.text':
-    '브로커마다 클러스터 전체를 알고 있습니다. 클라이언트는 처음 닿은 브로커에게 물어본 다음, 필요한 파티션의 리더에 연결합니다.',
-  'note.bootstrap.now':
-    '이런 주소를 부트스트랩 서버라고 합니다. 두세 개를 알려 주세요. 하나만 알면 그 브로커가 멈춰 있을 때 시작할 수 없습니다.',
-  'note.bootstrap.seen': '응답에 브로커 {count}개가 있습니다. 컨트롤러는 브로커 {controller}입니다.',
-  'note.growth.title': '클러스터는 일하면서 커집니다',
-  'note.growth.text':
-    '멈추지 않고 브로커와 파티션을 추가합니다. 다만 파티션이 늘면 일부 키의 위치가 바뀌고, 이전 레코드는 제자리에 남습니다. 그러니 처음부터 파티션을 넉넉히 정하세요.',
-  'note.growth.seen': '토픽의 파티션이 3개에서 6개로 늘었습니다. 그동안 보낸 레코드 {count}개 가운데 실패는 없습니다.',
-  'note.others.title': 'RabbitMQ와 ActiveMQ는 큐이고, 카프카는 로그입니다',
-  'note.others.text':
-    'RabbitMQ와 ActiveMQ는 확인된 메시지를 지우고, 규칙에 따라 하나씩 보낼 곳을 정합니다. 작업을 나누기에 좋습니다. 카프카는 레코드를 남겨 두므로 많은 프로그램이 나중에라도 읽을 수 있습니다. 일어난 일을 알리기에 좋습니다. 공유 그룹을 쓰면 카프카도 작업을 나눌 수 있습니다.',
-  'note.never.title': '큐가 맞지 않을 때도 있습니다',
-  'note.never.text':
-    '답을 받아야 다음으로 갈 수 있다면 직접 호출하는 편이 간단합니다. 찾아보려는 것이라면 데이터베이스가 필요합니다. 그리고 계속 쌓이기만 하는 큐는 도움이 되지 않습니다. 작업자가 너무 느린 것입니다.',
-  'note.lesson': '수업 {number}',
-  'note.lessons': '수업 {count}개로 차근차근 배우기',
-  'lessons.lead':
-    '큐가 어떻게 동작할지 예측하고, 진짜 브로커에게 답을 들어 보세요. 수업 하나에 몇 분이면 되고, 미리 알아야 할 것은 없습니다.',
+  'learn.quorum.now':
+    '예전에 이 일을 하던 ZooKeeper는 카프카 4.0에서 없어졌습니다. 이제는 카프카 서버 몇 대가 직접 쿼럼(KRaft)을 이루어 컨트롤러를 뽑습니다.',
+  'learn.bootstrap.title': '브로커 하나의 주소만 알면 모두 찾을 수 있습니다',
+  'learn.bootstrap.text':
+    '브로커마다 클러스터 전체를 알고 있습니다. 클라이언트는 처음 닿은 브로커에게 물어본 다음, 필요한 파티션의 리더에 연결합니다. 이 첫 주소를 부트스트랩 서버라고 하며, 하나가 멈출 때를 대비해 두세 개를 줍니다.',
+  'learn.growth.title': '클러스터는 멈추지 않고 키울 수 있습니다',
+  'learn.growth.text':
+    '운영 중에 브로커와 파티션을 추가합니다. 다만 파티션이 늘면 일부 키가 갈 곳이 바뀌고, 예전 레코드는 제자리에 남습니다. 그러니 처음부터 파티션을 넉넉히 정하세요.',
+  'learn.others.title': 'RabbitMQ와 ActiveMQ는 큐이고, 카프카는 로그입니다',
+  'learn.others.text':
+    'RabbitMQ와 ActiveMQ는 확인 응답을 받은 메시지를 지우고, 메시지마다 규칙에 따라 보낼 곳을 정할 수 있어 작업을 나누기에 좋습니다. 카프카는 레코드를 남겨 두어 여러 프로그램이 나중에라도 읽을 수 있으므로 이벤트를 알리기에 좋습니다. 공유 그룹을 쓰면 카프카도 작업을 나눌 수 있습니다.',
+  'learn.never.title': '큐가 맞지 않을 때도 있습니다',
+  'learn.never.text':
+    '답을 받아야 다음으로 갈 수 있다면 직접 호출하는 편이 간단합니다. 데이터를 조회하려면 데이터베이스가 맞습니다. 큐가 계속 쌓이기만 한다면 작업자가 너무 느린 것이어서, 큐로는 해결되지 않습니다.',
   'lessons.loading': '수업을 불러오는 중…',
-  'lessons.start': '수업 {number} 시작',
   'lessons.own': '나만의 수업 만들기',
-  'lessons.chapter.begin': '왜 큐인가',
-  'lessons.chapter.partitions': '파티션, 키, 순서',
-  'lessons.chapter.reading': '그룹으로 읽기',
-  'lessons.chapter.writing': '잃지 않고 쓰기',
-  'lessons.chapter.consumers': '컨슈머에 문제가 생기면',
-  'lessons.chapter.once': '정확히 한 번',
-  'lessons.chapter.keeping': '토픽에 남는 것',
-  'lessons.chapter.beyond': '작업과 선거',
-  'lessons.met': '목표 {count}개 중 {met}개',
   'lessons.unknown': '“{id}” 수업은 없습니다',
   'lessons.notOpened': '수업을 열 수 없습니다',
   'lessons.all': '전체 수업',
+  'lessons.onPath': '핵심 코스 {number}/{count}',
   'lessons.step': '{count}단계 중 {step}단계',
   'lessons.verdict': '결과',
-  'lessons.setting': '설정: {label}',
-  'lessons.goals': '목표',
-  'lessons.goalMet': '(달성)',
-  'lessons.predict': '예측해 보세요:',
-  'lessons.predictFirst': '먼저 답을 고르세요. 짐작이어도 좋습니다.',
-  'lessons.predicted': '나의 예측: {answer}',
-  'lessons.right': '나의 예측은 “{answer}”. 맞았습니다.',
-  'lessons.wrong': '나의 예측은 “{answer}”. 클러스터의 답은 “{found}”.',
-  'lessons.reason': '왜 그럴까요? 지금 읽어도, 마지막 실행 뒤에 읽어도 됩니다',
+  'lessons.setting': '설정',
+  'lessons.settings': '설정별 결과',
+  'lessons.watch': '재생',
+  'lessons.question': '설정: {label}. {question}',
+  'lessons.predicted': '나의 예상: {answer}',
+  'lessons.prediction.right': '예상한 답은 “{answer}”. 맞았습니다.',
+  'lessons.prediction.wrong': '예상한 답은 “{answer}”. 결과는 달랐습니다.',
   'lessons.next': '다음',
   'lessons.back': '이전',
   'lessons.toVerdict': '결과 보기',
-  'lessons.again': '다시 해 보기: {label}',
   'lessons.nextLesson': '다음 수업',
-  'lessons.free': '여기서부터 자유롭게',
+  'lessons.free': '여기서부터 자유 실험',
   'lessons.edit': '복사해서 고치기',
   'present.begin': '발표',
   'present.end': '발표 끝내기',

@@ -1,5 +1,5 @@
-// One lesson: `?step=2&run=1&t=4100`. Steps and runs count from 0, and the step after the last one is the verdict. Without
-// `t` the step plays from its beginning.
+// One lesson: `?step=2&run=1&t=4100&path=short`. Steps and runs count from 0, and the step after the last one is the
+// verdict. Without `t` the step plays from its beginning; `watch=1` plays the whole run beside its verdict.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { t } from '../../i18n/index.js'
@@ -7,40 +7,61 @@ import { addKey } from '../../kit/keys.js'
 import { navigate, route } from '../../kit/router.js'
 import { withTerms } from '../../kit/terms.js'
 import { labAddress, numberIn, unpacked, writeAddress } from '../../lab/address.js'
-import { LESSONS, fetchLesson, keepProgress, noProgress, progressOf, said } from '../../lab/course.js'
+import {
+  LESSONS,
+  SHORT_PATH,
+  fetchLesson,
+  keepProgress,
+  lessonAddress,
+  noProgress,
+  progressOf,
+} from '../../lab/course.js'
+import { layersAt, questionOf, said } from '../../lab/lesson-format.js'
 import '../lab/bench.js'
 import { Part } from '../lab/part.js'
 import { errorNote, loadingNote } from '../lab/words.js'
-import { verdict } from './verdict.js'
+import './present.js'
+import { sideBySide, verdict } from './verdict.js'
 
 /**
- * @typedef {import('../../lab/types.js').Lesson} Lesson
- * @typedef {{ id: string, link: string | null, lesson: Lesson, outcomes: import('../../lab/types.js').Outcome[],
- *   progress: import('../../lab/course.js').Progress, run: number, step: number }} Place where the reader is
+ * @typedef {import('../../lab/lesson-types.js').Lesson} Lesson
+ * @typedef {object} Place where the reader is
+ * @property {string} id
+ * @property {string | null} link the packed lesson, if it is not one of the course
+ * @property {Lesson} lesson
+ * @property {import('../../lab/lesson-types.js').Outcome[]} outcomes
+ * @property {import('../../lab/course.js').Progress} progress
+ * @property {number} run
+ * @property {number} step
+ * @property {boolean} isShort true on the short path
  */
 
-/** Below this width the picture is under the text (lessons.css). */
+/** Below this width the picture is under the text (learn.css). */
 const NARROW_PX = 900
 
 /** The time at which a step ends, in ms. @param {Lesson} lesson @param {number} step */
 const endOf = ({ steps }, step) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 
-/** @param {Place} place */
-const addressOf = ({ id, link, run, step }, time = '') =>
-  `#/lessons/${id}?step=${step}${run ? `&run=${run}` : ''}${time && `&t=${time}`}${link ? `&lesson=${link}` : ''}`
+/** @param {Place} place @param {string} [more] further parameters, each after `&` */
+const addressOf = ({ id, link, run, step, isShort }, more = '') =>
+  `#/lessons/${id}?step=${step}${run ? `&run=${run}` : ''}${more}${isShort ? '&path=short' : ''}${link ? `&lesson=${link}` : ''}`
 
-class LessonView extends Part {
+export class LessonView extends Part {
   static properties = { name: {}, query: { attribute: false } }
   /** @type {Place | null} */ #place = null
   /** @type {Error | null} */ #error = null
   /** Addresses are followed one after the other. */ #following = Promise.resolve()
   /** The address that is shown. @type {URLSearchParams | null} */ #followed = null
-  #lacksPrediction = false
+  /** The title that the tab was told. */ #title = ''
 
   constructor() {
     super()
     this.name = ''
     this.query = new URLSearchParams()
+  }
+
+  get pageTitle() {
+    return this.#place ? said(this.#place.lesson.title) : ''
   }
 
   connectedCallback() {
@@ -51,7 +72,7 @@ class LessonView extends Part {
     this.session.remember = (isJump) => {
       const [place, shown] = [this.#addressed(), this.#place]
       if (place && place.step === shown?.step && place.run === shown.run)
-        writeAddress(addressOf(place, String(this.session.now)), isJump)
+        writeAddress(addressOf(place, `&t=${this.session.now}`), isJump)
     }
   }
 
@@ -61,63 +82,78 @@ class LessonView extends Part {
       this.session.isPlaying = false
       this.#following = this.#following.then(() => this.#follow(this.name, this.query))
     }
-    if (this.#place && this.#followed === this.query) this.#noteProgress(this.#place)
   }
 
   render() {
+    const { session } = this
     const place = this.#place
-    const all = html`<a href="#/lessons">${t('lessons.all')}</a>`
+    const all = html`<a class="lesson-all" href="#/learn">${t('lessons.all')}</a>`
     if (this.#error)
       return html`<h1>${t('lessons.notOpened')}</h1>
-        ${errorNote(this.#error)}
-        <p>${all}</p>`
+        ${errorNote(this.#error)} ${all}`
     if (!place)
-      return html`<h1>${t('nav.lessons')}</h1>
-        ${loadingNote(this.session)}`
-    const { id, link, lesson, run, step, progress } = place
-    const goal = (/** @type {Lesson['goals'][0]} */ { text }, /** @type {number} */ index) =>
-      progress.goals.includes(index)
-        ? html`<li class="met">${said(text)} <span class="hidden">${t('lessons.goalMet')}</span></li>`
-        : html`<li>${said(text)}</li>`
-    return html`<div class="head">
-        <h1>${link ? '' : `${LESSONS.indexOf(id) + 1}. `}${said(lesson.title)}</h1>
-        <p class="lead">${said(lesson.summary)}</p>
+      return html`<h1>${t('nav.learn')}</h1>
+        ${loadingNote(session)}`
+    const { id, link, lesson, run, step, isShort } = place
+    const current = lesson.steps[step]
+    const time = () => (session.isPlaying || session.now >= session.end ? '' : `&t=${session.now}`)
+    return html`<div class="lesson" data-step=${step} data-run=${run}>
+      <header>
+        <p>
+          ${all} ${isShort ? t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length }) : ''}
+        </p>
+        <h1 dir="auto">${said(lesson.title)}</h1>
+      </header>
+      <section class="lesson-text" aria-labelledby="lesson-step">
+        <h2 id="lesson-step" tabindex="-1">
+          ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict')}
+        </h2>
+        ${
+          current
+            ? html`<p dir="auto">${withTerms(said(current.text))}</p>
+                ${this.#prediction(place)}`
+            : verdict(place)
+        }
+        <div class="lesson-buttons">
+          ${step ? html`<button type="button" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
+          <button type="button" class="primary" data-do="next" @click=${() => this.#next()}>
+            <bdi>${onward(place).label}</bdi> →
+          </button>
+        </div>
+      </section>
+      <div class="lesson-stage">
+        ${current ? '' : sideBySide(place, (run) => addressOf({ ...place, run }, '&watch=1'))}
+        <tabmq-bench .session=${session} .layers=${layersAt(lesson, step)} .isPlain=${!current?.show}></tabmq-bench>
       </div>
-      <div class="lesson" data-step=${step} data-run=${run}>
-        <section class="panel lesson-text" aria-labelledby="lesson-step">
-          <div class="row spread">
-            <h2 id="lesson-step" tabindex="-1">
-              ${lesson.steps[step] ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict')}
-            </h2>
-            <span class="lesson-setting">${t('lessons.setting', { label: said(lesson.runs[run].label) })}</span>
-          </div>
-          ${
-            lesson.steps[step]
-              ? html`<p>${withTerms(said(lesson.steps[step].text))}</p>
-                  ${this.#prediction(place)}`
-              : verdict(place)
-          }
-          <div class="row">
-            ${step ? html`<button type="button" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
-            <button type="button" class="primary" data-do="next" @click=${() => this.#next()}>
-              ${this.#onward(place).label} →
-            </button>
-          </div>
-        </section>
-        <tabmq-bench .session=${this.session}></tabmq-bench>
-        <section class="lesson-goals" aria-labelledby="lesson-goals">
-          <h2 id="lesson-goals">${t('lessons.goals')}</h2>
-          <ul>
-            ${lesson.goals.map(goal)}
-          </ul>
-          <p class="row">
-            <button type="button" class="small" data-do="free" @click=${() => this.#playFreely(place)}>
-              ${t('lessons.free')}
-            </button>
-            <a href="#/lessons/edit?${link ? `lesson=${link}` : `from=${id}`}">${t('lessons.edit')}</a> ${all}
-          </p>
-        </section>
-      </div>`
+      <div class="lesson-tools">
+        ${this.#setting(place)}
+        <button type="button" class="quiet" data-do="free" @click=${() => this.#playFreely(place)}>
+          ${t('lessons.free')}
+        </button>
+        <a href="#/lessons/edit?${link ? `lesson=${link}` : `from=${id}`}">${t('lessons.edit')}</a>
+        <tabmq-present .hash=${() => addressOf(place, time())}></tabmq-present>
+      </div>
+    </div>`
+  }
+
+  updated() {
+    if (this.#title === this.pageTitle) return
+    this.#title = this.pageTitle
+    this.dispatchEvent(new Event('tabmq-title', { bubbles: true }))
+  }
+
+  /** @param {Place} place */
+  #setting(place) {
+    const choose = (/** @type {import('../../kit/field.js').Entered} */ { target }) =>
+      navigate(addressOf({ ...place, run: Number(target.value) }))
+    return html`<label
+      >${t('lessons.setting')}
+      <select name="setting" @change=${choose}>
+        ${place.lesson.runs.map(
+          ({ label }, run) => html`<option value=${run} .selected=${run === place.run}>${said(label)}</option>`,
+        )}
+      </select></label
+    >`
   }
 
   /** The question at the first step, and the reader's answer at the later ones. @param {Place} place */
@@ -126,24 +162,22 @@ class LessonView extends Part {
     const answer = lesson.answers[chosen]
     if (step)
       return answer
-        ? html`<p class="lesson-prediction">
-            <span>${said(lesson.question)}</span> <b>${t('lessons.predicted', { answer: said(answer.text) })}</b>
-          </p>`
+        ? html`<p class="lesson-prediction">${t('lessons.predicted', { answer: said(answer.text) })}</p>`
         : ''
     const choose = (/** @type {number} */ index) => {
       progress.predictions[run] = index
       keepProgress(id, progress)
-      this.#lacksPrediction = false
       this.requestUpdate()
     }
     // After a click the arrow keys go on in the lesson, and do not change the answer.
     const clicked = (/** @type {MouseEvent} */ { detail }) =>
       detail && setTimeout(() => /** @type {HTMLElement | null} */ (this.querySelector('[data-do=next]'))?.focus())
+    const [question, label] = [questionOf(lesson, run), said(lesson.runs[run].label)]
     return html`<fieldset @click=${clicked}>
-      <legend><b>${t('lessons.predict')}</b> ${said(lesson.question)}</legend>
+      <legend dir="auto">${question.includes(label) ? question : t('lessons.question', { label, question })}</legend>
       ${lesson.answers.map(
         ({ text }, index) =>
-          html`<label
+          html`<label dir="auto"
             ><input
               type="radio"
               name="prediction"
@@ -153,35 +187,7 @@ class LessonView extends Part {
             />${said(text)}</label
           >`,
       )}
-      ${this.#lacksPrediction ? html`<p class="note warn" role="alert">${t('lessons.predictFirst')}</p>` : ''}
     </fieldset>`
-  }
-
-  /** Where Next leads: to the next step, the next run, or the next lesson. @param {Place} place */
-  #onward(place) {
-    const {
-      id,
-      link,
-      lesson: { steps, runs },
-      run,
-      step,
-    } = place
-    if (steps[step]) {
-      const action = steps[step + 1]?.action
-      return {
-        to: addressOf({ ...place, step: step + 1 }),
-        label: action ? said(action) : t(steps[step + 1] ? 'lessons.next' : 'lessons.toVerdict'),
-      }
-    }
-    if (runs[run + 1])
-      return {
-        to: addressOf({ ...place, run: run + 1, step: 0 }),
-        label: t('lessons.again', { label: said(runs[run + 1].label) }),
-      }
-    const next = link ? undefined : LESSONS[LESSONS.indexOf(id) + 1]
-    return next
-      ? { to: `#/lessons/${next}`, label: t('lessons.nextLesson') }
-      : { to: '#/lessons', label: t('lessons.all') }
   }
 
   /** Where the address says the reader is. After fast keys it is ahead of what is shown. */
@@ -194,10 +200,13 @@ class LessonView extends Part {
   #next() {
     const place = this.#addressed()
     if (!place) return
-    this.#lacksPrediction = place.step === 0 && place.progress.predictions[place.run] == null
-    if (!this.#lacksPrediction) return navigate(this.#onward(place).to)
-    this.querySelector('input')?.focus()
-    this.requestUpdate()
+    const { id, lesson, progress, run, step } = place
+    // Only the reader's own step to the verdict counts, not an address that somebody opens.
+    if (step === lesson.steps.length - 1 && !progress.verdicts.includes(run)) {
+      progress.verdicts.push(run)
+      keepProgress(id, progress)
+    }
+    navigate(onward(place).to)
   }
 
   #back() {
@@ -209,18 +218,6 @@ class LessonView extends Part {
   #playFreely({ outcomes, run }) {
     const [{ script }, { now }] = [outcomes[run], this.session]
     navigate(labAddress({ ...script, commands: script.commands.filter(({ at = 0 }) => at <= now) }, now))
-  }
-
-  /** A goal is met when the clock has reached the moment at which the cluster meets its check. @param {Place} place */
-  #noteProgress({ id, lesson, outcomes, progress, run, step }) {
-    const goals = lesson.goals.flatMap((goal, index) => {
-      const isDue = (goal.run ?? 0) === run && this.session.now >= endOf(lesson, goal.step)
-      return isDue && outcomes[run].goals[goal.step].includes(index) && !progress.goals.includes(index) ? [index] : []
-    })
-    const verdicts = lesson.steps[step] || progress.verdicts.includes(run) ? [] : [run]
-    progress.goals.push(...goals)
-    progress.verdicts.push(...verdicts)
-    if (goals.length || verdicts.length) keepProgress(id, progress)
   }
 
   /** @param {string} id @param {URLSearchParams} query */
@@ -237,11 +234,13 @@ class LessonView extends Part {
         ...known,
         step: numberIn(query, 'step', steps.length) ?? 0,
         run: numberIn(query, 'run', runs.length - 1) ?? 0,
+        isShort: query.get('path') === 'short' && SHORT_PATH.includes(id),
       }
-      const time = numberIn(query, 't')
-      await this.#show(place, known === before && place.run === before.run, time)
-      ;[this.#place, this.#error, this.#lacksPrediction] = [place, null, false]
-      if (time === undefined && steps[place.step] && query === this.query && this.isConnected) this.session.play()
+      const [time, isWatched] = [numberIn(query, 't'), query.has('watch')]
+      await this.#show(place, known === before && place.run === before.run, isWatched ? 0 : time)
+      ;[this.#place, this.#error] = [place, null]
+      const plays = isWatched || (time === undefined && steps[place.step])
+      if (plays && query === this.query && this.isConnected) this.session.play()
     } catch (error) {
       ;[this.#place, this.#error] = [null, error]
     }
@@ -249,9 +248,10 @@ class LessonView extends Part {
     this.requestUpdate()
     await this.updateComplete
     if (!before || before.step === this.#place?.step) return
-    this.querySelector('h2')?.focus()
+    this.querySelector('h2')?.focus({ preventScroll: true })
     // On a phone the step plays below its text.
-    if (innerWidth < NARROW_PX) this.querySelector('.lesson')?.scrollIntoView()
+    if (innerWidth < NARROW_PX) this.querySelector('.lesson-text')?.scrollIntoView()
+    else scrollTo({ top: 0 })
   }
 
   /** @param {string} id @param {string | null} link */
@@ -274,7 +274,7 @@ class LessonView extends Part {
     Object.assign(session, { begin: current ? endOf(lesson, step - 1) : 0, end: endOf(lesson, step) })
     if (step !== this.#place?.step || !isOpen)
       Object.assign(session.focus, {
-        panel: current?.show ?? (current && step ? 'story' : 'ledger'),
+        panel: current?.show ?? (current ? 'story' : 'ledger'),
         about: current?.about ?? ['records'],
         selection: null,
       })
@@ -285,3 +285,20 @@ class LessonView extends Part {
   }
 }
 customElements.define('tabmq-lesson', LessonView)
+
+/** Where Next leads: to the next step, or to the next lesson of the short path or the course. @param {Place} place */
+function onward(place) {
+  const { id, link, lesson, step, isShort } = place
+  if (lesson.steps[step]) {
+    const next = lesson.steps[step + 1]
+    return {
+      to: addressOf({ ...place, step: step + 1 }),
+      label: next?.action ? said(next.action) : t(next ? 'lessons.next' : 'lessons.toVerdict'),
+    }
+  }
+  const lessons = isShort ? SHORT_PATH : LESSONS
+  const next = link ? undefined : lessons[lessons.indexOf(id) + 1]
+  return next
+    ? { to: lessonAddress(next, isShort), label: t('lessons.nextLesson') }
+    : { to: '#/learn', label: t('lessons.all') }
+}

@@ -1,52 +1,39 @@
-// The end of a lesson's run: what the cluster has answered, beside the reader's prediction and the other runs.
-import { html } from 'lit'
+// The end of a lesson: what the cluster has answered beside the reader's prediction, and all settings side by side.
+import { html, nothing } from 'lit'
 import { number, t } from '../../i18n/index.js'
 import { withTerms } from '../../kit/terms.js'
-import { said } from '../../lab/course.js'
+import { said, verdictOf } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
-/** @param {import('./lesson.js').Place} place */
-export function verdict(place) {
-  const { lesson, outcomes, run, progress } = place
-  const { figures, answers } = outcomes[run]
-  const text = said(lesson.runs[run].verdict).replace(/\{(@*)([^{}]*)\}/g, (_, offsets, name) =>
-    offsets ? figures[name].offsets || '–' : number(figures[name].value),
-  )
-  const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[answers[0]]]
-  const words = { answer: predicted && said(predicted.text), found: said(found.text) }
-  const reason = html`<p>${withTerms(said(lesson.reason))}</p>`
-  return html`<p class="lesson-verdict">${text}</p>
-    ${predicted ? html`<p class="lesson-prediction ${predicted === found ? 'right' : 'wrong'}">${t(predicted === found ? 'lessons.right' : 'lessons.wrong', words)}</p>` : ''}
-    ${
-      run === outcomes.length - 1
-        ? reason
-        : html`<details>
-            <summary>${t('lessons.reason')}</summary>
-            ${reason}
-          </details>`
-    }
-    ${sideBySide(place)}`
+/** @typedef {import('./lesson.js').Place} Place */
+
+/** @param {Place} place */
+export function verdict({ lesson, outcomes, run, progress }) {
+  const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
+  const mark = predicted === found ? 'right' : 'wrong'
+  return html`<p class="lesson-verdict" dir="auto">${verdictOf(lesson, outcomes[run], run)}</p>
+    ${predicted ? html`<p class="lesson-prediction ${mark}">${t(`lessons.prediction.${mark}`, { answer: said(predicted.text) })}</p>` : ''}
+    <p dir="auto">${withTerms(said(lesson.reason))}</p>`
 }
 
-/** The figures of the runs that the reader has seen. @param {import('./lesson.js').Place} place */
-function sideBySide({ lesson, outcomes, progress }) {
-  const seen = [...outcomes.keys()].filter((run) => progress.verdicts.includes(run))
-  if (seen.length < 2 || !lesson.figures?.length) return ''
-  return html`<table class="lab-table">
-    <thead>
-      <tr>
-        <td></td>
-        ${seen.map((run) => html`<th scope="col" class="number">${said(lesson.runs[run].label)}</th>`)}
-      </tr>
-    </thead>
-    <tbody>
-      ${lesson.figures.map(
-        (name) =>
-          html`<tr>
-            <th scope="row">${figureName(name)}</th>
-            ${seen.map((run) => html`<td class="number">${number(outcomes[run].figures[name].value)}</td>`)}
-          </tr>`,
-      )}
-    </tbody>
-  </table>`
+/** @param {Place} place @param {(run: number) => string} watch the address that plays a whole run */
+export function sideBySide({ lesson, outcomes, run: shown }, watch) {
+  const setting = (/** @type {Place['outcomes'][0]} */ { answers, figures }, /** @type {number} */ run) =>
+    html`<li aria-current=${run === shown ? 'true' : nothing}>
+      <h3 id="setting-${run}" dir="auto">${said(lesson.runs[run].label)}</h3>
+      <a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>
+      <p dir="auto">${said(lesson.answers[answers[0]].text)}</p>
+      <dl>
+        ${lesson.figures?.map(
+          (name) =>
+            html`<div>
+              <dt>${figureName(name)}</dt>
+              <dd>${number(figures[name].value)}</dd>
+            </div>`,
+        )}
+      </dl>
+    </li>`
+  return html`<ul class="lesson-settings" aria-label=${t('lessons.settings')}>
+    ${outcomes.map(setting)}
+  </ul>`
 }
