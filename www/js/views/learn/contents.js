@@ -5,17 +5,13 @@ import { glossary, lessonOf } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { CHAPTERS, LESSONS, SHORT_PATH, fetchLesson, isDone, lessonAddress } from '../../lab/course.js'
 import { said } from '../../lab/lesson-format.js'
-import { errorNote } from '../lab/words.js'
 
 /** Of these statements an older book says something else: `learn.<statement>.now`. */
 const CHANGED = ['again', 'keyless', 'acks', 'quorum']
 
-/** By lesson. Kept for the next visit. @type {Map<string, import('../../lab/lesson-types.js').Text> | null} */
-let titles = null
-
 class Contents extends View {
   static properties = { statement: {} }
-  /** @type {Error | null} */ #error = null
+  /** By lesson. @type {Map<string, import('../../lab/lesson-types.js').Text> | null} */ #titles = null
   /** The statement that was scrolled to. */ #shown = ''
 
   constructor() {
@@ -25,7 +21,7 @@ class Contents extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    if (!titles) this.#load()
+    this.#load()
   }
 
   render() {
@@ -34,9 +30,9 @@ class Contents extends View {
         <p>${t('learn.lead')}</p>
       </header>
       ${
-        titles
+        this.#titles
           ? [this.#shortPath(), Object.entries(CHAPTERS).map(([name, statements]) => this.#chapter(name, statements))]
-          : errorNote(this.#error) || html`<p class="note" role="status">${t('lessons.loading')}</p>`
+          : html`<p class="note" role="status">${t('lessons.loading')}</p>`
       }
       <section class="course-own" aria-labelledby="course-own">
         <h2 id="course-own">${t('learn.onYourOwn')}</h2>
@@ -58,7 +54,7 @@ class Contents extends View {
   }
 
   updated() {
-    if (!titles || this.statement === this.#shown) return
+    if (!this.#titles || this.statement === this.#shown) return
     this.#shown = this.statement
     // After the shell has scrolled a new view to its top.
     requestAnimationFrame(() => this.querySelector('.statement.named')?.scrollIntoView({ block: 'center' }))
@@ -107,18 +103,19 @@ class Contents extends View {
     const done = isDone(id) ? html`<span class="hidden">${t('learn.done')}</span>` : ''
     return html`<li>
       <a class="course-link ${done && 'done'}" href=${lessonAddress(id, isShort)}
-        >${said(titles?.get(id) ?? {})} ${done}</a
+        >${said(this.#titles?.get(id) ?? {})} ${done}</a
       >
     </li>`
   }
 
   async #load() {
-    try {
-      const lessons = await Promise.all(LESSONS.map(fetchLesson))
-      titles = new Map(lessons.map((json, index) => [LESSONS[index], JSON.parse(json).title]))
-    } catch (error) {
-      this.#error = error
-    }
+    // A lesson that does not arrive is listed by its id, and says why when it is opened.
+    const titleOf = (/** @type {string} */ id) =>
+      fetchLesson(id)
+        .then((json) => JSON.parse(json).title)
+        .catch(() => ({ en: id }))
+    const titles = await Promise.all(LESSONS.map(titleOf))
+    this.#titles = new Map(LESSONS.map((id, index) => [id, titles[index]]))
     this.requestUpdate()
   }
 }
