@@ -10,9 +10,9 @@ mkdir -p "$out/vendor/lit/directives" "$out/vendor/lit-html/directives" "$out/ve
   "$out/vendor/uplot" "$out/data"
 # Unchanged files, under the names in the import map of www/index.html.
 cp node_modules/lit/{index,directive,async-directive}.js "$out/vendor/lit/"
-cp node_modules/lit/directives/{repeat,live,ref}.js "$out/vendor/lit/directives/"
+cp node_modules/lit/directives/{repeat,live,ref,guard}.js "$out/vendor/lit/directives/"
 cp node_modules/lit-html/{lit-html,directive,directive-helpers,async-directive,is-server}.js "$out/vendor/lit-html/"
-cp node_modules/lit-html/directives/{repeat,live,ref}.js "$out/vendor/lit-html/directives/"
+cp node_modules/lit-html/directives/{repeat,live,ref,guard}.js "$out/vendor/lit-html/directives/"
 cp node_modules/lit-element/lit-element.js "$out/vendor/lit-element/"
 cp node_modules/@lit/reactive-element/{reactive-element,css-tag}.js "$out/vendor/reactive-element/"
 cp node_modules/uplot/dist/uPlot.min.css "$out/vendor/uplot/"

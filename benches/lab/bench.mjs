@@ -5,7 +5,7 @@ import { report, rounds, sized } from '../harness/job.mjs'
 
 export async function measure() {
   const browser = await openChromium()
-  const page = await browser.open('/?demo=off&lang=en#/cluster')
+  const page = await browser.open('/?demo=off&lang=en#/network')
   await page.waitForFunction(() => document.body?.dataset.ready)
   /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
   const call = callsOf(page)

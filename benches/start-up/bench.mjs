@@ -10,7 +10,7 @@ const ROWS = {
   reopened: 'Chromium: `createCluster` after a reload, ms',
   painted: 'first visit of the page: first paint, ms',
   ready: 'first visit: the cluster is open, ms',
-  read: "first visit: the demo's first record is read, ms",
+  read: "first visit: the demo's first message is seen to arrive, ms",
   nodeReady: 'Node: `createCluster`, ms',
   nodeReset: 'Node: `cluster.reset()`, ms',
   nodeMegabytes: 'Node: memory of the whole process, MB',
@@ -48,7 +48,7 @@ async function firstVisit() {
   const now = () => page.evaluate(() => performance.now())
   await page.waitForFunction(() => document.body?.dataset.ready)
   const ready = await now()
-  await page.waitForFunction(() => Number(document.querySelector('[data-demo-count=read]')?.textContent) > 0)
+  await page.waitForFunction(() => document.querySelector('tabmq-play [data-arrived]'))
   const read = await now()
   const painted = await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)
   await browser.close()

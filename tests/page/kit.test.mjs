@@ -10,7 +10,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'watch' })
+    const page = await openPage(browser, site, { view: 'charts' })
     await page.evaluate(async () => {
       // @ts-ignore
       const [{ html }] = await Promise.all([import('lit'), import(new URL('./js/kit/virtual.js', location.href).href)])
@@ -63,7 +63,7 @@ testMore(
 test('a chart draws its lines and says its figures', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'watch' })
+  const page = await openPage(browser, site, { view: 'charts' })
   await page.evaluate(async () => {
     await import(new URL('./js/kit/chart.js', location.href).href)
     const chart = document.createElement('tabmq-chart')
@@ -103,7 +103,7 @@ test('a chart draws its lines and says its figures', { timeout: 60_000 }, async 
 test('a table sorts by the column that is clicked, numbers as numbers', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'watch' })
+  const page = await openPage(browser, site, { view: 'charts' })
   await page.evaluate(async () => {
     await import(new URL('./js/kit/table.js', location.href).href)
     const table = document.createElement('tabmq-table')
@@ -136,7 +136,7 @@ test('a table sorts by the column that is clicked, numbers as numbers', { timeou
 testMore('long work shows how far it is, and ends when it is cancelled', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'watch' })
+  const page = await openPage(browser, site, { view: 'charts' })
   await page.evaluate(async () => {
     // @ts-ignore
     const [{ html, render }, { Job }] = await Promise.all([

@@ -60,7 +60,7 @@ test(
     const leader = await page.evaluate(
       () => /** @type {any} */ (globalThis).tabmq.store.model.topics.get('flights')[0].leader,
     )
-    await goTo(page, 'cluster')
+    await goTo(page, 'network')
     await page.click(`[data-broker="${leader}"] [data-do=kill]`)
     await page.waitForSelector(`[data-broker="${leader}"].crashed`)
     await goTo(page, 'groups')
@@ -78,9 +78,9 @@ test(
     )
     await until('all flights are read', async () => (await consumed(page)) >= 20_000, { timeoutMs: 60_000 })
 
-    await goTo(page, 'watch')
+    await goTo(page, 'charts')
     await says(page, '.timeline', /elected broker \d as leader of flights-0/)
-    await goTo(page, 'cluster')
+    await goTo(page, 'network')
     await picture(page, 'page-light.png')
     await page.click(`[data-broker="${leader}"] [data-do=start]`)
     await goTo(page, 'topics')
@@ -139,7 +139,7 @@ testMore(
         words.test((await page.locator(`[data-field=${field}] .error`).allTextContents()).join()),
       )
     }
-    await goTo(page, 'cluster')
+    await goTo(page, 'network')
     await page.click('[data-broker="2"] [data-do=stop]')
     await page.waitForSelector('[data-broker="2"].stopped')
     await goTo(page, 'topics')
@@ -258,7 +258,7 @@ testMore(
     const devtools = await browser.context.newCDPSession(page)
     // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
     await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 12_000_000 })
-    await page.goto(`${site.url}/?demo=off&lang=en`)
+    await page.goto(`${site.url}/?demo=off&lang=en#/share`)
     await ready(page)
     const space = () => page.getAttribute('.storage', 'data-space')
     await until('what is stored is shown', async () =>
@@ -283,6 +283,7 @@ testMore(
     await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url })
     await page.evaluate(() => /** @type {any} */ (globalThis).sent)
     await until('the page says that storage takes more', async () => (await space()) === 'enough')
+    await goTo(page, 'network')
     await until('each broker says what it stores', async () =>
       (await page.locator('.broker [data-fact=stores]').allTextContents()).every((text) => /^\s*[\d.]+ MB/.test(text)),
     )
@@ -290,6 +291,7 @@ testMore(
     await says(page, '[data-stores]', /^[\d.]+ MB, with [\d.]+ MB of memory$/)
     await page.keyboard.press('Escape')
 
+    await goTo(page, 'share')
     // A headless browser refuses unless the permission is granted.
     await page.click('.storage button')
     await says(page, '[data-note=storage].bad', /did not agree/)
@@ -313,7 +315,7 @@ testMore('the page warns before the storage is full', { timeout: 60_000 }, async
     await page.addInitScript((used) => {
       navigator.storage.estimate = async () => ({ usage: used * 1e6, quota: 100e6 })
     }, used)
-    await page.goto(`${site.url}/?demo=off&lang=en&used=${used}`)
+    await page.goto(`${site.url}/?demo=off&lang=en&used=${used}#/share`)
     await ready(page)
     await says(page, `[data-space=${space}] [data-usage]`, words)
   }
@@ -322,7 +324,7 @@ testMore('the page warns before the storage is full', { timeout: 60_000 }, async
 testMore('what retention and compaction did is on the timeline', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const page = await openPage(browser, site, { view: 'watch' })
+  const page = await openPage(browser, site, { view: 'charts' })
   await page.evaluate(async () => {
     const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
     const policies = {

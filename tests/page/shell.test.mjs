@@ -6,39 +6,99 @@ import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
-/** @param {import('playwright-core').Page} page */
-const views = (page) => page.$$eval('nav a', (links) => links.map((link) => link.getAttribute('href').slice(2)))
+/** @typedef {import('playwright-core').Page} Page */
 
-testMore(
-  'no view has an accessibility violation or scrolls sideways: light, dark, narrow, and in Korean',
-  { timeout: 480_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { query: 'lang=en' })
-    await page.waitForSelector('[data-demo=running]')
-    await until('orders are read', async () => Number(await page.textContent('[data-demo-count=read]')) > 0)
-    for (const [look, colorScheme, width, language] of /** @type {[string, 'light'|'dark', number, string][]} */ ([
-      ['light', 'light', 1440, 'en'],
-      ['dark', 'dark', 1440, 'en'],
-      ['narrow', 'light', 360, 'en'],
-      ['narrow-ko', 'dark', 360, 'ko'],
-    ])) {
-      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
-      await page.setViewportSize({ width, height: 900 })
-      await page.selectOption('select[name=lang]', language)
-      for (const view of await views(page)) {
-        await goTo(page, view)
-        assert.deepEqual(await violations(page), [], `${view} ${look}`)
-        const wide = await page.evaluate(
-          () => document.documentElement.scrollWidth > document.documentElement.clientWidth,
-        )
-        assert.equal(wide, false, `${view} scrolls sideways at ${width}`)
-        await picture(page, `${view}-${look}.png`)
-      }
+/** Every view, and the pages below some of them. The demo has this topic and this group. */
+const addresses = ({ topic, group }) => [
+  ...['play', 'produce', 'learn', 'lessons/acks-1?step=2', 'lessons/edit', 'lab', 'topics', `topics/${topic}`],
+  ...['records', 'groups', `groups/${group}`, 'transactions', 'charts', 'network', 'network/link-1-2', 'code', 'share'],
+]
+
+/** The visible texts whose type is smaller than 13 px. @param {Page} page */
+const tinyTexts = (page) =>
+  page.evaluate(() => {
+    const found = new Set()
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+    while (texts.nextNode()) {
+      const { textContent, parentElement: element } = texts.currentNode
+      if (!textContent.trim() || !element.checkVisibility() || element.closest('.hidden')) continue
+      const scale = element instanceof SVGGraphicsElement ? element.getScreenCTM().a : 1
+      const size = parseFloat(getComputedStyle(element).fontSize) * scale
+      if (size < 12.95) found.add(`${element.localName}.${element.getAttribute('class') ?? ''} ${size.toFixed(1)} px`)
     }
-  },
-)
+    return [...found]
+  })
+
+for (const [colorScheme, width, language] of /** @type {['light' | 'dark', number, string][]} */ ([
+  ['light', 1280, 'en'],
+  ['dark', 1280, 'ko'],
+  ['dark', 360, 'en'],
+  ['light', 360, 'ko'],
+]))
+  testMore(
+    `no view has an accessibility violation or tiny text, or scrolls sideways: ${colorScheme}, ${width} px, ${language}`,
+    { timeout: 280_000 },
+    async (t) => {
+      const site = await startSite(t)
+      const options = { colorScheme, reducedMotion: 'reduce', viewport: { width, height: 720 } }
+      const page = await openPage(await openChromium(t, { options }), site, { view: 'play', query: `lang=${language}` })
+      await page.waitForSelector('tabmq-play [data-arrived]')
+      const demo = await page.evaluate(() => {
+        const { topic, group } = /** @type {any} */ (globalThis).tabmq.demo
+        return { topic, group }
+      })
+      const faults = []
+      for (const address of addresses(demo)) {
+        await page.evaluate((address) => void (location.hash = `#/${address}`), address)
+        const view = address.split(/[/?]/)[0].replace('lessons', 'learn')
+        await page.waitForSelector(`main > tabmq-${view} h1`, { state: 'attached' })
+        if (/^(lab|lessons\/acks)/.test(address)) await page.waitForSelector('tabmq-picture [data-node]')
+        const found = [...(await violations(page)), ...(await tinyTexts(page))]
+        const wide = await page.evaluate(() => document.documentElement.scrollWidth)
+        if (wide > width) found.push(`${wide} px wide`)
+        faults.push(...found.map((fault) => `${address}: ${fault.slice(0, 300)}`))
+        await picture(page, `${address.replace(/\W/g, '-')}-${colorScheme}-${width}.png`)
+      }
+      assert.deepEqual(faults, [])
+    },
+  )
+
+testMore('the header is slim, and has its five entries and its settings in reach at every width', async (t) => {
+  const site = await startSite(t)
+  const page = await openPage(await openChromium(t), site, { view: 'play' })
+  for (const language of ['en', 'ko'])
+    for (const width of [360, 639, 640, 1059, 1060, 1920]) {
+      await page.setViewportSize({ width, height: 720 })
+      if (await page.isVisible('.bar .more')) await page.click('.bar .more')
+      await page.selectOption('select[name=lang]', language)
+      await says(page, '[data-entry=play]', language === 'en' ? /Play/ : /해 보기/)
+      const boxes = await page.$$eval('.bar :is(a, button, select)', (all) =>
+        all.filter((one) => one.checkVisibility()).map((one) => one.getBoundingClientRect().toJSON()),
+      )
+      assert.ok(boxes.length >= 11 && boxes.every(({ left, right }) => left >= 0 && right <= width), `${width} px`)
+      assert.ok((await page.locator('.bar').boundingBox()).height <= 52)
+      await page.keyboard.press('Escape')
+    }
+  assert.equal(await page.evaluate(() => getComputedStyle(document.querySelector('footer')).wordBreak), 'keep-all')
+  await page.evaluate(() => document.documentElement.classList.add('presenting'))
+  assert.equal(await page.locator('.bar:visible, tabmq-shell > footer:visible').count(), 0)
+})
+
+testMore('the first screen loads only the chosen language, and nothing of Inspect, Learn or Share', async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).context.newPage()
+  const loaded = []
+  page.on('request', (request) => loaded.push(new URL(request.url()).pathname))
+  await page.goto(`${site.url}/?lang=ko`)
+  await page.waitForSelector('tabmq-play [data-arrived]')
+  assert.ok(loaded.includes('/js/i18n/ko.js'))
+  const others =
+    /\/en[./]|\/views\/(topics|records|groups|transactions|charts|network|learn|code|share)\/|uplot|^\/lab\//
+  assert.deepEqual(
+    loaded.filter((path) => others.test(path)),
+    [],
+  )
+})
 
 test(
   'the language changes at once, is in the address or remembered, and is said to the browser',
@@ -46,15 +106,15 @@ test(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { query: 'demo=off&lang=ko' })
+    const page = await openPage(browser, site, { query: 'demo=off&lang=ko', view: 'share' })
     assert.equal(await page.getAttribute('html', 'lang'), 'ko')
-    await becomes(() => page.textContent('h1'), ko['cluster.title'])
+    await becomes(() => page.textContent('h1'), ko['nav.share'])
     await page.selectOption('select[name=lang]', 'en')
-    await becomes(() => page.textContent('h1'), en['cluster.title'])
+    await becomes(() => page.textContent('h1'), en['nav.share'])
     assert.equal(await page.getAttribute('html', 'lang'), 'en')
     await page.selectOption('select[name=lang]', 'ko')
-    await page.goto(`${site.url}/?demo=off`)
-    await becomes(() => page.textContent('h1'), ko['cluster.title'])
+    await page.goto(`${site.url}/?demo=off#/share`)
+    await becomes(() => page.textContent('h1'), ko['nav.share'])
   },
 )
 
@@ -69,30 +129,68 @@ test(
     assert.equal(await page.evaluate(() => document.activeElement.className), 'skip')
     await page.keyboard.press('Enter')
     assert.equal(await page.evaluate(() => document.activeElement.id), 'main')
-    await page.keyboard.press('2')
+    await page.keyboard.press('Alt+Shift+Digit3')
     await page.waitForSelector('tabmq-topics')
     assert.equal(new URL(page.url()).hash, '#/topics')
     await until('its name is in the title', async () => /^Topics/.test(await page.title()))
     await page.keyboard.press('?')
     await page.waitForSelector('dialog[open]')
-    await says(page, 'dialog', /Go to Topics/)
+    await says(page, 'dialog', /Go to Inspect/)
     assert.deepEqual(await violations(page), [])
     // Shortcuts are off in dialogs and text fields.
-    await page.keyboard.press('1')
+    await page.keyboard.press('Alt+Shift+Digit1')
     await page.keyboard.press('Escape')
     await page.waitForSelector('dialog', { state: 'detached' })
     await page.focus('[name=topic]')
-    await page.keyboard.type('1t')
+    await page.keyboard.press('Alt+Shift+Digit1')
     assert.equal(new URL(page.url()).hash, '#/topics')
     await page.evaluate(() => /** @type {HTMLElement} */ (document.activeElement).blur())
     const ink = () => page.evaluate(() => getComputedStyle(document.body).color)
     await page.emulateMedia({ colorScheme: 'light' })
     const light = await ink()
-    await page.keyboard.press('t')
-    await page.keyboard.press('t')
+    await page.keyboard.press('Alt+Shift+KeyT')
+    await page.keyboard.press('Alt+Shift+KeyT')
     await until('the dark theme is on', async () => (await ink()) !== light)
     await page.reload()
     await until('and is remembered', async () => (await ink()) !== light)
+  },
+)
+
+testMore(
+  'typing that has lost its focus changes nothing: not the view, the theme, the pause or a broker',
+  async (t) => {
+    const site = await startSite(t)
+    const page = await openPage(await openChromium(t), site)
+    const state = () =>
+      page.evaluate(() => {
+        const { store, actions } = /** @type {any} */ (globalThis).tabmq
+        return [
+          location.hash,
+          document.documentElement.className,
+          store.paused,
+          actions.list.length,
+          store.brokers().map(({ state }) => state),
+        ]
+      })
+    const printable = String.fromCharCode(...Array.from({ length: 95 }, (_, n) => 32 + n)).replace('?', '')
+    for (const view of [
+      'play',
+      'produce',
+      'topics',
+      'records',
+      'groups',
+      'transactions',
+      'charts',
+      'network',
+      'share',
+    ]) {
+      await goTo(page, view)
+      await page.focus('main')
+      const before = await state()
+      await page.keyboard.type(printable)
+      for (const key of ['Backspace', 'Delete', 'Enter']) await page.keyboard.press(key)
+      assert.deepEqual(await state(), before, view)
+    }
   },
 )
 
@@ -105,7 +203,7 @@ testMore(
     const page = await openPage(browser, site)
     await page.waitForSelector('[data-broker="2"].running')
     await page.click('.pause')
-    await page.waitForSelector('.pause.on')
+    await page.waitForSelector('.pause[aria-pressed=true]')
     const before = await page.textContent('[data-broker="2"] .happened')
     await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.kill(2))
     await says(page, '.paused', /\d+ events? (is|are) waiting/)
@@ -160,7 +258,7 @@ testMore('an address without a view says so, and is forgotten with the next one'
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'nonsense' })
   await says(page, '[data-note=unknown]', /There is no page “nonsense”/)
-  await page.waitForSelector('tabmq-cluster')
+  await page.waitForSelector('tabmq-play')
   await goTo(page, 'topics')
   await page.waitForSelector('[data-note=unknown]', { state: 'detached' })
   await page.evaluate(() => {
@@ -182,13 +280,13 @@ testMore('a view that is not shown is not drawn', { timeout: 60_000 }, async (t)
       return update(...args)
     }
   })
-  await goTo(page, 'watch')
+  await goTo(page, 'charts')
   await page.evaluate(async () => {
     Object.assign(globalThis, { drawn: 0 })
     await /** @type {any} */ (globalThis).tabmq.cluster.kill(2)
   })
   await says(page, '.timeline', /was killed/)
   assert.equal(await page.evaluate(() => /** @type {any} */ (globalThis).drawn), 0)
-  await goTo(page, 'cluster')
+  await goTo(page, 'network')
   await page.waitForSelector('[data-broker="2"].crashed')
 })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { weigh } from '../../benches/sizes/weigh.mjs'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
-import { becomes, openPage, picture, ready, says, violations } from '../support/page.mjs'
+import { becomes, goTo, openPage, picture, ready, says, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
 /** @param {import('playwright-core').Page} page */
@@ -54,12 +54,13 @@ test(
     await Promise.all([page.waitForEvent('load'), page.click('dialog [data-cluster=playground] a')])
     await ready(page)
     assert.equal(await brokers(page), 3)
-    await page.click('nav a[href="#/share"]')
+    await goTo(page, 'share')
+    await page.click('[data-do=clusters]')
     await page.click('[data-cluster=shop] [data-do=destroy]')
     await page.click('dialog button:text-is("Cancel")')
     assert.ok(await page.$('[data-cluster=shop]'))
     await page.click('[data-cluster=shop] [data-do=destroy]')
-    await page.click('dialog button.danger')
+    await page.click('dialog:last-of-type button.danger')
     await page.waitForSelector('[data-cluster=shop]', { state: 'detached' })
     await becomes(
       () => page.evaluate(async () => (await indexedDB.databases()).filter(({ name }) => name.includes('shop'))),
@@ -76,8 +77,9 @@ testMore(
     const browser = await openChromium(t)
     const other = await openPage(browser, site, { query: 'demo=off&lang=en&name=busy' })
     const page = await openPage(browser, site, { view: 'share' })
+    await page.click('[data-do=clusters]')
     await page.click('[data-cluster=busy] [data-do=destroy]')
-    await page.click('dialog button.danger')
+    await page.click('dialog:last-of-type button.danger')
     await says(page, '[data-note=clusters]', /busy is open in another tab/)
     assert.equal(await brokers(other), 3)
   },
@@ -93,8 +95,9 @@ testMore(
     await page.evaluate(() =>
       /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'mine', numPartitions: 1 }] }),
     )
+    await page.click('[data-do=clusters]')
     await page.click('[data-cluster=playground] [data-do=destroy]')
-    await Promise.all([page.waitForEvent('load', { timeout: 60_000 }), page.click('dialog button.danger')])
+    await Promise.all([page.waitForEvent('load', { timeout: 60_000 }), page.click('dialog:last-of-type button.danger')])
     await until('it is open again', () => page.evaluate(() => document.body.dataset.ready).catch(() => null))
     assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
   },
@@ -124,6 +127,7 @@ testMore(
     await ready(page)
     assert.equal(await page.$('.failure'), null)
     assert.equal(await brokers(page), 3)
+    await goTo(page, 'share')
     await says(page, '[data-usage]', /Nothing is stored: all data is lost when this tab is closed/)
   },
 )
@@ -172,7 +176,7 @@ testMore(
       delete globalThis.SharedWorker
     })
     const open = async (query) => {
-      await page.goto(`${site.url}/?demo=off&${query}#/cluster`)
+      await page.goto(`${site.url}/?demo=off&${query}#/network`)
       await page.waitForSelector('[data-failure=inUse]')
     }
     await open('lang=ko')

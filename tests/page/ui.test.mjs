@@ -11,7 +11,7 @@ test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and
   const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []
   const [, address] = /^broker 1 is at (.*)$/m.exec(printed.out) ?? []
   const browser = await openChromium(t)
-  const page = await browser.open(`${url}&lang=en#/cluster`)
+  const page = await browser.open(`${url}&lang=en#/play`)
   await ready(page)
   await says(page, '#status', /^3 of 3 brokers up$/)
   await picture(page, 'ui.png')
@@ -37,7 +37,7 @@ test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and
   await goTo(page, 'share')
   assert.deepEqual(
     await page.locator('tabmq-share h2').allTextContents(),
-    ['Export and import', 'What this page did'],
+    ['Export and import', 'Storage', 'History, as commands'],
     'nothing that needs storage in this browser, and no link that would end with the process',
   )
   await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.source.kill(2))

@@ -17,7 +17,7 @@ testMore('the page works in WebKit: produce, consume, kill a leader, reload', { 
       { timeoutMs: 60_000 },
     )
   const goTo = async (view) => {
-    await webkit.click(`nav a[href="#/${view}"]`)
+    await webkit.execute('location.hash = arguments[0]', [`#/${view}`])
     await until(`the view ${view} is there`, () =>
       webkit.execute('return document.querySelector(arguments[0]) !== null', [`tabmq-${view} h1`]),
     )
@@ -42,7 +42,7 @@ testMore('the page works in WebKit: produce, consume, kill a leader, reload', { 
   const leaderOf = () =>
     webkit.execute('return document.querySelector("[data-partition=\\"0\\"] [data-leader]")?.dataset.leader ?? ""')
   const leader = await until('the partition is shown', leaderOf)
-  await goTo('cluster')
+  await goTo('network')
   await until('its card is there', async () => (await text(`[data-broker="${leader}"] [data-do=kill]`)) !== '')
   await webkit.click(`[data-broker="${leader}"] [data-do=kill]`)
   await goTo('topics')

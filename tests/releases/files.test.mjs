@@ -77,6 +77,8 @@ for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f
       members: [{ ...MEMBER, ...CONSUMER }],
       links: [{ from: 1, to: 2, cut: false, delayMs: 10, lossRatio: 0 }],
       down: [],
+      demo: false,
+      shown: '',
     })
     assert.deepEqual(
       topics.filter(({ topic }) => ['clicks', 'orders'].includes(topic)),

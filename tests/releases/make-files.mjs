@@ -1,4 +1,5 @@
-// Lets the page of a built release write each kind of file and link that it has, as its user would:
+// Lets the page of a built release write each kind of file and link that it has, as its user would. Use this
+// script as that release has it:
 //
 //   node tests/releases/make-files.mjs COMMIT DIST      writes tests/releases/COMMIT/files/
 import { existsSync } from 'node:fs'
@@ -9,7 +10,7 @@ import { pathToFileURL } from 'node:url'
 import { pack } from '../../www/js/formats/packed-text.js'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { saved, visit } from '../page/lab/tools.mjs'
-import { ready, says } from '../support/page.mjs'
+import { goTo, ready, says } from '../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -73,9 +74,12 @@ async function ofCluster(page) {
   const topic = await readFile(await saved(page, '[data-do=export]'))
   await visit(page, `#/share?scenario=1.${pack(JSON.stringify(SCENARIO))}`)
   await page.click('[data-do=apply]')
-  await page.waitForSelector('[data-note=scenario].good')
+  await page.waitForSelector('dialog', { state: 'detached' })
+  await goTo(page, 'share')
   await page.click('[data-do=link]')
-  const { hash } = new URL(await page.inputValue('#scenario-link'))
+  const { hash } = new URL(await page.inputValue('dialog [name=link]'))
+  await page.keyboard.press('Escape')
+  await visit(page, hash)
   await Promise.all([page.waitForURL(/name=scenario-2/), page.click('[data-do=apply-new]')])
   await ready(page)
   return { 'snapshot.zip': snapshot, 'topic.zip': topic, 'scenario.link': hash }
@@ -104,7 +108,7 @@ async function ofLab(page) {
 
 /** @param {Page} page */
 async function ofSettings(page) {
-  await page.keyboard.press('t')
+  await page.click('button[data-theme]')
   await visit(page, '#/code')
   await page.fill('.cm-content', 'console.log("mine")')
   await page.selectOption('[name=lang]', 'ko')

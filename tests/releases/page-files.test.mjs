@@ -11,6 +11,7 @@ import { testMore } from '../support/tiers.mjs'
 
 /** The shapes of versions that no release has written. With a release, its files take their place. */
 const UNRELEASED = {
+  'scenario.link 2': (known) => [...known.get('scenario.link 1'), '.shown:string'],
   'snapshot 3': (known) => [
     ...known.get('snapshot 2'),
     '.groups[].metadata:object',

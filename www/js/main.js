@@ -11,16 +11,17 @@ import { hindranceOfChanges } from './state/hindrances.js'
 import { LiveLedger } from './state/ledger/ledger.js'
 import { Store } from './state/store.js'
 import { isEmbedded } from './shell/embedded.js'
-import './shell/shell.js'
+import { Shell } from './shell/shell.js'
 
 await applySettings()
 // Made here, because it needs the texts.
-const shell = /** @type {any} */ (document.createElement('tabmq-shell'))
+const shell = new Shell()
 document.body.prepend(shell)
 const isLab = option('source') === 'lab'
 if (!isLab) await shell.clusterNeeded
 const started = performance.now()
 
+const hasScenario = location.hash.includes('scenario=')
 const name = option('name') || FIRST
 const storage = isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb'
 
@@ -52,7 +53,7 @@ try {
   await shell.opened(performance.now() - started)
   document.body.dataset.ready = 'true'
   // A link with a scenario must not start the demo, and the cluster of a test or of an app must not get its topic.
-  const isDemo = option('demo') !== 'off' && !location.hash.includes('scenario=') && !app.source.isFar
+  const isDemo = option('demo') !== 'off' && !hasScenario && !app.source.isFar
   if (isDemo && (storage === 'memory' || isOwn(name))) await app.demo.begin()
 } catch (error) {
   console.warn(error)

@@ -1,4 +1,4 @@
-// The view Keep: export and import of clusters, and links with scenarios.
+// The view Share: export and import of clusters, and links with scenarios.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { deflateSync, unzipSync, zipSync } from 'fflate'
@@ -6,7 +6,7 @@ import { DEFAULTS as GENERATOR } from '../../../www/js/work/generators.js'
 import { DEFAULTS as MEMBER } from '../../../www/js/work/members.js'
 import { decode, encode } from '../../../www/js/views/share/scenario.js'
 import { openChromium, resultFile, startSite, until } from '../../support/browser.mjs'
-import { becomes, cancelWhen, openPage, picture, ready, says, violations } from '../../support/page.mjs'
+import { becomes, cancelWhen, goTo, openPage, picture, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 /** Fills a cluster with two topics, one of them with a config, and a group that has read some records. @param {import('playwright-core').Page} page */
@@ -232,18 +232,24 @@ const SCENARIO = {
   members: [{ ...MEMBER, group: 'billing', topics: ['orders'], clientId: 'reader-1' }],
   links: [{ from: 1, to: 2, cut: false, delayMs: 100, lossRatio: 0.05 }],
   down: [3],
+  demo: false,
+  shown: 'orders',
 }
 /** Any JSON as the text of a link. @param {any} value */
-const linkOf = (value) => `1.${Buffer.from(deflateSync(Buffer.from(JSON.stringify(value)))).toString('base64url')}`
+const linkOf = (value) => `2.${Buffer.from(deflateSync(Buffer.from(JSON.stringify(value)))).toString('base64url')}`
 
 test('a scenario comes back from its link as it was, and one of twenty topics fits into two thousand characters', () => {
   assert.deepEqual(decode(encode(SCENARIO)), { scenario: SCENARIO, unknown: [] })
   const large = {
     ...SCENARIO,
+    shown: 'topic-7',
+    demo: true,
     topics: Array.from({ length: 20 }, (_, n) => ({ ...SCENARIO.topics[0], topic: `topic-${n}` })),
     generators: Array.from({ length: 10 }, (_, n) => ({ ...SCENARIO.generators[0], topic: `topic-${n}` })),
   }
   assert.ok(encode(large).length < 2000)
+  assert.deepEqual(decode(encode(large)).scenario, large)
+  assert.match(encode(SCENARIO), /^2\./, 'the releases read only version 1, and know no demo')
   const random = Array.from({ length: 200 }, () => ({
     ...SCENARIO.topics[0],
     topic: Math.random().toString(36).repeat(3),
@@ -257,7 +263,9 @@ test('a bad link says which part; what the page does not know is named', () => {
     change(value)
     assert.throws(() => decode(linkOf(value)), facts)
   }
-  assert.throws(() => decode('2.abc'), { why: 'version', detail: '2' })
+  assert.throws(() => decode('3.abc'), { why: 'version', detail: '3' })
+  for (const [place, value] of Object.entries({ demo: 'yes', shown: 'no-such-topic' }))
+    assert.throws(() => decode(linkOf({ ...SCENARIO, [place]: value })), { why: 'wrong', place })
   for (const text of ['', 'hello', '1.!!', '1.AAAA', encode(SCENARIO).slice(0, -6)])
     assert.throws(() => decode(text), { why: 'text' }, text)
   assert.throws(() => decode(linkOf([1])), { why: 'json' })
@@ -305,6 +313,39 @@ test('a bad link says which part; what the page does not know is named', () => {
   assert.deepEqual(scenario, SCENARIO)
 })
 
+/** @param {import('playwright-core').Page} page */
+async function linkMadeIn(page) {
+  await goTo(page, 'share')
+  await page.click('[data-do=link]')
+  await page.waitForSelector('dialog svg[role=img]')
+  return page.inputValue('dialog [name=link]')
+}
+
+testMore('a link to the demo opens on Play in a new profile, and one key starts all that was running', async (t) => {
+  const site = await startSite(t)
+  const first = await openChromium(t)
+  const sender = await openPage(first, site, { view: 'play', query: 'lang=en' })
+  await sender.waitForSelector('tabmq-play [data-arrived]')
+  const link = await linkMadeIn(sender)
+  const running = (page) =>
+    page.evaluate(async () => ({
+      demo: /** @type {any} */ (globalThis).tabmq.demo.state,
+      members: (await import(/** @type {any} */ ('/js/work/members.js'))).list().map(({ spec }) => spec),
+    }))
+  const before = await running(sender)
+  await first.close()
+
+  const page = await (await openChromium(t, { options: { viewport: { width: 360, height: 640 } } })).open(link)
+  await says(page, 'dialog [data-scenario=good]', /Producers ?the demo/)
+  const { y, height } = await page.locator('[data-do=apply]').boundingBox()
+  assert.ok(y + height < 640, 'the offer is in sight')
+  await page.keyboard.press('Enter')
+  await page.waitForSelector('dialog', { state: 'detached' })
+  await page.waitForSelector('tabmq-play [data-arrived]')
+  await becomes(() => running(page), before)
+  assert.doesNotMatch(page.url(), /scenario/, 'a reload offers nothing again')
+})
+
 testMore(
   'a link is made of what is on, opened elsewhere, shown before anything is done, and put on step by step',
   { timeout: 240_000 },
@@ -319,7 +360,7 @@ testMore(
     for (const part of [
       /orders \(2 partitions\)/,
       /50\/s into orders/,
-      /reader-1 \(billing\)/,
+      /reader-1.+billing/,
       /1→2 \+100 ms loses 5%/,
       /Broker 3/,
     ])
@@ -331,8 +372,7 @@ testMore(
     )
     assert.deepEqual(await violations(page), [])
     await page.click('[data-do=apply]')
-    await says(page, '[data-note=scenario]', /The scenario is running/, { timeoutMs: 60_000 })
-    await becomes(() => page.locator('.done li').count(), 5)
+    await page.waitForURL(/#\/play\/orders$/, { timeout: 60_000 })
     await becomes(
       () => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.model.brokers.get(3).state),
       'crashed',
@@ -350,10 +390,7 @@ testMore(
         ),
       { timeoutMs: 60_000 },
     )
-    await page.click('[data-do=link]')
-    await page.waitForSelector('#scenario-link')
-    await picture(page, 'scenario.png')
-    const link = await page.inputValue('#scenario-link')
+    const link = await linkMadeIn(page)
     const again = decode(new URLSearchParams(new URL(link).hash.split('?')[1]).get('scenario'))
     assert.deepEqual(again, { scenario: SCENARIO, unknown: [] })
 
@@ -380,13 +417,13 @@ testMore(
     const browser = await openChromium(t)
     const topics = Array.from({ length: 8 }, (_, n) => ({ ...SCENARIO.topics[0], topic: `topic-${n}` }))
     const page = await browser.open(
-      `${site.url}/?lang=en#/share?scenario=${encode({ ...SCENARIO, topics, generators: [], members: [] })}`,
+      `${site.url}/?lang=en#/share?scenario=${encode({ ...SCENARIO, topics, generators: [], members: [], shown: '' })}`,
     )
     await page.waitForSelector('[data-scenario=good]')
     await cancelWhen(page, 'scenario', { beyond: 2 })
     await page.click('[data-do=apply]')
     await says(page, '[data-note=scenario]', /^Cancelled\. \d of 10 steps were completed/)
-    const done = await page.locator('.done li').count()
+    const done = Number(/\d/.exec(await page.textContent('[data-note=scenario]')))
     assert.ok(done >= 3 && done < 10, `${done} steps`)
     await becomes(
       async () => (await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics())).length,
@@ -400,8 +437,8 @@ testMore(
       'no fault yet',
     )
     await page.click('[data-do=apply]')
-    await says(page, '[data-note=scenario]', /The scenario is running/, { timeoutMs: 60_000 })
-    await becomes(() => page.locator('.done li').count(), 10)
+    await says(page, '.toast.good', /The setup is running\. Topic topic-0 already exists/, { timeoutMs: 60_000 })
+    await becomes(() => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.userTopics().length), 8)
   },
 )
 
@@ -446,4 +483,24 @@ testMore('what the page did can be copied as commands, quoted for the shell', { 
   await until('it is on the clipboard', async () =>
     /kcat -b localhost:9092 -P/.test(await page.evaluate(() => navigator.clipboard.readText())),
   )
+})
+
+testMore('a long value is never printed whole, and is copied whole', async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t, { options: { permissions: ['clipboard-read', 'clipboard-write'] } })
+  const page = await openPage(browser, site, { view: 'share' })
+  await page.evaluate(async () => {
+    const producer = /** @type {any} */ (globalThis).tabmq.kafka.producer()
+    for (const value of ['x'.repeat(900_000), 'a line\n'.repeat(100_000)])
+      await producer.send({ topic: 't'.repeat(249), messages: [{ value }] })
+  })
+  await becomes(() => page.locator('.actions-done li').count(), 2)
+  await page.click('tabmq-commands button:text("Copy as")')
+  await says(page, 'dialog', /more characters/)
+  await page.click('dialog section:last-of-type button')
+  await until('it is copied', () =>
+    page.evaluate(async () => (await navigator.clipboard.readText()).length > 1_600_000),
+  )
+  assert.ok((await page.textContent('body')).length < 70_000)
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth > innerWidth), false)
 })

@@ -1,8 +1,19 @@
 // Small elements that many views use.
-import { html, nothing } from 'lit'
+import { html } from 'lit'
 import { t, time } from '../i18n/index.js'
 import { openDialog } from './dialog.js'
 import { toast } from './toasts.js'
+
+/** What a dialog shows of a line of a command, and of all commands, in characters. Copy takes everything. */
+const LINE_CHARS = 1000
+const COMMANDS_CHARS = 20_000
+
+/** The beginning of a long text, and how much is left out. @param {string} text @param {number} max characters */
+export function clipped(text, max) {
+  if (text.length <= max) return text
+  const start = text.slice(0, max).replace(/[\uD800-\uDBFF]$/, '')
+  return `${start}… ${t('text.more', { count: text.length - start.length })}`
+}
 
 /**
  * Shown instead of an empty list: a sentence and an action.
@@ -23,26 +34,36 @@ export function stamp(at) {
 /**
  * A button "Copy as…" that offers the page's actions as commands for other tools.
  * `copyAs([{ name: 'kafka-topics.sh', text: 'kafka-topics.sh --create …' }, { name: 'kafkajs', text: '…' }])`
- * @param {{ name: string, text: string }[]} forms
+ * @param {{ name: string, text: string }[] | (() => { name: string, text: string }[])} forms a function if they are costly
  */
 export function copyAs(forms) {
+  const shown = (/** @type {string} */ text) =>
+    clipped(
+      text.replace(/.+/g, (line) => clipped(line, LINE_CHARS)),
+      COMMANDS_CHARS,
+    )
   const open = () =>
     openDialog({
       title: () => t('copy.title'),
       wide: true,
       body: () =>
-        forms.map(
+        (Array.isArray(forms) ? forms : forms()).map(
           ({ name, text }) =>
             html`<section class="copy">
               <div class="row">
                 <h3>${name}</h3>
                 <button type="button" @click=${() => copy(text)}>${t('copy.copy')}</button>
               </div>
-              <pre tabindex="0"><code>${text}</code></pre>
+              <pre tabindex="0"><code>${shown(text)}</code></pre>
             </section>`,
         ),
     })
-  return html`<button type="button" class="quiet" @click=${open} disabled=${forms.length ? nothing : true}>
+  return html`<button
+    type="button"
+    class="quiet"
+    @click=${open}
+    ?disabled=${Array.isArray(forms) && forms.length === 0}
+  >
     ${t('copy.as')}
   </button>`
 }

@@ -3,19 +3,16 @@ import { option } from '../app.js'
 
 /** @typedef {{ name: string, param: string, query: URLSearchParams }} Route */
 
-/** Play needs a live cluster of tabmq: not a run of the Lab, and not a real Kafka cluster. */
-const hasPlay = () => !option('pipe') && option('source') !== 'lab'
-
-/** The name of the first view. */
-export const home = () => (hasPlay() ? 'play' : 'network')
+/** The name of the first view. Who brings a real Kafka cluster or a run of the Lab wants to look at it first. */
+export const home = () => (option('pipe') || option('source') === 'lab' ? 'network' : 'play')
 
 /** A view's own path, for any path that leads to it. Released addresses stay here for good. @param {string} path */
 function ownPath(path) {
   const [name] = path.split('/')
   const rest = path.slice(name.length)
   if (name === '') return home()
-  if (name === 'play' && !hasPlay()) return 'produce'
-  if (name === 'note' || (name === 'lessons' && rest.length < 2)) return 'learn'
+  if (name === 'share' && /[?&]scenario=/.test(location.hash)) return 'play'
+  if (name === 'note' || (name === 'lessons' && rest.length < 2)) return `learn${rest}`
   if (name === 'inspect') return 'topics'
   if (name === 'watch') return `charts${rest}`
   if (name === 'cluster') return `network${rest}`

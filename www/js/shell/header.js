@@ -2,11 +2,9 @@
 import { html, nothing } from 'lit'
 import { app } from '../app.js'
 import { LANGUAGES, lang, t } from '../i18n/index.js'
-import { openDialog } from '../kit/dialog.js'
 import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { home, navigate } from '../kit/router.js'
 import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
-import { stylesReady } from '../kit/styles.js'
 import { View } from '../kit/view.js'
 import { ENTRIES, ROUTES, TABS } from './routes.js'
 
@@ -151,8 +149,4 @@ class Header extends View {
 }
 customElements.define('tabmq-header', Header)
 
-async function showClusters() {
-  await import('../views/share/clusters.js')
-  await stylesReady()
-  openDialog({ title: () => t('share.clusters'), wide: true, body: () => html`<tabmq-clusters></tabmq-clusters>` })
-}
+const showClusters = async () => (await import('../views/share/clusters.js')).showClusters()

@@ -123,6 +123,8 @@ export class Shell extends View {
     this.requestUpdate()
     await this.updateComplete
     if (focus) this.#focusView()
+    const scenario = name === 'play' && !app.source.isFar && query.get('scenario')
+    if (scenario) (await import('../views/share/offer.js')).offer(scenario)
   }
 
   /** Drops the views with all that they have fetched, because the Lab's clock has gone back. */

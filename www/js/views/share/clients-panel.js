@@ -37,7 +37,7 @@ class Clients extends View {
         @submit=${(/** @type {SubmitEvent} */ event) => this.form.submit(event, ({ url }) => this.#attach(url.trim()))}
       >
         ${field(this.form, 'url', { label: t('clients.address'), placeholder: 'ws://127.0.0.1:…', width: 40, mono: true })}
-        <button class="primary" ?disabled=${this.form.busy}>${t('clients.connect')}</button>
+        <button ?disabled=${this.form.busy}>${t('clients.connect')}</button>
         ${this.form.note('attach')}
       </form>`
   }

@@ -1,9 +1,9 @@
 // The clusters of this browser: the open one, the others, a form for a new one, and buttons to destroy them.
 import { html } from 'lit'
-import { useStyles } from '../../kit/styles.js'
+import { stylesReady, useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
-import { confirm } from '../../kit/dialog.js'
+import { confirm, openDialog } from '../../kit/dialog.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import {
@@ -139,3 +139,8 @@ class Clusters extends View {
   }
 }
 customElements.define('tabmq-clusters', Clusters)
+
+export async function showClusters() {
+  await stylesReady()
+  openDialog({ title: () => t('share.clusters'), wide: true, body: () => html`<tabmq-clusters></tabmq-clusters>` })
+}

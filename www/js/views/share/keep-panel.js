@@ -54,7 +54,6 @@ class Keep extends View {
         >
         <button
           type="button"
-          class="primary"
           data-do="export"
           ?disabled=${running}
           @click=${() => this.#export(topics.includes(this.what) ? this.what : '')}

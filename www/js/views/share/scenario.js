@@ -2,16 +2,18 @@
 //
 //   { "brokers": 3, "topics": [{ "topic": "orders", "partitions": 6, "replicas": 3, "configs": {} }],
 //     "generators": [GeneratorSpec], "members": [MemberSpec],
-//     "links": [{ "from": 1, "to": 2, "cut": true, "delayMs": 0, "lossRatio": 0 }], "down": [2] }
+//     "links": [{ "from": 1, "to": 2, "cut": true, "delayMs": 0, "lossRatio": 0 }], "down": [2],
+//     "demo": true, "shown": "orders" }
 //
-// Default values are left out. The link has `1.` (the version) and this as JSON, deflated, in
-// base64url; behind `#`, so that no server sees it.
+// `demo`: the demo's producer runs. `shown`: the topic that Play shows. Version 1 has neither.
+// Default values are left out. The link has `2.` (the version) and this as JSON, deflated, in base64url; behind `#`, so
+// that no server sees it.
 import { pack, unpack } from '../../formats/packed-text.js'
 import { DEFAULTS as GENERATOR } from '../../work/generators.js'
 import { DEFAULTS as MEMBER } from '../../work/members.js'
 import { BROKERS_MAX } from '../../state/clusters.js'
 
-export const VERSION = 1
+export const VERSION = 2
 /** Maximum length of the text in a link. Some programs cut longer addresses. */
 export const TEXT_MAX = 2000
 /** Maximum size of the unpacked JSON. */
@@ -23,8 +25,8 @@ const TOPICS_MAX = 1000
 /**
  * @typedef {{ topic: string, partitions: number, replicas: number, configs: Record<string, string> }} Topic
  * @typedef {{ from: number, to: number, cut: boolean, delayMs: number, lossRatio: number }} Link
- * @typedef {{ brokers: number, topics: Topic[], generators: any[], members: any[], links: Link[], down: number[] }}
- *   Scenario
+ * @typedef {{ brokers: number, topics: Topic[], generators: any[], members: any[], links: Link[], down: number[],
+ *   demo: boolean, shown: string }} Scenario
  */
 
 const TOPIC = { topic: '', partitions: 1, replicas: 3, configs: {} }
@@ -75,6 +77,8 @@ export function encode(scenario) {
       )
   }
   if (scenario.down.length) brief.down = scenario.down
+  if (scenario.demo) brief.demo = true
+  if (scenario.shown) brief.shown = scenario.shown
   const text = `${VERSION}.${pack(JSON.stringify(brief))}`
   if (text.length > TEXT_MAX) throw new ScenarioError('long', '', text.length)
   // A link that nobody could open is refused here.
@@ -89,7 +93,7 @@ export function encode(scenario) {
 export function decode(text) {
   const [, version, packed] = /^(\d+)\.([A-Za-z0-9_-]+)$/.exec(text) ?? []
   if (!version) throw new ScenarioError('text')
-  if (Number(version) !== VERSION) throw new ScenarioError('version', '', version)
+  if (![1, VERSION].includes(Number(version))) throw new ScenarioError('version', '', version)
   const { text: json, fault } = unpack(packed, JSON_MAX)
   if (fault) throw new ScenarioError(fault === 'large' ? 'large' : 'text')
   let found
@@ -106,7 +110,7 @@ function read(found) {
   /** @type {string[]} */
   const unknown = []
   if (!isObject(found)) throw new ScenarioError('json')
-  const known = ['brokers', 'down', ...LIST_NAMES]
+  const known = ['brokers', 'down', 'demo', 'shown', ...LIST_NAMES]
   unknown.push(...Object.keys(found).filter((name) => !known.includes(name)))
   const brokers = whole(found.brokers, 'brokers', 1, BROKERS_MAX)
   /** @type {Record<keyof typeof LISTS, any[]>} */
@@ -126,8 +130,11 @@ function read(found) {
       return one
     })
   }
+  const { demo = false, shown = '' } = found
+  if (typeof demo !== 'boolean') throw new ScenarioError('wrong', 'demo')
+  if (shown !== '' && !lists.topics.some(({ topic }) => topic === shown)) throw new ScenarioError('wrong', 'shown')
   /** @type {Scenario} */
-  const scenario = { brokers, ...lists, down: [] }
+  const scenario = { brokers, ...lists, down: [], demo, shown }
   scenario.topics.forEach(({ topic, partitions, replicas, configs }, index) => {
     if (!topic) throw new ScenarioError('missing', `topics[${index}].topic`)
     whole(partitions, `topics[${index}].partitions`, 1, 1000)

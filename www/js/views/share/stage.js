@@ -7,34 +7,38 @@ import { ConfigResourceTypes, ConfigSource } from '../../../sdk/index.js'
 const RUNNING = ['starting', 'running']
 const isDown = (/** @type {string | undefined} */ state) => state === 'crashed' || state === 'stopped'
 
-/** The configs that are set on the topic itself. @param {string} topic @returns {Promise<Record<string, string>>} */
-async function ownConfigs(topic) {
-  const {
-    resources: [{ configEntries }],
-  } = await app.admin.describeConfigs({ resources: [{ type: ConfigResourceTypes.TOPIC, name: topic }] })
-  const own = configEntries.filter(({ configSource }) => configSource === ConfigSource.TOPIC_CONFIG)
-  return Object.fromEntries(own.map(({ configName, configValue }) => [configName, configValue ?? '']))
+/**
+ * The scenario of the current cluster, with the producers and members of this page.
+ * @param {AbortSignal} signal @returns {Promise<import('./scenario.js').Scenario>}
+ */
+export async function present(signal) {
+  const scenario = outline()
+  if (scenario.topics.length === 0) return scenario
+  const admin = app.kafka.admin({ signal })
+  const { resources } = await admin
+    .describeConfigs({
+      resources: scenario.topics.map(({ topic }) => ({ type: ConfigResourceTypes.TOPIC, name: topic })),
+    })
+    .finally(() => admin.disconnect())
+  const entries = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
+  for (const { topic, configs } of scenario.topics)
+    for (const { configSource, configName, configValue } of entries.get(topic) ?? [])
+      if (configSource === ConfigSource.TOPIC_CONFIG) configs[configName] = configValue ?? ''
+  return scenario
 }
 
-/**
- * The scenario of the current cluster, with the generators and members of this page.
- * @returns {Promise<import('./scenario.js').Scenario>}
- */
-export async function present() {
+/** The same without the topics' configs, which only the brokers know. @returns {import('./scenario.js').Scenario} */
+export function outline() {
   const { store } = app
-  const topics = []
-  for (const topic of store.userTopics()) {
-    const partitions = store.sources.partitions(topic)
-    topics.push({
-      topic,
-      partitions: partitions.length,
-      replicas: partitions[0].replicas.length,
-      configs: await ownConfigs(topic),
-    })
-  }
+  const names = store.userTopics()
   return {
     brokers: store.model.brokers.size,
-    topics,
+    topics: names.map((topic) => {
+      const partitions = store.sources.partitions(topic)
+      return { topic, partitions: partitions.length, replicas: partitions[0].replicas.length, configs: {} }
+    }),
+    demo: RUNNING.includes(app.demo.state),
+    shown: names.find((topic) => topic === store.selectedTopic) ?? '',
     generators: generators
       .list()
       .filter(({ state }) => RUNNING.includes(state))
@@ -57,25 +61,30 @@ export async function present() {
 }
 
 /**
- * @typedef {{ did: (key: 'broker'|'topic'|'kept'|'generator'|'member'|'link'|'down', params: Record<string,
+ * @typedef {{ did: (key: 'broker'|'topic'|'kept'|'generator'|'member'|'demo'|'link'|'down', params: Record<string,
  *   any>) => void, signal: AbortSignal }} Tools
  */
 
 /** The number of steps that a scenario takes. @param {import('./scenario.js').Scenario} scenario */
-export function steps({ brokers, topics, generators, members, links, down }) {
+export function steps({ brokers, topics, demo, generators, members, links, down }) {
   return (
     Math.max(0, brokers - app.store.model.brokers.size) +
     topics.length +
     generators.length +
     members.length +
+    Number(demo) +
     links.length +
     down.length
   )
 }
 
 /** @param {import('./scenario.js').Scenario} scenario @param {Tools} tools */
-export async function putOn({ brokers, topics, generators: work, members: readers, links, down }, { did, signal }) {
+export async function putOn(
+  { brokers, topics, demo, generators: work, members: readers, links, down },
+  { did, signal },
+) {
   const { admin, source, store } = app
+  if (app.demo.state === 'running') await app.demo.stop()
   while (store.model.brokers.size < brokers && source.can('addBroker')) {
     signal.throwIfAborted()
     did('broker', { id: await source.addBroker() })
@@ -109,6 +118,12 @@ export async function putOn({ brokers, topics, generators: work, members: reader
     signal.throwIfAborted()
     members.start(spec)
     did('member', { group: spec.group, name: spec.clientId })
+  }
+  if (demo) {
+    signal.throwIfAborted()
+    await app.demo.start()
+    if (app.demo.failure) throw new Error(app.demo.failure)
+    did('demo', {})
   }
   // Faults come last, so that they affect the topics and clients of the scenario.
   for (const { from, to, ...faults } of links) {

@@ -1,11 +1,8 @@
 // How much the browser stores for this page, its limit, and whether it may delete the data by itself.
 import { html } from 'lit'
-import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { app, option } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
-
-useStyles('./storage.css', import.meta.url)
 
 /** Brokers report their storage often. The browser is asked at most this often, in ms. */
 const ASK_EVERY_MS = 2000

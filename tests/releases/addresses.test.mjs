@@ -1,0 +1,86 @@
+// Every address that a release has written or documented leads to its subject, and Back returns from it.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { openChromium, startSite } from '../support/browser.mjs'
+import { becomes, openPage, ready, says } from '../support/page.mjs'
+import { testMore } from '../support/tiers.mjs'
+
+const linkOf = (path) => readFile(new URL(path, import.meta.url), 'utf8')
+
+/** The released address, how the page writes it, and its subject. */
+const LIVE = [
+  ['#/', '#/play', 'tabmq-play'],
+  ['#/cluster', '#/network', 'tabmq-network'],
+  ['#cluster', '#/network', 'tabmq-network'],
+  ['#/cluster/broker-2', '#/network/broker-2', 'tabmq-network [data-broker="2"].pointed'],
+  ['#/cluster/link-1-2', '#/network/link-1-2', 'tabmq-link-panel'],
+  ['#/topics', '#/topics', 'a[href="#/topics/orders"]'],
+  ['#/topics/orders', '#/topics/orders', 'h1:has-text("orders")'],
+  ['#/topics/orders?partition=2', '#/topics/orders', '[data-partition="2"]'],
+  ['#/records?topic=orders', '#/records?topic=orders', 'tabmq-records :text("two apples")'],
+  ['#/records?topic=orders&partition=2&offset=0', '#/records?topic=orders', 'tabmq-record :text("two apples")'],
+  ['#/produce', '#/produce', 'tabmq-produce'],
+  ['#/groups', '#/groups', 'a[href="#/groups/billing"]'],
+  ['#/groups/billing', '#/groups/billing', 'h1:has-text("billing")'],
+  ['#/transactions', '#/transactions', 'tabmq-transactions'],
+  ['#/watch', '#/charts', 'tabmq-charts'],
+  ['#/watch?kind=groups&broker=2&topic=orders', '#/charts?kind=groups&broker=2&topic=orders', 'tabmq-charts'],
+  ['#/note', '#/learn', 'tabmq-learn a[href^="#/lessons/"]'],
+  ['#/lessons', '#/learn', 'tabmq-learn a[href^="#/lessons/"]'],
+  ['#/lessons/acks-1?step=2&t=7000', '#/lessons/acks-1?step=2', 'tabmq-lesson [data-now="7000"]'],
+  ['#/lessons/edit?from=acks-1', '#/lessons/edit', 'tabmq-lesson-editor [name=title]'],
+  [await linkOf('d79f899/files/lesson.link'), '#/lessons/own', 'h1:has-text("Mine")'],
+  ['#/lab', '#/lab', 'tabmq-lab tabmq-picture'],
+  [await linkOf('d79f899/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
+  ['#/code', '#/code', '.cm-content'],
+  ['#/share', '#/share', '[data-do=export]'],
+  [await linkOf('6da9f85/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("readers")'],
+  [await linkOf('d79f899/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("payments")'],
+]
+
+testMore('each released address leads to its subject, and Back leaves it', { timeout: 240_000 }, async (t) => {
+  const site = await startSite(t)
+  const page = await openPage(await openChromium(t), site, { view: 'nowhere' })
+  await page.evaluate(async () => {
+    const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+    await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 3 }] })
+    await kafka.producer().send({ topic: 'orders', messages: [{ partition: 2, value: 'two apples' }] })
+    await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 2, offset: '1' }] })
+  })
+  for (const [released, own, subject] of LIVE)
+    await t.test(released.slice(0, 50), async () => {
+      await page.evaluate((hash) => void (location.hash = hash), released)
+      try {
+        await page.waitForSelector(subject)
+        assert.equal(new URL(page.url()).hash.slice(0, own.length), own)
+      } finally {
+        await page.goBack()
+      }
+      await says(page, '[data-note=unknown]', /nowhere/)
+      await page.waitForSelector('dialog', { state: 'detached' })
+    })
+})
+
+testMore("released addresses keep the page's options: the Lab as the source, and a frame", async (t) => {
+  const site = await startSite(t)
+  const page = await (await openChromium(t)).context.newPage()
+  const run = (await linkOf('d79f899/files/script.link')).split('?')[1]
+  for (const [options, released, own, subject] of [
+    ['source=lab', '', '#/network?t=', 'tabmq-network'],
+    ['source=lab', `#/cluster?${run}`, '#/network?t=2000&script=', 'tabmq-lab-bar [data-now="2000"]'],
+    ['source=lab', `#/watch?kind=groups&${run}`, '#/charts?kind=groups&t=2000', 'tabmq-charts'],
+    ['embed=1', '#/cluster', '#/network', '.embedded tabmq-network'],
+    ['embed=1', '#/watch', '#/charts', '.embedded tabmq-charts'],
+    ['name=shop&storage=memory', '#/cluster', '#/network', '[data-slot=cluster]:has-text("shop")'],
+  ]) {
+    await page.goto(`${site.url}/pages/blank.html`)
+    await page.goto(`${site.url}/?${options}${released}`)
+    await ready(page)
+    await page.waitForSelector(subject)
+    await becomes(() => new URL(page.url()).hash.slice(0, own.length), own)
+    assert.equal(new URL(page.url()).search, `?${options}`)
+    assert.equal(await page.locator('nav:visible [data-entry=play]').count(), options === 'embed=1' ? 0 : 1)
+    await page.goBack()
+    assert.match(page.url(), /blank\.html$/)
+  }
+})
