@@ -146,7 +146,7 @@ const saidOfPartitions = (page) =>
     }),
   )
 
-/** Kills brokers silently. @param {Page} page @param {number[]} ids */
+/** Freezes brokers. @param {Page} page @param {number[]} ids */
 const kill = (page, ids) =>
   page.evaluate(async (ids) => {
     for (const id of ids) await /** @type {any} */ (globalThis).tabmq.cluster.kill(id, { silent: true })
@@ -200,8 +200,8 @@ testMore(
     for (const lang of /** @type {const} */ (['en', 'ko'])) {
       await page.selectOption('select[name=lang]', lang)
       // The Lab and the lessons have brokers of their own.
-      const ofCluster = 'nav a:not([href="#/lab"], [href="#/lessons"])'
-      for (const view of await page.$$eval(ofCluster, (links) => links.map((link) => link.getAttribute('href')))) {
+      for (const name of 'play produce topics records groups transactions charts network code share'.split(' ')) {
+        const view = `#/${name}`
         await show(page, view)
         await says(page, '[data-condition]', sentence(lang, 'condition.majority', { up: 1, count: 3, majority: 2 }))
         await says(page, '[data-condition] .lasting', { en: /^for \d+ (sec|min)$/, ko: /^\d+(초|분)째$/ }[lang])
@@ -308,7 +308,7 @@ testMore(
     await says(five, '.head .lead', sentence('en', 'network.quorum.last', { up: 3, count: 5 }))
     const guest = await browser.open(`${site.url}/?demo=off&lang=en&name=of5`)
     await ready(guest)
-    await says(guest, '.timeline', /was killed/)
+    await says(guest, '.timeline', /is frozen/)
     await says(guest, '.head .lead', sentence('en', 'network.quorum.last', { up: 3, count: 5 }))
     // This tab soon takes over the brokers. Until then it must mark the state as last known.
     await guest.evaluate(() => {

@@ -31,7 +31,7 @@ testMore('the page shows and changes a Kafka cluster, and marks its figures when
   await says(page, '#status', /^3 of 3 brokers up$/)
   await says(page, 'tabmq-kafka-cluster', new RegExp(`is the active controller.*Broker 1 ?${address}`))
   assert.deepEqual(await admin.listTopics(), [topic], 'opening the page has created no topic')
-  assert.equal(await page.locator('nav a[href="#/note"]').count(), 0)
+  assert.equal(await page.locator('nav a[href="#/play"]').count(), 0)
 
   await goTo(page, 'transactions')
   await says(page, 'tabmq-transactions table', /shop.*Ongoing/)
@@ -65,11 +65,11 @@ testMore('the page shows and changes a Kafka cluster, and marks its figures when
   await page.click('[data-form=members] button.primary')
   await says(page, '[data-group]', /Stable \d members?.* 0 records behind/)
   await look('group')
-  await goTo(page, 'watch')
+  await goTo(page, 'charts')
   await says(page, 'tabmq-timeline', /retention.ms.*7654321/)
-  await look('watch')
+  await look('charts')
 
-  await page.click('nav a[href="#/network"]')
+  await goTo(page, 'network')
   if (cluster) {
     await cluster.stop(3)
     await says(page, 'tabmq-kafka-cluster table', /Broker 3 ?down or fenced/)
@@ -77,7 +77,7 @@ testMore('the page shows and changes a Kafka cluster, and marks its figures when
   await admin.deleteTopics({ topics: [topic] })
   await says(page, 'tabmq-timeline', /deleted topic orders/)
   child.kill('SIGINT')
-  await look('cluster')
+  await look('network')
   assert.deepEqual(await violations(page), [])
   await says(page, '[data-note=kafka]', /^Figures may be old/)
   await says(page, 'tabmq-kafka-cluster .lead', /last known/)

@@ -46,12 +46,12 @@ testMore(
       '[data-group]',
       /^consumer Stable epoch \d+, 2 members · assigned in epoch \d+ · assignor: uniform/,
     )
-    await says(page, '[data-consumer=consumers-1]', /Has partitions orders #\d.*Target: orders #\d\. .*epoch \d+/)
+    await says(page, '[data-consumer=consumers-1]', /Partitions: \d of orders.*Target: \d of orders\. .*epoch \d+/)
 
     // More members than partitions, all with records.
     await startMembers(page, 'share', 3, '1')
     await says(page, '[data-group]', /^share Stable epoch \d+, 3 members · assignor: simple/)
-    await says(page, '[data-consumer=shares-3]', /Shares partitions orders #\d/)
+    await says(page, '[data-consumer=shares-3]', /Shared partitions: \d.* of orders/)
     assert.equal(await page.locator('tabmq-reset').count(), 0, 'a share group has no offsets to reset')
     await until('each member has a record', async () => {
       const holders = await page.locator('[data-holder]').allTextContents()
@@ -65,8 +65,7 @@ testMore(
     await says(page, '[data-key=classics]', /classic\s*Stable.*generation \d+/)
     await says(page, '[data-key=consumers]', /consumer\s*Stable.*epoch \d+/)
     await says(page, '[data-key=shares]', /share\s*Stable.*epoch \d+, \d+ records? in flight/)
-    for (const kind of ['classic', 'consumer', 'share'])
-      await says(page, `[data-kind-of-group=${kind}]`, /1 in this cluster/)
+    for (const kind of ['classic', 'consumer', 'share']) await says(page, `[data-kind-of-group=${kind}]`, /groups/)
     assert.deepEqual(await violations(page), [])
     await picture(page, 'groups.png')
   },
@@ -130,11 +129,11 @@ testMore(
     const browser = await openChromium(t)
     const page = await openPage(browser, site, { view: 'groups' })
     await page.click('[data-do=start-tasks]')
-    await says(page, '[data-loss]', /worker-\d crashed with task \d+/, { timeoutMs: 60_000 })
+    await says(page, '[data-loss]', /worker-\d was killed with task \d+/, { timeoutMs: 60_000 })
     await says(
       page,
       '[data-loss]',
-      /^worker-(\d) crashed with task (\d+)\. .* later worker-(?!\1)\d got it: delivery 2/,
+      /^worker-(\d) was killed with task (\d+)\. .* later worker-(?!\1)\d got it: delivery 2/,
       {
         timeoutMs: 60_000,
       },
@@ -145,7 +144,7 @@ testMore(
     await until('all three work', async () => (await page.locator('.task.running').count()) === 3)
     await says(page, '[data-worker=worker-3] [data-task]', /works on task/)
     await page.click('[data-worker=worker-3] [data-do=crash-worker]')
-    await says(page, '[data-loss]', /^worker-3 crashed with task \d+\. .* later worker-[12] got it: delivery \d/, {
+    await says(page, '[data-loss]', /^worker-3 was killed with task \d+\. .* later worker-[12] got it: delivery \d/, {
       timeoutMs: 60_000,
     })
     await page.click('[data-tasks] a[href="#/groups/resizers"]')

@@ -52,6 +52,9 @@ test(
     const browser = await openChromium(t)
     const page = await openPage(browser, site, { view: 'groups' })
     await says(page, 'tabmq-groups', /no group yet/)
+    // The view begins with the form, which has its only bright button.
+    await says(page, 'tabmq-groups h2', /^Start a consumer$/)
+    assert.equal(await page.locator('tabmq-groups .primary').count(), 1)
     await startMembers(page, { topics: 'nowhere' })
     await says(page, '[data-field=topics] .error', /There is no topic nowhere/)
     await fill(page, 'orders', 200)
@@ -68,12 +71,13 @@ test(
     await until(
       'both have two partitions',
       async () =>
-        /^orders #\d #\d$/.test(await share(page, 'shop-1')) && /^orders #\d #\d$/.test(await share(page, 'shop-2')),
+        /^\d, \d of orders$/.test(await share(page, 'shop-1')) &&
+        /^\d, \d of orders$/.test(await share(page, 'shop-2')),
     )
     // The assignment of four partitions by round robin.
     await becomes(
       async () => [await share(page, 'shop-1'), await share(page, 'shop-2')].sort(),
-      ['orders #0 #2', 'orders #1 #3'],
+      ['0, 2 of orders', '1, 3 of orders'],
     )
     await until('all is read', async () => (await read(page)) >= 200)
     await until(
@@ -92,7 +96,7 @@ test(
     await page.click('[data-form=members] button.primary')
     await until(
       'three share',
-      async () => /orders #\d/.test(await share(page, 'shop-3')) && /3 members/.test(await group(page)),
+      async () => /\d of orders/.test(await share(page, 'shop-3')) && /3 members/.test(await group(page)),
     )
     await page.click('[data-consumer=shop-2] [data-do=stop]')
     await page.waitForSelector('[data-consumer=shop-2].stopped')
@@ -124,7 +128,8 @@ testMore(
     await until(
       'both have partitions',
       async () =>
-        /orders #\d #\d/.test(await share(page, 'shop-1')) && /orders #\d #\d/.test(await share(page, 'shop-2')),
+        /^\d, \d of orders$/.test(await share(page, 'shop-1')) &&
+        /^\d, \d of orders$/.test(await share(page, 'shop-2')),
       { timeoutMs: 60_000 },
     )
     const began = Date.now()
@@ -132,23 +137,23 @@ testMore(
     await page.waitForSelector('[data-consumer=shop-1].crashed')
     await says(page, '[data-consumer=shop-1]', /session\.timeout\.ms \(6,000\)/)
     assert.match(await group(page), /2 members/, 'nobody has noticed')
-    await says(page, '[data-consumer=shop-1]', /crashed, still a member/)
+    await says(page, '[data-consumer=shop-1]', /killed, still a member/)
     assert.equal(await page.locator('.worker').count(), 2, 'each member has one card')
-    await until('the other one has all', async () => (await share(page, 'shop-2')) === 'orders #0 #1 #2 #3', {
+    await until('the other one has all', async () => (await share(page, 'shop-2')) === '0–3 of orders', {
       timeoutMs: 60_000,
     })
     // The session began with the last heartbeat, at most about three seconds ago.
     assert.ok(Date.now() - began > 2000, 'not before its session was over')
     await says(page, '.marks', /shop-1 crashes/)
     await page.click('[data-consumer=shop-1] [data-do=again]')
-    await until('it is back', async () => /orders #\d #\d$/.test(await share(page, 'shop-1')), { timeoutMs: 60_000 })
+    await until('it is back', async () => /^\d, \d of orders$/.test(await share(page, 'shop-1')), { timeoutMs: 60_000 })
 
     await page.click('[data-consumer=shop-1] [data-do=stick]')
     await fill(page, 'orders', 40)
     await page.waitForSelector('[data-consumer=shop-1].stuck')
     await says(page, '[data-consumer=shop-1]', /Its heartbeats continue/)
     await page.waitForSelector('[data-consumer=shop-1].out', { timeout: 60_000 })
-    await until('the other one reads what it had', async () => (await share(page, 'shop-2')) === 'orders #0 #1 #2 #3', {
+    await until('the other one reads what it had', async () => (await share(page, 'shop-2')) === '0–3 of orders', {
       timeoutMs: 60_000,
     })
     await until(
@@ -160,7 +165,7 @@ testMore(
     await says(page, '.marks', /shop-1 exceeded max\.poll\.interval\.ms/)
     await picture(page, 'group-out.png')
     await page.click('[data-consumer=shop-1] [data-do=resume]')
-    await until('it joins again', async () => /orders #\d #\d$/.test(await share(page, 'shop-1')), {
+    await until('it joins again', async () => /^\d, \d of orders$/.test(await share(page, 'shop-1')), {
       timeoutMs: 60_000,
     })
   },
@@ -289,9 +294,33 @@ testMore('a group of another client is shown with its members and what they have
   await says(page, 'tr[data-key=theirs]', /orders/)
   await page.click('tr[data-key=theirs] a')
   await page.waitForSelector('.worker.other')
-  await says(page, '.worker.other', /elsewhere 다른 클라이언트[^]*orders #0 #1 #2 #3/)
+  await says(page, '.worker.other', /elsewhere 다른 클라이언트[^]*orders의 0–3/)
   await page.evaluate(() => {
     location.hash = '#/groups/nowhere'
   })
   await says(page, 'tabmq-group', /nowhere 그룹이 없습니다/)
+})
+
+testMore('a group with 1,000 partitions has short lists', { timeout: 240_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const page = await openPage(browser, site, { view: 'groups' })
+  await page.evaluate(async () => {
+    const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+    await admin.createTopics({ topics: [{ topic: 'wide', numPartitions: 1000, replicationFactor: 1 }] })
+    await kafka.producer().send({ topic: 'wide', messages: [{ partition: 999, value: 'a' }] })
+  })
+  for (const [assignor, wanted] of [
+    ['range', ['0–499 of wide', '500–999 of wide']],
+    [
+      'roundrobin',
+      ['0, 2, 4, 6, 8, 10, 12, 14 and 492 more of wide', '1, 3, 5, 7, 9, 11, 13, 15 and 492 more of wide'],
+    ],
+  ]) {
+    await goTo(page, 'groups')
+    await startMembers(page, { group: String(assignor), members: '2', assignor: String(assignor) })
+    await becomes(async () => (await page.locator('[data-assignment]').allTextContents()).sort(), wanted)
+    await says(page, '[data-capped]', /50 of 1,000 partitions/)
+    assert.equal(await page.locator('tabmq-lag tbody tr').count(), 50)
+  }
 })

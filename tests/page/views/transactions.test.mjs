@@ -63,7 +63,7 @@ test(
     await page.fill('[name=records]', '3')
     await page.click('[data-form=begin] button.primary')
     await says(page, '[data-note=begin]', /Transaction page-1 is open, with 3 records in orders/)
-    await says(page, 'tabmq-table tbody', /page-1\s*Ongoing\s*for \d+ sec.*orders #0.*Broker \d/)
+    await says(page, 'tabmq-table tbody', /page-1\s*Ongoing\s*for \d+ sec.*0.* of orders.*Broker \d/)
     assert.deepEqual(await violations(page), [])
     await picture(page, 'transactions.png')
 

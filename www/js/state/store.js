@@ -23,7 +23,7 @@ import { Growth } from './growth.js'
 import { History } from './history.js'
 import { Meter } from './meter.js'
 import { Sources } from './sources.js'
-import { concerns } from './timeline.js'
+import { concerns, isInternal } from './timeline.js'
 
 /**
  * @typedef
@@ -102,8 +102,7 @@ export class Store {
      */
     this.timeline = []
     /**
-     * The latest discrete event for each broker, link, topic and group: `broker/1`, `link/1-2`, `topic/orders`,
-     * `group/billing`.
+     * The latest discrete event for each broker, link and topic: `broker/1`, `link/1-2`, `topic/orders`.
      * @type {Map<string, ClusterEvent>}
      */
     this.recent = new Map()
@@ -153,6 +152,16 @@ export class Store {
     return () => {
       this.#watchers.delete(watcher)
     }
+  }
+
+  /**
+   * Calls `tell` regularly, for what changes without events, unless the page is paused or hidden. Returns a function
+   * that ends it.
+   * @param {number} ms @param {() => void} tell
+   */
+  every(ms, tell) {
+    const timer = setInterval(() => this.paused || document.hidden || tell(), ms)
+    return () => clearInterval(timer)
   }
 
   /** Notes a change that the page itself made. It is drawn even during a pause. @param {Slice} [slice] */
@@ -239,8 +248,8 @@ export class Store {
     while (place > 0 && this.timeline[place - 1].at > event.at) place--
     this.timeline.splice(place, 0, event)
     if (this.timeline.length > TIMELINE_MAX) this.timeline.shift()
-    // Elections of internal topics would replace more interesting events on the cards.
-    if ('topic' in event && event.topic?.startsWith('__')) return
+    // These events would replace more interesting ones on the brokers' cards.
+    if (isInternal(event) || event.type === 'groupState') return
     for (const { kind, id } of concerns(event)) {
       const name = `${kind}/${id}`
       if ((this.recent.get(name)?.at ?? 0) <= event.at) this.recent.set(name, event)

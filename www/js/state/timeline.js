@@ -3,6 +3,7 @@ import { inReadersWords } from '../i18n/index.js'
 
 /**
  * @typedef {import('../../sdk/index.js').ClusterEventFacts} Facts
+ * @typedef {import('../source/cluster-source.js').ClusterEvent} ClusterEvent
  * @typedef {{ kind: 'broker'|'link'|'topic'|'group', id: string | number }} Concern
  * @typedef {{ key: string, params: Record<string, any>, tone: '' | 'good' | 'bad' }} Words
  */
@@ -32,6 +33,9 @@ function subject(event) {
     return event.leader
   return event.type.startsWith('broker') ? (event.id ?? event.broker) : event.broker
 }
+
+/** True for an event of one of Kafka's own topics. @param {ClusterEvent} event */
+export const isInternal = (event) => 'topic' in event && event.topic.startsWith('__')
 
 /** The address of the view for a concern. @param {Concern} concern */
 export function hrefOf({ kind, id }) {

@@ -31,10 +31,7 @@ class Aging extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    const timer = setInterval(() => {
-      if (!app.store.paused) this.requestUpdate()
-    }, SECOND_MS)
-    this.own(() => clearInterval(timer))
+    this.own(app.store.every(SECOND_MS, () => this.requestUpdate()))
   }
 }
 

@@ -5,7 +5,7 @@ import { t } from '../i18n/index.js'
 const RUNS_MAX = 8
 
 /** `0–499, 502, 503`: three or more in a row are a range. @param {number[]} partitions */
-export function ranges(partitions) {
+function ranges(partitions) {
   const sorted = [...partitions].sort((a, b) => a - b)
   const runs = []
   let at = 0
@@ -20,9 +20,9 @@ export function ranges(partitions) {
   return at < sorted.length ? t('groups.andMore', { listed, count: sorted.length - at }) : listed
 }
 
-/** `orders: 0–2; payments: 1`; '' without partitions. @param {Record<string, number[]>} topics */
+/** `0–2 of orders; 1 of payments`; '' without partitions. @param {Record<string, number[]>} topics */
 export const partitionsInWords = (topics) =>
   Object.entries(topics)
     .filter(([, partitions]) => partitions.length)
-    .map(([topic, partitions]) => `${topic}: ${ranges(partitions)}`)
+    .map(([topic, partitions]) => t('groups.ofTopic', { listed: ranges(partitions), topic }))
     .join('; ')

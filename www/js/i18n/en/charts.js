@@ -23,7 +23,7 @@ export default {
   'charts.frames.fps': 'frames per second',
   'charts.frames.longest': 'longest time between two',
   'charts.marks': 'Events on the charts',
-  'charts.marks.none': 'None in this time: nothing failed, and no leader changed.',
+  'charts.marks.none': 'None in the time that the charts show.',
   'charts.andMore': '{line} (and {more} more like it)',
   'charts.all': 'all',
   'charts.kind': 'Kind',

@@ -80,8 +80,8 @@ export default {
   'groups.ghostShareHint': 'The coordinator has not noticed yet.',
   'groups.leads': 'leader',
   'groups.leadsTitle': "The group's leader: it computes the assignment of the partitions",
-  'groups.has': 'Partitions of',
-  'groups.sharesPartitions': 'Shares partitions of',
+  'groups.has': 'Partitions:',
+  'groups.sharesPartitions': 'Shared partitions:',
   'groups.target': 'Target: {target}. The member has reached epoch {epoch}.',
   'groups.nothing': 'none',
   'groups.read': 'Read:',
@@ -181,6 +181,9 @@ export default {
   'groups.needsTopic': 'A consumer reads a topic, and there is none yet.',
   'groups.makeTopic': 'Create a topic',
   'groups.andMore': '{listed} and {count} more',
+  'groups.ofTopic': '{listed} of {topic}',
+  'groups.largestLags':
+    "These are the {shown} of {count} partitions with the largest lag. A topic's page has each of its partitions.",
   'tasks.title': 'A worker is killed in the middle of a task. Who finishes it?',
   'tasks.lead':
     'Three workers of a share group take tasks from one partition. The brokers give an unfinished task to another worker.',

@@ -9,7 +9,7 @@ export default {
   'timeline.title': 'Timeline',
   'timeline.tabs': 'tabs',
   'timeline.label': 'Cluster events, newest first',
-  'timeline.empty': 'Nothing has happened yet.',
+  'timeline.empty': 'Nothing since this page was opened.',
   'event.starting': 'is starting',
   'event.stopping': 'is stopping: other brokers take over its partitions first',
   'event.stopped': 'has stopped',

@@ -23,7 +23,7 @@ export default {
   'charts.frames.fps': '초당 프레임',
   'charts.frames.longest': '프레임 간 최대 간격',
   'charts.marks': '차트에 표시된 이벤트',
-  'charts.marks.none': '이 기간에는 없습니다. 장애도 리더 변경도 없었습니다.',
+  'charts.marks.none': '차트에 보이는 시간 동안에는 없습니다.',
   'charts.andMore': '{line} (비슷한 이벤트 {more}개 더)',
   'charts.all': '모두',
   'charts.kind': '종류',

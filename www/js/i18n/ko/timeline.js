@@ -6,7 +6,7 @@ export default {
   'timeline.title': '타임라인',
   'timeline.tabs': '탭',
   'timeline.label': '클러스터 이벤트, 최신순',
-  'timeline.empty': '아직 일어난 일이 없습니다.',
+  'timeline.empty': '이 페이지를 연 뒤로는 없습니다.',
   'event.starting': '시작하는 중',
   'event.stopping': '중지하는 중: 리더 역할을 먼저 넘김',
   'event.stopped': '중지됨',

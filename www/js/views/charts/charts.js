@@ -45,10 +45,7 @@ class Charts extends View {
     super.connectedCallback()
     this.#frames.start()
     this.own(() => this.#frames.stop())
-    const timer = setInterval(() => {
-      if (!app.store.paused) this.requestUpdate()
-    }, EVERY_MS)
-    this.own(() => clearInterval(timer))
+    this.own(app.store.every(EVERY_MS, () => this.requestUpdate()))
   }
 
   /** @param {Map<string, unknown>} changed */

@@ -29,10 +29,7 @@ class InFlightView extends View {
   connectedCallback() {
     super.connectedCallback()
     // The time left falls without events.
-    const timer = setInterval(() => {
-      if (!app.store.paused) this.requestUpdate()
-    }, EVERY_MS)
-    this.own(() => clearInterval(timer))
+    this.own(app.store.every(EVERY_MS, () => this.requestUpdate()))
   }
 
   render() {

@@ -16,6 +16,8 @@ import '../../kit/table.js'
 
 /** The chart has a line for each of the partitions with the largest lag, and at most this many: nobody can tell more apart. */
 const PARTITIONS_SHOWN = 7
+/** The table has at most this many partitions: those with the largest lag. */
+const ROWS_MAX = 50
 const MARKS_SHOWN = 8
 const HELD_SHOWN = 3
 /** Events from this many seconds before the first sample are shown, too. */
@@ -44,10 +46,14 @@ class LagPanel extends View {
     const held = shares ? '' : this.#held(places)
     if (places.length === 0) return [emptyState(t(shares ? 'groups.noneFinished' : 'groups.noCommits')), held]
     const history = historyOf(this.group)
-    const names = [...history.places.keys()]
-      .sort((a, b) => most(history.places.get(b)) - most(history.places.get(a)))
+    const names = [...history.places]
+      .map(([name, lags]) => ({ name, most: most(lags) }))
+      .sort((a, b) => b.most - a.most)
       .slice(0, PARTITIONS_SHOWN)
+      .map(({ name }) => name)
       .sort()
+    const isCapped = places.length > ROWS_MAX
+    const rows = isCapped ? places.toSorted((a, b) => (b.lag ?? -1) - (a.lag ?? -1)).slice(0, ROWS_MAX) : places
     const series = [{ label: t('groups.total') }, ...names.map((label) => ({ label }))]
     const data = [history.at, history.total, ...names.map((name) => history.places.get(name))]
     return html`${silence ? html`<p>${lastKnown(silence)}</p>` : ''}${
@@ -63,7 +69,7 @@ class LagPanel extends View {
       }
       <tabmq-table
         .label=${t('groups.lagPerPartition')}
-        .rows=${places}
+        .rows=${rows}
         .key=${(/** @type {Place} */ { topic, partition }) => `${topic}-${partition}`}
         .columns=${
           /** @type {import('../../kit/table.js').Column<Place>[]} */ ([
@@ -101,7 +107,7 @@ class LagPanel extends View {
           ])
         }
       ></tabmq-table
-      >${held}`
+      >${isCapped ? html`<p class="hint" data-capped>${t('groups.largestLags', { shown: ROWS_MAX, count: places.length })}</p>` : ''}${held}`
   }
 
   /** The group's partitions in which an open transaction hides records. @param {Place[]} places */
@@ -156,5 +162,4 @@ class LagPanel extends View {
 }
 customElements.define('tabmq-lag', LagPanel)
 
-const most = (/** @type {(number | null)[] | undefined} */ values = []) =>
-  Math.max(0, ...values.map((value) => value ?? 0))
+const most = (/** @type {(number | null)[]} */ values) => Math.max(0, .../** @type {number[]} */ (values))

@@ -18,10 +18,7 @@ class Tasks extends View {
     super.connectedCallback()
     this.own(tasksDemo.onChange(() => this.requestUpdate()))
     // The time left falls without events.
-    const timer = setInterval(() => {
-      if (tasksDemo.state === 'running' && !app.store.paused) this.requestUpdate()
-    }, EVERY_MS)
-    this.own(() => clearInterval(timer))
+    this.own(app.store.every(EVERY_MS, () => tasksDemo.state === 'running' && this.requestUpdate()))
   }
 
   render() {

@@ -7,11 +7,15 @@ import { app } from '../../app.js'
 import { toast } from '../../kit/toasts.js'
 import { navigate } from '../../kit/router.js'
 import { explain, lang, t } from '../../i18n/index.js'
+import { isInternal } from '../../state/timeline.js'
 import './ring.js'
 import './link-panel.js'
 import '../timeline.js'
 
 useStyles('./network.css', import.meta.url)
+
+/** Only Charts lists the events of internal topics. @param {import('../../source/cluster-source.js').ClusterEvent} event */
+const isNotInternal = (event) => !isInternal(event)
 
 class Network extends View {
   static slices = ['brokers', 'links', 'page']
@@ -42,7 +46,7 @@ class Network extends View {
           ${kind === 'link' && ids.length === 2 ? html`<tabmq-link-panel .ends=${ids.map(Number)}></tabmq-link-panel>` : ''}
           <section class="panel">
             <h2>${t('timeline.title')}</h2>
-            <tabmq-timeline .shown=${40}></tabmq-timeline>
+            <tabmq-timeline .shown=${40} .filter=${isNotInternal}></tabmq-timeline>
           </section>
         </div>
       </div>

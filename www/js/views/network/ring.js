@@ -113,16 +113,17 @@ function faultsOf({ a, b }) {
 }
 
 /**
- * One direction of a link, with its traffic and its faults: to the right of the straight line between two brokers.
+ * One direction of a link, with its traffic and its faults. If it has any, it keeps to the right of the other direction.
  * @param {number} from @param {number} to @param {Places} places
  */
 function direction(from, to, places) {
   const [start, end] = [places(from), places(to)]
-  const aside = LANE / (Math.hypot(end.x - start.x, end.y - start.y) || 1)
+  const rate = app.store.rate(`replicated/${from}>${to}`)
+  const isSplit = rate > 0 || faultsOf({ a: from, b: to })
+  const aside = (isSplit ? LANE : 0) / (Math.hypot(end.x - start.x, end.y - start.y) || 1)
   const [dx, dy] = [(start.y - end.y) * aside, (end.x - start.x) * aside]
   const path = `M${start.x + dx} ${start.y + dy}L${end.x + dx} ${end.y + dy}`
   const { cut, delayMs, lossRatio } = app.store.link(from, to)
-  const rate = app.store.rate(`replicated/${from}>${to}`)
   const width = 2 + Math.round(Math.min(4, Math.log10(1 + rate) * 0.8))
   return svg`<path class="wire ${cut ? 'cut' : delayMs > 0 || lossRatio > 0 ? 'faulty' : ''}" d=${path}></path>
     ${rate > 0 ? svg`<path class="flow" data-flow="${from}>${to}" d=${path} stroke-width=${width}></path>` : ''}`

@@ -37,13 +37,11 @@ class HangingView extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    const timer = setInterval(() => this.#look(), EVERY_MS)
-    this.own(() => clearInterval(timer))
+    this.own(app.store.every(EVERY_MS, () => this.#look()))
   }
 
   /** Asks the leaders of suspect partitions for their producers, once for each last stable offset. */
   #look() {
-    if (app.store.paused) return
     const now = clusterTime()
     const suspects = suspectsNow()
     for (const key of this.#suspects.keys()) if (!suspects.has(key)) this.#suspects.delete(key)

@@ -13,7 +13,7 @@ import { isOpen } from '../../state/transactions.js'
 import { TIMEOUT_MS, begin, end, isOwn, onOwn } from '../../work/transactions.js'
 import { commandsOf } from '../../commands/index.js'
 import { lastKnown, lasting } from '../last-known.js'
-import { ranges } from '../partitions.js'
+import { partitionsInWords } from '../partitions.js'
 import '../../kit/table.js'
 import './hanging.js'
 
@@ -163,7 +163,7 @@ const columns = () => [
   { id: 'actions', label: '', cell: actions },
 ]
 
-/** Links to the partitions of a transaction: `orders: 0, 2`. @param {Row['partitions']} partitions */
+/** Links to the partitions of a transaction: `0, 2 of orders`. @param {Row['partitions']} partitions */
 function places(partitions) {
   /** @type {Map<string, number[]>} */
   const topics = new Map()
@@ -174,7 +174,7 @@ function places(partitions) {
   return [...topics].map(
     ([topic, indexes], at) =>
       html`${at ? '; ' : ''}<a href="#/topics/${encodeURIComponent(topic)}?partition=${Math.min(...indexes)}"
-          >${topic}: ${ranges(indexes)}</a
+          >${partitionsInWords({ [topic]: indexes })}</a
         >`,
   )
 }

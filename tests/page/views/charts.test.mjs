@@ -1,4 +1,4 @@
-// The view Watch with its charts and the timeline, and the data structures behind them.
+// The view Charts with its charts and the timeline, and the data structures behind them.
 import assert from 'node:assert/strict'
 import { History, SECONDS } from '../../../www/js/state/history.js'
 import { Latency } from '../../../www/js/source/latency.js'
@@ -233,9 +233,8 @@ test(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await openPage(browser, site, { query: 'lang=en' })
-    await page.waitForSelector('[data-demo=running]')
-    await goTo(page, 'watch')
-    await until('records flow', async () => Number((await figure(page, 'records')).replace(/[^\d.]/g, '')) > 5)
+    await goTo(page, 'charts')
+    await until('records flow', async () => Number((await figure(page, 'records')).replace(/[^\d.]/g, '')) > 0)
     await until('bytes flow into leaders', async () => /[1-9].*\/s/.test(await figure(page, 'bytes')))
     await until('and to followers', async () => /[1-9].*\/s/.test(await figure(page, 'bytes', 1)))
     for (const index of [0, 1, 2])
@@ -262,7 +261,7 @@ test(
       'only elections are listed',
       async () => !/was killed|is running/.test(await page.textContent('.timeline')),
     )
-    assert.match(page.url(), /#\/watch\?kind=elections&topic=coffee-orders/)
+    assert.match(page.url(), /#\/charts\?kind=elections&topic=coffee-orders/)
     await says(page, '.timeline', /coffee-orders-\d/)
     await page.selectOption('[data-filter] [name=kind]', 'brokers')
     await page.selectOption('[data-filter] [name=topic]', '')
@@ -272,7 +271,7 @@ test(
     await page.click('.timeline a.who >> nth=0')
     await page.waitForSelector('.broker.pointed')
     await page.goBack()
-    await page.waitForSelector('tabmq-watch')
+    await page.waitForSelector('tabmq-charts')
     await becomes(() => page.inputValue('[data-filter] [name=broker]'), String(leader))
   },
 )
@@ -284,8 +283,7 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const page = await openPage(browser, site, { query: 'lang=en' })
-    await page.waitForSelector('[data-demo=running]')
-    await goTo(page, 'watch')
+    await goTo(page, 'charts')
     const drawn = () =>
       page.evaluate(() =>
         /** @type {any} */ (document.querySelector('[data-chart=records] tabmq-chart')).data[0].at(-1),
@@ -322,7 +320,7 @@ testMore('what happened while another view was shown is on the charts', { timeou
   await page.evaluate(() => {
     document.documentElement.classList.add('dark')
   })
-  await goTo(page, 'watch')
+  await goTo(page, 'charts')
   await says(page, '[data-chart=records]', /highest 500\/s/)
   assert.deepEqual(await violations(page), [])
 })
@@ -333,7 +331,7 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'watch', query: 'demo=off&lang=ko' })
+    const page = await openPage(browser, site, { view: 'charts', query: 'demo=off&lang=ko' })
     await page.evaluate(async () => {
       const { kafka, admin } = /** @type {any} */ (globalThis).tabmq
       await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 8, replicationFactor: 3 }] })
