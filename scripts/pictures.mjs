@@ -12,7 +12,7 @@ const site = await serve({ mounts: { '/': fromRoot('dist') } })
 const profile = await mkdtemp(join(tmpdir(), 'tabmq-pictures-'))
 const context = await chromium.launchPersistentContext(profile, {
   executablePath: CHROMIUM,
-  viewport: { width: 1280, height: 800 },
+  viewport: { width: 1280, height: 720 },
   args: ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage'],
 })
 const page = await context.newPage()
@@ -22,9 +22,15 @@ const go = (hash) =>
     location.hash = hash
   }, hash)
 
-await page.goto(`${site.url}/?lang=en#/cluster`)
+await page.goto(`${site.url}/?lang=en`)
 await ready(page)
-await until('orders flow', async () => Number(await page.textContent('[data-demo-count=read]').catch(() => '0')) > 100)
+await until('the demo has filled the lanes', async () => (await page.locator('.pic-cell').count()) > 9)
+await page.fill('[name=message]', 'Hello, Kafka')
+await page.keyboard.press('Enter')
+await says(page, '[data-sentence]', /Hello, Kafka/)
+await page.waitForSelector('[data-arrived]:has-text("Hello, Kafka")')
+await take('screenshot')
+
 await page.evaluate(async () => {
   const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
   await admin.createTopics({
@@ -90,13 +96,9 @@ await page.click('summary:has-text("The batch\'s bytes")')
 await says(page, '[data-hex-field]', /key\s+of record/)
 await page.$eval('.hex', (hex) => hex.scrollIntoView({ block: 'center' }))
 await take('bytes')
-await go('#/cluster')
-await page.click('[data-do=kill-leader]')
-await says(page, '[data-election]', /the controller elected broker/)
-await take('screenshot')
-await page.click('[data-do=restart]')
+await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.source.kill(2))
 await page.emulateMedia({ colorScheme: 'dark' })
-await go('#/watch')
+await go('#/charts')
 // Waits until the chart shows some seconds.
 await until(
   'frames are counted',
@@ -108,7 +110,7 @@ await until(
         ).length,
     )) > 8,
 )
-await take('watch')
+await take('charts')
 
 await go('#/lessons/acks-1?step=2&t=7000')
 await page.click('.clock-scrubber .lost')

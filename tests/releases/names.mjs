@@ -61,7 +61,8 @@ function sourceNames(root) {
       ...find(`www/sdk/node/${file}.js`, /short: '(\w)'/g).map((name) => `${command} -${name}`),
     ]),
     page: [
-      ...find('www/js/shell/routes.js', /name: '(\w+)',\s+tag:/g).map((name) => `#/${name}`),
+      ...find('www/js/shell/routes.js', /^ {4}(\w+)[:,]/gm).map((name) => `#/${name}`),
+      ...find('www/js/kit/router.js', /name === '(\w+)'/g).map((name) => `#/${name}`),
       ...filesOf(join(root, 'www/lessons')).map((file) => `#/lessons/${basename(file, '.json')}`),
       ...find('www/js', /\boption\('(\w+)'\)/g).map((name) => `?${name}`),
       ...find('www/js', /(?:\bquery\??\.(?:get|has)\(|numberIn\(query, |PARAMETER = )'(\w+)'/g).map(

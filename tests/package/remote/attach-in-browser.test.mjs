@@ -13,7 +13,7 @@ import { test, testMore } from '../../support/tiers.mjs'
 /** Enters the address as a person would. Resolves with the addresses that the page shows. @param {import('playwright-core').Page} page @param {string} url */
 async function attach(page, url) {
   await page.fill('[data-form="attach"] input[name="url"]', url)
-  await page.click('[data-form="attach"] button.primary')
+  await page.click('[data-form="attach"] > button')
   await says(page, '[data-note="attached"]', /^Kafka clients reach the brokers at:$/)
   return page.locator('tabmq-clients li').allTextContents()
 }
@@ -26,7 +26,7 @@ testMore(
     const { url, printed } = await gateway(t, 'attach', '--port', String(await freePorts(3)))
     const page = await openPage(browser, site, { view: 'share' })
     await page.fill('[data-form="attach"] input[name="url"]', 'ws://127.0.0.1')
-    await page.click('[data-form="attach"] button.primary')
+    await page.click('[data-form="attach"] > button')
     await says(page, '[data-field="url"] .error', /^Enter the whole address/)
     const brokers = await attach(page, url())
     assert.equal(brokers.length, 3)
@@ -84,10 +84,10 @@ testMore(
       '[data-form="attach"] input[name="url"]',
       first.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')),
     )
-    await joined.click('[data-form="attach"] button.primary')
+    await joined.click('[data-form="attach"] > button')
     await says(joined, '[data-note="attach"]', /^이미 사용했거나 오래된 주소입니다/)
     await joined.fill('[data-form="attach"] input[name="url"]', first)
-    await joined.click('[data-form="attach"] button.primary')
+    await joined.click('[data-form="attach"] > button')
     await says(joined, '[data-note="attached"]', /브로커 주소/)
     await says(owner, '[data-note="attached"]', /^Kafka clients reach/)
     const admin = kafkajs(await owner.locator('tabmq-clients li').allTextContents()).admin()
