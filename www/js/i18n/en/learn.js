@@ -94,7 +94,7 @@ export default {
   'lessons.all': 'All lessons',
   'lessons.onPath': 'Short path: {number} of {count}',
   'lessons.step': 'Step {step} of {count}',
-  'lessons.verdict': 'Verdict',
+  'lessons.verdict': 'Verdict: {label}',
   'lessons.setting': 'Setting',
   'lessons.settings': 'What each setting leads to',
   'lessons.watch': 'Watch',

@@ -87,7 +87,7 @@ export default {
   'lessons.all': '전체 수업',
   'lessons.onPath': '핵심 코스 {number}/{count}',
   'lessons.step': '{count}단계 중 {step}단계',
-  'lessons.verdict': '결과',
+  'lessons.verdict': '결과: {label}',
   'lessons.setting': '설정',
   'lessons.settings': '설정별 결과',
   'lessons.watch': '재생',

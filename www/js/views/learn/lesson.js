@@ -103,10 +103,11 @@ export class LessonView extends Part {
           ${all} ${isShort ? t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length }) : ''}
         </p>
         <h1 dir="auto">${said(lesson.title)}</h1>
+        <p dir="auto">${said(lesson.summary)}</p>
       </header>
       <section class="lesson-text" aria-labelledby="lesson-step">
         <h2 id="lesson-step" tabindex="-1">
-          ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict')}
+          ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict', { label: said(lesson.runs[run].label) })}
         </h2>
         ${
           current
