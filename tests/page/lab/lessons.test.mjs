@@ -23,12 +23,10 @@ const textsOf = (part) =>
   typeof part !== 'object' || !part ? [] : 'en' in part || 'ko' in part ? [part] : Object.values(part).flatMap(textsOf)
 const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 
-test('the course has 28 lessons in both languages, and the glossary has each of their terms', async () => {
+test('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
   assert.deepEqual((await readdir(fromRoot('www/lessons'))).sort(), LESSONS.map((id) => `${id}.json`).sort())
-  assert.equal(LESSONS.length, 28)
   for (const id of LESSONS) {
     const lesson = await lessonOf(id)
-    assert.equal(lesson.goals.length, 3, id)
     for (const text of textsOf(lesson)) {
       assert.ok(text.en && text.ko, `${id}: ${text.en}`)
       for (const [, term] of (text.en + text.ko).matchAll(/\[\[(\w+)/g)) assert.ok(en[term], `${id}: ${term}`)
@@ -81,12 +79,12 @@ for (const [name, open] of Object.entries(BROWSERS)) {
 for (const lang of ['en', 'ko']) {
   testMore(`a learner and a teacher (${lang})`, async (t) => {
     const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 800 } } })
-    const page = await browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}#/note`)
+    const page = await browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}#/learn`)
     const words = (...keys) => wording(lang, ...keys)
     const lesson = await lessonOf('acks-1')
 
-    await t.test('the note leads to a lesson, and a term explains itself', async () => {
-      await page.click('#acks a[href="#/lessons/acks-1"]')
+    await t.test('a statement leads to a lesson, and a term explains itself', async () => {
+      await page.click('[data-statement=acks] h3 a')
       await page.focus('.lesson-text [data-term=leader]')
       assert.ok((await page.innerText('.tip')).includes({ en, ko }[lang].leader.text))
       await page.keyboard.press('Tab')
@@ -95,26 +93,17 @@ for (const lang of ['en', 'ko']) {
       await page.waitForSelector('.tip', { state: 'detached' })
     })
 
-    await t.test('with keys alone: predict, act, verdict, and again with the other setting', async () => {
-      const met = () => page.locator('.lesson-goals .met').count()
-      for (const run of [0, 1]) {
-        await shows(page, 0, run)
-        await page.keyboard.press('ArrowRight')
-        await says(page, 'fieldset [role=alert]', words('lessons.predictFirst'))
-        assert.equal(await met(), run * 2)
-        for (const key of ['Space', 'Tab', 'Enter']) await page.keyboard.press(key)
-        for (const step of [1, 2, 3]) {
-          await shows(page, step, run)
-          assert.ok((await page.innerText('.lesson-prediction')).includes(lesson.answers[0].text[lang]))
-          await page.keyboard.press('ArrowRight')
-        }
-        await says(page, '.lesson-prediction', words(run ? 'lessons.right' : 'lessons.wrong'))
-        if (run) break
-        await says(page, '.lesson-verdict', /orders-0: 4–6/)
+    await t.test('with keys alone: predict, act, and the verdict with both settings', async () => {
+      await page.focus('[name=prediction]')
+      for (const key of ['Space', 'Tab', 'Enter']) await page.keyboard.press(key)
+      for (const step of [1, 2, 3]) {
+        await shows(page, step)
+        assert.ok((await page.innerText('.lesson-prediction')).includes(lesson.answers[0].text[lang]))
         await page.keyboard.press('ArrowRight')
       }
-      assert.equal(await met(), 3)
-      await says(page, '.lesson-text tbody tr:last-child', /3 ?0$/)
+      await says(page, '.lesson-prediction', words('lessons.prediction.wrong'))
+      await says(page, '.lesson-verdict', /#5.*#7/)
+      assert.deepEqual(await page.locator('.lesson-settings dl div:last-child dd').allTextContents(), ['3', '0'])
       assert.deepEqual(await violations(page), [])
       await picture(page, `lesson-${lang}.png`)
     })
@@ -125,7 +114,7 @@ for (const lang of ['en', 'ko']) {
       await page.waitForSelector(`tabmq-lab [data-digest="${digest}"]`)
       await visit(page, '#/lessons')
       await page.reload()
-      await page.waitForSelector('.course .done[href="#/lessons/acks-1"]')
+      await page.waitForSelector('.statement .done[href="#/lessons/acks-1"]')
       assert.deepEqual(await violations(page), [])
     })
 
@@ -160,7 +149,7 @@ for (const lang of ['en', 'ko']) {
       await page.click('[data-do=try]')
       await says(page, 'h1', /^Mine <b>$/)
       await page.goto(page.url().replace(/own\?.*lesson=/, 'own?step=4&lesson='))
-      await says(page, '.lesson-verdict', /orders-0: 4–7/)
+      await says(page, '.lesson-verdict', /#5.*#8/)
       await page.setViewportSize({ width: 360, height: 740 })
       await becomes(() => overflows(page), false)
     })
@@ -171,7 +160,7 @@ for (const lang of ['en', 'ko']) {
       )
       const late = await asked
       await visit(page, '#/lessons')
-      await page.waitForSelector('.course')
+      await page.waitForSelector('.statement')
       await visit(page, '#/lessons/acks-1?step=2')
       await shows(page, 2)
       await late.continue()
@@ -182,7 +171,7 @@ for (const lang of ['en', 'ko']) {
     await t.test('a wrong link says where and what, and shows no lesson', async () => {
       const own = (change) => `#/lessons/own?lesson=${pack(JSON.stringify({ ...lesson, ...change }))}`
       for (const [hash, said] of /** @type {[string, RegExp][]} */ ([
-        [own({ version: 2, news: 1 }), /version: a later tabmq/],
+        [own({ version: 3, news: 1 }), /version: a later tabmq/],
         [own({ figures: ['luck'] }), /figures\[0\]: there is no figure `luck`/],
         [own({}).slice(0, 500), words('lab.link.damaged')],
         ['#/lessons/acks-2', words('lessons.unknown')],
@@ -228,7 +217,7 @@ test('a blog post shows a lesson and a cluster from another site, without storag
   )
   await lesson.locator('[name=prediction]').first().check()
   await lesson.locator('[data-do=next]').click()
-  await lesson.locator('.lesson-goals .met').waitFor()
+  await lesson.locator('.lesson-prediction').waitFor()
   await page.locator('tabmq-cluster iframe').scrollIntoViewIfNeeded()
   const read = page.frameLocator('tabmq-cluster iframe').locator('[data-demo-count=read]')
   await until('the demo reads orders', async () => Number(await read.textContent()) > 0)
