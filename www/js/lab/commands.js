@@ -80,6 +80,14 @@ export const COMMANDS = {
   configureGroup: 'group config',
 }
 
+/** The commands by what they act on. */
+export const SUBJECTS = {
+  clients: 'producer consumer send seek pace keepSending crashClient stopClient startClient configureGroup',
+  topics: 'topic partitions reassign electPreferred configureTopic',
+  brokers: 'crash stop freeze start addBroker addVoter removeBroker',
+  network: 'isolate holdReplication link loseAck heal',
+}
+
 export const FIGURES =
   `sent acked waiting failed inLog lost missing duplicates aborted deleted latencyMs partitionsUsed switches splitKeys
   largest smallest delivered deliveredAgain processed processedAgain skipped lag outOfOrder keyOutOfOrder idle revoked pausedMs

@@ -6,10 +6,10 @@ export const FIRST_RUN = JSON.stringify({
   version: 1,
   seed: 1,
   commands: [
-    { do: 'topic', topic: 'orders', partitions: 2, config: { 'min.insync.replicas': 2 } },
-    { at: 100, do: 'producer', client: 'shop', topic: 'orders', partitioner: 'roundRobin' },
-    { at: 100, do: 'consumer', client: 'ann', topic: 'orders', group: 'baristas', workMs: 300 },
-    { at: 100, do: 'consumer', client: 'bob', topic: 'orders', group: 'baristas', workMs: 300 },
+    { do: 'topic', topic: 'tickets', partitions: 2, config: { 'min.insync.replicas': 2 } },
+    { at: 100, do: 'producer', client: 'shop', topic: 'tickets', partitioner: 'roundRobin' },
+    { at: 100, do: 'consumer', client: 'ann', topic: 'tickets', group: 'billing', workMs: 300 },
+    { at: 100, do: 'consumer', client: 'bob', topic: 'tickets', group: 'billing', workMs: 300 },
   ],
 })
 

@@ -41,7 +41,13 @@ export interface Clock {
   facts: number
 }
 
+export type { Layer } from './lesson-types.js'
+/** What a group did wrong with a record. */
+export type Mark = 'skipped' | 'twice'
+
 export interface Scene {
+  /** A template that marks the scene as last known. */
+  silence?: unknown
   /** Of the live cluster, whose records have offsets but no numbers. */
   isLive?: boolean
   brokers: Broker[]
@@ -68,17 +74,27 @@ export interface Partition {
   /** By group. */
   committed: Record<string, number>
   replicas: Replica[]
+  /** A record before `first` that stays in sight. It takes one place of the lane. */
+  pinned?: Cell
+  /** Records that no log has any more. */
+  lost?: Cell[]
 }
 
 export type Replica = { broker: number; start: number; end: number; segments: number[]; cells: Cell[] }
 
 /** A record in a replica, or the marker of a transaction. */
 export interface Cell {
-  offset: number
+  /** Null for a record that has reached no log. */
+  offset: number | null
   state: 'committed' | 'pending' | 'open' | 'aborted' | 'stale' | 'lost' | 'commit' | 'abort'
   record?: number
   number?: number
   key?: string | null
+  /** Shown instead of the number. */
+  label?: string
+  /** The reader has sent it. */
+  isOwn?: boolean
+  mark?: Mark
   content?: 'plain' | 'poison' | 'tombstone'
 }
 
@@ -104,10 +120,13 @@ export interface Client {
   /** The error because of which a producer tries again. */
   hindrance: string | null
   acks?: number
+  /** What a consumer got last, in the order in which it is drawn. */
+  received?: { id: number | string; label: string; lane: number | null; isOwn?: boolean; mark?: Mark }[]
   fates?: Partial<Record<Fate, number>>
 }
 
-export type Count = { value: number; offsets: string }
+/** `numbers`: ranges of the counted messages' numbers, in the Lab. */
+export type Count = { value: number; offsets: string; numbers?: [number, number][] }
 export interface LedgerRow {
   name: string
   figures: [string, Count][]
@@ -168,29 +187,4 @@ export interface Sight {
   trace?: Trace
 }
 
-/** By language. */
-export type Text = Record<string, string>
-
-export interface Lesson {
-  version: number
-  title: Text
-  summary: Text
-  question: Text
-  reason: Text
-  seed?: number
-  cluster?: any
-  steps: { text: Text; action?: Text; show?: string; about?: string[]; ms: number; commands?: Command[] }[]
-  answers: { text: Text; check: string }[]
-  runs: { label: Text; answer: number; verdict: Text }[]
-  goals: { text: Text; run?: number; step: number; check: string }[]
-  figures?: string[]
-}
-
-/** What one run of a lesson has shown (lab/src/lesson.rs). */
-export type Outcome = {
-  script: Script
-  digest: string
-  answers: number[]
-  goals: number[][]
-  figures: Record<string, Count>
-}
+export type { Lesson, Outcome, Text } from './lesson-types.js'

@@ -1,25 +1,35 @@
-// What the Lab and each lesson show: the clock, the picture, and beside it one panel or what the reader has clicked.
+// What the Lab and each lesson show: the clock, the picture, and under it one panel or what the reader has clicked.
 import { html, noChange } from 'lit'
 import { lang, t } from '../../i18n/index.js'
 import './clock.js'
 import { comparison } from './compare.js'
+import { pictureControls } from './controls.js'
 import { diagram } from './diagram.js'
 import { factList } from './facts.js'
 import { flightsOf } from './flights.js'
 import { details } from './inspector.js'
 import { ledgerView } from './ledger.js'
 import { Part } from './part.js'
+import { layerSwitches } from '../picture/layers.js'
 import '../picture/picture.js'
 import { scriptView } from './script.js'
 
 /** @typedef {import('../../lab/session.js').Run} Run */
 
 class Bench extends Part {
+  static properties = { layers: { attribute: false }, isPlain: { attribute: false } }
   /** True if the reader may give commands. */ isFree = false
   /** False if the page shows the clock elsewhere. */ hasClock = true
+  /** True if the reader has opened a panel of a plain bench. */ #isUnfolded = false
   /** What the panel was drawn from. It changes less often than the picture. @type {unknown[]} */ #drawn = []
   /** @type {unknown} */ #selection = null
   /** What had the focus before the reader chose something. @type {Element | null} */ #opener = null
+
+  constructor() {
+    super()
+    /** @type {import('../../lab/types.js').Layer[]} */ this.layers = ['copies']
+    /** True if the panels are folded away until the reader opens one. */ this.isPlain = false
+  }
 
   render() {
     const { run, other, focus } = this.session
@@ -27,23 +37,29 @@ class Bench extends Part {
     const panels = ['story', 'messages', 'ledger', ...(this.isFree ? ['script'] : []), ...(other ? ['compare'] : [])]
     const panel = panels.includes(focus.panel) ? focus.panel : 'ledger'
     const shown = this.session.runs.filter((one) => one === run || (panel === 'compare' && one === other))
+    const isOpen = !this.isPlain || this.#isUnfolded || focus.selection !== null
+    const open = (/** @type {string} */ name) => {
+      this.#isUnfolded = !(this.#isUnfolded && name === panel && !focus.selection)
+      this.session.lookAt({ panel: name, selection: null })
+    }
     const tab = (/** @type {string} */ name) =>
       html`<button
         type="button"
         data-panel=${name}
-        aria-pressed=${name === panel && !focus.selection}
-        @click=${() => this.session.lookAt({ panel: name, selection: null })}
+        aria-pressed=${isOpen && name === panel && !focus.selection}
+        @click=${() => open(name)}
       >
         ${t(`lab.panel.${name}`)}
       </button>`
-    return html`${this.hasClock ? html`<tabmq-clock class="panel" .session=${this.session}></tabmq-clock>` : ''}
-      <div class="bench-body ${shown.length > 1 ? 'paired' : ''}">
-        ${shown.map((one) => this.#picture(one))}
-        <section class="panel bench-panel" aria-label=${t('lab.panels')}>
+    return html`${this.hasClock ? html`<tabmq-clock class=${this.isPlain ? 'plain' : ''} .session=${this.session}></tabmq-clock>` : ''}
+      <div class="bench-body ${shown.length > 1 ? 'paired' : ''}">${shown.map((one) => this.#picture(one))}</div>
+      <section class="bench-panel ${isOpen ? 'open' : ''}" aria-label=${t('lab.panels')}>
+        <div class="bench-bar">
           <div class="bench-tabs">${panels.map(tab)}</div>
-          ${this.#isDrawn(run) ? noChange : this.#content(run, panel, shown)}
-        </section>
-      </div>`
+          ${this.#paging(run)} ${this.isFree ? layerSwitches(this.layers, (layers) => (this.layers = layers)) : ''}
+        </div>
+        ${this.#isDrawn(run, isOpen) ? noChange : isOpen ? this.#content(run, panel, shown) : ''}
+      </section>`
   }
 
   updated() {
@@ -54,10 +70,10 @@ class Bench extends Part {
     if (selection) /** @type {HTMLElement | null} */ (this.querySelector('.bench-details h2'))?.focus()
   }
 
-  /** `marks` are fetched whenever a panel's data is. @param {Run} run */
-  #isDrawn({ sight }) {
+  /** `marks` are fetched whenever a panel's data is. @param {Run} run @param {boolean} isOpen */
+  #isDrawn({ sight }, isOpen) {
     const before = this.#drawn
-    this.#drawn = [sight.marks, this.session.other?.sight.marks, lang()]
+    this.#drawn = [sight.marks, this.session.other?.sight.marks, lang(), isOpen]
     return this.#drawn.every((part, index) => part === before[index])
   }
 
@@ -68,16 +84,17 @@ class Bench extends Part {
       if (run !== session.run) await session.choose(run)
       await session.select(detail)
     }
-    return html`<section class="panel" aria-label="${t('lab.picture')} ${run.name}">
+    return html`<section aria-label="${t('lab.picture')} ${run.name}">
       ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
       <tabmq-picture
         .scene=${run.sight.scene}
+        .layers=${this.layers}
+        .parts=${this.isFree && run === session.run ? pictureControls(session, run.sight) : {}}
         .flights=${flightsOf(run.sight, session.isPlaying ? session.speed : 0)}
         .selection=${run === session.run ? session.focus.selection : null}
         @pick=${pick}
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
       ></tabmq-picture>
-      ${this.#paging(run)}
     </section>`
   }
 

@@ -60,6 +60,7 @@ class Clock extends Part {
       >
         ${icon(d)}
       </button>`
+    const notice = clock.limit ? t(`lab.limit.${clock.limit}`) : session.notice && t(`lab.notice.${session.notice}`)
     const place = (/** @type {number} */ time) => css({ left: `${(100 * time) / span}%` })
     return html`<div class="clock-row" role="group" aria-label=${t('lab.clock')}>
         <button type="button" class="clock-play" data-do=${action} @click=${() => this.#toggle()}>
@@ -115,9 +116,7 @@ class Clock extends Part {
           ${step('step', 'M16 5h3v14h-3zM4 5l11 7-11 7z')}
         </span>
       </div>
-      <p class="note warn" role="status">
-        ${clock.limit ? t(`lab.limit.${clock.limit}`) : session.notice && t(`lab.notice.${session.notice}`)}
-      </p>
+      <div role="status">${notice ? html`<p class="note warn">${notice}</p>` : ''}</div>
       ${session.found ? factList(session, [session.found]) : ''} ${errorNote(session.error)}`
   }
 

@@ -24,7 +24,7 @@ const PARTS = {
   offsets: ({ logs = [] }) =>
     logs.map(({ partition, offset, producer, number, isAborted, processed }) => [
       t('lab.compare.place', { partition, offset }),
-      `${producer ?? ''} #${number}, ${isAborted ? t('lab.cell.aborted') : t('lab.compare.processed', { count: processed })}`,
+      `${producer ?? ''} #${number}, ${isAborted ? t('picture.cell.aborted') : t('lab.compare.processed', { count: processed })}`,
     ]),
 }
 

@@ -1,15 +1,19 @@
-// What the reader can do to a broker or a client.
+// What the reader can do in free play: the common commands on the picture, and more for a chosen broker or client.
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
+import { askCommand } from './forms.js'
 import { commandWords } from './words.js'
 
 /**
  * @typedef {import('../../lab/session.js').Session} Session
  * @typedef {import('../../lab/types.js').Command} Command
+ * @typedef {import('../../lab/types.js').Sight} Sight
  */
 
 /** The engine's bounds of a client's pace, in ms. */
 const [PACE_MIN, PACE_MAX] = [5, 60000]
+/** The time that a consumer added on the picture takes for a record, in ms: slow enough to be seen. */
+const WORK_MS = 300
 
 /** @param {Session} session @param {Command} command */
 const button = (session, command, label = commandWords(command)) =>
@@ -21,6 +25,76 @@ const button = (session, command, label = commandWords(command)) =>
   >
     ${label}
   </button>`
+
+/** Opens the form for any command, filled in with this one. @param {Session} session @param {Sight} sight @param {Command} command */
+export function openCommand(session, { script }, command) {
+  const submit = async (/** @type {Command} */ given) => ((await session.command(given)) ? null : session.error)
+  askCommand({ command, others: script.commands, submit })
+}
+
+/** A name that no command has yet, also no later one. @param {Sight} sight @param {string} field @param {string} stem */
+export function freeName({ script }, field, stem) {
+  const taken = new Set(script.commands.map((command) => command[field]))
+  let number = 1
+  while (taken.has(`${stem}-${number}`)) number++
+  return `${stem}-${number}`
+}
+
+/** @param {Session} session @param {Sight} sight @returns {import('../picture/picture.js').Parts} */
+export function pictureControls(session, sight) {
+  const { partitions, clients, links } = sight.scene
+  const topic = partitions[0]?.topic
+  const short = (
+    /** @type {Command} */ command,
+    /** @type {string} */ label,
+    act = () => void session.command(command),
+  ) =>
+    html`<button
+      type="button"
+      class="small ${command.do.startsWith('crash') ? 'danger' : 'quiet'}"
+      data-quick=${command.do}
+      title=${commandWords(command)}
+      @click=${act}
+    >
+      ${label}
+    </button>`
+  const asked = (/** @type {Command} */ command, /** @type {string} */ label) =>
+    short(command, label, () => openCommand(session, sight, command))
+  const consumer = (/** @type {string} */ group, /** @type {string} */ label) => {
+    const member = clients.find((client) => client.group === group)
+    // A new member reads as the others of its group do.
+    const {
+      at: _,
+      crashAfter: __,
+      ...like
+    } = sight.script.commands.find((one) => one.do === 'consumer' && one.client === member?.name) ?? {
+      do: 'consumer',
+      topic,
+      workMs: WORK_MS,
+    }
+    return short({ ...like, group, client: freeName(sight, 'client', 'consumer') }, label)
+  }
+  return {
+    brokers: () =>
+      html`${asked({ do: 'topic', topic: freeName(sight, 'topic', 'topic') }, t('lab.quick.topic'))}
+      ${topic ? asked({ do: 'producer', topic, client: freeName(sight, 'client', 'producer') }, t('lab.quick.producer')) : ''}
+      ${links.length ? short({ do: 'heal' }, t('lab.do.heal')) : ''}`,
+    broker: ({ id, state }) =>
+      ['running', 'stopping'].includes(state)
+        ? short({ do: 'crash', broker: id }, t('lab.quick.kill'))
+        : state !== 'removed'
+          ? short({ do: 'start', broker: id }, t('lab.quick.start'))
+          : '',
+    client: ({ name: client, state, group }) =>
+      !['running', 'stopping'].includes(state)
+        ? short({ do: 'startClient', client }, t('lab.quick.start'))
+        : group === null
+          ? short({ do: 'send', client }, t('lab.quick.send'))
+          : short({ do: 'crashClient', client }, t('lab.quick.kill')),
+    group: (name) => consumer(name, t('lab.quick.consumer')),
+    groups: () => (topic ? html`<p>${consumer(freeName(sight, 'group', 'group'), t('lab.quick.group'))}</p>` : ''),
+  }
+}
 
 /** @param {Session} session @param {import('../../lab/types.js').Broker} broker @param {import('../../lab/types.js').Scene} scene */
 export function brokerControls(session, { id, state }, { links }) {

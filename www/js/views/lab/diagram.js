@@ -6,7 +6,8 @@ import { t } from '../../i18n/index.js'
 import { css } from '../../kit/css.js'
 import { rove } from '../../kit/roving.js'
 import { sentence } from './facts.js'
-import { frameLabel, laneClass, nodeName, recordNames, seconds } from './words.js'
+import { laneClass, nodeName } from '../picture/names.js'
+import { frameLabel, recordNames, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/types.js').Fact} Fact

@@ -3,7 +3,8 @@ import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { t } from '../../i18n/index.js'
 import { rove } from '../../kit/roving.js'
-import { factWords, nodeName, seconds } from './words.js'
+import { nodeName } from '../picture/names.js'
+import { factWords, seconds } from './words.js'
 
 /** @typedef {import('../../lab/types.js').Fact} Fact */
 

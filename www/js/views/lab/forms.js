@@ -3,7 +3,7 @@ import { html, nothing } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
-import { COMMANDS, FIELDS, FIGURES, typed, valueOf } from '../../lab/commands.js'
+import { COMMANDS, FIELDS, FIGURES, SUBJECTS, typed, valueOf } from '../../lab/commands.js'
 import { errorNote, figureName } from './words.js'
 
 /**
@@ -54,9 +54,28 @@ export function askCommand({ command, others, inLesson = false, submit }) {
     texts[name] === typed(command[name]) ? command[name] : valueOf(FIELDS[name], texts[name].trim())
   const input = (/** @type {string[]} */ [name, fallback]) => {
     const kind = FIELDS[name]
+    const label = t(`lab.field.${name}`)
+    // In a lesson a field may have a value for each run, which needs a text.
+    const isChoice = Array.isArray(kind) && !texts[name]?.includes('|') && !inLesson
+    const chosen = texts[name] || fallback
+    if (isChoice && kind[0] === true && fallback)
+      return html`<label class="check"
+        ><input
+          type="checkbox"
+          name=${name}
+          .checked=${live(chosen === 'true')}
+          @change=${(/** @type {Entered} */ { target }) => (texts[name] = String(target.checked))}
+        />${label}</label
+      >`
+    if (isChoice)
+      return html`<label
+        >${label}<select name=${name} @change=${(/** @type {Entered} */ { target }) => (texts[name] = target.value)}>
+          ${[...(fallback ? [] : ['']), ...kind.map(String)].map((value) => html`<option value=${value} .selected=${live(value === chosen)}>${/^\d/.test(value) ? value : t(`lab.choice.${value || 'usual'}`)}</option>`)}
+        </select></label
+      >`
     const offered = Array.isArray(kind) ? kind : kind === 'name' ? others.flatMap((other) => other[name] ?? []) : []
     return html`<label class=${kind === 'config' ? 'whole' : ''}
-      >${t(`lab.field.${name}`)}${fallback === undefined ? ' *' : ''}
+      >${label}${fallback === undefined ? ' *' : ''}
       <input
         name=${name}
         autocomplete="off"
@@ -81,7 +100,12 @@ export function askCommand({ command, others, inLesson = false, submit }) {
           update()
         }}
       >
-        ${Object.keys(COMMANDS).map((name) => html`<option value=${name} .selected=${name === texts.do}>${t(`lab.do.${name}`, BLANKS)}</option>`)}
+        ${Object.entries(SUBJECTS).map(
+          ([subject, names]) =>
+            html`<optgroup label=${t(`lab.subject.${subject}`)}>
+              ${names.split(' ').map((name) => html`<option value=${name} .selected=${name === texts.do}>${t(`lab.do.${name}`, BLANKS)}</option>`)}
+            </optgroup>`,
+        )}
       </select>
       <div class="lab-fields">${fields().map(input)}</div>
       ${inLesson ? html`<p class="hint">${t('lab.form.byRun')}</p>` : ''}`

@@ -4,7 +4,8 @@ import { t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
 import { brokerControls, clientControls } from './controls.js'
 import { factList, sentence } from './facts.js'
-import { nodeName, partitionName, ruleOf, seconds } from './words.js'
+import { nodeName, partitionName } from '../picture/names.js'
+import { ruleOf, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/session.js').Session} Session
@@ -157,7 +158,7 @@ function ofPartition(session, known) {
     ${row(named('leaderEpoch'), leaderEpoch, null)} ${row(named('isr'), isr.join(', ') || '–', 'isr')}
     ${row(named('elr'), elr.join(', ') || '–', null)}
     ${row(named('highWatermark'), highWatermark, highWatermark && 'highWatermark')}
-    ${Object.entries(committed).map(([group, offset]) => row(term('commit', `${t('lab.legend.commit')} (${group})`), offset, { group }))}
+    ${Object.entries(committed).map(([group, offset]) => row(term('commit', `${t('picture.legend.commit')} (${group})`), offset, { group }))}
   </dl>`
-  return { title: partitionName(known), body }
+  return { title: t('lab.partitionOf', { topic, partition: String(partition) }), body }
 }

@@ -4,13 +4,13 @@ import { option } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { dropZone } from '../../kit/drop.js'
 import { addKey } from '../../kit/keys.js'
-import { copy } from '../../kit/parts.js'
 import { route } from '../../kit/router.js'
-import { toast } from '../../kit/toasts.js'
-import { LINK_MAX, labAddress, save, sourceAddress, textOf, writeAddress } from '../../lab/address.js'
+import { labAddress, save, sourceAddress, textOf, writeAddress } from '../../lab/address.js'
 import { FIRST_RUN, follow, session } from '../../lab/free-play.js'
+import '../learn/present.js'
 import './bench.js'
-import { askCommand, checkFields, formDialog } from './forms.js'
+import { openCommand } from './controls.js'
+import { checkFields, formDialog } from './forms.js'
 import { Part } from './part.js'
 import { errorNote, loadingNote } from './words.js'
 
@@ -35,7 +35,7 @@ class Lab extends Part {
 
   connectedCallback() {
     super.connectedCallback()
-    this.own(addKey({ key: 'f', label: () => t('lab.fork'), run: () => this.session.fork() }))
+    this.own(addKey({ key: 'F', isChord: true, label: () => t('lab.fork'), run: () => this.session.fork() }))
     if (!isSource) this.own(() => this.session.pause())
   }
 
@@ -50,14 +50,13 @@ class Lab extends Part {
     const again = html`<p>
       <button type="button" data-do="new" @click=${() => this.#open(FIRST_RUN)}>${t('lab.new')}</button>
     </p>`
-    return html`<div class="head">
+    return html`<div class="head lab-head">
         <h1>${t('nav.lab')}</h1>
-        <p class="lead">${t('lab.lead')}</p>
+        ${run ? this.#tools(run.sight) : ''}
       </div>
       ${
         run
-          ? html`${this.#tools(run.sight)}<tabmq-bench .session=${this.session} .isFree=${true}></tabmq-bench
-              >${this.#files(run.sight, again)}`
+          ? html`<tabmq-bench .session=${this.session} .isFree=${true}></tabmq-bench>${this.#files(run.sight, again)}`
           : error
             ? [errorNote(error), again]
             : loadingNote(this.session)
@@ -75,13 +74,15 @@ class Lab extends Part {
           ${t('lab.run', { name: run.name })}
         </button>`,
     )
-    return html`<div class="row">
-      <button type="button" class="primary" data-do="command" @click=${() => this.#command(sight)}>
+    const command = { do: 'producer', topic: sight.scene.partitions[0]?.topic }
+    return html`<div class="lab-tools">
+      <button type="button" class="quiet" data-do="command" @click=${() => openCommand(session, sight, command)}>
         ${t('lab.command')}
       </button>
-      <button type="button" data-do="until" @click=${() => this.#until()}>${t('lab.until')}</button>
+      <button type="button" class="quiet" data-do="until" @click=${() => this.#until()}>${t('lab.until')}</button>
       <button
         type="button"
+        class="quiet"
         data-do="settle"
         title=${t('lab.settle.title')}
         @click=${() => session.search('settle', {})}
@@ -90,6 +91,7 @@ class Lab extends Part {
       </button>
       <button
         type="button"
+        class="quiet"
         data-do="fork"
         title=${t('lab.fork.title')}
         ?disabled=${!session.canFork}
@@ -97,7 +99,6 @@ class Lab extends Part {
       >
         ${t('lab.fork')}
       </button>
-      <button type="button" data-do="all-views" @click=${() => this.#showInAllViews()}>${t('lab.source.show')}</button>
       ${
         session.other
           ? html`<div class="bench-tabs">${runs}</div>
@@ -106,22 +107,20 @@ class Lab extends Part {
               </button>`
           : ''
       }
+      <tabmq-present .hash=${() => labAddress(sight.script, session.now)}></tabmq-present>
     </div>`
   }
 
   /** @param {Sight} sight @param {unknown} again */
   #files(sight, again) {
-    const link = () => {
-      this.session.remember(false)
-      return location.href.length > LINK_MAX ? toast(t('lab.link.long'), 'bad') : copy(location.href)
-    }
     const take = (/** @type {File} */ file) =>
       textOf(file).then(
         (text) => this.#open(text),
         (error) => this.session.fail(error),
       )
     return html`<div class="lab-files">
-      ${again} <button type="button" data-do="link" @click=${link}>${t('lab.link')}</button>
+      ${again}
+      <button type="button" data-do="all-views" @click=${() => this.#showInAllViews()}>${t('lab.source.show')}</button>
       <button
         type="button"
         data-do="export"
@@ -141,17 +140,10 @@ class Lab extends Part {
     scrollTo({ top: 0 })
   }
 
-  /** @param {Sight} sight */
-  #command({ script, scene }) {
-    const submit = async (/** @type {import('../../lab/types.js').Command} */ command) =>
-      (await this.session.command(command)) ? null : this.session.error
-    askCommand({ command: { do: 'producer', topic: scene.partitions[0]?.topic }, others: script.commands, submit })
-  }
-
   async #showInAllViews() {
     await this.session.pause()
     this.session.remember(false)
-    location.assign(sourceAddress('lab', `#/cluster?${route().query}`))
+    location.assign(sourceAddress('lab', `#/network?${route().query}`))
   }
 
   #until() {

@@ -1,7 +1,9 @@
 // The ledger: what became of the records of each producer and topic, and what each group did with them.
 import { html } from 'lit'
 import { number, t } from '../../i18n/index.js'
-import { figureName, laneClass } from './words.js'
+import { messageNames } from '../../lab/lesson-format.js'
+import { laneClass } from '../picture/names.js'
+import { figureName } from './words.js'
 
 /**
  * @typedef {import('../../lab/types.js').Ledger} Ledger
@@ -10,27 +12,47 @@ import { figureName, laneClass } from './words.js'
 
 /** Figures that are shown although they are 0. */
 const ALWAYS = ['sent', 'acked', 'inLog', 'reachedLog', 'offsetsInLog', 'lost', 'delivered', 'deliveredAgain', 'lag']
-const HARMS = ['lost', 'missing', 'failed', 'duplicates', 'processedAgain', 'skipped']
+/** Worst first, each with the rows that count it. @type {[string, keyof Ledger][]} */
+const HARMS = [
+  ['lost', 'producers'],
+  ['missing', 'producers'],
+  ['skipped', 'groups'],
+  ['processedAgain', 'groups'],
+  ['duplicates', 'producers'],
+  ['failed', 'producers'],
+]
+
+/** @param {Row} row @param {string} figure */
+const countOf = ({ figures }, figure) => figures.find(([name, { value }]) => name === figure && value)?.[1]
 
 /** @param {Ledger} ledger @param {unknown} [verdict] of a ledger that does not know enough for the usual one */
 export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
-  const rows = (/** @type {keyof Ledger} */ part) =>
-    ledger[part].map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
-  return html`<div class="ledger">${verdict} ${rows('groups')} ${rows('producers')} ${rows('topics')}</div>`
+  const rows = (/** @type {keyof Ledger} */ part, shown = ledger[part]) =>
+    shown.map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
+  const repeats = (/** @type {Row} */ topic) =>
+    ledger.producers.some((row) =>
+      topic.figures.every(([name, { value }]) => value === (countOf(row, name)?.value ?? 0)),
+    )
+  const topics = ledger.topics.filter((topic) => !repeats(topic))
+  return html`<div class="ledger">${verdict} ${rows('producers')} ${rows('topics', topics)} ${rows('groups')}</div>`
 }
 
-/** The one place that may say that nothing acknowledged is lost. @param {Ledger} ledger */
-export function ledgerVerdict({ producers }) {
-  const all = (/** @type {string} */ figure) =>
-    producers.flatMap(({ figures }) => figures.filter(([name, { value }]) => name === figure && value))
-  const sum = (/** @type {string} */ figure) => all(figure).reduce((total, [, { value }]) => total + value, 0)
-  const offsets = all('lost')
-    .map(([, count]) => count.offsets)
-    .join('; ')
-  if (sum('lost'))
-    return html`<p class="ledger-verdict bad">${t('lab.ledger.lost', { count: sum('lost'), offsets })}</p>`
-  if (!sum('acked')) return html`<p class="ledger-verdict">${t('lab.ledger.noAcks')}</p>`
-  return html`<p class="ledger-verdict good">${t('lab.ledger.kept')}</p>`
+/** The worst thing that has happened, and to whose records. @param {Ledger} ledger */
+export function ledgerVerdict(ledger) {
+  for (const [figure, part] of HARMS) {
+    const sentences = ledger[part].flatMap((row) => {
+      const count = countOf(row, figure)
+      if (!count) return []
+      const which = count.numbers?.length ? messageNames({ ...count, numbers: count.numbers }) : count.offsets
+      const sentence = t(`lab.harm.${figure}`, { name: row.name, count: count.value })
+      return which ? t('lab.ledger.which', { sentence, which }) : `${sentence}.`
+    })
+    if (sentences.length) return html`<p class="ledger-verdict bad">${sentences.join(' ')}</p>`
+  }
+  const names = ledger.producers.filter((row) => countOf(row, 'acked')).map(({ name }) => name)
+  return names.length
+    ? html`<p class="ledger-verdict good">${t('lab.ledger.kept', { names: names.join(', ') })}</p>`
+    : html`<p class="ledger-verdict">${t('lab.ledger.noAcks')}</p>`
 }
 
 /** @param {string} title @param {Row} row */
@@ -43,7 +65,7 @@ function rowView(title, { name, figures, order = [] }) {
         .filter(([figure, { value }]) => value || ALWAYS.includes(figure))
         .map(
           ([figure, { value }]) =>
-            html`<div class=${value && HARMS.includes(figure) ? 'bad' : ''}>
+            html`<div class=${value && HARMS.some(([harm]) => harm === figure) ? 'bad' : ''}>
               <dt>${figureName(figure)}</dt>
               <dd data-figure=${figure}>${number(value)}</dd>
             </div>`,

@@ -1,26 +1,15 @@
 // Facts, commands and figures as sentences.
 import { html } from 'lit'
-import { inReadersWords, t } from '../../i18n/index.js'
+import { t } from '../../i18n/index.js'
 import { COMMANDS, typed } from '../../lab/commands.js'
 import { Mistake, NotBuilt } from '../../lab/engine.js'
 import { inWords } from '../../state/timeline.js'
+import { nodeName, partitionName } from '../picture/names.js'
 
 /** @typedef {import('../../lab/types.js').Fact} Fact */
 
-/** The number of colours for partitions (picture.css). */
-const LANES = 6
-
-/** The class with a partition's colour. @param {number | null} partition */
-export const laneClass = (partition) => (partition === null ? '' : `lane-${partition % LANES}`)
-
 /** 2.304 s @param {number} ms */
 export const seconds = (ms) => t('lab.seconds', { time: (ms / 1000).toFixed(3) })
-
-/** @param {import('../../lab/types.js').Node} node */
-export const nodeName = (node) => (typeof node === 'number' ? t('lab.broker', { id: node }) : node)
-
-/** orders-0 @param {{ topic: string, partition: number }} place */
-export const partitionName = ({ topic, partition }) => `${topic}-${partition}`
 
 /** #4, #5 @param {number[]} numbers */
 export function recordNames(numbers) {
@@ -160,14 +149,13 @@ function eventWords(event) {
 }
 
 /** Names members by their clients, and not by their long ids. @param {import('../../../sdk/index.js').ClusterEventFacts['groupState']} event */
-function groupWords({ group, state, members, reason }) {
+function groupWords({ group, state, members }) {
   const params = {
     group,
     members: members
       .map(({ clientId }) => clientId)
       .sort()
       .join(', '),
-    reason: inReadersWords(reason).replace(/-?[\da-f]{8}-[\da-f-]{27}/g, ''),
   }
   const phase = !members.length ? 'empty' : state === 'Stable' ? 'stable' : 'changing'
   return t(`lab.groupState.${phase}`, params)

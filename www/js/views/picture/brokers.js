@@ -1,0 +1,208 @@
+// The middle of the picture: each broker with a lane for each of its partitions, and what was lost.
+import { html, nothing } from 'lit'
+import { repeat } from 'lit/directives/repeat.js'
+import { t } from '../../i18n/index.js'
+import { css } from '../../kit/css.js'
+import { term } from '../../kit/terms.js'
+import { laneClass, nodeName, partitionName } from './names.js'
+
+/**
+ * @typedef {import('./picture.js').Drawing} Drawing
+ * @typedef {import('../../lab/types.js').Scene} Scene
+ * @typedef {import('../../lab/types.js').Partition} Partition
+ * @typedef {import('../../lab/types.js').Replica} Replica
+ * @typedef {import('../../lab/types.js').Cell} Cell
+ */
+
+/** @type {Record<string, string>} */
+const SIGNS = { commit: '✓', abort: '✕', poison: '!', tombstone: '∅' }
+/** What the legend explains while it is seen. */
+const EXPLAINED = /** @type {const} */ ([
+  'open',
+  'lost',
+  'stale',
+  'aborted',
+  'commit',
+  'abort',
+  'poison',
+  'tombstone',
+  'skipped',
+  'twice',
+])
+
+/** The place of an offset in a lane. A pinned record takes the first one. @param {Partition} known @param {number} offset */
+const at = ({ first, pinned }, offset) => css({ '--at': String(Math.max(0, offset - first) + (pinned ? 1 : 0)) })
+
+/** The broker in which a partition is drawn as a whole: its leader, or else the one that it waits for. @param {Scene} scene @param {Partition} known */
+export function homeOf({ brokers }, { leader, replicas }) {
+  const isDown = (/** @type {Replica} */ { broker }) => brokers.find(({ id }) => id === broker)?.state !== 'running'
+  return leader ?? (replicas.find(isDown) ?? replicas[0])?.broker
+}
+
+/** @param {Scene} scene @param {Partition} known */
+const titleOf = ({ partitions }, known) =>
+  partitions.every(({ topic }) => topic === known.topic)
+    ? t('picture.partition', { partition: String(known.partition) })
+    : partitionName(known)
+
+/** True if a group of the topic has no running member for the partition. @param {Scene} scene @param {Partition} known */
+function isUnread({ clients }, { topic, partition }) {
+  const members = clients.filter((client) => client.group !== null && client.topic === topic)
+  const readers = members.filter(
+    (one) => one.isForeign || (one.state === 'running' && one.partitions.includes(partition)),
+  )
+  return members.some(({ group }) => readers.every((reader) => reader.group !== group))
+}
+
+/** @param {Drawing} drawing @param {import('../../lab/types.js').Broker} broker */
+export function brokerCard(drawing, broker) {
+  const { scene, has, picks, parts } = drawing
+  const { id, state, isVoter, isController } = broker
+  const faulty = (/** @type {string} */ fault, /** @type {(link: Scene['links'][0]) => unknown} */ is) => {
+    const peers = scene.links.filter((link) => link.from === id && is(link)).map(({ to }) => to)
+    return peers.length ? html`<em>${t(`picture.fault.${fault}`, { peers: peers.join(', ') })}</em>` : ''
+  }
+  const held = scene.partitions.flatMap((known) =>
+    known.replicas.filter((replica) => replica.broker === id).map((replica) => ({ known, replica })),
+  )
+  const whole = held.filter(({ known }) => has('replicas') || homeOf(scene, known) === id)
+  const copies = has('copies') ? held.filter((one) => !whole.includes(one)) : []
+  const role = isController ? t('picture.controller') : isVoter ? t('picture.voter') : ''
+  return html`<div class="pic-broker ${state}" data-broker=${id}>
+    <div class="pic-top">
+      <button type="button" class="pic-head" data-node=${id} @click=${picks({ kind: 'broker', id })}>
+        <b>${nodeName(id)}</b> ${has('quorum') ? html`<small>${role}</small>` : ''}
+        ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`} ${faulty('cut', ({ cut }) => cut)}
+        ${faulty('held', ({ held, cut }) => held && !cut)}
+        ${faulty('slow', ({ delayMs, lossPercent }) => delayMs || lossPercent)}
+      </button>
+      ${parts.broker?.(broker)}
+    </div>
+    ${repeat(
+      whole,
+      ({ known }) => partitionName(known),
+      ({ known, replica }) => lane(drawing, known, replica),
+    )}
+    ${
+      copies.length
+        ? html`<div class="pic-copies">
+            <small>${t('picture.copies')}</small>
+            <div>${copies.map(({ known, replica }) => copy(known, replica))}</div>
+          </div>`
+        : ''
+    }
+  </div>`
+}
+
+/** A follower's replica in small: a mark for each record. @param {Partition} known @param {Replica} replica */
+function copy(known, { broker, cells, end }) {
+  const name = partitionName(known)
+  return html`<span
+    class="pic-copy ${laneClass(known.partition)}"
+    role="img"
+    aria-label=${t('picture.copy', { name, end })}
+    data-lane="${broker}/${name}"
+    data-partition=${known.partition}
+    ><i class="pic-chip">${known.partition}</i
+    ><span
+      >${cells.map(({ record, state }) => html`<i class=${state} data-copied=${record ?? nothing}></i>`)}</span
+    ></span
+  >`
+}
+
+/** @param {Drawing} drawing @param {Partition} known @param {Replica} replica */
+function lane(drawing, known, { broker, start, end, cells, segments }) {
+  const { scene, has, picks } = drawing
+  const { topic, partition, leader, isr, first, highWatermark, committed, pinned } = known
+  const role =
+    leader === broker ? 'leader' : leader === null ? 'leaderless' : isr.includes(broker) ? 'follower' : 'behind'
+  const isHome = homeOf(scene, known) === broker
+  const unread = isHome && isUnread(scene, known)
+  const earlier = scene.isLive ? 0 : Math.min(first, end) - start
+  const commit = (/** @type {[string, number]} */ [group, offset]) =>
+    html`<i class="pic-commit ${offset < first ? 'earlier' : ''}" title="${group}: ${offset}" ${at(known, offset)}></i>`
+  return html`<div
+    class="pic-lane ${role} ${unread ? 'unread' : ''} ${laneClass(partition)}"
+    data-lane="${broker}/${partitionName(known)}"
+    data-partition=${partition}
+  >
+    <button type="button" class="pic-head" tabindex="-1" @click=${picks({ kind: 'partition', topic, partition })}>
+      <b>${titleOf(scene, known)}</b>
+      <small
+        >${has('replicas') || leader === null ? t(`picture.role.${role}`) : unread ? t('picture.unread') : ''}
+        ${earlier > 0 ? html`<span title=${t('picture.earlier', { count: earlier })}>◂${earlier}</span>` : ''}</small
+      >
+    </button>
+    <div class="pic-cells">
+      ${pinned && isHome ? cellOf(drawing, pinned, css({ '--at': '0' }), 'pinned') : ''}
+      ${repeat(
+        cells,
+        // Live lanes may have all new records at each drawing, so their elements are used again.
+        ({ offset }, index) => (scene.isLive ? index : offset),
+        (cell) => cellOf(drawing, cell, at(known, cell.offset ?? first)),
+      )}
+      ${has('segments') ? segments.filter((base) => base > first).map((base) => html`<i class="pic-segment" ${at(known, base)}></i>`) : ''}
+      ${role === 'leader' && has('watermark') ? html`<i class="pic-watermark" ${at(known, highWatermark)}></i>` : ''}
+      ${role === 'leader' && has('commits') ? Object.entries(committed).map(commit) : ''}
+    </div>
+  </div>`
+}
+
+/** @param {Drawing} drawing @param {Cell} cell @param {unknown} place */
+function cellOf({ has, picks, selection }, cell, place, kind = '') {
+  const { offset, state, record, number, key, label, isOwn, mark, content = 'plain' } = cell
+  const said = t(`picture.cell.${mark ?? state}`)
+  const title = offset === null ? said : t('picture.cell', { offset, state: said })
+  const details = [has('offsets') && offset, has('keys') && key].filter((one) => one === 0 || one).join(' ')
+  const above = details ? html`<small dir="auto">${details}</small>` : ''
+  if (record === undefined)
+    return html`<span class="pic-cell marker" title=${title} ${place}>${above}${SIGNS[state]}</span>`
+  const text = label ?? (number === undefined ? String(offset) : `${SIGNS[content] ?? '#'}${number}`)
+  return html`<button
+    type="button"
+    class="pic-cell ${state} ${mark ?? ''} ${kind} ${isOwn ? 'own' : ''}"
+    tabindex="-1"
+    title=${title}
+    data-record=${record}
+    aria-current=${selection?.kind === 'record' && selection.id === record ? 'true' : nothing}
+    ${place}
+    @click=${picks({ kind: 'record', id: record })}
+  >
+    ${text === details ? '' : above}<bdi>${text || '␣'}</bdi>
+  </button>`
+}
+
+/** The records that no log has any more. @param {Drawing} drawing */
+export function lostRecords(drawing) {
+  const cells = drawing.scene.partitions.flatMap(({ lost = [] }) => lost)
+  if (!cells.length) return ''
+  return html`<div class="pic-lost">
+    <b>${t('picture.lost')}</b>${cells.map((cell) => cellOf(drawing, cell, nothing))}
+  </div>`
+}
+
+/** Explains the signs that can be seen. @param {Drawing} drawing */
+export function legend({ scene, has }) {
+  const replicas = scene.partitions.flatMap((partition) => partition.replicas)
+  const seen = new Set(
+    replicas.flatMap(({ cells }) => cells.flatMap(({ state, content, mark }) => [state, content, mark])),
+  )
+  const sample = (/** @type {string} */ state) =>
+    html`<li>
+      <i class="pic-cell ${SIGNS[state] ? 'marker' : state}">${SIGNS[state]}</i>${t(`picture.cell.${state}`)}
+    </li>`
+  const entries = [
+    has('offsets') && html`<li>${term('offset', t('picture.legend.offset'))}</li>`,
+    (has('replicas') || has('watermark')) && sample('pending'),
+    ...EXPLAINED.filter((state) => seen.has(state)).map(sample),
+    has('watermark') &&
+      html`<li><i class="pic-watermark"></i>${term('highWatermark', t('picture.legend.watermark'))}</li>`,
+    has('commits') && html`<li><i class="pic-commit"></i>${term('commit', t('picture.legend.commit'))}</li>`,
+    has('segments') && html`<li><i class="pic-segment"></i>${term('segment', t('picture.legend.segment'))}</li>`,
+  ].filter(Boolean)
+  return entries.length
+    ? html`<ul class="pic-legend lane-0">
+        ${entries}
+      </ul>`
+    : ''
+}

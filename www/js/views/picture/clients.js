@@ -1,0 +1,103 @@
+// The sides of the picture: producers, and groups with their consumers.
+import { html, nothing } from 'lit'
+import { repeat } from 'lit/directives/repeat.js'
+import { number, t } from '../../i18n/index.js'
+import { term } from '../../kit/terms.js'
+import { laneClass } from './names.js'
+
+/**
+ * @typedef {import('./picture.js').Drawing} Drawing
+ * @typedef {import('../../lab/types.js').Client} Client
+ */
+
+/** The most partitions that are named on a consumer. */
+const CHIPS_MAX = 6
+/** @type {Record<string, string>} */
+const TONES = { acked: 'good', waiting: 'warn', failed: 'bad', missing: 'bad', lost: 'bad' }
+
+/** The cards of a group's consumers, or of the producers. @param {Drawing} drawing @param {string | null} group */
+export const clientCards = (drawing, group) =>
+  repeat(
+    drawing.scene.clients.filter((client) => client.group === group),
+    ({ id, name }) => id ?? name,
+    (client) => clientCard(drawing, client),
+  )
+
+/** @param {Drawing} drawing @param {string} group */
+export function groupCard(drawing, group) {
+  const lag = drawing.has('commits') ? drawing.scene.lags?.[group] : undefined
+  return html`<div class="pic-group" data-group=${group}>
+    <div class="pic-top">
+      <span
+        >${term('group', t('picture.group'))}
+        <b><bdi>${group}</bdi></b>
+        ${lag === undefined ? '' : html`<small>${term('lag', t('picture.lag'))} ${number(lag)}</small>`}</span
+      >
+      ${drawing.parts.group?.(group)}
+    </div>
+    ${clientCards(drawing, group)}
+  </div>`
+}
+
+/** @param {Drawing} drawing @param {Client} client */
+function clientCard(drawing, client) {
+  const { name, id = name, remark, state, group, received } = client
+  return html`<div class="pic-client ${state}">
+    <div class="pic-top">
+      <button type="button" class="pic-head" data-node=${id} @click=${drawing.picks({ kind: 'client', name: id })}>
+        <b><bdi>${name}</bdi></b>
+        ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`}
+        ${group === null ? ofProducer(drawing, client) : ofConsumer(client)}
+        ${remark ? html`<small class="warn">${remark}</small>` : ''}
+      </button>
+      ${drawing.parts.client?.(client)}
+    </div>
+    ${
+      group !== null && received
+        ? html`<ol class="pic-received" aria-label=${t('picture.received', { name })}>
+            ${repeat(
+              received,
+              (one, index) => (received.findIndex(({ id }) => id === one.id) === index ? one.id : `${one.id} ${index}`),
+              ({ label, lane, isOwn, mark }) =>
+                html`<li
+                  class="${laneClass(lane)} ${mark ?? ''} ${isOwn ? 'own' : ''}"
+                  title=${mark ? t(`picture.cell.${mark}`) : nothing}
+                >
+                  <bdi>${label || '␣'}</bdi>
+                </li>`,
+            )}
+          </ol>`
+        : ''
+    }
+  </div>`
+}
+
+/** @param {Drawing} drawing @param {Client} producer */
+function ofProducer({ has }, { done, acks, fates = {}, hindrance }) {
+  const counts = Object.entries(fates).filter(
+    ([fate]) => fate !== 'acked' && TONES[fate] && (has('acks') || fate !== 'waiting'),
+  )
+  if (has('acks') && acks !== 0) counts.unshift(['acked', (fates.acked ?? 0) + (fates.lost ?? 0)])
+  return html`${has('acks') && acks !== undefined ? html`<small>acks=${acks === -1 ? 'all' : acks}</small>` : ''}
+    <span class="pic-counts"
+      ><small>${t('picture.count.sent', { count: done })}</small>
+      ${counts.map(([fate, count]) => html`<small class=${TONES[fate]}>${t(`picture.count.${fate}`, { count })}</small> `)}
+      ${hindrance ? html`<small class="bad">${hindrance}</small>` : ''}</span
+    >`
+}
+
+/** @param {Client} consumer */
+function ofConsumer({ state, isForeign, partitions, working }) {
+  const chips = partitions
+    .slice(0, CHIPS_MAX)
+    .map((index) => html`<i class="pic-chip ${laneClass(index)}">${index}</i> `)
+  if (partitions.length > CHIPS_MAX) chips.push(html`<small>+${number(partitions.length - CHIPS_MAX)}</small>`)
+  return html`${
+    chips.length
+      ? html`<span title=${t('picture.reads')}><span class="hidden">${t('picture.reads')}</span> ${chips}</span>`
+      : state === 'running' && !isForeign
+        ? html`<small>${t('picture.idle')}</small>`
+        : ''
+  }
+  ${working === null ? '' : html`<small class="pic-working">▸ #${working}</small>`}`
+}

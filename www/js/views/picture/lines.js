@@ -1,0 +1,57 @@
+// The lines of a picture: who writes to a lane, and who reads it. A line is seen to drop and to return.
+import { homeOf } from './brokers.js'
+import { laneClass, partitionName } from './names.js'
+
+/** @typedef {{ from: string, to: string, kind: string }} Line the selectors of its left and right end, and its classes */
+
+const FADE_MS = 400
+/** More lines than these can't be told apart. */
+const LINES_MAX = 60
+
+export const isStill = () => matchMedia('(prefers-reduced-motion: reduce)').matches
+
+/** @param {import('../../lab/types.js').Scene} scene @returns {Line[]} */
+export function linesOf(scene) {
+  const lines = scene.partitions.flatMap((known) => {
+    const lane = `[data-lane="${CSS.escape(`${homeOf(scene, known)}/${partitionName(known)}`)}"]`
+    return scene.clients.flatMap(({ name, id = name, topic, group, state, partitions }) => {
+      const client = `.pic-client:has([data-node="${CSS.escape(id)}"])`
+      const isUp = state === 'running' && known.leader !== null
+      if (topic !== known.topic) return []
+      if (group === null) return isUp ? [{ from: client, to: lane, kind: 'writes' }] : []
+      const kind = `reads ${laneClass(known.partition)} ${isUp ? '' : 'broken'}`
+      return partitions.includes(known.partition) ? [{ from: lane, to: client, kind }] : []
+    })
+  })
+  const reading = lines.filter(({ kind }) => kind !== 'writes')
+  return lines.length > LINES_MAX ? reading.slice(0, LINES_MAX) : lines
+}
+
+/** @param {Element} picture @param {SVGElement} canvas @param {Line[]} lines */
+export function drawLines(picture, canvas, lines) {
+  const origin = canvas.getBoundingClientRect()
+  const paths = new Map(
+    [...canvas.querySelectorAll(':scope > :not(.dropped)')].map((path) => [path.getAttribute('data-line'), path]),
+  )
+  // All boxes are measured first, so that the layout is computed once.
+  const measured = lines.map((line) =>
+    [line.from, line.to].map((end) => picture.querySelector(end)?.getBoundingClientRect()),
+  )
+  lines.forEach(({ from, to, kind }, index) => {
+    const [a, b] = measured[index]
+    if (!a || !b) return
+    const [x1, y1] = [a.right - origin.x, a.y + a.height / 2 - origin.y].map(Math.round)
+    const [x2, y2] = [b.left - origin.x, b.y + b.height / 2 - origin.y].map(Math.round)
+    const key = `${from} ${to}`
+    const path = paths.get(key) ?? canvas.appendChild(document.createElementNS('http://www.w3.org/2000/svg', 'path'))
+    paths.delete(key)
+    const middle = (x1 + x2) / 2
+    const d = `M${x1} ${y1}C${middle} ${y1} ${middle} ${y2} ${x2} ${y2}`
+    for (const [name, value] of Object.entries({ d, class: kind, 'data-line': key }))
+      if (path.getAttribute(name) !== value) path.setAttribute(name, value)
+  })
+  for (const path of paths.values()) {
+    path.classList.add('dropped')
+    setTimeout(() => path.remove(), isStill() ? 0 : FADE_MS)
+  }
+}

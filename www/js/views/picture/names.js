@@ -1,0 +1,14 @@
+// What the picture calls things, and their colours.
+import { t } from '../../i18n/index.js'
+
+/** The number of colours for partitions (picture.css). */
+const LANES = 6
+
+/** The class with a partition's colour. @param {number | null} partition */
+export const laneClass = (partition) => (partition === null ? '' : `lane-${partition % LANES}`)
+
+/** @param {import('../../lab/types.js').Node} node */
+export const nodeName = (node) => (typeof node === 'number' ? t('picture.broker', { id: node }) : node)
+
+/** orders-0 @param {{ topic: string, partition: number }} place */
+export const partitionName = ({ topic, partition }) => `${topic}-${partition}`
