@@ -14,7 +14,9 @@ export const isStill = () => matchMedia('(prefers-reduced-motion: reduce)').matc
 export function linesOf(scene) {
   const lines = scene.partitions.flatMap((known) => {
     const lane = `[data-lane="${CSS.escape(`${homeOf(scene, known)}/${partitionName(known)}`)}"]`
-    return scene.clients.flatMap(({ name, id = name, topic, group, state, partitions }) => {
+    // A form among the producers is marked with `data-writes`.
+    const form = known.leader === null ? [] : [{ from: '.pic-producers [data-writes]', to: lane, kind: 'writes' }]
+    const own = scene.clients.flatMap(({ name, id = name, topic, group, state, partitions }) => {
       const client = `.pic-client:has([data-node="${CSS.escape(id)}"])`
       const isUp = state === 'running' && known.leader !== null
       if (topic !== known.topic) return []
@@ -22,9 +24,18 @@ export function linesOf(scene) {
       const kind = `reads ${laneClass(known.partition)} ${isUp ? '' : 'broken'}`
       return partitions.includes(known.partition) ? [{ from: lane, to: client, kind }] : []
     })
+    return [...form, ...own]
   })
   const reading = lines.filter(({ kind }) => kind !== 'writes')
   return lines.length > LINES_MAX ? reading.slice(0, LINES_MAX) : lines
+}
+
+/** A line ends at the side of a card, at the height of the element. @param {Element | null} element */
+function boxOf(element) {
+  const card = element?.closest('.pic-broker, .pic-client') ?? element
+  if (!element || !card) return null
+  const [{ left, right }, { y, height }] = [card.getBoundingClientRect(), element.getBoundingClientRect()]
+  return { left, right, y, height }
 }
 
 /** @param {Element} picture @param {SVGElement} canvas @param {Line[]} lines */
@@ -34,9 +45,7 @@ export function drawLines(picture, canvas, lines) {
     [...canvas.querySelectorAll(':scope > :not(.dropped)')].map((path) => [path.getAttribute('data-line'), path]),
   )
   // All boxes are measured first, so that the layout is computed once.
-  const measured = lines.map((line) =>
-    [line.from, line.to].map((end) => picture.querySelector(end)?.getBoundingClientRect()),
-  )
+  const measured = lines.map((line) => [line.from, line.to].map((end) => boxOf(picture.querySelector(end))))
   lines.forEach(({ from, to, kind }, index) => {
     const [a, b] = measured[index]
     if (!a || !b) return

@@ -77,7 +77,7 @@ export class Picture extends View {
         <div>${parts.producers?.()}${clientCards(drawing, null)}</div>
       </div>
       <div class="pic-middle">
-        <div class="pic-title">${parts.brokers?.() ?? this.#topics()}${scene.silence}</div>
+        <div class="pic-title">${scene.isLive ? '' : this.#topics()}${parts.brokers?.()}${scene.silence}</div>
         <div class="pic-brokers" @keydown=${rove}>
           ${repeat(
             scene.brokers,

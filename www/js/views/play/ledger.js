@@ -5,7 +5,7 @@ import { t, time } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
 import { lagOf } from '../../state/lag.js'
 import { ledgerView } from '../lab/ledger.js'
-import { partitionName } from '../lab/words.js'
+import { partitionName } from '../picture/names.js'
 import { lastKnown } from '../last-known.js'
 
 useStyles('../lab/lab.css', import.meta.url)
