@@ -8,13 +8,27 @@ import { partitionOfKey } from '../../sdk/index.js'
  * @typedef {{ topic: string, at: number } & (
  *   { kind: 'sent' | 'failed', count: number, acks: number } |
  *   { kind: 'acked', count: number, acks: number, sentAt: number, runs: Run[] } |
- *   { kind: 'delivered', group: string, partition: number, from: number, to: number })} Receipt
+ *   { kind: 'delivered', group: string, partition: number, from: number, to: number, labels: string[] })} Receipt
+ *   `labels`: of the last records before `to`
  * @typedef {import('../../sdk/index.js').Producer} Producer
  */
 
 /** How much of a key and of a value goes into a fingerprint. */
 const PRINT_BYTES = 256
 const utf8 = new TextEncoder()
+const text = new TextDecoder()
+/** How much of a value goes into a label. */
+const LABEL_BYTES = 120
+/** The most labels in a receipt. */
+const LABELS_MAX = 4
+
+/** The beginning of a key or value, as one line of text. @param {Uint8Array | string | null} value */
+export function labelOf(value) {
+  if (value === null) return '∅'
+  const bytes = typeof value === 'string' ? utf8.encode(value.slice(0, LABEL_BYTES + 1)) : value
+  const label = text.decode(bytes.subarray(0, LABEL_BYTES)).replace(/\s+/g, ' ')
+  return bytes.length > LABEL_BYTES ? `${label.replace(/\uFFFD$/, '')}…` : label
+}
 
 /** Tells a record from another one that got the same offset (FNV-1a). @param {{ key?: any, value: any }} record */
 export function fingerprint({ key, value }) {
@@ -85,14 +99,17 @@ function runsOf(messages, results, sizes) {
 
 /**
  * The receipts for records that a member got: one for each stretch of offsets without a gap.
- * @param {string} group @param {string} topic @param {number} partition @param {{ offset: string }[]} messages
+ * @param {string} group @param {string} topic @param {number} partition 
+ * @param {{ offset: string, value: Uint8Array | null }[]} messages
  */
 export function deliveries(group, topic, partition, messages) {
   /** @type {(Receipt & { kind: 'delivered' })[]} */ const receipts = []
   for (const message of messages) {
     const [from, last] = [Number(message.offset), receipts.at(-1)]
     if (last?.to === from) last.to++
-    else receipts.push({ kind: 'delivered', group, topic, partition, from, to: from + 1, at: Date.now() })
+    else receipts.push({ kind: 'delivered', group, topic, partition, from, to: from + 1, labels: [], at: Date.now() })
   }
+  const last = receipts.at(-1)
+  if (last) last.labels = messages.slice(-Math.min(LABELS_MAX, last.to - last.from)).map(({ value }) => labelOf(value))
   return receipts
 }

@@ -12,12 +12,11 @@ import { SLOWER, senders } from './sender.js'
  * @property {Record<'start' | 'stop' | 'crash' | 'slow' | 'fast', () => unknown>} actions
  * @property {string | null} [hindrance] the error because of which a producer tries again
  * @property {number} [acks]
- * @property {number} [read]
- * @property {number[]} [partitions]
+ * @property {import('./members.js').Entry} [member]
  */
 
-/** The pace of a slowed member that had no limit, in records per second. */
-const SLOW_PER_SECOND = 2
+/** The pace of a slowed member that had no limit, in records per second: it falls behind the demo. */
+const SLOW_PER_SECOND = 0.25
 /** The pace of a worker before it was slowed. @type {WeakMap<object, number>} */
 const paces = new WeakMap()
 
@@ -42,8 +41,7 @@ export function clientsOf(topic) {
         ...ofWorker(entry, members, 'perSecond', entry.spec.perSecond / SLOWER || SLOW_PER_SECOND),
         name: entry.spec.clientId,
         group: entry.spec.group,
-        read: entry.figures?.read ?? 0,
-        partitions: (entry.state === 'running' && entry.assignment[topic]) || [],
+        member: entry,
       })),
   ]
 }

@@ -145,7 +145,7 @@ export class Crew {
         // Generators share one client id.
         for (const receipt of message.receipts)
           app.ledger?.note(this.#role === 'generator' ? entry.id : entry.spec.clientId, receipt)
-        return
+        return this.#heard(entry, message)
       case 'failed':
         Object.assign(entry, { state: 'failed', error: message.error })
         return this.#end(entry, 'failed')

@@ -38,7 +38,7 @@ export class Member {
       sessionTimeout,
       maxPollInterval,
       maxPollRecords: perPoll,
-      heartbeatInterval: Math.max(100, Math.min(3000, Math.floor(sessionTimeout / 3))),
+      heartbeatInterval: Math.max(100, Math.min(1000, Math.floor(sessionTimeout / 3))),
     })
     const { GROUP_JOIN, REBALANCING, CRASH } = this.#consumer.events
     this.#consumer.on(GROUP_JOIN, ({ payload }) =>

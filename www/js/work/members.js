@@ -20,7 +20,20 @@ import { mark } from '../state/lag.js'
  *
  * @typedef {{ read: number, perSecond: number, latest: { topic: string, partition: number, offset: string,
  *   key: string | null, value: string | null }[] }} MemberFigures
+ * @typedef {{ topic: string, partition: number, offset: number, label: string, order: number }} Arrival a record that a
+ *   member got. `order` rises from one to the next
+ * @typedef {import('./crew.js').Worker<MemberSpec, { assignment: Record<string, number[]>, joinedAt: number,
+ *   arrivals: Arrival[] }>} Entry `joinedAt`: when it last got its partitions, in ms since the epoch, or 0;
+ *   `arrivals`: the latest ones, oldest first
+ * @typedef {import('../source/receipts.js').Receipt & { kind: 'delivered' }} Delivery
  */
+
+const ARRIVALS_MAX = 8
+let arrived = 0
+/** The shortest session timeout that Kafka allows by default, in ms. */
+export const SESSION_MS = 6000
+/** Called for all that members get. @type {Set<(member: Entry, delivery: Delivery) => void>} */
+export const onDelivery = new Set()
 
 /** @type {MemberSpec} */
 export const DEFAULTS = Object.freeze({
@@ -42,9 +55,18 @@ const crew = new Crew('member', (entry, message) => {
   switch (message.type) {
     case 'joined': {
       const { memberId, leads, assignor, assignment } = message
-      Object.assign(entry, { memberId, leads, usedAssignor: assignor, assignment, out: false })
+      Object.assign(entry, { memberId, leads, usedAssignor: assignor, assignment, out: false, joinedAt: Date.now() })
       break
     }
+    case 'receipts':
+      for (const delivery of /** @type {Delivery[]} */ (message.receipts)) {
+        const { topic, partition, to, labels } = delivery
+        for (const [at, label] of labels.entries())
+          entry.arrivals.push({ topic, partition, offset: to - labels.length + at, label, order: ++arrived })
+        entry.arrivals.splice(0, entry.arrivals.length - ARRIVALS_MAX)
+        for (const listener of onDelivery) listener(entry, delivery)
+      }
+      break
     case 'revoked':
       entry.assignment = {}
       break
@@ -78,10 +100,34 @@ export function start(given, again = undefined) {
   app.actions.add('join', [spec])
   return crew.launch(
     spec,
-    { memberId: '', leads: false, usedAssignor: '', assignment: {}, out: false, stuck: '' },
+    { memberId: '', leads: false, usedAssignor: '', assignment: {}, out: false, stuck: '', joinedAt: 0, arrivals: [] },
     again,
   )
 }
+
+/**
+ * Starts a member with a name of its own, whose crash the group notices as soon as Kafka allows.
+ * @param {string} topic @param {string} group @param {string} base of its name
+ */
+export function add(topic, group, base) {
+  const { members = [], kind = 'classic' } = app.store.model.groups.get(group) ?? {}
+  const taken = new Set([...members, ...list().map(({ spec }) => spec)].map(({ clientId }) => clientId))
+  let number = 1
+  while (taken.has(`${base}-${number}`)) number++
+  const clientId = `${base}-${number}`
+  // An empty group takes the kind of its first member.
+  const joins = members.length || kind === 'share' ? kind : 'classic'
+  start({ group, topics: [topic], clientId, kind: joins, sessionTimeout: SESSION_MS })
+  return clientId
+}
+
+/** Stops a member, and takes it off the list. @param {string} id */
+export async function dismiss(id) {
+  await stop(id)
+  remove(id)
+}
+
+export const isActive = (/** @type {{ state: string }} */ { state }) => state === 'starting' || state === 'running'
 
 /** A name that no other member of the group on this page has: `reader-3`. @param {string} group @param {string} base */
 export function nameFor(group, base) {
@@ -142,6 +188,6 @@ export function reject(id) {
 export function pace(id, perSecond) {
   const entry = crew.get(id)
   entry.spec = { ...entry.spec, perSecond }
-  if (['starting', 'running'].includes(entry.state)) entry.post({ type: 'pace', perSecond })
+  if (isActive(entry)) entry.post({ type: 'pace', perSecond })
   crew.changed()
 }

@@ -4,6 +4,8 @@ import { explain } from '../i18n/index.js'
 
 /** A slowed producer sends at every tenth turn. */
 export const SLOWER = 10
+/** A broker that is cut off holds a request until it times out, which takes 30 s by default. */
+export const REQUEST_TIMEOUT_MS = 5000
 
 /** The producers of the demos that run. @type {Set<Sender>} */
 export const senders = new Set()
@@ -23,7 +25,7 @@ export class Sender {
   }
 
   start() {
-    this.#producer = app.source.kafka({ clientId: this.name }).producer()
+    this.#producer = app.source.kafka({ clientId: this.name, requestTimeout: REQUEST_TIMEOUT_MS }).producer()
     Object.assign(this, { state: 'running', isSlow: false, failure: '' })
     senders.add(this)
   }

@@ -1,4 +1,4 @@
-// The latest things that happened to records, for traces and for the dots in the picture.
+// The latest things that happened to records, for traces.
 
 /**
  * @typedef {object} Step

@@ -6,8 +6,9 @@ import { Journal } from './journal.js'
 import { entry } from './spans.js'
 
 /**
- * What a producer has sent to a topic. `acks`: of its last send; `unplaced`: acknowledged, at offsets that are unknown.
- * @typedef {{ sent: number, acked: number, failed: number, unplaced: number, acks: number }} Account
+ * What a producer has sent to a topic. `acks`: of its last send; `unplaced`: acknowledged, at offsets that are unknown;
+ * `unconfirmed`: sent with acks=0.
+ * @typedef {{ sent: number, acked: number, failed: number, unplaced: number, unconfirmed: number, acks: number }} Account
  */
 
 const SETTLE_EVERY_MS = 250
@@ -41,19 +42,21 @@ export class LiveLedger {
     return this.topics.get(topic)?.accounts ?? new Map()
   }
 
-  /** What can be said of the acknowledged records of a topic. @param {string} topic */
-  verdict(topic) {
-    const books = this.books(topic)
-    const sums = { acked: 0, lost: 0, unchecked: 0, inDoubt: books.filter((book) => book.isInDoubt).length }
-    for (const { acked, unplaced } of this.accounts(topic).values()) {
-      sums.acked += acked
-      sums.unchecked += unplaced
+  /** The counts of a topic for headline.js. `inDoubt` counts partitions, the others records. @param {string} topic */
+  counts(topic) {
+    const [books, accounts] = [this.books(topic), [...this.accounts(topic).values()]]
+    const fates = books.flatMap(({ producers }) => [...producers.values()])
+    const groups = books.flatMap((book) => [...book.groups.values()])
+    return {
+      sent: sum(accounts, ({ sent }) => sent),
+      acked: sum(accounts, ({ acked }) => acked),
+      failed: sum(accounts, ({ failed }) => failed),
+      unconfirmed: sum(accounts, ({ unconfirmed }) => unconfirmed),
+      lost: sum(fates, ({ lost }) => lost.count),
+      unchecked: sum(accounts, ({ unplaced }) => unplaced) + sum(fates, ({ unchecked }) => unchecked),
+      deliveredAgain: sum(groups, ({ again }) => again.count),
+      inDoubt: books.filter((book) => book.isInDoubt).length,
     }
-    for (const { lost, unchecked } of books.flatMap(({ producers }) => [...producers.values()])) {
-      sums.lost += lost.count
-      sums.unchecked += unchecked
-    }
-    return { ...sums, isAllKept: sums.acked > 0 && !sums.lost && !sums.unchecked && !sums.inDoubt }
   }
 
   /** @param {string} client @param {import('../../source/receipts.js').Receipt} receipt */
@@ -66,10 +69,12 @@ export class LiveLedger {
       acked: 0,
       failed: 0,
       unplaced: 0,
+      unconfirmed: 0,
       acks,
     }))
     account[kind] += count
     account.acks = acks
+    if (kind === 'sent' && acks === 0) account.unconfirmed += count
     if (receipt.kind !== 'acked') return
     account.unplaced += count
     for (const run of receipt.runs) {
@@ -135,7 +140,7 @@ export class LiveLedger {
   async #settle() {
     const books = this.books()
     for (const book of books) book.settle()
-    this.#open = books.reduce((sum, { open }) => sum + open.size, 0)
+    this.#open = sum(books, ({ open }) => open.size)
     if (this.#isAuditing) return
     this.#isAuditing = true
     // After a failure the partition stays in doubt, which the page says, and is read again.
@@ -145,3 +150,6 @@ export class LiveLedger {
 }
 
 const hasEnded = (/** @type {string} */ state) => state === 'crashed' || state === 'stopped'
+
+/** @template T @param {T[]} list @param {(entry: T) => number} of */
+const sum = (list, of) => list.reduce((total, entry) => total + of(entry), 0)

@@ -4,6 +4,7 @@ import { app } from '../../app.js'
 import { t, time } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
 import { lagOf } from '../../state/lag.js'
+import { headline } from '../../state/ledger/headline.js'
 import { ledgerView } from '../lab/ledger.js'
 import { partitionName } from '../picture/names.js'
 import { lastKnown } from '../last-known.js'
@@ -27,7 +28,7 @@ const row = (name, figures) => ({ name, figures: Object.entries(figures) })
 export function liveLedger(ledger, topic) {
   const books = ledger.books(topic).sort((a, b) => a.partition - b.partition)
   const partitions = app.store.sources.partitions(topic)
-  const verdict = ledger.verdict(topic)
+  const counts = ledger.counts(topic)
   const producers = [...ledger.accounts(topic)].map(([name, account]) => producerRow(name, account, books))
   const inLog = placed(books, ({ partition }) => {
     const known = partitions[partition]
@@ -36,20 +37,24 @@ export function liveLedger(ledger, topic) {
     const { logStart = 0, logEnd = 0 } = known.progress[known.ledBy ?? -1] ?? furthest() ?? {}
     return { count: logEnd - logStart, toString: () => `${logStart}–${logEnd - 1}` }
   })
-  const topics = [row(topic, { offsetsInLog: inLog, lost: plain(verdict.lost) })]
+  const topics = [row(topic, { offsetsInLog: inLog, lost: plain(counts.lost) })]
   const names = [...new Set(books.flatMap((book) => [...book.groups.keys()]))]
   const groups = names.map((name) => groupRow(name, topic, books))
   const silence = [...partitions, ...names.map(lagOf)].find((one) => one.silence)?.silence ?? null
-  const doubt = doubtOf(verdict)
-  return html`<h2>${t('live.ledger', { topic })} ${lastKnown(silence)}</h2>
-    ${ledgerView({ producers, topics, groups }, doubt && !verdict.lost ? html`<p class="ledger-verdict warn">${doubt}</p>` : undefined)}
-    <p class="hint">${t('live.ledger.limits', { since: time(ledger.since) })}</p>`
+  const { finding, tone, count } = headline(counts)
+  const offsets = placed(books, ({ producers }) => lostOf(producers)).offsets
+  const verdict = html`<p class="ledger-verdict ${tone}">
+    ${t(`live.headline.${finding}`, { count })} ${finding === 'lost' ? offsets : ''}
+    ${t('live.ledger.scope', { since: time(ledger.since) })} ${lastKnown(silence)}
+  </p>`
+  return html`${ledgerView({ producers, topics, groups }, verdict)}
+    <p class="hint">${t('live.ledger.limits')}</p>`
 }
 
-/** Why the ledger can't say that nothing is lost, or ''. @param {{ inDoubt: number, unchecked: number }} verdict */
-function doubtOf({ inDoubt, unchecked }) {
-  if (inDoubt) return t('live.ledger.inDoubt', { count: inDoubt })
-  return unchecked ? t('live.ledger.unchecked', { count: unchecked }) : ''
+/** @param {Book['producers']} producers @returns {Counted} */
+function lostOf(producers) {
+  const all = [...producers.values()].map(({ lost }) => lost).filter(({ count }) => count)
+  return { count: all.length, toString: () => all.join(', ') }
 }
 
 /** @param {string} name @param {import('../../state/ledger/ledger.js').Account} account @param {Book[]} books */

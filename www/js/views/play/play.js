@@ -1,170 +1,371 @@
-// One topic of the live cluster: the picture with its clients, and the ledger. It is drawn four times a second
-// while it is in sight, whatever the rate of records.
+// Play, the first screen: send a message, and watch it arrive. It is drawn only after a change, and never while hidden.
 import { html } from 'lit'
 import { app } from '../../app.js'
+import { createTopic } from '../../demo.js'
 import { t } from '../../i18n/index.js'
-import { navigate } from '../../kit/router.js'
+import { navigate, route } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
+import { isEmbedded } from '../../shell/embedded.js'
+import { isDown } from '../../state/brokers.js'
 import { endOf } from '../../state/lag.js'
-import '../picture/picture.js'
+import { clientsOf } from '../../work/clients.js'
+import { onGenerators } from '../../work/generators.js'
+import * as members from '../../work/members.js'
 import { lastKnown } from '../last-known.js'
-import { Dots } from './dots.js'
+import { layerSwitches } from '../picture/layers.js'
+import '../picture/picture.js'
+import { Composer } from './composer.js'
+import { CONSUMERS_MAX, brokerButton, clientButtons, freeGroup } from './controls.js'
 import { liveLedger } from './ledger.js'
-import { clientPanel, recordPanel } from './picked.js'
-import { recordId, sceneOf } from './scene.js'
+import { Playback } from './playback.js'
+import { REBALANCE_MS, placeOf, recordId, sceneOf } from './scene.js'
+import { sentence } from './sentence.js'
+import { TopicChooser } from './topics.js'
+import './trace.js'
 
 useStyles('./play.css', import.meta.url)
 
-/** @typedef {import('../../lab/types.js').Selection} Selection */
+/**
+ * @typedef {import('../../lab/types.js').Selection} Selection
+ * @typedef {import('../../lab/types.js').Layer} Layer
+ */
 
-const EVERY_MS = 250
-/** A screen reader also reads what is out of sight. */
-const UNSEEN_EVERY_MS = 2000
-/** The most replicas that are drawn at once. */
-const LANES_MAX = 18
+/** The longest wait from a change of the cluster to its drawing, in ms. */
+const EVERY_MS = 200
+/** The most partitions that are drawn at once. */
+const PARTITIONS_MAX = 6
+/** The topic for a message that is sent before there is any. */
+const FIRST_TOPIC = 'messages'
 
-class Live extends View {
-  static slices = ['topics', 'page']
-  static everyMs = EVERY_MS
+class Play extends View {
   static properties = {
-    topic: { state: true },
-    from: { state: true },
-    room: { state: true },
-    selection: { state: true },
+    param: {},
+    ...Object.fromEntries(['topic', 'from', 'room', 'selection', 'layers', 'showsLedger'].map((name) => [name, { state: true }])),
   }
-  #ledger = /** @type {NonNullable<typeof app.ledger>} */ (app.ledger)
-  #dots = new Dots()
-  #isSeen = false
+  #composer = new Composer(this)
+  #chooser = new TopicChooser(this)
+  #playback = this.#newPlayback('')
+  /** @type {import('./sentence.js').Subject | null} */ #subject = null
+  /** The partitions that each running broker leads. @type {Map<number, number[]>} */ #leading = new Map()
+  /** The topics that have had a consumer. One that the user has removed is not put back. @type {Set<string>} */
+  #consumed = new Set()
+  /** @type {Promise<void> | null} */ #creating = null
+  #timer = { id: 0, due: Infinity }
   /** A record must not move away between the two halves of a click. */ #isPressed = false
 
   constructor() {
     super()
+    this.param = ''
     this.topic = ''
     /** The first partition that is drawn. */ this.from = 0
-    this.room = 8
+    this.room = 6
     /** @type {Selection | null} */ this.selection = null
+    /** @type {Layer[]} */ this.layers = ['copies']
+    this.showsLedger = false
     for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'pointerleave'])
       this.addEventListener(type, ({ target }) => {
-        this.#isPressed = type === 'pointerdown' && /** @type {Element} */ (target).matches('.pic-cell')
+        if (this.#isPressed) this.#changed()
+        this.#isPressed = type === 'pointerdown' && !!(/** @type {Element} */ (target).closest('.pic-cell'))
       })
+    this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.selection && this.#close())
   }
 
   connectedCallback() {
     super.connectedCallback()
-    const sight = new IntersectionObserver((entries) => {
-      this.#isSeen = entries[entries.length - 1].isIntersecting
-      this.#tick()
-    })
-    sight.observe(this)
-    const timer = setInterval(() => this.#tick(), EVERY_MS)
-    const slow = setInterval(() => this.#isSeen || app.store.paused || this.requestUpdate(), UNSEEN_EVERY_MS)
+    const changed = () => this.#changed()
+    const shown = () => this.#show(this.topic)
+    document.addEventListener('visibilitychange', shown)
+    this.own(() => document.removeEventListener('visibilitychange', shown))
+    this.own(app.store.watch(['brokers', 'topics', 'progress', 'groups', 'commits', 'links', 'page'], changed))
+    this.own(app.store.watch(['lags'], () => (this.showsLedger || this.layers.includes('commits')) && changed()))
+    for (const listen of [members.onMembers, onGenerators]) this.own(listen(changed))
+    this.own(app.demo.onChange(() => this.requestUpdate()))
+    this.own(app.source.subscribe((event) => this.#heard(event)))
+    members.onDelivery.add(changed)
     this.own(() => {
-      clearInterval(slow)
-      sight.disconnect()
-      clearInterval(timer)
+      members.onDelivery.delete(changed)
+      this.#chooser.leave()
     })
+    this.#show(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
+    // On a touch screen the keyboard would hide the picture. The frame focuses the view first.
+    if (!isEmbedded && matchMedia('(pointer: fine)').matches)
+      setTimeout(() => document.activeElement?.matches('body, main') && this.#composer.field('message')?.focus({ preventScroll: true }))
   }
 
-  async #tick() {
-    const picture = /** @type {any} */ (this.querySelector('tabmq-picture'))
-    if (!picture || !this.#isSeen || document.hidden || app.store.paused) return this.#dots.clear()
-    if (this.#isPressed) return
-    this.requestUpdate()
-    await this.updateComplete
-    // Dots cost time in each frame, so they wait until some lanes are in sight.
-    const { top, bottom } = picture.getBoundingClientRect()
-    if (top < innerHeight - 100 && bottom > 100) this.#dots.launch(picture, picture.scene, this.#ledger.journal)
+  shouldUpdate() {
+    return !document.hidden && this.isConnected
   }
 
   willUpdate() {
-    const topics = app.store.userTopics()
-    if (!topics.includes(this.topic)) this.#show(topics.includes(app.demo.topic) ? app.demo.topic : (topics[0] ?? ''))
+    const { topics } = app.store.model
+    const topic = [this.param, this.topic].find((name) => topics.has(name)) ?? this.#chooser.preferred()
+    if (topic !== this.topic) this.#show(topic)
   }
 
   render() {
-    const { topic } = this
-    if (!topic) return ''
+    const { topic, room } = this
     const { sources } = app.store
     const all = sources.partitions(topic)
-    const most = Math.max(1, Math.floor(LANES_MAX / (all[0]?.replicas.length || 3)))
-    const from = Math.max(0, Math.min(this.from, all.length - most))
-    const shown = [...all.entries()].slice(from, from + most)
+    const from = Math.max(0, Math.min(this.from, all.length - PARTITIONS_MAX))
+    const shown = [...all.entries()].slice(from, from + PARTITIONS_MAX)
+    this.#note(all)
+    if (!app.store.paused || this.#playback.lanes.size !== shown.length || !this.#playback.lanes.has(from))
+      this.#playback.advance(shown, room)
     const silence = sources.controller() ?? shown.find(([, one]) => one.silence)?.[1].silence ?? null
-    const isAnyDown = shown.some(([, { replicas }]) => replicas.some((id) => !sources.isUp(id)))
-    return html`<section class="panel live-picture">
-        <div class="row spread">
-          <h2>${t('live.title')} ${lastKnown(silence)}</h2>
-          ${this.#choices(all.length - most)}
-        </div>
-        <p class="hint">
-          ${all.length > most ? html`<b data-capped>${t('live.capped', { from, to: from + most - 1, count: all.length })}</b>` : ''}
-          ${t('live.hint')} ${isAnyDown ? t('live.down') : ''}
-        </p>
-        <tabmq-picture
-          .scene=${sceneOf(this.#ledger, topic, shown, this.room)}
-          .selection=${this.selection}
-          @room=${(/** @type {CustomEvent} */ { detail }) => (this.room = detail)}
-          @pick=${(/** @type {CustomEvent} */ { detail }) => this.#pick(detail)}
-        ></tabmq-picture>
-        ${this.#picked()}
-      </section>
-      <section class="panel live-ledger">${liveLedger(this.#ledger, topic)}</section>`
+    const scene = { ...sceneOf(this.#playback, shown, room), silence: lastKnown(silence) }
+    const isMoving = this.#subject?.kind === 'message' && this.#subject.message.stage !== 'copied'
+    return html`<h1 class="hidden">${t('nav.play')}</h1>
+      <tabmq-picture
+        ?data-arrived=${scene.clients.some(({ received }) => received?.length)}
+        .scene=${scene}
+        .layers=${this.layers}
+        .parts=${this.#parts(from, all.length)}
+        .selection=${this.selection}
+        @room=${(/** @type {CustomEvent<number>} */ { detail }) => (this.room = detail)}
+        @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.#pick(detail)}
+      ></tabmq-picture>
+      <p class="play-sentence" role="status" aria-busy=${isMoving} data-sentence>${sentence(this.#subject, this.#playback)}</p>
+      <div class="play-more">
+        ${layerSwitches(this.layers, (layers) => (this.layers = layers))}
+        ${
+          app.ledger && topic
+            ? html`<details class="play-ledger" @toggle=${(/** @type {ToggleEvent} */ { newState }) => (this.showsLedger = newState === 'open')}>
+                <summary>${t('live.ledger')}</summary>
+                ${this.showsLedger ? liveLedger(app.ledger, topic) : ''}
+              </details>`
+            : ''
+        }
+      </div>
+      ${this.selection?.kind === 'record' ? this.#record(this.selection.id) : ''}`
   }
 
-  /** @param {number} leftOut the number of partitions that don't fit */
-  #choices(leftOut) {
-    const move = (/** @type {any} */ { target }) => (this.from = Math.floor(target.valueAsNumber) || 0)
-    return html`<div class="row">
-      <label
-        >${t('topics.topic')}
-        <select name="live-topic" @change=${(/** @type {any} */ { target }) => this.#show(target.value)}>
-          ${app.store.userTopics().map((name) => html`<option value=${name} .selected=${name === this.topic}>${name}</option>`)}
-        </select></label
+  /** @param {number} from @param {number} count of partitions @returns {import('../picture/picture.js').Parts} */
+  #parts(from, count) {
+    const { topic, selection } = this
+    const own = clientsOf(topic).filter(({ member }) => member)
+    /** @param {string} action @param {string} text @param {() => string} group @param {string} label */
+    const adds = (action, text, group, label = text) =>
+      html`<button
+        type="button"
+        class="quiet"
+        data-do=${action}
+        aria-label=${label}
+        title=${own.length < CONSUMERS_MAX ? label : t('play.consumersMax', { count: CONSUMERS_MAX })}
+        ?disabled=${own.length >= CONSUMERS_MAX}
+        @click=${() => this.#consume(group())}
       >
-      ${leftOut > 0 ? html`<label>${t('live.from')} <input name="live-from" type="number" min="0" max=${leftOut} .value=${String(this.from)} @input=${move} /></label>` : ''}
+        + ${text}
+      </button>`
+    return {
+      producers: () => html`${this.#composer.view()}
+        <a class="play-link" href="#/produce${topic && `?topic=${encodeURIComponent(topic)}`}">${t('play.produce')}</a>
+        ${this.#demo()}`,
+      brokers: () => html`${this.#chooser.view()} ${count > PARTITIONS_MAX ? this.#pager(from, count) : ''}`,
+      broker: brokerButton,
+      group: (name) => adds('add-consumer', t('play.addConsumer'), () => name, t('play.addConsumerTo', { group: name })),
+      groups: () =>
+        topic &&
+        html`<div>${adds('add-group', t(own.length ? 'play.addGroup' : 'play.addConsumer'), () => freeGroup(topic, true))}</div>`,
+      client: ({ id = '', name }) => {
+        const isOpen = selection?.kind === 'client' && selection.name === id
+        return html`<button
+            type="button"
+            class="quiet play-menu"
+            data-menu=${id}
+            aria-label=${t('play.actions', { name })}
+            aria-expanded=${isOpen}
+            @click=${() => this.#pick({ kind: 'client', name: id })}
+          >
+            ⋯
+          </button>
+          ${isOpen ? clientButtons(topic, id, (client, action) => this.#acted(client, action)) : ''}`
+      },
+    }
+  }
+
+  #demo() {
+    const { demo, source, store } = app
+    // The cluster of a program must not get the demo's topic by a slip.
+    if (demo.state === 'none' && (source.isFar || store.userTopics().length)) return ''
+    const runs = demo.state === 'running' || demo.state === 'starting'
+    const toggle = async () => {
+      this.#subject = null
+      if (demo.state === 'running') return demo.stop({ keepsConsumers: true })
+      await demo.start()
+      if (demo.state !== 'stopped') this.choose(demo.topic)
+    }
+    return html`<div class="play-demo" data-demo=${demo.state}>
+      <button type="button" class="small" data-do=${runs ? 'stop-demo' : 'start-demo'} @click=${toggle}>
+        ${t(runs ? 'demo.stop' : 'demo.start')}
+      </button>
+      <p class="note bad" role="alert">${demo.failure}</p>
     </div>`
   }
 
-  #picked() {
-    const { selection, topic } = this
-    if (!selection || selection.kind === 'partition') return ''
-    const { title, body } =
-      selection.kind === 'client'
-        ? clientPanel(topic, selection.name, () => this.requestUpdate())
-        : recordPanel(topic, selection.id)
-    return html`<div
-      class="live-picked"
-      @keydown=${(/** @type {KeyboardEvent} */ { key }) => key === 'Escape' && this.#close()}
-    >
+  /** @param {number} from @param {number} count */
+  #pager(from, count) {
+    const move = (/** @type {Event} */ { target }) =>
+      (this.from = Math.floor(/** @type {HTMLInputElement} */ (target).valueAsNumber) || 0)
+    return html`<label class="play-pager" data-capped
+      >${t('live.from', { shown: PARTITIONS_MAX, count })}
+      <input name="play-from" type="number" min="0" max=${count - PARTITIONS_MAX} .value=${String(from)} @input=${move}
+    /></label>`
+  }
+
+  /** @param {number} id */
+  #record(id) {
+    const { topic } = this
+    const { partition, offset } = placeOf(id)
+    return html`<div class="play-record">
       <div class="row spread">
-        <h3 tabindex="-1">${title}</h3>
+        <h2 tabindex="-1">${t('live.trace.of', { partition: String(partition), offset })}</h2>
         <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => this.#close()}>×</button>
       </div>
-      ${body}
+      ${app.ledger ? html`<tabmq-live-trace .topic=${topic} .partition=${partition} .offset=${offset}></tabmq-live-trace>` : ''}
+      <a href="#/records?topic=${encodeURIComponent(topic)}&partition=${partition}&offset=${offset}">${t('live.trace.open')}</a>
     </div>`
+  }
+
+  /** Shows a topic that the user has chosen, also after a reload. @param {string} topic */
+  choose(topic) {
+    if (topic !== this.topic) this.#show(topic)
+    this.param = topic
+    const query = String(route().query)
+    if (this.isConnected) history.replaceState(history.state, '', `#/play/${encodeURIComponent(topic)}${query && `?${query}`}`)
+  }
+
+  /** Creates a topic unless it exists, shows it, and gives it a consumer. @param {string} topic @param {AbortSignal} signal */
+  async create(topic, signal) {
+    app.store.pause(false)
+    const isNew = !app.store.model.topics.has(topic) && (await createTopic(topic, { signal }))
+    // The controller may answer before the brokers report the topic.
+    while (!app.store.model.topics.has(topic)) {
+      signal.throwIfAborted()
+      await new Promise((resolve) => setTimeout(resolve, 50))
+    }
+    this.choose(topic)
+    if (!isNew) return
+    this.#consume(freeGroup(topic, true))
+    this.#subject = { kind: 'topic' }
+  }
+
+  /** Sees to it that a message has a topic and someone to receive it. Resolves with the topic. @param {AbortSignal} signal */
+  async prepare(signal) {
+    await app.demo.begun
+    if (!this.topic) {
+      const first = app.demo.state === 'running' ? app.demo.topic : this.#chooser.preferred() || FIRST_TOPIC
+      await (this.#creating ??= this.create(first, signal).finally(() => (this.#creating = null)))
+    }
+    const { topic } = this
+    // A real cluster may have far more records than a tab can read.
+    if (!this.#consumed.has(topic) && !app.source.isKafka && !clientsOf(topic).some(({ member }) => member))
+      this.#consume(freeGroup(topic, false))
+    app.source.play?.()
+    return topic
+  }
+
+  /** @param {import('./messages.js').Message | null} message */
+  sent(message) {
+    if (message && message.topic !== this.topic) return
+    this.#subject = message ? { kind: 'message', message } : { kind: 'unplaced' }
+    if (message && !this.#playback.lanes.has(message.partition)) this.from = message.partition
+    this.requestUpdate()
+  }
+
+  /** @param {string} group */
+  #consume(group) {
+    const name = members.add(this.topic, group, group === app.demo.group ? 'barista' : 'reader')
+    this.#acted({ name, group }, 'start')
+  }
+
+  /** @param {{ name: string, group: string | null }} client @param {import('./controls.js').Action} action */
+  #acted({ name, group }, action) {
+    app.store.pause(false)
+    if (group !== null) this.#consumed.add(this.topic)
+    this.#subject = group === null ? null : { kind: 'member', did: action === 'remove' ? 'stop' : action, name, group }
+    if (this.selection?.kind === 'client') this.#close()
+    if (action === 'remove') this.#focus('[data-do=add-group]')
+    this.requestUpdate()
+  }
+
+  /** Keeps what later sentences and lines need. @param {import('../../state/sources.js').Known[]} partitions */
+  #note(partitions) {
+    for (const broker of app.store.brokers()) {
+      const led = partitions.flatMap(({ ledBy }, index) => (ledBy === broker.id ? [index] : []))
+      if (!isDown(broker)) this.#leading.set(broker.id, led)
+    }
+    for (const { joinedAt } of members.list())
+      if (Date.now() - joinedAt < REBALANCE_MS) this.#changed(joinedAt + REBALANCE_MS + 1 - Date.now())
+  }
+
+  /** A broker that goes down or returns is the subject, whoever caused it. @param {import('../../source/cluster-source.js').ClusterEvent} event */
+  #heard(event) {
+    if (event.type !== 'workerState' || event.broker === null) return
+    const { broker: id, facts } = event
+    const led = this.#leading.get(id)
+    if (facts.state === 'crashed' || facts.state === 'stopped') {
+      this.#subject = { kind: 'broker', id, led: led ?? [] }
+      this.#leading.delete(id)
+    } else if (facts.state === 'starting' && !led) this.#subject = { kind: 'broker', id, led: [] }
+  }
+
+  /** Draws within this time. @param {number} ms */
+  #changed(ms = EVERY_MS) {
+    const due = performance.now() + ms
+    if (due >= this.#timer.due || document.hidden) return
+    clearTimeout(this.#timer.id)
+    const draw = () => {
+      this.#timer.due = Infinity
+      if (!this.#isPressed) this.requestUpdate()
+    }
+    // At once, a cell appears in the frame in which its chip goes.
+    if (ms) this.#timer = { due, id: window.setTimeout(draw, ms) }
+    else draw()
+  }
+
+  /** @param {string} topic */
+  #newPlayback(topic) {
+    /** @type {Playback} */
+    const playback = new Playback(topic, {
+      changed: (ms) => this.#changed(ms),
+      fly: async (flight, ms) => {
+        // The chip needs the nodes of the drawing that is under way.
+        await this.updateComplete
+        const picture = /** @type {import('../picture/picture.js').Picture | null} */ (this.querySelector('tabmq-picture'))
+        await picture?.updateComplete
+        if (playback === this.#playback) await picture?.fly(flight, ms)
+      },
+    })
+    return playback
   }
 
   /** @param {string} topic */
   #show(topic) {
-    Object.assign(this, { topic, from: 0, selection: null })
-    this.#dots.clear()
+    if (topic !== this.topic) {
+      Object.assign(this, { topic, from: 0, selection: null })
+      this.#subject = null
+    }
+    if (topic) app.store.selectedTopic = topic
+    this.#playback = this.#newPlayback(topic)
+    this.requestUpdate()
   }
 
   /** @param {Selection} selection */
   async #pick(selection) {
-    if (selection.kind === 'broker') return navigate(`#/cluster/broker-${selection.id}`)
+    if (selection.kind === 'broker') return navigate(`#/network/broker-${selection.id}`)
+    if (selection.kind === 'client' && JSON.stringify(selection) === JSON.stringify(this.selection)) return this.#close()
     if (selection.kind === 'partition') {
       const end = endOf(app.store.sources.partitions(this.topic)[selection.partition])
       selection = { kind: 'record', id: recordId(selection.partition, Math.max(0, end - 1)) }
     }
     this.selection = selection
     await this.updateComplete
-    this.#focus('.live-picked h3')
+    if (selection.kind === 'record') this.#focus('.play-record h2')
   }
 
   #close() {
-    this.#focus(this.selection?.kind === 'client' ? `[data-node="${CSS.escape(this.selection.name)}"]` : '.pic-head')
+    this.#focus(this.selection?.kind === 'client' ? `[data-menu="${CSS.escape(this.selection.name)}"]` : '.pic-brokers .pic-head')
     this.selection = null
   }
 
@@ -174,4 +375,4 @@ class Live extends View {
     element?.focus({ preventScroll: true })
   }
 }
-customElements.define('tabmq-play', Live)
+customElements.define('tabmq-play', Play)

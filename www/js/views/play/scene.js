@@ -1,16 +1,23 @@
-// One topic of the live cluster as a `Scene` for the picture.
+// One topic of the open cluster as a `Scene` for the picture, as far as the playback has shown it.
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
-import { endOf } from '../../state/lag.js'
+import { endOf, lagOf } from '../../state/lag.js'
 import { clientsOf } from '../../work/clients.js'
+import { messagesTo } from './messages.js'
 
 /**
  * @typedef {import('../../lab/types.js').Client} Client
- * @typedef {import('../../state/ledger/ledger.js').LiveLedger} LiveLedger
+ * @typedef {import('../../lab/types.js').Cell} Cell
+ * @typedef {import('../../state/sources.js').Known} Known
+ * @typedef {import('./playback.js').Playback} Playback
  */
 
 /** More than a topic has partitions. */
 const STRIDE = 100_000
+/** A rebalance takes a few ms. Its lines stay away for this long, in ms, so that it can be seen. */
+export const REBALANCE_MS = 700
+/** The most lost records that are drawn in a lane. */
+const LOST_MAX = 3
 
 /** The id of a record in the picture. @param {number} partition @param {number} offset */
 export const recordId = (partition, offset) => offset * STRIDE + partition
@@ -18,16 +25,19 @@ export const recordId = (partition, offset) => offset * STRIDE + partition
 export const placeOf = (id) => ({ partition: id % STRIDE, offset: Math.floor(id / STRIDE) })
 /** Members of two groups may have the same name. @param {{ name: string, group?: string | null }} client */
 export const clientId = ({ name, group }) => `${group ?? ''}/${name}`
+/** The node of the user's own producer. */
+export const OWN = clientId({ name: 'page' })
 
 /**
- * @param {LiveLedger} ledger @param {string} topic
- * @param {[number, import('../../state/sources.js').Known][]} shown partitions with their numbers
- * @param {number} room records in a lane
- * @returns {import('../../lab/types.js').Scene}
+ * @param {Playback} playback @param {[number, Known][]} shown partitions with their numbers
+ * @param {number} room records in a lane @returns {import('../../lab/types.js').Scene}
  */
-export function sceneOf(ledger, topic, shown, room) {
+export function sceneOf(playback, shown, room) {
   const { store } = app
   const { voters, controller } = store.sources.quorum()
+  const clients = [...ownClients(playback), ...foreignClients(playback.topic, shown)]
+  const lag = (/** @type {string} */ group) =>
+    lagOf(group).places.reduce((sum, { topic, lag }) => sum + (topic === playback.topic ? (lag ?? 0) : 0), 0)
   return {
     isLive: true,
     brokers: store
@@ -37,80 +47,119 @@ export function sceneOf(ledger, topic, shown, room) {
       const [from, to] = ends.split('>').map(Number)
       return { from, to, cut, held: false, delayMs, lossPercent: lossRatio * 100 }
     }),
-    partitions: shown.map(([index, known]) => partitionOf(topic, index, known, room)),
-    clients: clients(ledger, topic),
+    partitions: shown.map(([index, known]) => partitionOf(playback, index, known, room)),
+    clients,
+    lags: Object.fromEntries(clients.flatMap(({ group }) => (group === null ? [] : [[group, lag(group)]]))),
   }
 }
 
 /**
- * @param {string} topic @param {number} partition @param {import('../../state/sources.js').Known} known @param {number} room
+ * @param {Playback} playback @param {number} partition @param {Known} known @param {number} room
  * @returns {import('../../lab/types.js').Partition}
  */
-function partitionOf(topic, partition, known, room) {
+function partitionOf({ topic, lanes }, partition, known, room) {
   const { leader, leaderEpoch, isr, elr, progress } = known
-  const highWatermark = endOf(known)
-  const last = progress[leader ?? -1]?.logEnd ?? Math.max(0, ...Object.values(progress).map(({ logEnd }) => logEnd))
-  const first = Math.max(0, last - room)
-  const place = `${topic}-${partition}`
-  const commits = [...app.store.model.groups]
-    .map(([group, { committed, shared }]) => /** @type {const} */ ([group, committed[place] ?? shared[place]?.start]))
-    .filter(([, offset]) => offset <= first + room)
+  const { stored, copied, tail } = /** @type {import('./playback.js').Lane} */ (lanes.get(partition))
+  const highWatermark = Math.min(endOf(known), copied)
+  const own = messagesTo(topic).filter((message) => message.partition === partition && message.offset < stored)
+  const logStart = progress[leader ?? -1]?.logStart ?? 0
+  const lastBefore = (/** @type {number} */ end) => own.findLast(({ offset }) => logStart <= offset && offset < end)
+  // A message of the user that has left the lane takes its first place.
+  const first = Math.max(0, stored - room) + (lastBefore(stored - room) ? 1 : 0)
+  const pinned = lastBefore(first)
+  /** @param {number} offset @param {Cell['state']} state @returns {Cell} */
+  const cell = (offset, state) => {
+    const { label, key, marker } = tail.contents.get(offset) ?? {}
+    const message = own.find((one) => one.offset === offset)
+    if (marker) return { offset, state: marker }
+    return { offset, state, record: recordId(partition, offset), label: label ?? message?.label, key, isOwn: !!message }
+  }
   const replicas = known.replicas.map((broker) => {
-    const { logStart: start = 0, logEnd: end = 0, segments = [], highWatermark: own = 0 } = progress[broker] ?? {}
+    const { logStart: start = 0, logEnd = 0, segments = [], highWatermark: itsOwn = 0 } = progress[broker] ?? {}
+    // An acknowledgement may come before the leader's report.
+    const end = broker === leader ? Math.min(stored, Math.max(logEnd, (own.at(-1)?.offset ?? -1) + 1)) : Math.min(logEnd, copied)
     // Above its own high watermark, a replica that is not in sync may have other records than the leader.
-    const committedTo = isr.includes(broker) ? highWatermark : own
-    /** @type {import('../../lab/types.js').Cell[]} */ const cells = []
-    for (let offset = Math.max(first, start); offset < Math.min(end, first + room); offset++)
-      cells.push({ offset, record: recordId(partition, offset), state: offset < committedTo ? 'committed' : 'pending' })
-    const bases = segments.map(([base]) => base).filter((base) => base > first && base <= first + room)
+    const committedTo = isr.includes(broker) ? highWatermark : itsOwn
+    /** @type {Cell[]} */ const cells = []
+    for (let offset = Math.max(first, start); offset < end; offset++)
+      if (!tail.contents.get(offset)?.isGone) cells.push(cell(offset, offset < committedTo ? 'committed' : 'pending'))
+    const bases = segments.map(([base]) => base).filter((base) => base > first && base <= end)
     return { broker, start, end, cells, segments: bases }
   })
+  const place = `${topic}-${partition}`
+  const commits = [...app.store.model.groups].flatMap(([group, { committed, shared }]) => {
+    const offset = committed[place] ?? shared[place]?.start
+    return offset === undefined ? [] : [[group, Math.min(offset, copied)]]
+  })
   return {
-    topic,
-    partition,
-    leader,
-    leaderEpoch,
-    isr,
-    elr,
-    highWatermark,
-    first,
+    ...{ topic, partition, leader, leaderEpoch, isr, elr, highWatermark, first, replicas },
     committed: Object.fromEntries(commits),
-    replicas,
+    pinned: pinned && cell(pinned.offset, 'committed'),
+    lost: lostIn(topic, partition),
   }
 }
 
-/** @param {LiveLedger} ledger @param {string} topic @returns {Client[]} */
-function clients(ledger, topic) {
-  /** @type {Map<string, Client>} */ const all = new Map()
-  const put = (
-    /** @type {string} */ name,
-    /** @type {string | null} */ group,
-    /** @type {Partial<Client>} */ facts,
-  ) => {
-    const id = clientId({ name, group })
-    const blank = { id, name, group, topic, paceMs: 0, done: 0, partitions: [], working: null, hindrance: null }
-    all.set(id, { ...blank, state: 'running', ...all.get(id), ...facts })
-  }
-  for (const { name, group, state, isSlow, read = 0, acks = -1, partitions = [], hindrance } of clientsOf(topic)) {
+/** @param {string} topic @param {number} partition @returns {Cell[]} */
+function lostIn(topic, partition) {
+  const producers = app.ledger?.topics.get(topic)?.books.get(partition)?.producers.values() ?? []
+  return [...producers]
+    .flatMap(({ lost }) => lost.list.slice(-1))
+    .flatMap(({ from, to }) => Array.from({ length: Math.min(LOST_MAX, to - from) }, (_, at) => to - 1 - at).reverse())
+    .slice(-LOST_MAX)
+    .map((offset) => ({ offset, state: 'lost', record: recordId(partition, offset) }))
+}
+
+/** @param {string} topic @param {string} name @param {string | null} group @returns {Client} */
+function blank(topic, name, group) {
+  const id = clientId({ name, group })
+  return { id, name, group, topic, state: 'running', paceMs: 0, done: 0, partitions: [], working: null, hindrance: null }
+}
+
+/** The partitions that a member is seen to read. @param {import('./messages.js').Member} member @param {string} topic */
+export const partitionsOf = ({ state, assignment, joinedAt }, topic) =>
+  (state === 'running' && Date.now() - joinedAt >= REBALANCE_MS && assignment[topic]) || []
+
+/** @param {Playback} playback @returns {Client[]} */
+function ownClients(playback) {
+  const { topic } = playback
+  return clientsOf(topic).map(({ name, group, state, isSlow, acks = -1, hindrance = null, member }) => {
     const remark = isSlow && state === 'running' ? t('live.slowed') : ''
-    put(name, group, { state: /** @type {Client['state']} */ (state), done: read, acks, partitions, hindrance, remark })
-  }
-  const books = ledger.books(topic)
-  for (const [name, { sent, acked, failed, acks }] of ledger.accounts(topic)) {
-    // Of the producers that are not in a list, only the one behind the page's forms is known to exist still.
-    if (name !== 'page' && !all.has(clientId({ name }))) continue
+    const client = { ...blank(topic, name, group), state: /** @type {Client['state']} */ (state), remark }
+    if (member) {
+      const received = playback
+        .received(member)
+        .map(({ partition, offset, label, isOwn }) => ({ id: recordId(partition, offset), lane: partition, label, isOwn }))
+      return { ...client, done: member.figures?.read ?? 0, partitions: partitionsOf(member, topic), received }
+    }
+    const { sent = 0, acked = 0, failed = 0 } = app.ledger?.accounts(topic).get(name) ?? {}
+    const books = app.ledger?.books(topic) ?? []
     const lost = books.reduce((sum, { producers }) => sum + (producers.get(name)?.lost.count ?? 0), 0)
-    put(name, null, {
-      done: sent,
-      acks,
-      fates: { acked: acked - lost, ...(lost && { lost }), ...(failed && { failed }) },
-    })
-  }
-  for (const [group, { members, committed, shared }] of app.store.model.groups) {
-    const others = members.filter(({ clientId: name }) => !all.has(clientId({ name, group })))
-    if (!others.length || app.store.sources.coordinator(group)) continue
-    if (Object.keys({ ...committed, ...shared }).some((place) => place.slice(0, place.lastIndexOf('-')) === topic))
-      for (const { clientId: name } of others) put(name, group, { isForeign: true, remark: t('live.foreign') })
-  }
-  return [...all.values()]
+    const fates = { acked: acked - lost, ...(lost && { lost }), ...(failed && { failed }) }
+    return { ...client, done: sent, acks, hindrance, fates }
+  })
+}
+
+/** Members that run elsewhere. @param {string} topic @param {[number, Known][]} shown @returns {Client[]} */
+function foreignClients(topic, shown) {
+  const own = new Set(clientsOf(topic).map(clientId))
+  return [...app.store.model.groups].flatMap(([group, { kind, members, committed, shared }]) => {
+    const names = [...new Set(members.map((member) => member.clientId))]
+    const others = names.filter((name) => !own.has(clientId({ name, group })))
+    if (!others.length || app.store.sources.coordinator(group)) return []
+    // The member that fetched a partition last has it. Members of a share group have partitions together.
+    const reads = (/** @type {string} */ name, /** @type {[number, Known]} */ [index, { readers }]) =>
+      kind === 'share'
+        ? `${topic}-${index}` in shared
+        : readers.has(name) && names.every((other) => (readers.get(other)?.at ?? 0) <= (readers.get(name)?.at ?? 0))
+    const places = Object.keys({ ...committed, ...shared })
+    const hasCommits = places.some((place) => place.slice(0, place.lastIndexOf('-')) === topic)
+    // Fetches are known by client id only, which members of other groups may have, too.
+    if (!hasCommits && (places.length || !shown.some((one) => others.some((name) => reads(name, one))))) return []
+    return others.map((name) => ({
+      ...blank(topic, name, group),
+      isForeign: true,
+      remark: t('live.foreign'),
+      partitions: shown.filter((one) => reads(name, one)).map(([index]) => index),
+    }))
+  })
 }

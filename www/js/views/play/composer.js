@@ -1,0 +1,111 @@
+// The form from which the user sends messages. Its field is free again at once, so that several may wait together.
+import { html } from 'lit'
+import { app } from '../../app.js'
+import { explain, rich, t } from '../../i18n/index.js'
+import { GivenUp, Waiting } from '../../kit/waiting.js'
+import { delayInWords, hindranceOfChanges } from '../../state/hindrances.js'
+import * as messages from './messages.js'
+import { OWN } from './scene.js'
+import { quoted } from './sentence.js'
+
+/** @typedef {{ key: string, value: string }} Draft */
+
+/** The most messages that wait or have failed. */
+const UNSENT_MAX = 20
+
+export class Composer {
+  #host
+  #waiting
+  /** @type {Set<Draft>} */ #unsent = new Set()
+  /** The failed ones for which the field was not free. @type {Draft[]} */ #failed = []
+  /** @type {() => string} */ #error = () => ''
+  /** Ends the note on the wait, when no message is left. */ #endWait = () => {}
+  #abort = new AbortController()
+
+  /**
+   * @param {HTMLElement & { requestUpdate: () => void, prepare: (signal: AbortSignal) => Promise<string>,
+   *   sent: (message: import('./messages.js').Message | null) => void }} host `prepare` resolves with the topic
+   */
+  constructor(host) {
+    this.#host = host
+    this.#waiting = new Waiting(host)
+  }
+
+  /** @param {'message' | 'key'} name */
+  field(name) {
+    return /** @type {HTMLInputElement | null} */ (this.#host.querySelector(`.play-form [name=${name}]`))
+  }
+
+  /** Only `submit` sends: the Enter that ends a composition of an input method does not cause it. @param {Event} event */
+  #submit(event) {
+    event.preventDefault()
+    const field = /** @type {HTMLInputElement} */ (this.field('message'))
+    const draft = { key: this.field('key')?.value ?? '', value: field.value }
+    if (!draft.value) return field.focus()
+    if (this.#unsent.size + this.#failed.length >= UNSENT_MAX) this.#error = () => t('play.tooMany', { count: UNSENT_MAX })
+    else {
+      field.value = ''
+      this.#send(draft)
+    }
+    this.#host.requestUpdate()
+  }
+
+  /** @param {Draft} draft */
+  async #send(draft) {
+    this.#error = () => ''
+    if (this.#unsent.add(draft).size === 1) this.#showWait()
+    const { signal } = this.#abort
+    // A paused page would not show it.
+    app.store.pause(false)
+    try {
+      const topic = await this.#host.prepare(signal)
+      signal.throwIfAborted()
+      this.#host.sent(await messages.send(topic, draft.key, draft.value))
+    } catch (error) {
+      this.#error = () => (signal.aborted ? t('waiting.givenUp') : `${t('play.notSent')} ${explain(error)}`)
+      const field = this.field('message')
+      if (field?.value === '' && this.field('key')?.value === draft.key) field.value = draft.value
+      else this.#failed.push(draft)
+    }
+    this.#unsent.delete(draft)
+    if (!this.#unsent.size) this.#endWait()
+    this.#host.requestUpdate()
+  }
+
+  async #showWait() {
+    const promise = new Promise((resolve) => (this.#endWait = () => resolve(null)))
+    const why = () => delayInWords(messages.waiting()) || hindranceOfChanges()
+    await this.#waiting.run(() => promise, { why }).catch((error) => {
+      if (!(error instanceof GivenUp)) throw error
+      this.#abort.abort()
+      this.#abort = new AbortController()
+      messages.cancel()
+    })
+  }
+
+  #retry() {
+    for (const draft of this.#failed.splice(0)) this.#send(draft)
+    this.field('message')?.focus()
+    this.#host.requestUpdate()
+  }
+
+  view() {
+    const waiting = this.#waiting.view()
+    const texts = (/** @type {Iterable<Draft>} */ drafts) => [...drafts].map(({ value }) => html`${quoted(value)} `)
+    return html`<form class="play-form" data-node=${OWN} autocomplete="off" @submit=${(/** @type {Event} */ event) => this.#submit(event)}>
+      <label class="play-message">${t('play.message')} <input name="message" dir="auto" enterkeyhint="send" placeholder=${t('play.placeholder')} /></label>
+      <input name="key" dir="auto" aria-label=${t('play.key')} placeholder=${t('play.key')} />
+      <button class="primary">${t('play.send')}</button>
+      ${waiting && html`<div class="whole">${texts(this.#unsent)} ${waiting}</div>`}
+      <p class="note bad whole" role="alert" data-note="send">${this.#error()}</p>
+      ${
+        this.#failed.length
+          ? html`<p class="note whole">
+              ${rich('play.failed', { texts: texts(this.#failed) })}
+              <button type="button" class="small" @click=${() => this.#retry()}>${t('play.retry')}</button>
+            </p>`
+          : ''
+      }
+    </form>`
+  }
+}

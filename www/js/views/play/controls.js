@@ -1,0 +1,67 @@
+// The buttons on the brokers and clients of Play's picture.
+import { html } from 'lit'
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import { attempt } from '../../kit/toasts.js'
+import { isDown } from '../../state/brokers.js'
+import { clientsOf } from '../../work/clients.js'
+import * as members from '../../work/members.js'
+import { clientId } from './scene.js'
+
+/** @typedef {keyof import('../../work/clients.js').Own['actions'] | 'remove'} Action */
+
+/** Each consumer is a worker of its own. */
+export const CONSUMERS_MAX = 12
+
+/** One button for both, so that it keeps the focus. @param {import('../../lab/types.js').Broker} broker */
+export function brokerButton({ id }) {
+  const broker = app.store.model.brokers.get(id)
+  if (!broker || app.source.isKafka) return ''
+  const [action, label] = isDown(broker)
+    ? /** @type {const} */ (['start', t('play.startBroker', { id: String(id) })])
+    : /** @type {const} */ (['kill', t('play.killBroker', { id: String(id) })])
+  const act = () => {
+    app.store.pause(false)
+    app.source.play?.()
+    attempt(label, () => app.source[action](id))
+  }
+  return html`<button type="button" class="play-${action}" data-do="${action}-${id}" aria-label=${label} @click=${act}>
+    ${t(`broker.${action}`)}
+  </button>`
+}
+
+/**
+ * What can be done to a client.
+ * @param {string} topic @param {string} id
+ * @param {(client: import('../../work/clients.js').Own, action: Action) => void} done
+ */
+export function clientButtons(topic, id, done) {
+  const client = clientsOf(topic).findLast((one) => clientId(one) === id)
+  if (!client) return html`<p class="play-actions hint">${t('live.notOurs')}</p>`
+  const { state, isSlow, actions, member } = client
+  /** @type {Record<string, Action[]>} */
+  const possible = { running: [isSlow ? 'fast' : 'slow', 'stop', 'crash'], starting: ['crash'], stopping: ['crash'] }
+  const button = (/** @type {Action} */ action) => {
+    const text = t(`live.do.${action}`)
+    const act = () => {
+      attempt(text, async () => (action === 'remove' ? members.dismiss(member?.id ?? '') : actions[action]()))
+      done(client, action)
+    }
+    return html`<button type="button" data-client-do=${action} @click=${act}>${text}</button>`
+  }
+  return html`<div class="play-actions">${(possible[state] ?? ['start']).map(button)}${member ? button('remove') : ''}</div>`
+}
+
+/**
+ * A group that no member is in, so that a new one gets all partitions.
+ * @param {string} topic @param {boolean} isNew it must not have read the topic, so that it begins with the first message
+ */
+export function freeGroup(topic, isNew) {
+  for (let number = 1; ; number++) {
+    const name = number === 1 ? 'readers' : `readers-${number}`
+    const { members: present = [], committed = {}, kind = '' } = app.store.model.groups.get(name) ?? {}
+    const hasRead = Object.keys(committed).some((place) => place.slice(0, place.lastIndexOf('-')) === topic)
+    const isTaken = present.length > 0 || kind === 'share' || members.list().some(({ spec }) => spec.group === name)
+    if (!isTaken && !(isNew && hasRead)) return name
+  }
+}

@@ -1,0 +1,88 @@
+// The messages that the user has sent from Play, and which of this page's consumers have received them.
+import { app, atRewind } from '../../app.js'
+import { labelOf } from '../../source/receipts.js'
+import { onDelivery } from '../../work/members.js'
+import { REQUEST_TIMEOUT_MS } from '../../work/sender.js'
+
+/**
+ * @typedef {import('../../work/members.js').Entry} Member
+ * @typedef {import('../../work/members.js').Arrival} Arrival
+ * @typedef {Omit<Arrival, 'order'> & { arrivals: Map<Member, Arrival>, stage: 'acked' | 'sent' | 'stored' | 'copied',
+ *   leader: number | null, followers: number[] }} Message `stage`: how far the picture has shown it; `leader` and
+ *   `followers`: the brokers that had it then
+ */
+
+const MESSAGES_MAX = 50
+/** The most deliveries that are kept while an acknowledgement is on its way. */
+const EARLY_MAX = 1000
+
+/** The acknowledged ones, oldest first. @type {Message[]} */
+let messages = []
+/** When each send that is not answered began. @type {Set<{ at: number }>} */
+const open = new Set()
+/** A consumer may get a message before its producer learns the offset. @type {Parameters<typeof match>[]} */
+let early = []
+/** @type {import('../../../sdk/index.js').Producer | null} */
+let producer = null
+
+onDelivery.add((member, delivery) => {
+  if (open.size && early.push([member, delivery]) > EARLY_MAX) early.shift()
+  match(member, delivery)
+})
+atRewind.add(() => ([messages, producer] = [[], null]))
+app.source.subscribe((event) => {
+  if (event.type === 'topicDeleted') messages = messages.filter(({ topic }) => topic !== event.topic)
+})
+
+/** @param {Member} member @param {import('../../work/members.js').Delivery} delivery */
+function match(member, { topic, partition, from, to, labels }) {
+  for (const { arrivals, offset, ...sent } of messages) {
+    if (sent.topic !== topic || sent.partition !== partition || offset < from || offset >= to) continue
+    // A receipt for a long batch has only its last values.
+    if (!arrivals.has(member))
+      arrivals.set(member, { topic, partition, offset, label: labels.at(offset - to) ?? sent.label, order: 0 })
+  }
+}
+
+/** @param {string} topic */
+export const messagesTo = (topic) => messages.filter((message) => message.topic === topic)
+
+/** Takes back a message whose offset another record has now. @param {Message} lost */
+export const forget = (lost) => void (messages = messages.filter((message) => message !== lost))
+
+/** True while a send that began in the last `ms` is not answered. @param {number} ms */
+export const isSending = (ms) => [...open].some(({ at }) => performance.now() - at < ms)
+
+export const waiting = () => producer?.waiting() ?? null
+
+/** Fails all sends that are not answered, so that none is tried again. */
+export function cancel() {
+  producer?.disconnect({ force: true }).catch(() => {})
+  producer = null
+}
+
+/**
+ * Resolves with null if the acknowledgement names no offset, as for a batch that was sent twice.
+ * @param {string} topic @param {string} key none if empty @param {string} value
+ */
+export async function send(topic, key, value) {
+  const sending = { at: performance.now() }
+  open.add(sending)
+  try {
+    producer ??= app.actions.kafka(app.source.kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS })).producer()
+    const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value }] })
+    const offset = Number(baseOffset)
+    if (!(offset >= 0)) return null
+    /** @type {Message} */
+    const message = {
+      ...{ topic, partition, offset, label: labelOf(value) },
+      ...{ arrivals: new Map(), stage: 'acked', leader: null, followers: [] },
+    }
+    messages = [...messages, message].slice(-MESSAGES_MAX)
+    for (const delivered of early) match(...delivered)
+    return message
+  } finally {
+    open.delete(sending)
+    if (!open.size) early = []
+  }
+}

@@ -1,0 +1,216 @@
+// Repeats what happened in one topic, slowly enough for the eye: a message travels to its leader, is copied, and
+// arrives. The cluster takes a few ms for that, so each cell and arrival is held back until its chip is there.
+import { app } from '../../app.js'
+import { endOf } from '../../state/lag.js'
+import * as members from '../../work/members.js'
+import { forget, isSending, messagesTo } from './messages.js'
+import { OWN, clientId, recordId } from './scene.js'
+import { Tail } from './tail.js'
+
+/**
+ * @typedef {import('./messages.js').Message} Message
+ * @typedef {import('./messages.js').Member} Member
+ * @typedef {import('./messages.js').Arrival} Arrival
+ * @typedef {import('../../state/sources.js').Known} Known
+ * @typedef {import('../picture/flights.js').Flight} Flight
+ * @typedef {object} Lane Its offsets are exclusive ends.
+ * @property {number} taken of the records whose playback has begun
+ * @property {number} stored of those that the leader's lane shows
+ * @property {number} copied of those that the followers' lanes show
+ * @property {number} floodedAt when records last came too fast to follow
+ * @property {number} waitingSince since when records wait above the high watermark, or 0
+ * @property {number} epoch
+ * @property {Promise<unknown>} storing keeps the order of cells whose chips differ in speed
+ * @property {Tail} tail
+ */
+
+/** The time of a chip from one node to the next, in ms. */
+const OWN_MS = 600
+const OTHER_MS = 320
+/** More new records than this at once are a flood. */
+const FLOOD = 6
+/** Records are shown without a chip after this wait for their acknowledgement, in ms. */
+const PATIENCE_MS = 600
+/** How many values a consumer shows, and how many of them may be the user's. */
+const RECEIVED_MAX = 4
+const OWN_MAX = 3
+
+export class Playback {
+  /** By partition. @type {Map<number, Lane>} */ lanes = new Map()
+  /** What each consumer shows, oldest first. @type {WeakMap<Member, Arrival[]>} */ #shown = new WeakMap()
+  /** @type {WeakMap<Arrival, 'flying' | 'landed'>} */ #states = new WeakMap()
+  /** The chip on its way to each member from each partition. @type {Map<string, Promise<void>>} */ #flights = new Map()
+  #view
+
+  /**
+   * What has happened so far is not repeated.
+   * @param {string} topic
+   * @param {{ fly: (flight: Flight, ms: number) => Promise<void>, changed: (afterMs?: number) => void }} view
+   */
+  constructor(topic, view) {
+    this.topic = topic
+    this.#view = view
+    for (const message of messagesTo(topic)) message.stage = 'copied'
+    for (const member of this.#members()) this.#land(member, this.#news(member))
+  }
+
+  /** Starts the chips for what is new. @param {[number, Known][]} shown partitions @param {number} room cells in a lane */
+  advance(shown, room) {
+    this.lanes = new Map(shown.map(([index, known]) => [index, this.#lane(index, known)]))
+    for (const [index, known] of shown) this.#follow(index, known, room)
+    for (const message of messagesTo(this.topic)) if (!this.lanes.has(message.partition)) message.stage = 'copied'
+    const leaders = new Map(shown.map(([index, { leader }]) => [index, leader]))
+    for (const member of this.#members()) this.#deliver(member, leaders)
+  }
+
+  /** What a consumer shows: the user's messages, then the latest others, each newest first. @param {Member} member */
+  received(member) {
+    const own = this.#own(member).filter((arrival) => this.hasLanded(arrival))
+    const others = (this.#shown.get(member) ?? []).filter((arrival) => !own.some((one) => isSame(one, arrival)))
+    return [
+      ...own.slice(-OWN_MAX).map((arrival) => ({ ...arrival, isOwn: true })).reverse(),
+      ...others.map((arrival) => ({ ...arrival, isOwn: false })).reverse(),
+    ].slice(0, RECEIVED_MAX)
+  }
+
+  /** @param {Arrival} arrival */
+  hasLanded(arrival) {
+    return this.#states.get(arrival) === 'landed'
+  }
+
+  /** @returns {Member[]} */
+  #members() {
+    return members.list().filter(({ spec }) => spec.topics.includes(this.topic))
+  }
+
+  /** @param {Member} member */
+  #own(member) {
+    return messagesTo(this.topic).flatMap(({ arrivals }) => arrivals.get(member) ?? [])
+  }
+
+  /** @param {Member} member */
+  #news(member) {
+    const own = this.#own(member)
+    const others = member.arrivals.filter((one) => one.topic === this.topic && !own.some((same) => isSame(same, one)))
+    return [...others, ...own].filter((arrival) => !this.#states.has(arrival))
+  }
+
+  /** @param {number} index @param {Known} known @returns {Lane} */
+  #lane(index, known) {
+    const lane = this.lanes.get(index)
+    const epoch = known.leaderEpoch
+    if (lane && lane.epoch === epoch) return lane
+    // A new leader may lack records, and give their offsets to others.
+    const end = known.progress[known.leader ?? -1]?.logEnd ?? Infinity
+    if (lane && end >= lane.taken) return Object.assign(lane, { epoch })
+    const unplayed = messagesTo(this.topic).find(({ partition, stage }) => partition === index && stage === 'acked')
+    const taken = unplayed?.offset ?? endOf(known)
+    const tail = new Tail(this.topic, index)
+    return { taken, stored: taken, copied: taken, floodedAt: -Infinity, waitingSince: 0, epoch, storing: Promise.resolve(), tail }
+  }
+
+  /** @param {number} index @param {Known} known @param {number} room */
+  #follow(index, known, room) {
+    const lane = /** @type {Lane} */ (this.lanes.get(index))
+    for (const message of messagesTo(this.topic)) {
+      if (message.partition !== index) continue
+      if (message.stage === 'acked') this.#store(lane, known, message.offset + 1, message)
+      else if ((lane.tail.contents.get(message.offset)?.label ?? message.label) !== message.label) forget(message)
+    }
+    // The next record may be the user's.
+    if (isSending(PATIENCE_MS)) return this.#view.changed(PATIENCE_MS)
+    const end = endOf(known)
+    const { logStart = 0, logEnd = 0 } = known.progress[known.leader ?? -1] ?? {}
+    if (end - lane.taken > FLOOD) lane.floodedAt = performance.now()
+    const isFlooded = isFlooding(lane)
+    const isReadable = !isFlooded && known.leader !== null
+    const reading = isReadable && lane.tail.read(Math.max(logStart, Math.min(end, lane.stored) - room, end - 2 * room), end)
+    if (end > lane.taken) this.#store(lane, known, end, null, reading)
+    else if (reading) reading.then((hasLearnt) => hasLearnt && this.#view.changed())
+    lane.waitingSince = logEnd > lane.taken ? lane.waitingSince || performance.now() : 0
+    if (lane.waitingSince && performance.now() - lane.waitingSince >= PATIENCE_MS) lane.stored = lane.copied = logEnd
+    else if (lane.waitingSince || isFlooded) this.#view.changed(PATIENCE_MS)
+  }
+
+  /**
+   * Shows the records up to `end`, with one chip for the last of them.
+   * @param {Lane} lane @param {Known} known @param {number} end @param {Message | null} own @param {unknown} [reading]
+   */
+  async #store(lane, { leader, isr }, end, own, reading) {
+    const { partition, contents } = lane.tail
+    const followers = isr.filter((id) => id !== leader)
+    const hasChip = leader !== null && (own || !isFlooding(lane))
+    /** @param {number | string | undefined} from @param {number} to */
+    const fly = (from, to) => {
+      const label = own?.label ?? contents.get(end - 1)?.label
+      return from !== undefined && this.#fly(from, to, { partition, offset: end - 1, label }, !!own)
+    }
+    Object.assign(lane, { taken: Math.max(lane.taken, end), waitingSince: 0 })
+    if (own) Object.assign(own, { stage: 'sent', leader, followers })
+    const storing = async () => {
+      await Promise.race([reading, new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))])
+      if (hasChip && (own || lane.stored < end)) await fly(own ? OWN : this.#producerOf(partition, end - 1), leader)
+    }
+    await (lane.storing = Promise.all([lane.storing, storing()]).then(() => {}))
+    lane.stored = Math.max(lane.stored, end)
+    // Only the user's messages are seen to be copied: more chips would be hard to follow.
+    if (own && hasChip) {
+      own.stage = 'stored'
+      this.#view.changed()
+      await Promise.all(followers.map((id) => fly(leader, id)))
+    }
+    lane.copied = Math.max(lane.copied, end)
+    if (own) own.stage = 'copied'
+    this.#view.changed(hasChip ? 0 : undefined)
+  }
+
+  /**
+   * @param {Flight['from']} from @param {Flight['to']} to
+   * @param {{ partition: number, offset: number, label?: string }} record @param {boolean} isOwn
+   */
+  #fly(from, to, { partition, offset, label }, isOwn) {
+    const record = recordId(partition, offset)
+    return this.#view.fly({ from, to, record, lane: partition, kind: 'record', label, isOwn }, isOwn ? OWN_MS : OTHER_MS)
+  }
+
+  /** Known only for this page's producers. @param {number} partition @param {number} offset */
+  #producerOf(partition, offset) {
+    const producers = app.ledger?.topics.get(this.topic)?.books.get(partition)?.producers ?? []
+    for (const [name, { acked }] of producers)
+      if (acked.list.some(({ from, to }) => from <= offset && offset < to)) return clientId({ name })
+  }
+
+  /** @param {Member} member @param {Map<number, number | null>} leaders of the partitions that are drawn */
+  #deliver(member, leaders) {
+    for (const arrival of this.#news(member).reverse()) {
+      const { partition, offset } = arrival
+      const [lane, from] = [this.lanes.get(partition), leaders.get(partition) ?? null]
+      const own = messagesTo(this.topic).find(({ arrivals }) => arrivals.get(member) === arrival)
+      const hasChip = lane && from !== null && (own || !isFlooding(lane))
+      if (hasChip && (own ? own.stage !== 'copied' : offset >= lane.copied)) continue
+      const to = clientId({ name: member.spec.clientId, group: member.spec.group })
+      const way = `${to} ${partition} ${own ? offset : ''}`
+      if (hasChip && !this.#flights.has(way)) {
+        const flying = this.#fly(from, to, arrival, !!own).then(() => void this.#flights.delete(way))
+        this.#flights.set(way, flying)
+      }
+      this.#states.set(arrival, 'flying')
+      const flying = this.#flights.get(way)
+      if (flying) flying.then(() => this.#land(member, [arrival])).then(() => this.#view.changed(0))
+      else this.#land(member, [arrival])
+    }
+  }
+
+  /** @param {Member} member @param {Arrival[]} arrivals */
+  #land(member, arrivals) {
+    for (const arrival of arrivals) this.#states.set(arrival, 'landed')
+    const all = [...(this.#shown.get(member) ?? []), ...arrivals].sort((a, b) => a.order - b.order)
+    this.#shown.set(member, all.slice(-RECEIVED_MAX))
+  }
+}
+
+/** @param {Arrival} a @param {Arrival} b */
+const isSame = (a, b) => a.partition === b.partition && a.offset === b.offset
+
+/** A flood is shown without chips and values. @param {Lane} lane */
+const isFlooding = ({ floodedAt }) => performance.now() - floodedAt < PATIENCE_MS

@@ -1,0 +1,122 @@
+// The sentence under the picture. It has one subject, the latest thing that the user did or that befell a broker, and is
+// made from the present state, so that it stays true. The demo's messages are never its subject.
+import { html } from 'lit'
+import { app } from '../../app.js'
+import { explain, lang, rich, t } from '../../i18n/index.js'
+import { brokerState, isDown } from '../../state/brokers.js'
+import { clientsOf } from '../../work/clients.js'
+import { SESSION_MS, isActive } from '../../work/members.js'
+import { senders } from '../../work/sender.js'
+import { partitionsOf } from './scene.js'
+
+/**
+ * @typedef {import('./playback.js').Playback} Playback
+ * @typedef {{ kind: 'message', message: import('./messages.js').Message } |
+ *   { kind: 'broker', id: number, led: number[] } |
+ *   { kind: 'member', did: 'start' | 'stop' | 'crash' | 'slow' | 'fast', name: string, group: string } |
+ *   { kind: 'topic' | 'unplaced' }} Subject `led`: the partitions that the broker led when it went down
+ */
+
+/** The most names or numbers that a sentence lists, and the most characters of a message. */
+const LISTED_MAX = 4
+const QUOTED_MAX = 32
+
+/** @param {(string | number)[]} all */
+function listed(all) {
+  const some = all.slice(0, LISTED_MAX).map(String)
+  if (all.length > LISTED_MAX) some.push(t('play.more', { count: all.length - LISTED_MAX }))
+  return new Intl.ListFormat(lang(), { style: lang() === 'ko' ? 'narrow' : 'long' }).format(some)
+}
+
+/** A user's text within a sentence. @param {string} text */
+export function quoted(text) {
+  const letters = [...text.slice(0, 2 * QUOTED_MAX + 1)]
+  return html`<bdi class="play-quote">${letters.slice(0, QUOTED_MAX).join('')}${letters.length > QUOTED_MAX ? '…' : ''}</bdi>`
+}
+
+/** @param {Subject | null} subject @param {Playback} playback */
+export function sentence(subject, playback) {
+  const { topic } = playback
+  const silence = app.store.sources.controller()
+  if (silence?.why === 'majority') {
+    const isAnyDown = app.store.brokers().some(isDown)
+    return t(isAnyDown ? 'play.say.noMajority' : 'play.say.cutOff')
+  }
+  if (silence?.why === 'owner' || silence?.why === 'kafka') return t(`silent.${silence.why}`)
+  switch (subject?.kind) {
+    case 'message':
+      return ofMessage(subject.message, playback)
+    case 'broker':
+      return ofBroker(subject.id, subject.led, topic)
+    case 'member':
+      return ofMember(subject, topic)
+    case 'topic':
+      return rich('play.say.topic', { topic: quoted(topic), count: app.store.sources.partitions(topic).length })
+    case 'unplaced':
+      return t('play.say.unplaced')
+  }
+  if (app.demo.state === 'starting') return t('demo.starting')
+  const isDemo = topic === app.demo.topic && [...senders].some((one) => one.topic === topic && one.state === 'running')
+  return t(isDemo ? 'play.say.demo' : 'play.say.begin')
+}
+
+/** @param {import('./messages.js').Message} message @param {Playback} playback */
+function ofMessage({ label, partition, stage, leader, followers, arrivals }, playback) {
+  const place = { text: quoted(label), partition: String(partition) }
+  if (stage === 'acked' || stage === 'sent') return rich('play.say.sent', place)
+  const names = [...arrivals].filter(([, one]) => playback.hasLanded(one)).map(([{ spec }]) => spec.clientId)
+  const isRead = clientsOf(playback.topic).some(({ member }) => member && isActive(member))
+  return [
+    leader === null ? rich('play.say.kept', place) : rich('play.say.stored', { ...place, id: String(leader) }),
+    stage === 'copied' && followers.length && t('play.say.copied', { ids: listed(followers.toSorted()), count: followers.length }),
+    names.length
+      ? t('play.say.received', { names: listed(names) })
+      : stage === 'copied' && !isRead && t('play.say.unread'),
+  ].flatMap((part) => (part ? [part, ' '] : []))
+}
+
+/** @param {number} broker @param {number[]} led @param {string} topic */
+function ofBroker(broker, led, topic) {
+  const id = String(broker)
+  const { state = 'stopped', reason = '' } = app.store.model.brokers.get(broker) ?? {}
+  const partitions = app.store.sources.partitions(topic)
+  if (!isDown({ state })) {
+    const isBehind = partitions.some(({ replicas, isr }) => replicas.includes(broker) && !isr.includes(broker))
+    return t(state !== 'running' || isBehind ? 'play.say.starting' : 'play.say.back', { id })
+  }
+  const down = t(`play.say.down.${brokerState({ state, reason })}`, { id })
+  const orphans = led.filter((index) => partitions[index]?.leader === null)
+  const about = (/** @type {number[]} */ list) => ({ partitions: listed(list), count: list.length })
+  const hasCopy = (/** @type {number} */ index) => partitions[index].isr.length > 0
+  if (orphans.length) return `${down} ${t(orphans.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', about(orphans))}`
+  const heirs = [...new Set(led.flatMap((index) => partitions[index]?.leader ?? []))].sort()
+  if (!heirs.length) return `${down} ${t('play.say.unaffected')}`
+  const { acked, lost, inDoubt, unchecked } = app.ledger?.counts(topic) ?? {}
+  const harm = lost ? t('play.say.lost', { count: lost }) : acked && !inDoubt && !unchecked ? t('play.say.nothingLost') : ''
+  const taken = t(heirs.length > 1 ? 'play.say.takenByMany' : 'play.say.taken', { ...about(led), ids: listed(heirs) })
+  return `${down} ${taken} ${harm}`
+}
+
+/** @param {Subject & { kind: 'member' }} subject @param {string} topic */
+function ofMember({ did, name, group }, topic) {
+  if (did === 'slow' || did === 'fast') return t(`play.say.pace.${did}`, { name })
+  const all = clientsOf(topic).flatMap((client) => (client.group === group && client.member) || [])
+  const member = all.find(({ spec }) => spec.clientId === name)
+  if (member?.state === 'failed') return `${name}: ${explain(member.error)}`
+  const known = app.store.model.groups.get(group)
+  const others = (known?.members ?? []).filter(({ clientId }) => clientId !== name)
+  const isMember = others.length < (known?.members.length ?? 0)
+  const isSettled =
+    known?.state === 'Stable' &&
+    all.filter(isActive).every((one) => partitionsOf(one, topic).length || (one.joinedAt && !one.assignment[topic]?.length))
+  const names = { name, group: quoted(group) }
+  if (did === 'start') {
+    if (!member?.joinedAt || !isSettled) return rich('play.say.joining', names)
+    if (!others.length) return rich('play.say.alone', names)
+    return rich(member.assignment[topic]?.length ? 'play.say.joined' : 'play.say.idle', names)
+  }
+  if (did === 'crash' && isMember)
+    return t('play.say.crashed', { name, seconds: (member?.spec.sessionTimeout ?? SESSION_MS) / 1000 })
+  if (isMember || (others.length && !isSettled)) return rich('play.say.leaving', names)
+  return rich(others.length ? 'play.say.left' : 'play.say.empty', names)
+}

@@ -1,0 +1,60 @@
+// The keys and values of the last records of a partition, read from its leader.
+import { decodeBatches } from '../../../sdk/index.js'
+import { app } from '../../app.js'
+import { labelOf } from '../../source/receipts.js'
+
+/** @typedef {{ label?: string, key?: string | null, marker?: 'commit' | 'abort', isGone?: boolean }} Content */
+
+/** An answer has at least one whole batch, however large. */
+const READ_BYTES = 16 << 10
+const READ_TIMEOUT_MS = 2000
+
+export class Tail {
+  /** By offset. @type {Map<number, Content>} */ contents = new Map()
+  #isReading = false
+
+  /** @param {string} topic @param {number} partition */
+  constructor(topic, partition) {
+    this.topic = topic
+    this.partition = partition
+  }
+
+  /**
+   * Reads what it lacks of these offsets, and forgets those before them. True if it has learnt something.
+   * @param {number} from @param {number} to exclusive, at most the high watermark
+   */
+  async read(from, to) {
+    const { topic, partition, contents } = this
+    // In the Lab a request would become part of the run.
+    if (this.#isReading || app.source.isLab) return false
+    for (const offset of contents.keys()) if (offset < from) contents.delete(offset)
+    const before = contents.size
+    this.#isReading = true
+    try {
+      for (let offset = from; offset < to; offset++) {
+        if (contents.has(offset)) continue
+        const request = { topic, partition, offset, maxBytes: READ_BYTES, timeout: READ_TIMEOUT_MS }
+        const batches = decodeBatches((await app.source.fetchBatches(request)).bytes)
+        if (!batches.length) break
+        for (const batch of batches) this.#take(batch, offset, to)
+        // What compaction has removed is in no batch.
+        for (let gap = offset; gap < to && gap <= batches[batches.length - 1].lastOffset; gap++)
+          if (!contents.has(gap)) contents.set(gap, { isGone: !batches.some(({ error }) => error) })
+      }
+    } catch {
+      // The cells stay blank until the partition has a leader that answers.
+    }
+    this.#isReading = false
+    return contents.size > before
+  }
+
+  /** @param {ReturnType<typeof decodeBatches>[0]} batch @param {number} from @param {number} to */
+  #take({ control, messages }, from, to) {
+    for (const { offset, key, value } of messages) {
+      if (Number(offset) < from || Number(offset) >= to) continue
+      // The fourth byte of a marker's key is Kafka's ControlRecordType.
+      if (control) this.contents.set(Number(offset), { marker: key?.[3] ? 'commit' : 'abort' })
+      else this.contents.set(Number(offset), { label: labelOf(value), key: key && labelOf(key) })
+    }
+  }
+}

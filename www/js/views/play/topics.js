@@ -1,0 +1,96 @@
+// Which topic Play shows, and the form that chooses or creates one.
+import { html } from 'lit'
+import { live } from 'lit/directives/live.js'
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import { Form, field, topicName } from '../../kit/field.js'
+import { term } from '../../kit/terms.js'
+import { endOf } from '../../state/lag.js'
+import { clientsOf } from '../../work/clients.js'
+import { isActive } from '../../work/members.js'
+
+/** The sum of a topic's end offsets. @param {string} topic */
+const sizeOf = (topic) => app.store.sources.partitions(topic).reduce((sum, known) => sum + endOf(known), 0)
+
+export class TopicChooser {
+  #host
+  #form
+  #isNaming = false
+  /** The size of each topic when Play was left; Infinity while it grows by itself. @type {Map<string, number>} */
+  #sizes = new Map()
+
+  /**
+   * @param {HTMLElement & { topic: string, requestUpdate: () => void, updateComplete: Promise<unknown>,
+   *   choose: (topic: string) => void, create: (topic: string, signal: AbortSignal) => Promise<void> }} host
+   */
+  constructor(host) {
+    this.#host = host
+    this.#form = new Form(host, { topic: '' }, { topic: (text, all) => (text ? topicName(text.trim(), all) : '') })
+  }
+
+  leave() {
+    const isFed = (/** @type {string} */ topic) => clientsOf(topic).some((one) => one.group === null && isActive(one))
+    this.#sizes = new Map(app.store.userTopics().map((topic) => [topic, isFed(topic) ? Infinity : sizeOf(topic)]))
+  }
+
+  /** The topic that was created or written to while Play was away, or else the one that was chosen last. */
+  preferred() {
+    const { store, demo } = app
+    const topics = store.userTopics()
+    const changed = topics.filter((topic) => topic !== demo.topic && sizeOf(topic) > (this.#sizes.get(topic) ?? -1))
+    const chosen = topics.find((topic) => topic === store.selectedTopic)
+    if (chosen && (chosen !== this.#host.topic || changed.includes(chosen))) return chosen
+    return changed.find((topic) => !this.#sizes.has(topic)) ?? changed[0] ?? chosen ?? topics[0] ?? ''
+  }
+
+  /** @param {boolean} isNaming @param {string} focused */
+  async #name(isNaming, focused) {
+    this.#isNaming = isNaming
+    this.#form.errors = {}
+    this.#form.set('topic', '')
+    this.#form.say('')
+    await this.#host.updateComplete
+    await /** @type {import('lit').LitElement | null} */ (this.#host.querySelector('tabmq-picture'))?.updateComplete
+    const element = /** @type {HTMLElement | null} */ (this.#host.querySelector(focused))
+    element?.focus()
+  }
+
+  /** @param {Event} event */
+  #submit(event) {
+    this.#form.submit(event, async ({ topic }, signal) => {
+      if (!topic.trim()) throw Object.assign(new Error(t('form.needed')), { field: 'topic' })
+      await this.#host.create(topic.trim(), signal)
+      this.#name(false, '[name=message]')
+    })
+  }
+
+  view() {
+    const close = () => this.#name(false, '[data-do=new-topic]')
+    if (this.#isNaming)
+      return html`<form
+        class="play-new-topic"
+        novalidate
+        autocomplete="off"
+        @submit=${(/** @type {Event} */ event) => this.#submit(event)}
+        @keydown=${(/** @type {KeyboardEvent} */ { key }) => key === 'Escape' && close()}
+      >
+        ${field(this.#form, 'topic', { label: t('play.topicName'), width: 16 })}
+        <button>${t('play.create')}</button>
+        ${this.#form.busy ? '' : html`<button type="button" class="quiet" @click=${close}>${t('dialog.cancel')}</button>`}
+        ${this.#form.note('topic')}
+      </form>`
+    const { topic } = this.#host
+    const choose = (/** @type {Event} */ { target }) => this.#host.choose(/** @type {HTMLSelectElement} */ (target).value)
+    return html`${
+        topic
+          ? html`${term('topic', t('play.topic'))}
+              <select name="play-topic" aria-label=${t('play.topic')} @change=${choose}>
+                ${[...new Set([...app.store.userTopics(), topic])].map((name) => html`<option .value=${name} .selected=${live(name === topic)}>${name}</option>`)}
+              </select>`
+          : t('play.noTopic')
+      }
+      <button type="button" class="quiet" data-do="new-topic" @click=${() => this.#name(true, '.play-new-topic input')}>
+        + ${t('play.newTopic')}
+      </button>`
+  }
+}
