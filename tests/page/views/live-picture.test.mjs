@@ -1,16 +1,38 @@
-// The live cluster's picture, ledger and traces.
+// Play: its picture, sentence, demo, ledger and traces. The first visit is in ../first-visit.test.mjs.
 import assert from 'node:assert/strict'
+import { headline } from '../../../www/js/state/ledger/headline.js'
 import { Spans } from '../../../www/js/state/ledger/spans.js'
-import { openChromium, startSite } from '../../support/browser.mjs'
-import { becomes, openPage, says, violations } from '../../support/page.mjs'
+import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { gateway, open as openInNode } from '../../support/node.mjs'
+import { becomes, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const figure = (row, name) => `.ledger [data-row="${row}"] [data-figure=${name}]`
+const SENTENCE = '[data-sentence]'
+const LONG = { timeoutMs: 90_000 }
 
-async function open(t, query) {
-  const page = await openPage(await openChromium(t), await startSite(t), { query })
-  await page.setViewportSize({ width: 1280, height: 1800 })
-  return page
+async function open(t, query = 'demo=off&lang=en', options = {}) {
+  return openPage(await openChromium(t, { options }), await startSite(t), { query, view: 'play' })
+}
+
+async function send(page, text) {
+  await page.fill('[name=message]', text)
+  await page.press('[name=message]', 'Enter')
+}
+
+const arrives = (page, text) => page.locator('.pic-received .own', { hasText: text }).first().waitFor({ timeout: 90_000 })
+const texts = async (page, selector) => (await page.locator(selector).allTextContents()).map((text) => text.trim())
+const create = (page, topic, numPartitions = 1, more = {}) =>
+  page.evaluate((one) => globalThis.tabmq.admin.createTopics({ topics: [one] }), { topic, numPartitions, ...more })
+const stored = (page, topic) =>
+  page.evaluate(async (topic) => {
+    const ends = await globalThis.tabmq.admin.fetchTopicOffsets(topic)
+    return ends.reduce((sum, { high }) => sum + Number(high), 0)
+  }, topic)
+
+async function act(page, client, action) {
+  await page.click(`[data-menu="${client}"]`)
+  await page.click(`[data-client-do=${action}]`)
 }
 
 test('scattered offsets keep their count in bounded memory', () => {
@@ -22,51 +44,236 @@ test('scattered offsets keep their count in bounded memory', () => {
   assert.ok(spans.cut(100).unsure > 0)
 })
 
-test("the demo's records can be traced, and its clients slowed, crashed and stopped", async (t) => {
-  const page = await open(t, 'lang=en')
-  const act = async (client, action, words) => {
-    await page.click(`[data-node="${client}"]`)
-    await page.click(`[data-client-do=${action}]`)
-    await says(page, `[data-node="${client}"]`, words)
+test("the ledger's headline is the worst of all that happened", () => {
+  const order = ['lost', 'failed', 'inDoubt', 'unchecked', 'deliveredAgain', 'unconfirmed', 'acked', 'sent']
+  for (let set = 0; set < 1 << order.length; set++) {
+    const happened = order.filter((_, bit) => set & (1 << bit))
+    const { finding, tone } = headline(Object.fromEntries(order.map((name) => [name, Number(happened.includes(name))])))
+    assert.equal(finding, happened[0] ?? 'nothing')
+    assert.equal(tone === 'good', finding === 'acked')
   }
-  await says(page, '.ledger-verdict', /^Nothing acknowledged is lost/)
-  await page.waitForSelector('.pic-flights .ack', { state: 'attached' })
-  await act('/demo', 'slow', /slowed/)
-  await act('/demo', 'stop', /stopped/)
-  await becomes(async () => {
-    const all = [
-      figure('demo', 'sent'),
-      figure('demo', 'acked'),
-      figure('demo', 'reachedLog'),
-      figure('coffee-orders', 'offsetsInLog'),
-    ]
-    return new Set(await page.locator(all.join()).allTextContents()).size
-  }, 1)
+})
 
-  await page.locator('.pic-lane.leader .pic-cell').last().click()
+testMore('a message is seen in its order: chip, cell, copies, chip, arrival', async (t) => {
+  const page = await open(t)
+  // All three wait for the one topic that the first creates.
+  for (const text of ['one', 'two', 'three']) await send(page, text)
+  await becomes(async () => (await texts(page, '.pic-received .own')).sort(), ['one', 'three', 'two'])
+  assert.deepEqual(await page.evaluate(() => globalThis.tabmq.store.userTopics()), ['messages'])
+  await page.evaluate(() => {
+    const seen = (globalThis.seen = [])
+    const count = (selector) => [...document.querySelectorAll(selector)].filter((one) => /four/.test(one.textContent)).length
+    new MutationObserver(() => {
+      const state = ['.pic-flight', '.pic-cell', '.pic-received li'].map(count).join()
+      if (state !== seen.at(-1)) seen.push(state)
+    }).observe(document.querySelector('tabmq-picture'), { subtree: true, childList: true, characterData: true })
+  })
+  await send(page, 'four')
+  await says(page, SENTENCE, /^Broker \d stored “four” in partition \d\. Brokers \d and \d copied it\. reader-1 received it\.$/)
+  await arrives(page, 'four')
+  const seen = await page.evaluate(() => globalThis.seen)
+  assert.match(seen.filter((state) => !/^0,.,0/.test(state)).join(' '), /^1,0,0 (1,1,0 )?2,1,0 (1,1,0 )+0,1,1$/)
+
+  await t.test('the Enter that ends a Korean syllable sends once, and the whole word', async () => {
+    const devtools = await page.context().newCDPSession(page)
+    await devtools.send('Input.insertText', { text: '안' })
+    await devtools.send('Input.imeSetComposition', { text: '녕', selectionStart: 1, selectionEnd: 1 })
+    await devtools.send('Input.dispatchKeyEvent', { type: 'rawKeyDown', key: 'Enter', windowsVirtualKeyCode: 229 })
+    await devtools.send('Input.insertText', { text: '녕' })
+    await page.keyboard.press('Enter')
+    await page.keyboard.press('Enter')
+    await arrives(page, /^\s*안녕\s*$/)
+    assert.deepEqual([await stored(page, 'messages'), await page.inputValue('[name=message]')], [5, ''])
+  })
+
+  await t.test('a failed send keeps the text and says why', async () => {
+    await send(page, 'x'.repeat(1_100_000))
+    await says(page, '[data-note=send]', /^The send has failed\. .*(large|bytes)/i)
+    assert.equal((await page.inputValue('[name=message]')).length, 1_100_000)
+  })
+
+  await t.test('a send that waits says what for, and goes on after the repair', async () => {
+    for (const id of [1, 2]) await page.click(`[data-do=kill-${id}]`)
+    await says(page, SENTENCE, /needs a majority\. Start a broker/)
+    await send(page, 'patient')
+    await says(page, '.play-form [data-waiting] [role=status]', /broker/i)
+    for (const id of [1, 2]) await page.click(`[data-do=start-${id}]`)
+    await until('it arrives', async () => (await texts(page, '.pic-received li')).includes('patient'), LONG)
+  })
+})
+
+testMore("the demo leaves the user's message in sight, and its clients can be controlled", async (t) => {
+  const page = await open(t, 'lang=en')
+  // Before the demo has its topic.
+  await send(page, 'mine')
+  await arrives(page, 'mine')
+  const said = await page.textContent(SENTENCE)
+  await page.locator('.pic-cell.pinned', { hasText: 'mine' }).waitFor({ timeout: 90_000 })
+  assert.deepEqual([await texts(page, '.pic-received .own'), await page.textContent(SENTENCE)], [['mine'], said])
+
+  await page.click('[data-do=add-group]')
+  await says(page, SENTENCE, /reader-1 is alone in group readers/)
+  await becomes(() => page.locator('.pic-lines .reads:not(.dropped)').count(), 6)
+  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'all fits 1280 x 720')
+  assert.deepEqual(await violations(page), [])
+
+  await page.click('.pic-cell.pinned')
   const steps = () => page.$$eval('[data-step]', (all) => [...new Set(all.map((one) => one.dataset.step))].sort())
   const whole = ['acked', 'appended', 'committed', 'copied', 'delivered', 'sent', 'watermark']
   await becomes(steps, whole)
-  assert.equal(await page.locator('[data-step=copied]').count(), 2)
-  assert.deepEqual(await violations(page), [])
   await page.click('text=Show its key and value')
   await page.waitForSelector('tabmq-record')
-  await becomes(steps, whole)
   await page.goBack()
+  await page.click('.play-record [aria-label=Close]')
 
-  await act('baristas/barista-1', 'slow', /slowed/)
-  await act('baristas/barista-1', 'stop', /stopped/)
-  await act('baristas/barista-2', 'stop', /stopped/)
-  await page.evaluate(() =>
-    globalThis.tabmq.admin.resetOffsets({ groupId: 'baristas', topic: 'coffee-orders', earliest: true }),
-  )
-  await act('baristas/barista-2', 'start', /P0/)
-  await says(page, figure('baristas', 'deliveredAgain'), /^[1-9]/)
-  await act('baristas/barista-2', 'crash', /crashed/)
+  await act(page, 'baristas/barista-1', 'slow')
+  await says(page, SENTENCE, /barista-1 is slow/)
+  await act(page, 'baristas/barista-1', 'crash')
+  await page.waitForSelector('.pic-lane.unread')
+  await says(page, SENTENCE, /barista-1 is gone. The rest of group baristas took over/)
+  await act(page, 'baristas/barista-1', 'start')
+  await says(page, SENTENCE, /barista-1 joined group baristas, and the partitions were shared out/)
+  await act(page, 'readers/reader-1', 'remove')
+  await says(page, SENTENCE, /group readers is empty/)
+  await page.waitForSelector('[data-group=readers]', { state: 'detached' })
 
-  await page.hover('.lead [data-term=quorum]')
-  await page.waitForSelector('.tip a[href^="#/lessons/"]')
-  await page.waitForSelector('.story a[href="#/lessons"]')
+  await page.click('[data-do=stop-demo]')
+  await page.waitForSelector('[data-node="/demo"]', { state: 'detached' })
+  await send(page, 'afterwards')
+  await arrives(page, 'afterwards')
+  await page.click('.play-ledger summary')
+  await becomes(async () => {
+    const [demo, own, all] = await Promise.all(
+      [figure('demo', 'acked'), figure('page', 'acked'), figure('coffee-orders', 'offsetsInLog')].map((one) => page.textContent(one)),
+    )
+    return [Number(all) - Number(demo), own]
+  }, [2, '2'])
+})
+
+testMore('Play is true in a second tab and after a reload, and draws nothing while hidden', async (t) => {
+  const page = await open(t, 'lang=en')
+  await send(page, 'first')
+  await arrives(page, 'first')
+  const isTrue = async (tab, text) => {
+    await ready(tab)
+    await tab.waitForSelector('[data-demo=stopped]')
+    await tab.locator('.pic-cell', { hasText: /latte|mocha|tea|cocoa|chai/ }).first().waitFor()
+    await tab.click('.play-ledger summary')
+    await says(tab, '.ledger-verdict', /^This tab has sent no record to this topic\. The count began at/)
+    await send(tab, text)
+    await arrives(tab, text)
+    await says(tab, '.ledger-verdict.good', /^The one acknowledged record of this tab is not lost/)
+  }
+
+  const second = await page.context().newPage()
+  await second.goto(page.url())
+  await says(second, '[data-node="baristas/barista-1"]', /runs elsewhere/)
+  await isTrue(second, 'from the second tab')
+  await says(page, '[data-node="readers/reader-1"]', /0 1 2 runs elsewhere/)
+  await second.close()
+
+  // A headless browser hides no tab.
+  const hide = (hidden) =>
+    page.evaluate((hidden) => {
+      Object.defineProperty(document, 'hidden', { value: hidden, configurable: true })
+      document.dispatchEvent(new Event('visibilitychange'))
+    }, hidden)
+  await hide(true)
+  await page.waitForFunction(() => !document.getAnimations().length && !document.querySelector('.pic-flight, .dropped'))
+  await page.evaluate(() => {
+    globalThis.drawn = []
+    const all = { subtree: true, childList: true, attributes: true, characterData: true }
+    new MutationObserver(([{ target }]) => globalThis.drawn.push(target.nodeName)).observe(document.body, all)
+  })
+  const before = await stored(page, 'coffee-orders')
+  await until('the demo has gone on', async () => (await stored(page, 'coffee-orders')) > before + 2)
+  assert.deepEqual(await page.evaluate(() => [globalThis.drawn, document.getAnimations().length]), [[], 0])
+  await hide(false)
+  await page.waitForSelector('.pic-flight', { state: 'attached' })
+
+  await page.reload()
+  await isTrue(page, 'after the reload')
+})
+
+testMore('Play shows the topic that the user made or sent to elsewhere', async (t) => {
+  const page = await open(t, 'lang=en', { reducedMotion: 'reduce' })
+  const shows = (topic) => becomes(() => page.inputValue('[name=play-topic]'), topic)
+  const elsewhere = async (work, topic) => {
+    await goTo(page, 'code')
+    await work()
+    await goTo(page, 'play')
+    await shows(topic)
+  }
+  const known = (topic) => page.waitForFunction((topic) => globalThis.tabmq.store.model.topics.has(topic), topic)
+  await page.waitForSelector('[data-arrived]')
+  await elsewhere(() => create(page, 'payments').then(() => known('payments')), 'payments')
+  await elsewhere(() => create(page, 'refunds').then(() => known('refunds')), 'refunds')
+  await elsewhere(async () => {
+    await page.evaluate(() => globalThis.tabmq.kafka.producer().send({ topic: 'payments', messages: [{ value: '9 €' }] }))
+    await page.waitForFunction(() => Object.values(globalThis.tabmq.store.model.topics.get('payments')[0].progress).every((one) => one.highWatermark))
+  }, 'payments')
+  await says(page, '.pic-cell', /9 €/)
+  await elsewhere(() => {}, 'payments')
+
+  await page.click('[data-do=new-topic]')
+  await page.locator('.play-new-topic input').fill('주문')
+  await page.keyboard.press('Enter')
+  await says(page, '.play-new-topic .error', /249/)
+  await page.keyboard.press('Escape')
+  await page.selectOption('[name=play-topic]', 'refunds')
+  await page.reload()
+  await shows('refunds')
+  await send(page, 'still')
+  await arrives(page, 'still')
+  await page.evaluate(() => globalThis.tabmq.admin.deleteTopics({ topics: ['refunds'] }))
+  await shows('payments')
+})
+
+testMore('Play stays usable with large things, also on a phone', { timeout: 280_000 }, async (t) => {
+  const page = await open(t, 'demo=off&lang=en&storage=memory', { viewport: { width: 390, height: 740 } })
+  const fits = async (text) => {
+    await arrives(page, text)
+    const { y, height } = await page.locator('.pic-received .own').first().boundingBox()
+    assert.ok(y + height < (await page.locator(SENTENCE).boundingBox()).y, 'the arrival is in sight')
+    assert.deepEqual(await page.evaluate(() => [scrollY, document.documentElement.scrollWidth]), [0, 390])
+    assert.ok((await page.locator('tabmq-play *').count()) < 1500)
+  }
+  await create(page, 'n'.repeat(249), 1000, { replicationFactor: 1 })
+  await page.waitForSelector('[data-capped]')
+  await page.fill('[name=key]', 'far')
+  await send(page, `שלום ${'x'.repeat(900_000)}`)
+  await fits('שלום')
+  await page.locator('.pic-cell.own', { hasText: 'שלום' }).waitFor()
+
+  await create(page, 'speed', 3)
+  await page.selectOption('[name=play-topic]', 'speed')
+  await page.evaluate(async () => (await import('/js/work/generators.js')).start({ topic: 'speed', rate: 50_000, size: 100 }))
+  await until('there is a flood', async () => (await stored(page, 'speed')) > 20_000, LONG)
+  await send(page, 'in the flood')
+  await fits('in the flood')
+  await page.locator('.pic-cell.pinned', { hasText: 'in the flood' }).waitFor()
+})
+
+testMore('Play works on a run of the Lab, on a cluster in Node, and through a pipe', async (t) => {
+  const browser = await openChromium(t)
+  const lab = await openPage(browser, await startSite(t), { query: 'source=lab&lang=en', view: 'play' })
+  await send(lab, 'simulated')
+  await arrives(lab, 'simulated')
+  await lab.close()
+
+  const [address] = await (await openInNode(t)).listen()
+  for (const [command, kills] of [
+    [['--ui', '--port', '0'], 3],
+    [['pipe', '--to', address, '--ui'], 0],
+  ]) {
+    const { printed } = await gateway(t, ...command)
+    const page = await browser.open(`${/^the page is at (.*)$/m.exec(printed.out)[1]}&lang=en#/play`)
+    await ready(page)
+    await send(page, 'from afar')
+    await arrives(page, 'from afar')
+    assert.equal(await page.locator('.play-kill').count(), kills)
+    await page.close()
+  }
 })
 
 testMore('acknowledged records that a new leader lacks are counted as lost, by offset', async (t) => {
@@ -99,7 +306,8 @@ testMore('acknowledged records that a new leader lacks are counted as lost, by o
     page.evaluate(([name, given]) => globalThis.tabmq.source[name](...given), [name, given])
 
   await send(3, -1)
-  await says(page, '.ledger-verdict', /^Nothing acknowledged is lost/)
+  await page.click('.play-ledger summary')
+  await says(page, '.ledger-verdict', /^None of the 3 acknowledged records of this tab is lost/)
   await source('setLink', first, second, { cut: true })
   await send(5, 1)
   await says(page, figure('risky', 'offsetsInLog'), /^8$/)
@@ -107,6 +315,7 @@ testMore('acknowledged records that a new leader lacks are counted as lost, by o
   // Other records take the offsets of the lost ones.
   await send(7, -1)
   await says(page, '.ledger-verdict.bad', /^5 .*risky-0: 3–7/)
+  await page.waitForSelector('.pic-lost .pic-cell')
   await says(page, figure('page', 'acked'), /^15$/)
   await says(page, figure('page', 'reachedLog'), /^10$/)
 
