@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { headline } from '../../../www/js/state/ledger/headline.js'
 import { Spans } from '../../../www/js/state/ledger/spans.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { gateway, open as openInNode } from '../../support/node.mjs'
+import { open as openInNode, tabmq } from '../../support/node.mjs'
 import { becomes, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
@@ -20,7 +20,8 @@ async function send(page, text) {
   await page.press('[name=message]', 'Enter')
 }
 
-const arrives = (page, text) => page.locator('.pic-received .own', { hasText: text }).first().waitFor({ timeout: 90_000 })
+const arrives = (page, text) =>
+  page.locator('.pic-received .own', { hasText: text }).first().waitFor({ timeout: 90_000 })
 const texts = async (page, selector) => (await page.locator(selector).allTextContents()).map((text) => text.trim())
 const create = (page, topic, numPartitions = 1, more = {}) =>
   page.evaluate((one) => globalThis.tabmq.admin.createTopics({ topics: [one] }), { topic, numPartitions, ...more })
@@ -62,14 +63,19 @@ testMore('a message is seen in its order: chip, cell, copies, chip, arrival', as
   assert.deepEqual(await page.evaluate(() => globalThis.tabmq.store.userTopics()), ['messages'])
   await page.evaluate(() => {
     const seen = (globalThis.seen = [])
-    const count = (selector) => [...document.querySelectorAll(selector)].filter((one) => /four/.test(one.textContent)).length
+    const count = (selector) =>
+      [...document.querySelectorAll(selector)].filter((one) => /four/.test(one.textContent)).length
     new MutationObserver(() => {
       const state = ['.pic-flight', '.pic-cell', '.pic-received li'].map(count).join()
       if (state !== seen.at(-1)) seen.push(state)
     }).observe(document.querySelector('tabmq-picture'), { subtree: true, childList: true, characterData: true })
   })
   await send(page, 'four')
-  await says(page, SENTENCE, /^Broker \d stored “four” in partition \d\. Brokers \d and \d copied it\. reader-1 received it\.$/)
+  await says(
+    page,
+    SENTENCE,
+    /^Broker \d stored “four” in partition \d\. Brokers \d and \d copied it\. reader-1 received it\.$/,
+  )
   await arrives(page, 'four')
   const seen = await page.evaluate(() => globalThis.seen)
   assert.match(seen.filter((state) => !/^0,.,0/.test(state)).join(' '), /^1,0,0 (1,1,0 )?2,1,0 (1,1,0 )+0,1,1$/)
@@ -144,7 +150,9 @@ testMore("the demo leaves the user's message in sight, and its clients can be co
   await page.click('.play-ledger summary')
   await becomes(async () => {
     const [demo, own, all] = await Promise.all(
-      [figure('demo', 'acked'), figure('page', 'acked'), figure('coffee-orders', 'offsetsInLog')].map((one) => page.textContent(one)),
+      [figure('demo', 'acked'), figure('page', 'acked'), figure('coffee-orders', 'offsetsInLog')].map((one) =>
+        page.textContent(one),
+      ),
     )
     return [Number(all) - Number(demo), own]
   }, [2, '2'])
@@ -157,7 +165,10 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
   const isTrue = async (tab, text) => {
     await ready(tab)
     await tab.waitForSelector('[data-demo=stopped]')
-    await tab.locator('.pic-cell', { hasText: /latte|mocha|tea|cocoa|chai/ }).first().waitFor()
+    await tab
+      .locator('.pic-cell', { hasText: /latte|mocha|tea|cocoa|chai/ })
+      .first()
+      .waitFor()
     await tab.click('.play-ledger summary')
     await says(tab, '.ledger-verdict', /^This tab has sent no record to this topic\. The count began at/)
     await send(tab, text)
@@ -209,8 +220,12 @@ testMore('Play shows the topic that the user made or sent to elsewhere', async (
   await elsewhere(() => create(page, 'payments').then(() => known('payments')), 'payments')
   await elsewhere(() => create(page, 'refunds').then(() => known('refunds')), 'refunds')
   await elsewhere(async () => {
-    await page.evaluate(() => globalThis.tabmq.kafka.producer().send({ topic: 'payments', messages: [{ value: '9 €' }] }))
-    await page.waitForFunction(() => Object.values(globalThis.tabmq.store.model.topics.get('payments')[0].progress).every((one) => one.highWatermark))
+    await page.evaluate(() =>
+      globalThis.tabmq.kafka.producer().send({ topic: 'payments', messages: [{ value: '9 €' }] }),
+    )
+    await page.waitForFunction(() =>
+      Object.values(globalThis.tabmq.store.model.topics.get('payments')[0].progress).every((one) => one.highWatermark),
+    )
   }, 'payments')
   await says(page, '.pic-cell', /9 €/)
   await elsewhere(() => {}, 'payments')
@@ -247,7 +262,9 @@ testMore('Play stays usable with large things, also on a phone', { timeout: 280_
 
   await create(page, 'speed', 3)
   await page.selectOption('[name=play-topic]', 'speed')
-  await page.evaluate(async () => (await import('/js/work/generators.js')).start({ topic: 'speed', rate: 50_000, size: 100 }))
+  await page.evaluate(async () =>
+    (await import('/js/work/generators.js')).start({ topic: 'speed', rate: 50_000, size: 100 }),
+  )
   await until('there is a flood', async () => (await stored(page, 'speed')) > 20_000, LONG)
   await send(page, 'in the flood')
   await fits('in the flood')
@@ -263,11 +280,13 @@ testMore('Play works on a run of the Lab, on a cluster in Node, and through a pi
 
   const [address] = await (await openInNode(t)).listen()
   for (const [command, kills] of [
-    [['--ui', '--port', '0'], 3],
+    [['--port', '0', '--brokers', '3', '--ui'], 3],
     [['pipe', '--to', address, '--ui'], 0],
   ]) {
-    const { printed } = await gateway(t, ...command)
-    const page = await browser.open(`${/^the page is at (.*)$/m.exec(printed.out)[1]}&lang=en#/play`)
+    const { printed } = tabmq(t, ...command)
+    const url = () => /^the page is at (.*)$/m.exec(printed.out)?.[1]
+    await until('the command has printed its page', url)
+    const page = await browser.open(`${url()}&lang=en#/play`)
     await ready(page)
     await send(page, 'from afar')
     await arrives(page, 'from afar')

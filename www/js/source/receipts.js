@@ -99,7 +99,7 @@ function runsOf(messages, results, sizes) {
 
 /**
  * The receipts for records that a member got: one for each stretch of offsets without a gap.
- * @param {string} group @param {string} topic @param {number} partition 
+ * @param {string} group @param {string} topic @param {number} partition
  * @param {{ offset: string, value: Uint8Array | null }[]} messages
  */
 export function deliveries(group, topic, partition, messages) {

@@ -42,7 +42,8 @@ export class Composer {
     const field = /** @type {HTMLInputElement} */ (this.field('message'))
     const draft = { key: this.field('key')?.value ?? '', value: field.value }
     if (!draft.value) return field.focus()
-    if (this.#unsent.size + this.#failed.length >= UNSENT_MAX) this.#error = () => t('play.tooMany', { count: UNSENT_MAX })
+    if (this.#unsent.size + this.#failed.length >= UNSENT_MAX)
+      this.#error = () => t('play.tooMany', { count: UNSENT_MAX })
     else {
       field.value = ''
       this.#send(draft)
@@ -75,12 +76,14 @@ export class Composer {
   async #showWait() {
     const promise = new Promise((resolve) => (this.#endWait = () => resolve(null)))
     const why = () => delayInWords(messages.waiting()) || hindranceOfChanges()
-    await this.#waiting.run(() => promise, { why }).catch((error) => {
-      if (!(error instanceof GivenUp)) throw error
-      this.#abort.abort()
-      this.#abort = new AbortController()
-      messages.cancel()
-    })
+    await this.#waiting
+      .run(() => promise, { why })
+      .catch((error) => {
+        if (!(error instanceof GivenUp)) throw error
+        this.#abort.abort()
+        this.#abort = new AbortController()
+        messages.cancel()
+      })
   }
 
   #retry() {
@@ -92,8 +95,15 @@ export class Composer {
   view() {
     const waiting = this.#waiting.view()
     const texts = (/** @type {Iterable<Draft>} */ drafts) => [...drafts].map(({ value }) => html`${quoted(value)} `)
-    return html`<form class="play-form" data-node=${OWN} autocomplete="off" @submit=${(/** @type {Event} */ event) => this.#submit(event)}>
-      <label class="play-message">${t('play.message')} <input name="message" dir="auto" enterkeyhint="send" placeholder=${t('play.placeholder')} /></label>
+    return html`<form
+      class="play-form"
+      data-node=${OWN}
+      autocomplete="off"
+      @submit=${(/** @type {Event} */ event) => this.#submit(event)}
+    >
+      <label class="play-message"
+        >${t('play.message')} <input name="message" dir="auto" enterkeyhint="send" placeholder=${t('play.placeholder')}
+      /></label>
       <input name="key" dir="auto" aria-label=${t('play.key')} placeholder=${t('play.key')} />
       <button class="primary">${t('play.send')}</button>
       ${waiting && html`<div class="whole">${texts(this.#unsent)} ${waiting}</div>`}

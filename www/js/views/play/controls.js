@@ -49,7 +49,9 @@ export function clientButtons(topic, id, done) {
     }
     return html`<button type="button" data-client-do=${action} @click=${act}>${text}</button>`
   }
-  return html`<div class="play-actions">${(possible[state] ?? ['start']).map(button)}${member ? button('remove') : ''}</div>`
+  return html`<div class="play-actions">
+    ${(possible[state] ?? ['start']).map(button)}${member ? button('remove') : ''}
+  </div>`
 }
 
 /**

@@ -69,7 +69,9 @@ export async function send(topic, key, value) {
   const sending = { at: performance.now() }
   open.add(sending)
   try {
-    producer ??= app.actions.kafka(app.source.kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS })).producer()
+    producer ??= app.actions
+      .kafka(app.source.kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS }))
+      .producer()
     const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value }] })
     const offset = Number(baseOffset)
     if (!(offset >= 0)) return null

@@ -41,7 +41,9 @@ const FIRST_TOPIC = 'messages'
 class Play extends View {
   static properties = {
     param: {},
-    ...Object.fromEntries(['topic', 'from', 'room', 'selection', 'layers', 'showsLedger'].map((name) => [name, { state: true }])),
+    ...Object.fromEntries(
+      ['topic', 'from', 'room', 'selection', 'layers', 'showsLedger'].map((name) => [name, { state: true }]),
+    ),
   }
   #composer = new Composer(this)
   #chooser = new TopicChooser(this)
@@ -90,7 +92,11 @@ class Play extends View {
     this.#show(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
     // On a touch screen the keyboard would hide the picture. The frame focuses the view first.
     if (!isEmbedded && matchMedia('(pointer: fine)').matches)
-      setTimeout(() => document.activeElement?.matches('body, main') && this.#composer.field('message')?.focus({ preventScroll: true }))
+      setTimeout(
+        () =>
+          document.activeElement?.matches('body, main') &&
+          this.#composer.field('message')?.focus({ preventScroll: true }),
+      )
   }
 
   shouldUpdate() {
@@ -125,12 +131,17 @@ class Play extends View {
         @room=${(/** @type {CustomEvent<number>} */ { detail }) => (this.room = detail)}
         @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.#pick(detail)}
       ></tabmq-picture>
-      <p class="play-sentence" role="status" aria-busy=${isMoving} data-sentence>${sentence(this.#subject, this.#playback)}</p>
+      <p class="play-sentence" role="status" aria-busy=${isMoving} data-sentence>
+        ${sentence(this.#subject, this.#playback)}
+      </p>
       <div class="play-more">
         ${layerSwitches(this.layers, (layers) => (this.layers = layers))}
         ${
           app.ledger && topic
-            ? html`<details class="play-ledger" @toggle=${(/** @type {ToggleEvent} */ { newState }) => (this.showsLedger = newState === 'open')}>
+            ? html`<details
+                class="play-ledger"
+                @toggle=${(/** @type {ToggleEvent} */ { newState }) => (this.showsLedger = newState === 'open')}
+              >
                 <summary>${t('live.ledger')}</summary>
                 ${this.showsLedger ? liveLedger(app.ledger, topic) : ''}
               </details>`
@@ -158,15 +169,21 @@ class Play extends View {
         + ${text}
       </button>`
     return {
-      producers: () => html`${this.#composer.view()}
-        <a class="play-link" href="#/produce${topic && `?topic=${encodeURIComponent(topic)}`}">${t('play.produce')}</a>
-        ${this.#demo()}`,
+      producers: () =>
+        html`${this.#composer.view()}
+          <a class="play-link" href="#/produce${topic && `?topic=${encodeURIComponent(topic)}`}"
+            >${t('play.produce')}</a
+          >
+          ${this.#demo()}`,
       brokers: () => html`${this.#chooser.view()} ${count > PARTITIONS_MAX ? this.#pager(from, count) : ''}`,
       broker: brokerButton,
-      group: (name) => adds('add-consumer', t('play.addConsumer'), () => name, t('play.addConsumerTo', { group: name })),
+      group: (name) =>
+        adds('add-consumer', t('play.addConsumer'), () => name, t('play.addConsumerTo', { group: name })),
       groups: () =>
         topic &&
-        html`<div>${adds('add-group', t(own.length ? 'play.addGroup' : 'play.addConsumer'), () => freeGroup(topic, true))}</div>`,
+        html`<div>
+          ${adds('add-group', t(own.length ? 'play.addGroup' : 'play.addConsumer'), () => freeGroup(topic, true))}
+        </div>`,
       client: ({ id = '', name }) => {
         const isOpen = selection?.kind === 'client' && selection.name === id
         return html`<button
@@ -223,7 +240,9 @@ class Play extends View {
         <button type="button" class="icon" aria-label=${t('dialog.close')} @click=${() => this.#close()}>×</button>
       </div>
       ${app.ledger ? html`<tabmq-live-trace .topic=${topic} .partition=${partition} .offset=${offset}></tabmq-live-trace>` : ''}
-      <a href="#/records?topic=${encodeURIComponent(topic)}&partition=${partition}&offset=${offset}">${t('live.trace.open')}</a>
+      <a href="#/records?topic=${encodeURIComponent(topic)}&partition=${partition}&offset=${offset}"
+        >${t('live.trace.open')}</a
+      >
     </div>`
   }
 
@@ -232,7 +251,8 @@ class Play extends View {
     if (topic !== this.topic) this.#show(topic)
     this.param = topic
     const query = String(route().query)
-    if (this.isConnected) history.replaceState(history.state, '', `#/play/${encodeURIComponent(topic)}${query && `?${query}`}`)
+    if (this.isConnected)
+      history.replaceState(history.state, '', `#/play/${encodeURIComponent(topic)}${query && `?${query}`}`)
   }
 
   /** Creates a topic unless it exists, shows it, and gives it a consumer. @param {string} topic @param {AbortSignal} signal */
@@ -332,7 +352,9 @@ class Play extends View {
       fly: async (flight, ms) => {
         // The chip needs the nodes of the drawing that is under way.
         await this.updateComplete
-        const picture = /** @type {import('../picture/picture.js').Picture | null} */ (this.querySelector('tabmq-picture'))
+        const picture = /** @type {import('../picture/picture.js').Picture | null} */ (
+          this.querySelector('tabmq-picture')
+        )
         await picture?.updateComplete
         if (playback === this.#playback) await picture?.fly(flight, ms)
       },
@@ -354,7 +376,8 @@ class Play extends View {
   /** @param {Selection} selection */
   async #pick(selection) {
     if (selection.kind === 'broker') return navigate(`#/network/broker-${selection.id}`)
-    if (selection.kind === 'client' && JSON.stringify(selection) === JSON.stringify(this.selection)) return this.#close()
+    if (selection.kind === 'client' && JSON.stringify(selection) === JSON.stringify(this.selection))
+      return this.#close()
     if (selection.kind === 'partition') {
       const end = endOf(app.store.sources.partitions(this.topic)[selection.partition])
       selection = { kind: 'record', id: recordId(selection.partition, Math.max(0, end - 1)) }
@@ -365,7 +388,9 @@ class Play extends View {
   }
 
   #close() {
-    this.#focus(this.selection?.kind === 'client' ? `[data-menu="${CSS.escape(this.selection.name)}"]` : '.pic-brokers .pic-head')
+    this.#focus(
+      this.selection?.kind === 'client' ? `[data-menu="${CSS.escape(this.selection.name)}"]` : '.pic-brokers .pic-head',
+    )
     this.selection = null
   }
 

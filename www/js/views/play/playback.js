@@ -68,7 +68,10 @@ export class Playback {
     const own = this.#own(member).filter((arrival) => this.hasLanded(arrival))
     const others = (this.#shown.get(member) ?? []).filter((arrival) => !own.some((one) => isSame(one, arrival)))
     return [
-      ...own.slice(-OWN_MAX).map((arrival) => ({ ...arrival, isOwn: true })).reverse(),
+      ...own
+        .slice(-OWN_MAX)
+        .map((arrival) => ({ ...arrival, isOwn: true }))
+        .reverse(),
       ...others.map((arrival) => ({ ...arrival, isOwn: false })).reverse(),
     ].slice(0, RECEIVED_MAX)
   }
@@ -106,7 +109,16 @@ export class Playback {
     const unplayed = messagesTo(this.topic).find(({ partition, stage }) => partition === index && stage === 'acked')
     const taken = unplayed?.offset ?? endOf(known)
     const tail = new Tail(this.topic, index)
-    return { taken, stored: taken, copied: taken, floodedAt: -Infinity, waitingSince: 0, epoch, storing: Promise.resolve(), tail }
+    return {
+      taken,
+      stored: taken,
+      copied: taken,
+      floodedAt: -Infinity,
+      waitingSince: 0,
+      epoch,
+      storing: Promise.resolve(),
+      tail,
+    }
   }
 
   /** @param {number} index @param {Known} known @param {number} room */
@@ -124,7 +136,8 @@ export class Playback {
     if (end - lane.taken > FLOOD) lane.floodedAt = performance.now()
     const isFlooded = isFlooding(lane)
     const isReadable = !isFlooded && known.leader !== null
-    const reading = isReadable && lane.tail.read(Math.max(logStart, Math.min(end, lane.stored) - room, end - 2 * room), end)
+    const reading =
+      isReadable && lane.tail.read(Math.max(logStart, Math.min(end, lane.stored) - room, end - 2 * room), end)
     if (end > lane.taken) this.#store(lane, known, end, null, reading)
     else if (reading) reading.then((hasLearnt) => hasLearnt && this.#view.changed())
     lane.waitingSince = logEnd > lane.taken ? lane.waitingSince || performance.now() : 0
@@ -170,7 +183,10 @@ export class Playback {
    */
   #fly(from, to, { partition, offset, label }, isOwn) {
     const record = recordId(partition, offset)
-    return this.#view.fly({ from, to, record, lane: partition, kind: 'record', label, isOwn }, isOwn ? OWN_MS : OTHER_MS)
+    return this.#view.fly(
+      { from, to, record, lane: partition, kind: 'record', label, isOwn },
+      isOwn ? OWN_MS : OTHER_MS,
+    )
   }
 
   /** Known only for this page's producers. @param {number} partition @param {number} offset */

@@ -77,7 +77,8 @@ function partitionOf({ topic, lanes }, partition, known, room) {
   const replicas = known.replicas.map((broker) => {
     const { logStart: start = 0, logEnd = 0, segments = [], highWatermark: itsOwn = 0 } = progress[broker] ?? {}
     // An acknowledgement may come before the leader's report.
-    const end = broker === leader ? Math.min(stored, Math.max(logEnd, (own.at(-1)?.offset ?? -1) + 1)) : Math.min(logEnd, copied)
+    const end =
+      broker === leader ? Math.min(stored, Math.max(logEnd, (own.at(-1)?.offset ?? -1) + 1)) : Math.min(logEnd, copied)
     // Above its own high watermark, a replica that is not in sync may have other records than the leader.
     const committedTo = isr.includes(broker) ? highWatermark : itsOwn
     /** @type {Cell[]} */ const cells = []
@@ -112,7 +113,18 @@ function lostIn(topic, partition) {
 /** @param {string} topic @param {string} name @param {string | null} group @returns {Client} */
 function blank(topic, name, group) {
   const id = clientId({ name, group })
-  return { id, name, group, topic, state: 'running', paceMs: 0, done: 0, partitions: [], working: null, hindrance: null }
+  return {
+    id,
+    name,
+    group,
+    topic,
+    state: 'running',
+    paceMs: 0,
+    done: 0,
+    partitions: [],
+    working: null,
+    hindrance: null,
+  }
 }
 
 /** The partitions that a member is seen to read. @param {import('./messages.js').Member} member @param {string} topic */
@@ -128,7 +140,12 @@ function ownClients(playback) {
     if (member) {
       const received = playback
         .received(member)
-        .map(({ partition, offset, label, isOwn }) => ({ id: recordId(partition, offset), lane: partition, label, isOwn }))
+        .map(({ partition, offset, label, isOwn }) => ({
+          id: recordId(partition, offset),
+          lane: partition,
+          label,
+          isOwn,
+        }))
       return { ...client, done: member.figures?.read ?? 0, partitions: partitionsOf(member, topic), received }
     }
     const { sent = 0, acked = 0, failed = 0 } = app.ledger?.accounts(topic).get(name) ?? {}

@@ -31,7 +31,9 @@ function listed(all) {
 /** A user's text within a sentence. @param {string} text */
 export function quoted(text) {
   const letters = [...text.slice(0, 2 * QUOTED_MAX + 1)]
-  return html`<bdi class="play-quote">${letters.slice(0, QUOTED_MAX).join('')}${letters.length > QUOTED_MAX ? '…' : ''}</bdi>`
+  return html`<bdi class="play-quote"
+    >${letters.slice(0, QUOTED_MAX).join('')}${letters.length > QUOTED_MAX ? '…' : ''}</bdi
+  >`
 }
 
 /** @param {Subject | null} subject @param {Playback} playback */
@@ -68,7 +70,9 @@ function ofMessage({ label, partition, stage, leader, followers, arrivals }, pla
   const isRead = clientsOf(playback.topic).some(({ member }) => member && isActive(member))
   return [
     leader === null ? rich('play.say.kept', place) : rich('play.say.stored', { ...place, id: String(leader) }),
-    stage === 'copied' && followers.length && t('play.say.copied', { ids: listed(followers.toSorted()), count: followers.length }),
+    stage === 'copied' &&
+      followers.length &&
+      t('play.say.copied', { ids: listed(followers.toSorted()), count: followers.length }),
     names.length
       ? t('play.say.received', { names: listed(names) })
       : stage === 'copied' && !isRead && t('play.say.unread'),
@@ -88,11 +92,16 @@ function ofBroker(broker, led, topic) {
   const orphans = led.filter((index) => partitions[index]?.leader === null)
   const about = (/** @type {number[]} */ list) => ({ partitions: listed(list), count: list.length })
   const hasCopy = (/** @type {number} */ index) => partitions[index].isr.length > 0
-  if (orphans.length) return `${down} ${t(orphans.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', about(orphans))}`
+  if (orphans.length)
+    return `${down} ${t(orphans.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', about(orphans))}`
   const heirs = [...new Set(led.flatMap((index) => partitions[index]?.leader ?? []))].sort()
   if (!heirs.length) return `${down} ${t('play.say.unaffected')}`
   const { acked, lost, inDoubt, unchecked } = app.ledger?.counts(topic) ?? {}
-  const harm = lost ? t('play.say.lost', { count: lost }) : acked && !inDoubt && !unchecked ? t('play.say.nothingLost') : ''
+  const harm = lost
+    ? t('play.say.lost', { count: lost })
+    : acked && !inDoubt && !unchecked
+      ? t('play.say.nothingLost')
+      : ''
   const taken = t(heirs.length > 1 ? 'play.say.takenByMany' : 'play.say.taken', { ...about(led), ids: listed(heirs) })
   return `${down} ${taken} ${harm}`
 }
@@ -108,7 +117,9 @@ function ofMember({ did, name, group }, topic) {
   const isMember = others.length < (known?.members.length ?? 0)
   const isSettled =
     known?.state === 'Stable' &&
-    all.filter(isActive).every((one) => partitionsOf(one, topic).length || (one.joinedAt && !one.assignment[topic]?.length))
+    all
+      .filter(isActive)
+      .every((one) => partitionsOf(one, topic).length || (one.joinedAt && !one.assignment[topic]?.length))
   const names = { name, group: quoted(group) }
   if (did === 'start') {
     if (!member?.joinedAt || !isSettled) return rich('play.say.joining', names)

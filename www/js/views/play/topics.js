@@ -80,7 +80,8 @@ export class TopicChooser {
         ${this.#form.note('topic')}
       </form>`
     const { topic } = this.#host
-    const choose = (/** @type {Event} */ { target }) => this.#host.choose(/** @type {HTMLSelectElement} */ (target).value)
+    const choose = (/** @type {Event} */ { target }) =>
+      this.#host.choose(/** @type {HTMLSelectElement} */ (target).value)
     return html`${
         topic
           ? html`${term('topic', t('play.topic'))}
