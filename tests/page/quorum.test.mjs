@@ -56,11 +56,11 @@ test('the spare voters are those of a search through all failures, with 1 to 9 v
     const spare = spareOf(up, 0)
     const critical = spare < 0 ? [] : up.filter((id) => !hasMajority(without(up, id)))
     const found = quorum()
-    assert.deepEqual([Math.max(-1, found.spare), found.critical], [spare, critical], `seed ${seed}`)
-    if (spare >= 0 && spare < found.together - found.majority) seen.add('fewer than the best voter could lose')
+    assert.deepEqual([found.spare, found.critical], [spare, critical], `seed ${seed}`)
     seen.add(spare)
+    if (spare >= 0) seen.add(`${Math.sign(spare - (found.together - found.majority))} from the best voter's`)
   }
-  assert.equal(seen.size, 7, 'the seeds give each count from -1 to 4, and cases in which the links decide')
+  assert.equal(seen.size, 9, 'the seeds give -1 to 4 spare voters: fewer, as many and more than the best connected has')
 })
 
 test("a delay breaks a link for the quorum when a round trip reaches the cluster's fetch timeout", () => {

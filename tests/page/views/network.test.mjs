@@ -21,13 +21,11 @@ async function openLink(page, a, b) {
 /** Whether the quorum commits a new topic within a time. @param {Page} page @param {string} topic @param {number} timeout ms */
 const commits = (page, topic, timeout) =>
   page.evaluate(
-    ({ topic, timeout }) =>
-      /** @type {any} */ (globalThis).tabmq.admin
-        .createTopics({ topics: [{ topic, replicationFactor: 1 }], timeout, waitForLeaders: false })
-        .then(
-          () => true,
-          () => false,
-        ),
+    ({ topic, timeout }) => {
+      const { admin } = /** @type {any} */ (globalThis).tabmq
+      const created = admin.createTopics({ topics: [{ topic, replicationFactor: 1 }], waitForLeaders: false })
+      return Promise.race([created.catch(() => false), new Promise((resolve) => setTimeout(resolve, timeout, false))])
+    },
     { topic, timeout },
   )
 

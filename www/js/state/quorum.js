@@ -14,7 +14,7 @@ export const linkWorks = (directions, timeoutMs) =>
  * @param {number[]} up the voters that run @param {number} majority
  * @param {(a: number, b: number) => boolean} works true for a link that works, and if `a === b`
  * @returns {{ together: number, spare: number, critical: number[] }} together: the most voters that one of them reaches;
- *   spare: this many more may fail, whichever they are, and below 0 there is no majority; critical: the voters whose
+ *   spare: this many more may fail, whichever they are, or -1 without a majority; critical: the voters whose
  *   failure alone ends the majority
  */
 export function tolerance(up, majority, works) {
@@ -24,8 +24,8 @@ export function tolerance(up, majority, works) {
   const largest = (/** @type {number} */ failed) =>
     Math.max(0, ...reached.map((set, bit) => (failed & (1 << bit) ? 0 : size(set & ~failed))))
   const together = largest(0)
-  let spare = together - majority
-  if (spare < 0) return { together, spare, critical: [] }
+  if (together < majority) return { together, spare: -1, critical: [] }
+  let spare = up.length - majority
   if (reached.some((set) => set !== all))
     for (let failed = 1; failed <= all; failed++)
       if (size(failed) <= spare && largest(failed) < majority) spare = size(failed) - 1
