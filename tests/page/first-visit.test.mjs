@@ -21,6 +21,48 @@ test('each label that the first visit names is on the page under that name', () 
   )
 })
 
+test('a first visitor sends a message with one Enter, and gets to a killed leader in six clicks', async (t) => {
+  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en`)
+  await page.waitForSelector('[name=message]:focus')
+  await page.evaluate(() => {
+    globalThis.clicks = 0
+    addEventListener('pointerdown', () => globalThis.clicks++, true)
+  })
+  const enter = async (text) => {
+    await page.keyboard.type(text)
+    await page.keyboard.press('Enter')
+  }
+  const press = (name) => page.getByRole('button', { name }).click()
+
+  await enter('hello')
+  await says(page, '.pic-received .own', /^hello$/)
+  assert.equal(await page.evaluate(() => globalThis.clicks), 0)
+
+  await press('New topic')
+  await page.waitForSelector('.play-new-topic input:focus')
+  await enter('greetings')
+  await says(page, '[data-sentence]', /^Topic greetings is ready/)
+  await press('Add a consumer')
+  await says(page, '[data-sentence]', /^reader-2 joined group readers, and the partitions were shared out/)
+  const leader = await page.getAttribute('.pic-broker:has(.pic-lane.leader[data-partition="0"])', 'data-broker')
+  await press(`Kill broker ${leader}`)
+  await says(
+    page,
+    '[data-sentence]',
+    new RegExp(`^Broker ${leader} was killed. Broker \\d had a copy of partition 0 and took over`),
+  )
+  await page.click('[name=message]')
+  await enter('still here')
+  await says(page, '.pic-received .own', /^still here$/)
+
+  const seen = await page.evaluate(() => [
+    globalThis.clicks,
+    location.hash,
+    document.documentElement.scrollHeight <= innerHeight,
+  ])
+  assert.deepEqual(seen, [4, '#/play/greetings', true])
+})
+
 testMore('the first visit can be gone as it is written', { timeout: 360_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)

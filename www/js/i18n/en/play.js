@@ -23,6 +23,7 @@ export default {
   'play.actions': 'Actions for {name}',
   'play.killBroker': 'Kill broker {id}',
   'play.startBroker': 'Start broker {id}',
+  'play.layers': 'More detail',
   'play.more': '{count} more',
   'play.say.begin': 'Type a message and press Enter. A broker stores it, and a consumer receives it.',
   'play.say.demo':
@@ -56,7 +57,7 @@ export default {
   },
   'play.say.takenByMany': 'Brokers {ids} had copies of partitions {partitions} and took over.',
   'play.say.unaffected': 'It led no partition of this topic, so none had to move.',
-  'play.say.nothingLost': 'No stored message of this tab is lost.',
+  'play.say.nothingLost': 'Nothing sent from here is lost.',
   'play.say.lost': {
     one: 'One stored message of this tab is lost.',
     other: '{count} stored messages of this tab are lost.',

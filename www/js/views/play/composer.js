@@ -98,6 +98,7 @@ export class Composer {
     return html`<form
       class="play-form"
       data-node=${OWN}
+      data-writes
       autocomplete="off"
       @submit=${(/** @type {Event} */ event) => this.#submit(event)}
     >

@@ -70,6 +70,10 @@ class Play extends View {
         if (this.#isPressed) this.#changed()
         this.#isPressed = type === 'pointerdown' && !!(/** @type {Element} */ (target).closest('.pic-cell'))
       })
+    this.addEventListener('click', (event) => {
+      const isInside = event.composedPath().some((one) => one instanceof Element && one.matches('.pic-client'))
+      if (this.selection?.kind === 'client' && !isInside) this.selection = null
+    })
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.selection && this.#close())
   }
 
@@ -135,7 +139,10 @@ class Play extends View {
         ${sentence(this.#subject, this.#playback)}
       </p>
       <div class="play-more">
-        ${layerSwitches(this.layers, (layers) => (this.layers = layers))}
+        <details class="play-layers">
+          <summary>${t('play.layers')}</summary>
+          ${layerSwitches(this.layers, (layers) => (this.layers = layers))}
+        </details>
         ${
           app.ledger && topic
             ? html`<details

@@ -169,7 +169,7 @@ export class Playback {
     // Only the user's messages are seen to be copied: more chips would be hard to follow.
     if (own && hasChip) {
       own.stage = 'stored'
-      this.#view.changed()
+      this.#view.changed(0)
       await Promise.all(followers.map((id) => fly(leader, id)))
     }
     lane.copied = Math.max(lane.copied, end)

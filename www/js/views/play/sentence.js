@@ -25,7 +25,7 @@ const QUOTED_MAX = 32
 function listed(all) {
   const some = all.slice(0, LISTED_MAX).map(String)
   if (all.length > LISTED_MAX) some.push(t('play.more', { count: all.length - LISTED_MAX }))
-  return new Intl.ListFormat(lang(), { style: lang() === 'ko' ? 'narrow' : 'long' }).format(some)
+  return lang() === 'ko' ? some.join(', ') : new Intl.ListFormat(lang()).format(some)
 }
 
 /** A user's text within a sentence. @param {string} text */
@@ -96,10 +96,10 @@ function ofBroker(broker, led, topic) {
     return `${down} ${t(orphans.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', about(orphans))}`
   const heirs = [...new Set(led.flatMap((index) => partitions[index]?.leader ?? []))].sort()
   if (!heirs.length) return `${down} ${t('play.say.unaffected')}`
-  const { acked, lost, inDoubt, unchecked } = app.ledger?.counts(topic) ?? {}
+  const { acked, lost, failed, inDoubt, unchecked } = app.ledger?.counts(topic) ?? {}
   const harm = lost
     ? t('play.say.lost', { count: lost })
-    : acked && !inDoubt && !unchecked
+    : acked && !failed && !inDoubt && !unchecked
       ? t('play.say.nothingLost')
       : ''
   const taken = t(heirs.length > 1 ? 'play.say.takenByMany' : 'play.say.taken', { ...about(led), ids: listed(heirs) })

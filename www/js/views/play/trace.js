@@ -1,4 +1,4 @@
-// The way of one record through the live cluster, as far as brokers and this page's clients have told it.
+// The trace of one record through the live cluster, as far as brokers and this page's clients have told it.
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { number, rich, t, time } from '../../i18n/index.js'
@@ -26,8 +26,7 @@ class Trace extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    const timer = setInterval(() => app.store.paused || this.requestUpdate(), EVERY_MS)
-    this.own(() => clearInterval(timer))
+    this.own(app.store.every(EVERY_MS, () => this.requestUpdate()))
   }
 
   /** @param {Map<string, unknown>} changed */
