@@ -8,17 +8,27 @@
 //
 // Without `cell` the value is shown; a column without `value` can't be sorted.
 //
-// More rows than a few hundred: <tabmq-virtual> (virtual.js).
+// A table of more than 100 rows scrolls in itself, and only the rows near the visible ones are in the page. Its rows
+// should then have one height.
 import { html, nothing } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
+import { css } from './css.js'
 import { View } from './view.js'
 import { lang, number, t } from '../i18n/index.js'
+import { useStyles } from './styles.js'
+
+useStyles('./lists.css', import.meta.url)
 
 /**
  * @template [Row=any]
  * @typedef {{ id: string, label: string, value?: (row: Row) => any, cell?: (row: Row) => any, number?: boolean,
  *   title?: string }} Column
  */
+
+const WHOLE_MAX = 100
+/** The rows of a long table that are in the page, and how many of them are above the visible ones. */
+const DRAWN_ROWS = 40
+const MARGIN_ROWS = 8
 
 class Table extends View {
   static properties = {
@@ -28,6 +38,8 @@ class Table extends View {
     key: { attribute: false },
     empty: { attribute: false },
     sortBy: { state: true },
+    first: { state: true },
+    rowHeight: { state: true },
   }
 
   constructor() {
@@ -38,28 +50,53 @@ class Table extends View {
     this.key = (/** @type {any} */ row) => row
     /** @type {any} Shown if there are no rows. */ this.empty = ''
     /** @type {{ id: string, down: boolean } | null} */ this.sortBy = null
+    /** The first visible row of a long table. */ this.first = 0
+    this.rowHeight = 36
+  }
+
+  updated() {
+    if (this.rows.length <= WHOLE_MAX) return
+    const height = this.querySelector('tr[data-key]:nth-child(3)')?.getBoundingClientRect().height
+    if (height && !this.first) this.rowHeight = height
+    this.#scrolled()
+  }
+
+  #scrolled() {
+    this.first = Math.floor((this.querySelector('.scroll')?.scrollTop ?? 0) / this.rowHeight)
   }
 
   render() {
     if (this.rows.length === 0 && this.empty) return this.empty
-    return html`<div class="scroll" tabindex="0" role="region" aria-label=${this.label}>
-      <table>
+    const { length } = this.rows
+    const isLong = length > WHOLE_MAX
+    const from = isLong ? Math.max(0, Math.min(this.first - MARGIN_ROWS, length - DRAWN_ROWS)) : 0
+    const to = isLong ? from + DRAWN_ROWS : length
+    const space = (/** @type {number} */ rows) =>
+      isLong ? html`<tr aria-hidden="true" ${css({ height: `${rows * this.rowHeight}px` })}></tr>` : ''
+    return html`<div
+      class="scroll ${isLong ? 'long' : ''}"
+      tabindex="0"
+      role="region"
+      aria-label=${this.label}
+      @scroll=${this.#scrolled}
+    >
+      <table aria-rowcount=${isLong ? length + 1 : nothing}>
         <thead>
           <tr>
             ${this.columns.map((column) => this.#head(column))}
           </tr>
         </thead>
         <tbody>
-          ${repeat(
-            this.#sorted(),
+          ${space(from)}${repeat(
+            this.#sorted().slice(from, to),
             this.key,
-            (row) =>
-              html`<tr data-key=${String(this.key(row))}>
+            (row, index) =>
+              html`<tr data-key=${String(this.key(row))} aria-rowindex=${isLong ? from + index + 2 : nothing}>
                 ${this.columns.map(
                   (column) => html`<td class=${column.number ? 'number' : ''}>${shown(column, row)}</td>`,
                 )}
               </tr>`,
-          )}
+          )}${space(length - to)}
         </tbody>
       </table>
     </div>`

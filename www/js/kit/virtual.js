@@ -4,8 +4,8 @@
 //     .selected=${index} @pick=${(event) => this.open(event.detail.index)}></tabmq-virtual>`
 //
 // All rows have the height --row-height of css/tokens.css, and no buttons. Arrows, Page, Home and End move; Enter or a
-// click picks a row (`pick`). `scrollToIndex(n)` shows a row. `follow` keeps the end visible while the list grows,
-// until the user scrolls up (`leave`). Set its height with CSS.
+// click picks a row (`pick`). `scrollToIndex(n)` shows a row. `splice` keeps the visible rows in their places when
+// others come or go. `top` is dispatched when the list reaches its top or leaves it. Set its height with CSS.
 import { html, nothing } from 'lit'
 import { css } from './css.js'
 import { View } from './view.js'
@@ -14,13 +14,12 @@ import { View } from './view.js'
 const HEIGHT_MAX = 8_000_000
 const MARGIN_ROWS = 6
 
-class VirtualList extends View {
+export class VirtualList extends View {
   static properties = {
     label: {},
     count: { type: Number },
     row: { attribute: false },
     selected: { type: Number },
-    follow: { type: Boolean },
     active: { state: true },
     top: { state: true },
     viewport: { state: true },
@@ -29,7 +28,8 @@ class VirtualList extends View {
   static #ids = 0
   #id = `virtual-${++VirtualList.#ids}`
   #rowHeight = 28
-  /** The position after a scroll by this code, until the browser has reported that scroll. */ #settled = NaN
+  /** The last known position of the scroll bar. Any other one comes from the user. */ #scrollTop = 0
+  /** The pixels of the list for one pixel of scrolling, as it was drawn last. */ #scale = 1
 
   constructor() {
     super()
@@ -37,7 +37,6 @@ class VirtualList extends View {
     this.count = 0
     /** @type {(index: number) => any} */ this.row = () => ''
     this.selected = -1
-    this.follow = false
     this.active = 0
     /** The top of the visible part, in pixels of the whole list. */
     this.top = 0
@@ -46,9 +45,12 @@ class VirtualList extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    this.#rowHeight = parseFloat(getComputedStyle(this).getPropertyValue('--row-height')) || 28
+    // The browser has forgotten the position, and `updated` restores it.
+    this.#scrollTop = 0
     const observer = new ResizeObserver(() => {
+      this.#rowHeight = parseFloat(getComputedStyle(this).getPropertyValue('--row-height')) || 28
       this.viewport = this.#box?.clientHeight ?? 400
+      this.requestUpdate()
     })
     observer.observe(this)
     this.own(() => observer.disconnect())
@@ -66,22 +68,40 @@ class VirtualList extends View {
   get #range() {
     return Math.max(0, this.#whole - this.viewport)
   }
-  get #drawnRange() {
-    return Math.max(0, this.#drawn - this.viewport)
+  /** The index of the first visible row. */
+  get first() {
+    return Math.floor(this.top / this.#rowHeight)
   }
 
-  /** @param {number} index */
-  scrollToIndex(index) {
+  /** @param {number} index @param {boolean} [toTop] true: also if the row is visible */
+  scrollToIndex(index, toTop = false) {
+    this.#follow()
     const from = index * this.#rowHeight
-    if (from < this.top) this.#scrollTo(from)
-    else if (from + this.#rowHeight > this.top + this.viewport) this.#scrollTo(from + this.#rowHeight - this.viewport)
+    if (toTop || from < this.top) this.top = from
+    else this.top = Math.max(this.top, from + this.#rowHeight - this.viewport)
+  }
+
+  /** Replaces rows. @param {number} index @param {number} removed @param {number} added */
+  splice(index, removed, added) {
+    this.#follow()
+    const moved = (/** @type {number} */ row) =>
+      row >= index + removed ? row + added - removed : Math.min(row, index + added)
+    this.top = moved(this.top / this.#rowHeight) * this.#rowHeight
+    this.active = moved(this.active)
+    this.count += added - removed
+  }
+
+  willUpdate() {
+    this.#follow()
+    this.top = Math.min(this.top, this.#range)
+    this.active = Math.max(0, Math.min(this.active, this.count - 1))
+    this.#scale = this.#whole > HEIGHT_MAX ? this.#range / (HEIGHT_MAX - this.viewport) : 1
   }
 
   render() {
-    const first = Math.max(0, Math.floor(this.top / this.#rowHeight) - MARGIN_ROWS)
+    const first = Math.max(0, this.first - MARGIN_ROWS)
     const last = Math.min(this.count, Math.ceil((this.top + this.viewport) / this.#rowHeight) + MARGIN_ROWS)
-    const scrolled = this.#range ? (this.top / this.#range) * this.#drawnRange : 0
-    const shift = first * this.#rowHeight - this.top + scrolled
+    const shift = first * this.#rowHeight - this.top + this.top / this.#scale
     const rows = []
     for (let index = first; index < last; index++) {
       rows.push(
@@ -105,7 +125,7 @@ class VirtualList extends View {
       tabindex="0"
       aria-label=${this.label}
       aria-activedescendant=${here && this.count ? `${this.#id}-${this.active}` : nothing}
-      @scroll=${this.#scrolled}
+      @scroll=${this.#follow}
       @keydown=${this.#key}
     >
       <div class="virtual-whole" role="presentation" ${css({ height: `${this.#drawn}px` })}>
@@ -114,39 +134,21 @@ class VirtualList extends View {
     </div>`
   }
 
-  firstUpdated() {
-    this.viewport = this.#box?.clientHeight ?? this.viewport
-  }
-
   /** @param {Map<string, unknown>} changed */
   updated(changed) {
-    if (changed.has('count') && this.active >= this.count) this.active = Math.max(0, this.count - 1)
-    if (this.follow && (changed.has('count') || changed.has('follow'))) this.#scrollTo(this.#range)
-  }
-
-  /** @param {number} top */
-  #scrollTo(top) {
-    this.top = Math.min(Math.max(0, top), this.#range)
     const box = this.#box
     if (!box) return
-    const scrolled = this.#range ? (this.top / this.#range) * this.#drawnRange : 0
-    if (Math.abs(box.scrollTop - scrolled) < 1) return
-    // The browser also reports scrolls by this code, with a rounded position. The position tells them from scrolls by
-    // the user.
-    box.scrollTop = scrolled
-    this.#settled = box.scrollTop
+    if (Math.abs(box.scrollTop - this.top / this.#scale) >= 1) box.scrollTop = this.top / this.#scale
+    this.#scrollTop = box.scrollTop
+    if (changed.has('top') && !changed.get('top') !== !this.top) this.dispatchEvent(new CustomEvent('top'))
   }
 
-  #scrolled() {
-    const box = this.#box
-    if (!box) return
-    // One event may cover a scroll by this code and one by the user after it. Then the position differs.
-    const own = box.scrollTop === this.#settled
-    this.#settled = NaN
-    if (own) return
-    const before = this.top
-    this.top = this.#drawnRange ? (box.scrollTop / this.#drawnRange) * this.#range : 0
-    if (this.follow && this.top < before) this.dispatchEvent(new CustomEvent('leave'))
+  /** Takes over a scroll by the user, also before the browser has reported it. */
+  #follow() {
+    const scrollTop = this.#box?.scrollTop ?? 0
+    if (scrollTop === this.#scrollTop || !this.isConnected) return
+    this.#scrollTop = scrollTop
+    this.top = Math.max(0, scrollTop * this.#scale)
   }
 
   /** @param {KeyboardEvent} event */
@@ -160,14 +162,11 @@ class VirtualList extends View {
       Home: 0,
       End: this.count - 1,
     }[event.key]
-    if (to === undefined) {
-      if (event.key === 'Enter' && this.count) this.#pick(this.active)
-      return
-    }
+    if (!this.count || (to === undefined && event.key !== 'Enter')) return
     event.preventDefault()
+    if (to === undefined) return this.#pick(this.active)
     this.active = Math.min(Math.max(0, to), this.count - 1)
     this.scrollToIndex(this.active)
-    if (this.follow && to < this.count - 1) this.dispatchEvent(new CustomEvent('leave'))
   }
 
   /** @param {number} index */

@@ -84,3 +84,15 @@ function hexLines(bytes) {
   for (let at = 0; at < bytes.length; at += 16) lines.push(asHex(bytes.subarray(at, at + 16)))
   return lines.join('\n')
 }
+
+/**
+ * The headers as pairs of name and value. A name may appear more than once.
+ * @param {Record<string, Uint8Array | Uint8Array[] | null | undefined>} headers @returns {[string, Uint8Array | null][]}
+ */
+export const headersOf = (headers) =>
+  Object.entries(headers).flatMap(([name, values]) =>
+    [values].flat().map((one) => /** @type {[string, Uint8Array | null]} */ ([name, one ?? null])),
+  )
+
+/** False for -1, which is no timestamp, and for those beyond the dates of JavaScript. @param {number} timestamp */
+export const isDate = (timestamp) => timestamp >= 0 && timestamp <= 8.64e15

@@ -4,7 +4,7 @@ import { html } from 'lit'
 import { css } from '../../kit/css.js'
 import { View } from '../../kit/view.js'
 import { bytes, dateTime, number, t } from '../../i18n/index.js'
-import { asText, preview } from './bytes.js'
+import { asText, isDate, preview } from './bytes.js'
 import { HEADER_BYTES, bits, headerFields, recordFields } from './batch-fields.js'
 import { controlField } from './control.js'
 
@@ -68,13 +68,14 @@ class Hex extends View {
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
     if (changed.has('batch')) this.opened = this.#compressed
+    // While the bytes are the same, the pointer is still over the same one.
+    if (changed.has('batch') || changed.has('opened')) this.hovered = null
     if (!['batch', 'inspected', 'record', 'opened'].some((name) => changed.has(name))) return
     this.fields = this.#fieldsOf()
     const own =
       this.fields.find(({ record, name }) => record === this.record && (name === 'value' || name === 'key')) ??
       this.fields.find(({ record }) => record === this.record)
     this.at = own?.from ?? 0
-    this.hovered = null
   }
 
   /** @param {Map<string, unknown>} changed */
@@ -206,7 +207,7 @@ class Hex extends View {
                   <code>${one.name}</code>
                 </button>
                 <span class="rate">${one.to - one.from === 1 ? one.from : `${one.from}–${one.to - 1}`}</span>
-                <span>${this.#valueOf(one)}</span>
+                <bdi>${this.#valueOf(one)}</bdi>
               </li>`,
           )}
         </ol>
@@ -248,7 +249,7 @@ class Hex extends View {
         <code>${field.name}</code
         >${field.record === null ? '' : html` <span class="rate">${t('records.ofRecord', { record: field.record + 1 })}</span>`}
       </p>
-      <p class="hex-value">${this.#valueOf(field)}</p>
+      <p class="hex-value"><bdi>${this.#valueOf(field)}</bdi></p>
       <p class="rate">
         ${where}${size <= 12 ? html` · <code>${Array.from(this.#bytes.subarray(field.from, field.to), (byte) => byte.toString(16).padStart(2, '0')).join(' ')}</code>` : ''}
       </p>
@@ -345,7 +346,7 @@ function valueOf({ name, value, kind, record, from, to }) {
       .map((bit) => (CODECS.has(bit) ? bit : t(`records.bit.${bit}`)))
       .join(', ')
   if (name === 'baseTimestamp' || name === 'maxTimestamp')
-    return value < 0 ? String(value) : `${dateTime(value)} (${value})`
+    return isDate(value) ? `${dateTime(value)} (${value})` : String(value)
   if (kind === 'length' && value === -1) return t('records.nullLength')
   if (name === 'batchLength') return `${value} (${bytes(value)})`
   return typeof value === 'number' ? number(value) : String(value)

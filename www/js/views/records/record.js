@@ -4,9 +4,10 @@ import { View } from '../../kit/view.js'
 import { copy } from '../../kit/parts.js'
 import { bytes, dateTime, explain, number, t } from '../../i18n/index.js'
 import { inspectBatch } from '../../../sdk/index.js'
-import { SHOWN_BYTES, forms, shown } from './bytes.js'
+import { SHOWN_BYTES, forms, headersOf, isDate, shown } from './bytes.js'
 import { coordinatorEpochOf, markerOf } from './control.js'
 import { app } from '../../app.js'
+import { isInternalTopic } from '../../state/internal-topics.js'
 import '../play/trace.js'
 import './hex.js'
 
@@ -21,7 +22,7 @@ class RecordView extends View {
 
   constructor() {
     super()
-    /** @type {import('./cache.js').Row | null} */ this.row = null
+    /** @type {import('./reader.js').Row | null} */ this.row = null
     /** The user's choice of how to show the key and the value. @type {Record<string, string>} */ this.chosen = {}
     this.topic = ''
     this.bytesOpen = false
@@ -30,9 +31,7 @@ class RecordView extends View {
   render() {
     if (!this.row) return ''
     const { partition, offset, timestamp, key, value, headers, batch, raw } = this.row
-    const names = Object.entries(headers).flatMap(([name, values]) =>
-      [values].flat().map((one) => ({ name, value: one })),
-    )
+    const names = headersOf(headers)
     return html` <div class="row spread">
         <h2 tabindex="-1">${t('records.record', { partition, offset })}</h2>
         <button
@@ -45,7 +44,7 @@ class RecordView extends View {
         </button>
       </div>
       <p class="rate">
-        ${timestamp < 0 ? t('records.noTime') : html`<time datetime=${new Date(timestamp).toISOString()}>${dateTime(timestamp)}</time> · ${t(batch.logAppendTime ? 'records.bit.logAppendTime' : 'records.bit.createTime')}`}
+        ${!isDate(timestamp) ? t('records.noTime') : html`<time datetime=${new Date(timestamp).toISOString()}>${dateTime(timestamp)}</time> · ${t(batch.logAppendTime ? 'records.bit.logAppendTime' : 'records.bit.createTime')}`}
       </p>
       ${batch.control ? html`<p class="note warn" data-control>${controlText(this.row)}</p>` : ''}
       ${this.#data('key', t('record.key'), key)} ${this.#data('value', t('record.value'), value)}
@@ -55,10 +54,10 @@ class RecordView extends View {
           names.length
             ? html`<dl class="facts-list">
                 ${names.map(
-                  ({ name, value: one }) =>
-                    html`<dt><code>${name}</code></dt>
+                  ([name, one]) =>
+                    html`<dt><code class="wrap" dir="auto">${name}</code></dt>
                       <dd>
-                        ${one === null || one === undefined ? html`<span class="rate">null</span>` : html`<code class="wrap">${shown(one, forms(one)[0] === 'hex' ? 'hex' : 'text')}</code>`}
+                        ${one === null ? html`<span class="rate">null</span>` : html`<code class="wrap" dir="auto">${shown(one, forms(one)[0] === 'hex' ? 'hex' : 'text')}</code>`}
                       </dd>`,
                 )}
               </dl>`
@@ -78,7 +77,7 @@ class RecordView extends View {
         ${this.bytesOpen ? this.#bytes(batch, raw, offset) : ''}
       </details>
       ${
-        app.ledger && !this.topic.startsWith('__')
+        app.ledger && !isInternalTopic(this.topic)
           ? html`<section class="record-part">
               <h3>${t('live.trace')}</h3>
               <tabmq-live-trace .topic=${this.topic} .partition=${partition} .offset=${offset}></tabmq-live-trace>
@@ -141,6 +140,7 @@ class RecordView extends View {
       )}
       <pre
         class="data as-${form}"
+        dir=${form === 'text' ? 'auto' : 'ltr'}
         tabindex="0"
         role="region"
         aria-label=${label}
@@ -149,7 +149,7 @@ class RecordView extends View {
     </section>`
   }
 
-  /** @param {import('./cache.js').Batch} batch */
+  /** @param {import('./reader.js').Batch} batch */
   #batch(batch) {
     const fact = (/** @type {string} */ name, /** @type {string} */ label, /** @type {unknown} */ value) =>
       html`<dt>${label}</dt>
@@ -177,7 +177,7 @@ class RecordView extends View {
     return this.#looked
   }
 
-  /** @param {import('./cache.js').Batch} batch @param {Uint8Array} raw @param {number} offset */
+  /** @param {import('./reader.js').Batch} batch @param {Uint8Array} raw @param {number} offset */
   #bytes(batch, raw, offset) {
     const { inspected, failure } = this.#look(raw)
     const place = batch.messages.findIndex((message) => Number(message.offset) === offset)
@@ -187,7 +187,7 @@ class RecordView extends View {
 }
 customElements.define('tabmq-record', RecordView)
 
-/** @param {import('./cache.js').Row} row a control record */
+/** @param {import('./reader.js').Row} row a control record */
 function controlText({ key, value, batch }) {
   const marker = markerOf(key)
   if (!marker) return t('records.controlText')

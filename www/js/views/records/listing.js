@@ -1,0 +1,254 @@
+// The rows of a list of merged partitions, by index. The list is a row of blocks. A block that nobody has looked at is
+// only ranges of offsets; it is split and read when one of its rows is drawn. Runs without a browser.
+import { Merger, from, sample, sizeOf } from './merge.js'
+
+/**
+ * @typedef {import('./merge.js').Range} Range
+ * @typedef {import('./merge.js').Place} Place
+ * @typedef {import('./merge.js').Stamped} Stamped
+ */
+/**
+ * @template T
+ * @typedef {{ ranges: Range[], size: number, rows: T[] | null }} Block size: its rows; until it is read, its offsets
+ */
+/**
+ * @typedef {object} Viewer
+ * @property {() => void} changed
+ * @property {(index: number, removed: number, added: number) => void} spliced rows have come or gone
+ * @property {() => boolean} isFollowing true if the reader is at the top and has no record open, so rows may move
+ */
+
+const BLOCK_RECORDS = 64
+/** The most blocks whose rows are kept. */
+const READ_MAX = 400
+/** New rows are listed when this many of them can be drawn at once. */
+const SCREEN_ROWS = 40
+
+/** @template {Stamped} R @template {Stamped} T */
+export class Listing {
+  #log
+  #merger
+  #newestFirst
+  #keep
+  #viewer
+  /** The offsets that are listed, and those that should be. */
+  #listed
+  #due
+  /** @type {Block<T>[]} */ #blocks
+  /** The blocks with rows, the least recently used first. @type {Set<Block<T>>} */ #read = new Set()
+  /** The latest timestamp that was read. */ #latest = -Infinity
+  /** True if records were listed in the order of their arrival, against their timestamps. */ #isUnsorted = false
+  /** @type {Promise<unknown>} */ #queue = Promise.resolve()
+  #isBusy = false
+  /** The first missing row of the last drawing. */ #wanted = -1
+  #isDrawing = false
+  count = 0
+  /** @type {unknown} */ failure = null
+
+  /**
+   * @param {import('./merge.js').Log<R>} log @param {Range[]} ranges of all partitions, empty ones too
+   * @param {{ newestFirst: boolean, keep: (row: R) => T, viewer: Viewer, blockRecords?: number }} options
+   */
+  constructor(log, ranges, { newestFirst, keep, viewer, blockRecords = BLOCK_RECORDS }) {
+    this.#log = log
+    this.#merger = new Merger(log, blockRecords)
+    this.#newestFirst = newestFirst
+    this.#keep = keep
+    this.#viewer = viewer
+    this.#due = this.#listed = ranges
+    this.#blocks = this.#blocksOf(ranges)
+    this.count = sizeOf(ranges)
+  }
+
+  /** A row; undefined while it is being fetched. @param {number} index */
+  at(index) {
+    const { block, start } = find(this.#blocks, index)
+    if (block?.rows) {
+      if (this.#read.delete(block)) this.#read.add(block)
+      return block.rows[index - start]
+    }
+    if (!this.#isDrawing) {
+      this.#isDrawing = true
+      this.#wanted = index
+      queueMicrotask(() => {
+        this.#isDrawing = false
+        this.#work()
+      })
+    }
+    return undefined
+  }
+
+  /** The index of a record; -1 if it is not among the rows that are read. @param {Place} place */
+  indexOf(place) {
+    const { block, start } = this.#findPlace(place)
+    const index = block?.rows?.findIndex((row) => isAt(row, place)) ?? -1
+    return index < 0 ? -1 : start + index
+  }
+
+  /** Reads the rows around a record, so that `indexOf` finds it. @param {Place} place */
+  locate(place) {
+    return this.#inTurn(async () => {
+      await this.#catchUp()
+      for (;;) {
+        const { block, range } = this.#findPlace(place)
+        if (!block || !range || block.rows) return
+        const share = (place.offset - range.from) / (range.to - range.from)
+        await this.#step(this.#blocks, block, Math.floor(share * sizeOf(block.ranges)))
+      }
+    })
+  }
+
+  /** Lists new records, and drops deleted ones. @param {Range[]} ranges the same partitions, with the same or later offsets */
+  update(ranges) {
+    this.#due = ranges
+    this.#work()
+  }
+
+  retry() {
+    this.failure = null
+    this.#viewer.changed()
+  }
+
+  /** Only one task at a time changes the blocks. @param {() => Promise<void>} task */
+  #inTurn(task) {
+    const done = this.#queue.then(task)
+    this.#queue = done.catch(() => {})
+    return done
+  }
+
+  async #work() {
+    const isBehind = this.#due.some(({ from, to }, at) => from !== this.#listed[at].from || to !== this.#listed[at].to)
+    if (this.#isBusy || this.failure || !(isBehind || this.#wanted >= 0 || this.#canSort())) return
+    this.#isBusy = true
+    await this.#inTurn(async () => {
+      const index = this.#wanted
+      this.#wanted = -1
+      if (index >= 0) await this.#fill(this.#blocks, index)
+      await this.#catchUp()
+    }).catch((error) => (this.failure = error))
+    this.#isBusy = false
+    this.#viewer.changed()
+  }
+
+  #canSort() {
+    return this.#isUnsorted && this.#viewer.isFollowing()
+  }
+
+  async #catchUp() {
+    const due = this.#due
+    if (due.some(({ from }, at) => from > this.#listed[at].from)) this.#dropBefore(due)
+    const ends = new Map(this.#listed.map(({ partition, to }) => [partition, to]))
+    const added = from(due, ({ partition }) => ends.get(partition) ?? 0)
+    // Leaders report at different times, so records may arrive after later ones.
+    if (added.length) this.#isUnsorted ||= (await sample(this.#log, added, 0)).times[0] < this.#latest
+    if (this.#canSort()) {
+      const blocks = await this.#withTop(due)
+      if (this.#viewer.isFollowing()) {
+        this.#isUnsorted = false
+        this.#listed = due
+        this.#blocks = blocks
+        return this.#spliced(0, this.count, rowsIn(blocks))
+      }
+    }
+    const blocks = this.#newestFirst ? await this.#withTop(added) : this.#blocksOf(added)
+    this.#listed = due
+    if (!blocks.length) return
+    this.#blocks = this.#newestFirst ? blocks.concat(this.#blocks) : this.#blocks.concat(blocks)
+    this.#spliced(this.#newestFirst ? 0 : this.count, 0, rowsIn(blocks))
+  }
+
+  /** @param {Range[]} ranges */
+  #dropBefore(ranges) {
+    const starts = new Map(ranges.map(({ partition, from }) => [partition, from]))
+    const startOf = (/** @type {{ partition: number }} */ { partition }) => starts.get(partition) ?? 0
+    let start = 0
+    for (const block of this.#blocks) {
+      if (block.ranges.some((range) => range.from < startOf(range))) {
+        block.ranges = from(block.ranges, startOf)
+        block.rows &&= block.rows.filter((row) => row.offset >= startOf(row))
+        this.#resize(block, start, block.rows?.length ?? sizeOf(block.ranges))
+      }
+      start += block.size
+    }
+    this.#blocks = this.#blocks.filter(({ size }) => size > 0)
+  }
+
+  /** @param {Range[]} ranges @returns {Block<T>[]} */
+  #blocksOf(ranges) {
+    const size = sizeOf(ranges)
+    return size ? [{ ranges: from(ranges, () => 0), size, rows: null }] : []
+  }
+
+  /** Blocks whose first rows are read. @param {Range[]} ranges */
+  async #withTop(ranges) {
+    const blocks = this.#blocksOf(ranges)
+    for (let index = 0; index < Math.min(SCREEN_ROWS, rowsIn(blocks)); ) if (await this.#fill(blocks, index)) index++
+    return blocks
+  }
+
+  /** One step towards a row. True if none was needed. @param {Block<T>[]} blocks @param {number} index */
+  async #fill(blocks, index) {
+    const { block, start } = find(blocks, index)
+    if (!block || block.rows) return true
+    const share = (index - start) / block.size
+    await this.#step(blocks, block, Math.floor(sizeOf(block.ranges) * (this.#newestFirst ? 1 - share : share)))
+    return false
+  }
+
+  /** Splits or reads a block. @param {Block<T>[]} blocks @param {Block<T>} block @param {number} rank from the oldest */
+  async #step(blocks, block, rank) {
+    const found = await this.#merger.step(block.ranges, rank, this.#keep)
+    const at = blocks.indexOf(block)
+    const start = blocks === this.#blocks ? rowsIn(blocks.slice(0, at)) : null
+    if ('parts' in found) {
+      const parts = found.parts.flatMap((ranges) => this.#blocksOf(ranges))
+      blocks.splice(at, 1, ...(this.#newestFirst ? parts.reverse() : parts))
+      return this.#resize(block, start, rowsIn(parts))
+    }
+    for (const { timestamp } of found.kept) this.#latest = Math.max(this.#latest, timestamp)
+    block.rows = this.#newestFirst ? found.kept.reverse() : found.kept
+    this.#resize(block, start, block.rows.length)
+    this.#read.add(block)
+    const [oldest] = this.#read
+    if (this.#read.size > READ_MAX && this.#read.delete(oldest)) oldest.rows = null
+  }
+
+  /** @param {Block<T>} block @param {number | null} start null: it is not listed yet @param {number} size */
+  #resize(block, start, size) {
+    const before = block.size
+    block.size = size
+    if (start !== null && size !== before) this.#spliced(start, before, size)
+  }
+
+  /** @type {Viewer['spliced']} */
+  #spliced(index, removed, added) {
+    this.count += added - removed
+    this.#viewer.spliced(index, removed, added)
+  }
+
+  /** @param {Place} place */
+  #findPlace({ partition, offset }) {
+    let start = 0
+    for (const block of this.#blocks) {
+      const range = block.ranges.find((one) => one.partition === partition && one.from <= offset && offset < one.to)
+      if (range) return { block, range, start }
+      start += block.size
+    }
+    return { start }
+  }
+}
+
+/** @param {Place} a @param {Place} b */
+export const isAt = (a, b) => a.partition === b.partition && a.offset === b.offset
+
+const rowsIn = (/** @type {{ size: number }[]} */ blocks) => blocks.reduce((sum, { size }) => sum + size, 0)
+
+/** The block with a row, and the index of its first row. @template T @param {Block<T>[]} blocks @param {number} index */
+function find(blocks, index) {
+  let start = 0
+  for (const block of blocks) {
+    if (index < start + block.size) return { block, start }
+    start += block.size
+  }
+  return { start }
+}

@@ -1,0 +1,113 @@
+// Fetches a topic's records in pieces, and keeps the pieces that were used last.
+import { app } from '../../app.js'
+import { t } from '../../i18n/index.js'
+import { decodeBatches } from '../../../sdk/index.js'
+import { markerOf } from './control.js'
+
+/** The maximum size of one fetch. A larger batch comes whole. */
+const PIECE_BYTES = 128 * 1024
+/** Compressed batches may hold gigabytes. A piece ends after this many bytes of records. */
+const ROWS_BYTES_MAX = 16 << 20
+/** The most pieces, records and bytes of records that are kept. */
+const KEPT_MAX = { pieces: 256, rows: 100_000, bytes: 48 << 20 }
+const TIMEOUT_MS = 15000
+
+/**
+ * @typedef {import('../../../sdk/index.js').DecodedBatch} Batch
+ * @typedef {{ partition: number, offset: number, timestamp: number, key: Uint8Array | null, value: Uint8Array | null,
+ *   headers: Batch['messages'][number]['headers'], batch: Batch, raw: Uint8Array }} Row raw: the batch's bytes
+ * @typedef {import('./merge.js').Range & { rows: Row[], markers: Row[], bytes: number }} Piece
+ */
+
+export class Reader {
+  #topic
+  #signal
+  /** The most recently used first. @type {Piece[]} */ #pieces = []
+
+  /** @param {string} topic @param {AbortSignal} signal ends all calls */
+  constructor(topic, signal) {
+    this.#topic = topic
+    this.#signal = signal
+  }
+
+  /** The piece that covers an offset. @param {number} partition @param {number} offset */
+  async piece(partition, offset) {
+    this.#signal.throwIfAborted()
+    const piece = this.#kept(partition, offset) ?? (await this.#fetch(partition, offset))
+    let [rows, bytes] = [0, 0]
+    const fits = (/** @type {Piece} */ one) =>
+      (rows += one.rows.length) < KEPT_MAX.rows && (bytes += one.bytes) < KEPT_MAX.bytes
+    this.#pieces = [piece, ...this.#pieces.filter((one) => one !== piece && fits(one))].slice(0, KEPT_MAX.pieces)
+    return piece
+  }
+
+  /** Null if there is no record at that offset. @param {import('./merge.js').Place} place */
+  async get({ partition, offset }) {
+    return (await this.piece(partition, offset)).rows.find((row) => row.offset === offset) ?? null
+  }
+
+  /** @type {import('./merge.js').Log['offsetsAt']} */
+  async offsetsAt(time) {
+    // The admin asks for all partitions, and would wait for one without a leader.
+    if (app.store.sources.partitions(this.#topic).some(({ leader }) => leader === null) || time < 0) return null
+    const signal = this.#signal
+    signal.throwIfAborted()
+    return new Promise((resolve) => {
+      const unknown = () => resolve(null)
+      signal.addEventListener('abort', unknown)
+      app.admin
+        .fetchTopicOffsetsByTimestamp(this.#topic, time)
+        .then((found) => resolve(new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))), unknown)
+        .finally(() => signal.removeEventListener('abort', unknown))
+    })
+  }
+
+  /**
+   * How a record's transaction has ended: the producer's next marker tells. Null if the records up to that marker are
+   * not fetched.
+   * @param {import('./merge.js').Place} place @param {number} producerId @param {number} highWatermark
+   * @returns {'commit' | 'abort' | 'open' | null}
+   */
+  outcomeOf({ partition, offset }, producerId, highWatermark) {
+    for (let next = offset; next < highWatermark; ) {
+      const piece = this.#kept(partition, next)
+      if (!piece) return null
+      const marker = piece.markers.find((row) => row.offset > offset && row.batch.producerId === producerId)
+      if (marker) return markerOf(marker.key)
+      next = piece.to
+    }
+    return 'open'
+  }
+
+  /** @param {number} partition @param {number} offset */
+  #kept(partition, offset) {
+    return this.#pieces.find((one) => one.partition === partition && one.from <= offset && offset < one.to)
+  }
+
+  /** @param {number} partition @param {number} offset @returns {Promise<Piece>} */
+  async #fetch(partition, offset) {
+    const call = { topic: this.#topic, partition, maxBytes: PIECE_BYTES, timeout: TIMEOUT_MS, signal: this.#signal }
+    const { bytes, logStart, highWatermark } = await app.source.fetchBatches({ ...call, offset }).catch((error) => {
+      if (error.type !== 'OFFSET_OUT_OF_RANGE') throw error
+      // The records were deleted in the meantime: go on at the log start.
+      return app.source.fetchBatches(call)
+    })
+    if (offset >= highWatermark) throw new Error(t('records.noneYet', { partition, offset }))
+    // Without a batch, compaction has removed all records up to the high watermark.
+    /** @type {Piece} */ const piece = { partition, from: offset, to: highWatermark, rows: [], markers: [], bytes: 0 }
+    for (const batch of decodeBatches(bytes)) {
+      if (piece.bytes > ROWS_BYTES_MAX) break
+      piece.from = Math.min(piece.from, batch.baseOffset)
+      piece.to = Math.max(offset, batch.lastOffset) + 1
+      const raw = bytes.subarray(batch.at, batch.at + batch.size)
+      for (const { offset, timestamp, key, value, headers } of batch.messages) {
+        if (Number(offset) < logStart) continue
+        const row = { partition, offset: Number(offset), timestamp: Number(timestamp), key, value, headers, batch, raw }
+        piece.rows.push(row)
+        if (batch.control) piece.markers.push(row)
+        piece.bytes += (key?.length ?? 0) + (value?.length ?? 0)
+      }
+    }
+    return piece
+  }
+}

@@ -1,0 +1,43 @@
+// A record as one line of a list.
+import { html, nothing } from 'lit'
+import { dateTime, number, t, time } from '../../i18n/index.js'
+import { headersOf, isDate, preview } from './bytes.js'
+import { markerOf } from './control.js'
+
+/** @typedef {ReturnType<typeof brief>} Brief */
+
+/** What a list keeps of a record. @param {import('./reader.js').Row} row */
+export const brief = ({ partition, offset, timestamp, key, value, headers, batch }) => ({
+  partition,
+  offset,
+  timestamp,
+  key: preview(key),
+  value: preview(value),
+  headers: headersOf(headers).length,
+  control: batch.control,
+  marker: batch.control ? markerOf(key) : null,
+  /** The producer's id, if the record belongs to a transaction. */
+  transaction: batch.transactional && !batch.control ? batch.producerId : null,
+})
+
+export const columns = () =>
+  html`<div class="record-row record-head" aria-hidden="true">
+    <span>${t('topics.partition')}</span><span>${t('records.offset')}</span><span>${t('records.time')}</span
+    ><span>${t('record.key')}</span><span>${t('record.value')}</span>
+  </div>`
+
+/** @param {Brief} row @param {'commit' | 'abort' | 'open' | null} outcome of the record's transaction */
+export function line({ partition, offset, timestamp, key, value, headers, control, marker, transaction }, outcome) {
+  const tag = control ? t('records.control') : outcome ? t(`records.tx.${outcome}`) : transaction === null ? '' : 'tx'
+  const count = html`<b class="tag" title=${t('records.headerCount', { count: headers })}>+${headers}</b> `
+  return html`<div class="record-row">
+    <span>${partition}</span><span>${number(offset)}</span
+    ><span title=${isDate(timestamp) ? dateTime(timestamp) : nothing}>${isDate(timestamp) ? time(timestamp) : '–'}</span>
+    <span class=${key === null || marker ? 'none' : ''}><bdi>${marker ? '–' : (key ?? 'null')}</bdi></span>
+    <span class=${value === null ? 'none' : ''}
+      >${tag ? html`<b class="tag">${tag}</b> ` : ''}${headers ? count : ''}<bdi
+        >${marker ? t(`records.marker.${marker}`) : (value ?? 'null')}</bdi
+      ></span
+    >
+  </div>`
+}

@@ -1,0 +1,126 @@
+// Searches records for a text or with a filter. The matches are a list like that of listing.js.
+import { t } from '../../i18n/index.js'
+import { headersOf, loosely } from './bytes.js'
+import { CHARS_MAX, DEPTH_MAX, FIELDS, FilterError, compile } from './filter.js'
+import { isAt } from './listing.js'
+import { Merger, from } from './merge.js'
+import { brief } from './row.js'
+
+/**
+ * @typedef {import('./merge.js').Range} Range
+ * @typedef {import('./reader.js').Reader} Reader
+ * @typedef {import('./filter.js').Test} Test
+ */
+
+const MATCHES_MAX = 1000
+
+/** For a scan: slices are large enough that each fetch brings many records. @param {Reader} reader @param {Range[]} ranges */
+export const scannerOf = (reader, ranges) => new Merger(reader, Math.max(5000, 200 * ranges.length))
+
+/** @param {string} kind `text` or `filter` @param {string} text @returns {Test} */
+export function testOf(kind, text) {
+  if (kind === 'filter') return compile(text)
+  const wanted = text.toLowerCase()
+  const has = (/** @type {string} */ whole) => whole.toLowerCase().includes(wanted)
+  return ({ key, value, headers }) =>
+    has(loosely(value)) || has(loosely(key)) || headersOf(headers).some(([name, one]) => has(name) || has(loosely(one)))
+}
+
+/** What is wrong with a filter; '' if nothing is. @param {string} source */
+export function wrongFilter(source) {
+  try {
+    compile(source)
+    return ''
+  } catch (error) {
+    if (!(error instanceof FilterError)) throw error
+    const params = { found: error.found, fields: FIELDS.join(', '), depth: DEPTH_MAX, chars: CHARS_MAX }
+    return t('records.atColumn', { column: error.column, why: t(`records.wrong.${error.code}`, params) })
+  }
+}
+
+export class Matches {
+  #reader
+  #options
+  /** @type {import('./row.js').Brief[]} */ #rows = []
+  /** The offsets that are searched; null during a search, and after one that did not end. @type {Range[] | null} */
+  #searched = null
+  /** The number of records that were searched. */ #looked = 0
+  /** @type {unknown} */ failure = null
+
+  /**
+   * @param {Reader} reader for records that arrive after the search
+   * @param {{ test: Test, newestFirst: boolean, viewer: import('./listing.js').Viewer }} options
+   */
+  constructor(reader, options) {
+    this.#reader = reader
+    this.#options = options
+  }
+
+  get count() {
+    return this.#rows.length
+  }
+
+  get summary() {
+    const { count } = this
+    return t(count < MATCHES_MAX ? 'records.found' : 'records.searchFull', { count, looked: this.#looked })
+  }
+
+  /** @param {number} index */
+  at(index) {
+    return this.#rows.at(index)
+  }
+
+  /** @param {import('./merge.js').Place} place */
+  indexOf(place) {
+    return this.#rows.findIndex((row) => isAt(row, place))
+  }
+
+  /**
+   * @param {Reader} reader @param {Range[]} ranges @param {(done: number, of: number, text: string) => void} progress
+   */
+  async search(reader, ranges, progress) {
+    await this.#scan(reader, ranges, this.#rows, (done, of) =>
+      progress(done, of, t('records.searched', { done, of, found: this.count })),
+    )
+    this.#searched = ranges
+  }
+
+  /** Searches the records that have arrived. @param {Range[]} ranges */
+  async update(ranges) {
+    const { newestFirst, viewer } = this.#options
+    const searched = this.#searched
+    if (!searched || this.failure) return
+    const ends = new Map(searched.map(({ partition, to }) => [partition, to]))
+    const added = from(ranges, ({ partition }) => ends.get(partition) ?? 0)
+    if (!added.length || (!newestFirst && this.count >= MATCHES_MAX)) return
+    this.#searched = null
+    try {
+      /** @type {import('./row.js').Brief[]} */ const rows = []
+      await this.#scan(this.#reader, added, rows)
+      viewer.spliced(newestFirst ? 0 : this.count, 0, rows.length)
+      this.#rows = (newestFirst ? [...rows, ...this.#rows] : [...this.#rows, ...rows]).slice(0, MATCHES_MAX)
+    } catch (error) {
+      this.failure = error
+    }
+    this.#searched = this.failure ? searched : ranges
+    viewer.changed()
+  }
+
+  retry() {
+    this.failure = null
+    this.#options.viewer.changed()
+  }
+
+  /**
+   * @param {Reader} reader @param {Range[]} ranges @param {import('./row.js').Brief[]} rows gets the matches
+   * @param {(done: number, of: number) => void} [progress]
+   */
+  async #scan(reader, ranges, rows, progress) {
+    const { test, newestFirst } = this.#options
+    const keep = (/** @type {import('./reader.js').Row} */ row) => (test(row) ? brief(row) : null)
+    for await (const slice of scannerOf(reader, ranges).scan(ranges, newestFirst, keep, progress)) {
+      this.#looked += slice.looked
+      if (rows.push(...slice.kept.slice(0, MATCHES_MAX - rows.length)) >= MATCHES_MAX) break
+    }
+  }
+}
