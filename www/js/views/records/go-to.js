@@ -42,7 +42,9 @@ export function goTo(selection) {
         ${field(form, 'time', { label: t('records.time'), width: 24, placeholder: '2026-11-25 14:05, -5m', hint: t('records.timeHint') })}
         ${field(form, 'offset', { label: t('records.orOffset'), type: 'number', width: 12, disabled: !isSingle, hint: isSingle ? undefined : t('records.choosePartition') })}
         ${form.note('jump')}
-        <div class="row end"><button class="primary" data-do="jump" ?disabled=${form.busy}>${t('records.go')}</button></div>
+        <div class="row end">
+          <button class="primary" data-do="jump" ?disabled=${form.busy}>${t('records.go')}</button>
+        </div>
       </form>`,
   })
   dialog.element.querySelector('input')?.focus()

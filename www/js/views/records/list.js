@@ -132,7 +132,9 @@ export class RecordList extends View {
       ? new Matches(reader, { test, newestFirst, viewer })
       : new Listing(reader, ranges, { newestFirst, keep: brief, viewer }))
     if (rows instanceof Matches)
-      this.#searching.run(t('records.searching'), (job) => rows.search(new Reader(topic, job.signal), ranges, job.progress))
+      this.#searching.run(t('records.searching'), (job) =>
+        rows.search(new Reader(topic, job.signal), ranges, job.progress),
+      )
   }
 
   #toTop() {
@@ -147,12 +149,15 @@ export class RecordList extends View {
     const count = t(isCompacted(topic) ? 'records.countAtMost' : 'records.count', { count: rows.count })
     const silence = partitionsOf(this.selection).find((one) => one.silence && one.leader === null)?.silence
     const ends = new Map(this.#ranges.map(({ partition, to }) => [partition, to]))
-    const waiting = this.isLive ? 0 : sizeOf(rangesOf(this.selection).map((one) => ({ ...one, from: ends.get(one.partition) ?? one.to })))
+    const waiting = this.isLive
+      ? 0
+      : sizeOf(rangesOf(this.selection).map((one) => ({ ...one, from: ends.get(one.partition) ?? one.to })))
     const row = (/** @type {number} */ index) => {
       const found = rows.at(index)
       if (!found) return html`<span class="rate">…</span>`
       const { transaction, partition } = found
-      const outcome = transaction === null ? null : this.#reader?.outcomeOf(found, transaction, ends.get(partition) ?? 0)
+      const outcome =
+        transaction === null ? null : this.#reader?.outcomeOf(found, transaction, ends.get(partition) ?? 0)
       return line(found, outcome ?? null)
     }
     return html`<div class="row records-bar">
@@ -202,7 +207,9 @@ export class RecordList extends View {
       return emptyState(t('records.empty'), html`<a href="#/produce">${t('records.send')}</a>`)
     return emptyState(
       t('records.elsewhere'),
-      html`<button type="button" data-do="all" @click=${() => this.#tell('all', true)}>${t('records.showAll')}</button>`,
+      html`<button type="button" data-do="all" @click=${() => this.#tell('all', true)}>
+        ${t('records.showAll')}
+      </button>`,
     )
   }
 

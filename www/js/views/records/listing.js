@@ -182,7 +182,7 @@ export class Listing {
   /** Blocks whose first rows are read. @param {Range[]} ranges */
   async #withTop(ranges) {
     const blocks = this.#blocksOf(ranges)
-    for (let index = 0; index < Math.min(SCREEN_ROWS, rowsIn(blocks)); ) if (await this.#fill(blocks, index)) index++
+    for (let index = 0; index < Math.min(SCREEN_ROWS, rowsIn(blocks));) if (await this.#fill(blocks, index)) index++
     return blocks
   }
 

@@ -33,7 +33,8 @@ export const sizeOf = (ranges) => ranges.reduce((sum, { from, to }) => sum + to 
 export const from = (ranges, at) =>
   ranges.map((range) => ({ ...range, from: Math.max(range.from, at(range)) })).filter(hasOffsets)
 /** @type {typeof from} */
-const before = (ranges, at) => ranges.map((range) => ({ ...range, to: Math.min(range.to, at(range)) })).filter(hasOffsets)
+const before = (ranges, at) =>
+  ranges.map((range) => ({ ...range, to: Math.min(range.to, at(range)) })).filter(hasOffsets)
 const hasOffsets = (/** @type {Range} */ range) => range.from < range.to
 
 /** The older and the newer part. @param {Range[]} ranges @param {Map<number, number>} cuts by partition */
@@ -114,7 +115,9 @@ async function split(log, ranges, rank) {
   const { times, empty } = ranges.length > 1 ? await sample(log, ranges, share) : { times: [], empty: [] }
   if (!times.length && empty.length && empty.length < ranges.length)
     return [ranges.filter((range) => empty.includes(range)), ranges.filter((range) => !empty.includes(range))]
-  for (const time of new Set(times.length ? [times[Math.floor(share * times.length)], ...times.slice(-1), times[0]] : [])) {
+  for (const time of new Set(
+    times.length ? [times[Math.floor(share * times.length)], ...times.slice(-1), times[0]] : [],
+  )) {
     const [older, since] = await cutAtTime(log, ranges, time)
     if (older.length && since.length) return [older, since]
     const [until, newer] = await cutAtTime(log, ranges, time + 1)
@@ -170,7 +173,7 @@ export class Merger {
     const of = sizeOf(ranges)
     let done = 0
     const stack = [ranges]
-    for (let next; (next = stack.pop()); ) {
+    for (let next; (next = stack.pop());) {
       const size = sizeOf(next)
       const found = await this.step(next, newestFirst ? size : 0, keep, (read) => progress?.(done + read, of))
       if ('parts' in found) stack.push(...(newestFirst ? found.parts : found.parts.reverse()))

@@ -69,7 +69,7 @@ export class Reader {
    * @returns {'commit' | 'abort' | 'open' | null}
    */
   outcomeOf({ partition, offset }, producerId, highWatermark) {
-    for (let next = offset; next < highWatermark; ) {
+    for (let next = offset; next < highWatermark;) {
       const piece = this.#kept(partition, next)
       if (!piece) return null
       const marker = piece.markers.find((row) => row.offset > offset && row.batch.producerId === producerId)

@@ -56,7 +56,8 @@ class Records extends View {
     if (changed.has('query')) this.#readAddress()
     const { selectedTopic, model } = app.store
     if (model.topics.has(this.selection.topic) || this.query.get('topic') === this.selection.topic) return
-    const topic = topicNames().find((name) => name === selectedTopic) ?? topicNames().find((name) => !isInternalTopic(name))
+    const topic =
+      topicNames().find((name) => name === selectedTopic) ?? topicNames().find((name) => !isInternalTopic(name))
     if (topic || this.selection.topic)
       this.#select({ topic: topic ?? '', partition: this.selection.topic ? null : this.selection.partition })
   }
@@ -72,8 +73,11 @@ class Records extends View {
   #readAddress() {
     const { query } = this
     if (!['topic', 'partition', 'offset', 'q'].some((name) => query.has(name))) return
-    const whole = (/** @type {string | null | undefined} */ text) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : null)
-    const [partition, offset] = (query.get('record')?.split('-') ?? [query.get('partition'), query.get('offset')]).map(whole)
+    const whole = (/** @type {string | null | undefined} */ text) =>
+      /^\d{1,15}$/.test(text ?? '') ? Number(text) : null
+    const [partition, offset] = (query.get('record')?.split('-') ?? [query.get('partition'), query.get('offset')]).map(
+      whole,
+    )
     const text = query.get('q') ?? ''
     const kind = query.get('kind') === 'filter' ? 'filter' : 'text'
     Object.assign(this.form.values, { text, kind })
@@ -191,7 +195,11 @@ class Records extends View {
     const { topic, partition, newestFirst, test } = this.selection
     const isFilter = this.form.values.kind === 'filter'
     const [first] = rangesOf({ topic, partition: partition ?? 0 })
-    const read = { topic, partition: this.picked?.partition ?? partition ?? 0, offset: this.picked?.offset ?? first?.from ?? 0 }
+    const read = {
+      topic,
+      partition: this.picked?.partition ?? partition ?? 0,
+      offset: this.picked?.offset ?? first?.from ?? 0,
+    }
     return html`<div class="record-tools">
       ${chooser({ name: 'topic', label: t('topics.topic'), options: topicNames(), value: topic, choose: (topic) => this.#choose({ topic, partition: null }) })}
       ${chooser({

@@ -32,7 +32,9 @@ export function line({ partition, offset, timestamp, key, value, headers, contro
   const count = html`<b class="tag" title=${t('records.headerCount', { count: headers })}>+${headers}</b> `
   return html`<div class="record-row">
     <span>${partition}</span><span>${number(offset)}</span
-    ><span title=${isDate(timestamp) ? dateTime(timestamp) : nothing}>${isDate(timestamp) ? time(timestamp) : '–'}</span>
+    ><span title=${isDate(timestamp) ? dateTime(timestamp) : nothing}
+      >${isDate(timestamp) ? time(timestamp) : '–'}</span
+    >
     <span class=${key === null || marker ? 'none' : ''}><bdi>${marker ? '–' : (key ?? 'null')}</bdi></span>
     <span class=${value === null ? 'none' : ''}
       >${tag ? html`<b class="tag">${tag}</b> ` : ''}${headers ? count : ''}<bdi

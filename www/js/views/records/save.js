@@ -35,11 +35,17 @@ export async function save(job, { topic, ranges: rangesNow, missing, newestFirst
     let [count, chars] = [0, 0]
     const keep = (/** @type {import('./reader.js').Row} */ row) => {
       const text = !test || test(row) ? line(row) : null
-      if ((chars += text?.length ?? 0) > CHARS_MAX) throw new Error(t('records.tooLarge', { size: { bytes: CHARS_MAX } }))
+      if ((chars += text?.length ?? 0) > CHARS_MAX)
+        throw new Error(t('records.tooLarge', { size: { bytes: CHARS_MAX } }))
       return text
     }
     const parts = [new Blob([head])]
-    for await (const { kept } of scannerOf(new Reader(topic, signal), ranges).scan(ranges, newestFirst, keep, progress)) {
+    for await (const { kept } of scannerOf(new Reader(topic, signal), ranges).scan(
+      ranges,
+      newestFirst,
+      keep,
+      progress,
+    )) {
       count += kept.length
       parts.push(new Blob(kept))
     }

@@ -5,6 +5,7 @@ import { app, atRewind } from '../../app.js'
 import { number, t } from '../../i18n/index.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { TOPIC, configsOf, isOwn } from './configs.js'
+import { LISTED_MAX } from './facts.js'
 
 const RATIO = 'min.cleanable.dirty.ratio'
 /** The dirty ratio of a log never exceeds 1. */
@@ -42,7 +43,7 @@ export function compaction(topic, partitions) {
             </button>
           </div>
           <ul class="moves">
-            ${under.map(
+            ${under.slice(0, LISTED_MAX).map(
               ({ index, brokers }) =>
                 html`<li>
                   <b>${t('topics.partitionNumber', { partition: index })}</b> ${brokers.map(({ id, compacting }) => {

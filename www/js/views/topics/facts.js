@@ -1,5 +1,6 @@
 // Summaries of a topic's state in the store, for the table and the topic's page.
 import { app, clusterTime } from '../../app.js'
+import { isInternalTopic } from '../../state/internal-topics.js'
 import { lagOf } from '../../state/lag.js'
 import { configOf } from './configs.js'
 
@@ -7,6 +8,17 @@ import { configOf } from './configs.js'
 const OWN_CLIENTS = new Set(['tabmq-reader', 'tabmq-files'])
 /** A client without a group that has not fetched for this long, in ms, is no longer shown. */
 const READER_GONE_MS = 10000
+/** The most partitions of which a topic's page shows details at once. */
+export const LISTED_MAX = 8
+
+/** All topics by name, Kafka's own at the end. */
+export const topicNames = () =>
+  [...app.store.model.topics.keys()].sort(
+    (a, b) => Number(isInternalTopic(a)) - Number(isInternalTopic(b)) || a.localeCompare(b),
+  )
+
+/** After compaction there are fewer records than offsets. @param {string} topic */
+export const isCompacted = (topic) => /compact/.test(configOf(topic, 'cleanup.policy') ?? '')
 
 /**
  * The leader's replica. Without a leader, the replica that is furthest ahead.
@@ -47,8 +59,10 @@ export function factsOf(topic) {
     partitions,
     replication: Math.max(0, ...partitions.map(({ replicas, adding }) => replicas.length - adding.length)),
     records,
-    /** After compaction there are fewer records than offsets, so `records` is an upper limit. */
-    compacted: /compact/.test(configOf(topic, 'cleanup.policy') ?? ''),
+    /** Then `records` is an upper limit. A getter, so that only the configs of visible topics are requested. */
+    get compacted() {
+      return isCompacted(topic)
+    },
     bytes,
     stored,
     rate: app.store.rate(`records/${topic}`),
@@ -91,14 +105,11 @@ export function readersOf(topic, index, { readers }) {
 }
 
 /**
- * The groups that read a topic, each with the number of its colour.
- * @param {string} topic @returns {Map<string, number>}
+ * The readers of some partitions, each with the number of its colour.
+ * @param {string} topic @param {import('./partition.js').Numbered[]} partitions @returns {Map<string, number>}
  */
-export function coloursOf(topic) {
-  const names = new Set()
-  const partitions = app.store.sources.partitions(topic)
-  partitions.forEach((partition, index) => {
-    if (partition) for (const { name } of readersOf(topic, index, partition)) names.add(name)
-  })
+export function coloursOf(topic, partitions) {
+  const readers = partitions.flatMap(({ index, partition }) => readersOf(topic, index, partition))
+  const names = new Set(readers.map(({ name }) => name))
   return new Map([...names].sort().map((name, place) => [name, (place % 8) + 1]))
 }

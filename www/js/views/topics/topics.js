@@ -1,15 +1,16 @@
-// Topics: a form to create one, and a table of all topics. If the address names a topic, its own page.
+// Topics: a table of all topics, and a form to create one. If the address names a topic, its own page.
 import { html } from 'lit'
 import { KafkaJSProtocolError } from '../../../sdk/index.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
-import { Form, field, needed, wholeNumber } from '../../kit/field.js'
+import { Form, field, topicName, wholeNumber } from '../../kit/field.js'
 import { copyAs, emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { bytes, number, t } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
 import { configOf, minIsrByDefault, safety } from './configs.js'
-import { factsOf } from './facts.js'
+import { isInternalTopic } from '../../state/internal-topics.js'
+import { factsOf, topicNames } from './facts.js'
 import { removeTopic } from './removing.js'
 import { lastKnown } from '../last-known.js'
 import '../../kit/table.js'
@@ -36,18 +37,20 @@ class Topics extends View {
   static everyMs = EVERY_MS
   static properties = { param: {}, query: { attribute: false }, internal: { state: true }, latest: { state: true } }
 
+  /** True once the latest topic was in the list. */ #wasListed = false
+
   constructor() {
     super()
     this.param = ''
     this.query = new URLSearchParams()
     this.internal = false
-    /** The topic that was created last. Its row is marked. */
+    /** The topic that the form's message is about. Its row is marked. */
     this.latest = ''
     this.form = new Form(
       this,
       { topic: 'orders', partitions: '6', replicas: '3', configs: '' },
       {
-        topic: needed(),
+        topic: topicName,
         partitions: wholeNumber(-1, 10000),
         replicas: wholeNumber(-1, 32767),
         configs: (text) => readConfigs(text).wrong,
@@ -58,43 +61,49 @@ class Topics extends View {
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
     if (changed.has('param') && this.param) app.store.selectedTopic = this.param
+    if (app.store.model.topics.has(this.latest)) this.#wasListed = true
+    else if (this.#wasListed) {
+      // "Created" and "exists already" end with their topic.
+      this.#wasListed = false
+      this.latest = ''
+      this.form.say('')
+      this.form.errors.topic = ''
+    }
   }
 
   render() {
     if (this.param) return html`<tabmq-topic class="view" .name=${this.param} .query=${this.query}></tabmq-topic>`
-    const names = [...app.store.model.topics.keys()]
-      .filter((name) => this.internal || !name.startsWith('__'))
-      .sort(internalLast)
-    const rows = names.map(factsOf)
+    const rows = topicNames()
+      .filter((name) => this.internal || !isInternalTopic(name))
+      .map(factsOf)
     const total = rows.reduce((sum, { records }) => sum + records, 0)
-    return html`<div class="head">
-        <h1>${t('topics.title')}</h1>
-        <p class="lead">${t('topics.lead', { count: rows.length, records: total })}</p>
-      </div>
-      ${this.#create()}
-      <section class="panel">
-        <div class="row spread">
-          <h2>${t('topics.there')}</h2>
-          <label class="check"
-            ><input
-              type="checkbox"
-              name="internal"
-              .checked=${this.internal}
-              @change=${(/** @type {Entered} */ event) => {
-                this.internal = event.target.checked
-              }}
-            />
-            ${t('topics.internal')}</label
-          >
-        </div>
-        <tabmq-table
-          .label=${t('topics.title')}
-          .rows=${rows}
-          .key=${(/** @type {Facts} */ { topic }) => topic}
-          .columns=${this.#columns()}
-          .empty=${emptyState(t('topics.empty'))}
-        ></tabmq-table>
-      </section>`
+    return html`<h1 class="hidden">${t('topics.title')}</h1>
+      <div class="topics-layout">
+        <section class="panel">
+          <div class="row spread">
+            <h2>${t('topics.lead', { count: rows.length, records: t('records.count', { count: total }) })}</h2>
+            <label class="check"
+              ><input
+                type="checkbox"
+                name="internal"
+                .checked=${this.internal}
+                @change=${(/** @type {Entered} */ event) => {
+                  this.internal = event.target.checked
+                }}
+              />
+              ${t('topics.internal')}</label
+            >
+          </div>
+          <tabmq-table
+            .label=${t('topics.title')}
+            .rows=${rows}
+            .key=${(/** @type {Facts} */ { topic }) => topic}
+            .columns=${this.#columns()}
+            .empty=${emptyState(t('topics.empty'))}
+          ></tabmq-table>
+        </section>
+        ${this.#create()}
+      </div>`
   }
 
   /** @returns {import('../../kit/table.js').Column<Facts>[]} */
@@ -105,11 +114,12 @@ class Topics extends View {
         label: t('topics.topic'),
         value: ({ topic }) => topic,
         cell: ({ topic, replication }) =>
-          html`<a class="topic-link ${topic === this.latest ? 'latest' : ''}" href=${hrefOf(topic)}>${topic}</a
+          html`<a class="topic-link ${topic === this.latest ? 'latest' : ''}" title=${topic} href=${hrefOf(topic)}
+              >${topic}</a
             >${warning(topic, replication)}`,
       },
       { id: 'partitions', label: t('topics.partitions'), value: ({ partitions }) => partitions.length, number: true },
-      { id: 'replication', label: t('topics.replication'), value: ({ replication }) => replication, number: true },
+      { id: 'replication', label: t('topics.replicas'), value: ({ replication }) => replication, number: true },
       {
         id: 'records',
         label: t('topics.records'),
@@ -157,7 +167,7 @@ class Topics extends View {
         cell: ({ topic }) =>
           html`<div class="row-actions">
             <a href=${`#/records?topic=${encodeURIComponent(topic)}`}>${t('nav.records')}</a>
-            ${topic.startsWith('__') ? '' : html`<button type="button" class="danger small" data-delete=${topic} aria-label=${t('topics.deleteTopic', { topic })} @click=${() => removeTopic(topic)}>${t('topics.delete')}</button>`}
+            ${isInternalTopic(topic) ? '' : html`<button type="button" class="quiet danger small" data-delete=${topic} aria-label=${t('topics.deleteTopic', { topic })} @click=${() => removeTopic(topic)}>${t('topics.delete')}</button>`}
           </div>`,
       },
     ]
@@ -178,15 +188,17 @@ class Topics extends View {
         @submit=${(/** @type {SubmitEvent} */ event) =>
           this.form.submit(event, (values, signal) => this.#make(values, signal))}
       >
-        ${field(this.form, 'topic', { label: t('topics.name'), width: 18 })}
+        ${field(this.form, 'topic', { label: t('topics.name') })}
         ${field(this.form, 'partitions', { label: t('topics.partitions'), type: 'number', width: 5 })}
         ${field(this.form, 'replicas', { label: t('topics.replicas'), type: 'number', width: 5 })}
-        <button class="primary" ?disabled=${this.form.busy}>${t('topics.create')}</button>
-        ${copyAs(commandsOf([{ what: 'createTopics', given: [creationOf(this.form.values)] }]))}
-        <details class="whole" ?open=${Boolean(this.form.errors.configs)}>
+        <details class="whole">
           <summary>${t('topics.withConfigs')}${found.length ? ` (${number(found.length)})` : ''}</summary>
           ${field(this.form, 'configs', { label: t('topics.configLines'), hint: t('topics.configLinesHint'), type: 'textarea', mono: true, placeholder: 'retention.ms=3600000\ncleanup.policy=compact' })}
         </details>
+        <div class="row whole">
+          <button class="primary" ?disabled=${this.form.busy}>${t('topics.create')}</button>
+          ${copyAs(commandsOf([{ what: 'createTopics', given: [creationOf(this.form.values)] }]))}
+        </div>
       </form>
       ${unsafe ? html`<p class="note warn" data-unsafe>${unsafe}</p>` : ''} ${this.form.note('topic')}
     </section>`
@@ -195,6 +207,8 @@ class Topics extends View {
   /** @param {Record<string, any>} values @param {AbortSignal} signal */
   async #make(values, signal) {
     const { topic } = values
+    this.latest = topic
+    this.#wasListed = false
     try {
       const isNew = await app.admin.createTopics({ ...creationOf(values), signal })
       if (!isNew) throw topicExists(topic)
@@ -203,14 +217,10 @@ class Topics extends View {
       throw error
     }
     app.store.selectedTopic = topic
-    this.latest = topic
     return t('topics.created', { topic })
   }
 }
 customElements.define('tabmq-topics', Topics)
-
-const internalLast = (/** @type {string} */ a, /** @type {string} */ b) =>
-  Number(a.startsWith('__')) - Number(b.startsWith('__')) || a.localeCompare(b)
 
 /** Kafka's error for a topic that already exists; `createTopics` resolves with false instead. @param {string} topic */
 const topicExists = (topic) =>

@@ -1,0 +1,221 @@
+// A partition's card: its log drawn to scale, its offsets, its readers and its replicas. Also its row in a table.
+import { html, nothing } from 'lit'
+import { term } from '../../kit/terms.js'
+import { app } from '../../app.js'
+import { bytes, number, t } from '../../i18n/index.js'
+import { leading, readersOf } from './facts.js'
+import { hidden } from './hidden.js'
+import { electPreferred, notPreferred } from './moving.js'
+import { strip } from './strip.js'
+import { lastKnown } from '../last-known.js'
+
+/** @typedef {import('../../state/sources.js').Known} Known */
+/** @typedef {{ index: number, partition: Known }} Numbered */
+
+/**
+ * @param {string} topic @param {Numbered} numbered
+ * @param {{ colours: Map<string, number>, isPointed: boolean, open: boolean, toggle: (open: boolean) => void }} look
+ *   open: its table of replicas is shown
+ */
+export function card(topic, { index, partition }, { colours, isPointed, open, toggle }) {
+  const { leader, ledBy, leaderEpoch, replicas, isr, silence } = partition
+  const replica = leading(partition)
+  const { logStart, lastStable, highWatermark, logEnd } = replica
+  const readers = readersOf(topic, index, partition)
+  // Only the first partition explains its terms, so that they are few stops for the Tab key.
+  const explained = (/** @type {string} */ id, /** @type {string} */ words) => (index ? words : term(id, words))
+  return html`<article
+    class="partition ${isPointed ? 'pointed' : ''}"
+    data-partition=${index}
+    aria-label=${t('topics.partitionNumber', { partition: String(index) })}
+  >
+    <header>
+      <h3>${t('topics.partitionNumber', { partition: String(index) })}</h3>
+      <p class="leader" data-leader=${leader ?? nothing}>
+        ${leader !== null ? t('topics.ledBy', { leader, epoch: leaderEpoch }) : html`<b class="bad">${ledBy === null ? t('topics.noLeader') : t('topics.leaderDown', { id: ledBy })}</b>`}
+        ${lastKnown(silence)}
+      </p>
+      <p class="replicas">${replicas.map((/** @type {number} */ id) => chip(id, partition))}</p>
+      ${notPreferred(partition) ? html`<button type="button" class="small" data-do="elect-one" title=${t('topics.electTitle', { leader: replicas[0] })} @click=${() => electPreferred(topic, [index])}>${t('topics.elect')}</button>` : ''}
+      <a
+        class="to-records"
+        href=${`#/records?topic=${encodeURIComponent(topic)}&partition=${index}`}
+        aria-label=${t('topics.recordsOf', { partition: String(index) })}
+        >${t('nav.records')}</a
+      >
+    </header>
+    ${strip(replica, readers, colours)} ${hidden(topic, index, replica)}
+    <dl class="offsets">
+      <div>
+        <dt>${t('topics.logStart')}</dt>
+        <dd data-log-start>${number(logStart)}</dd>
+      </div>
+      <div>
+        <dt>${explained('lastStableOffset', t('topics.lastStable'))}</dt>
+        <dd data-last-stable>${number(lastStable)}</dd>
+      </div>
+      <div>
+        <dt>${explained('highWatermark', t('topics.highWatermark'))}</dt>
+        <dd data-high-watermark>${number(highWatermark)}</dd>
+      </div>
+      ${unlessKafka(
+        html`<div>
+            <dt>${t('topics.logEnd')}</dt>
+            <dd data-log-end>${number(logEnd)}</dd>
+          </div>
+          <div>
+            <dt>${explained('segment', t('topics.segments'))}</dt>
+            <dd data-segments>${number(replica.segments.length)}</dd>
+          </div>`,
+      )}
+      <div>
+        <dt>${t('topics.bytes')}</dt>
+        <dd>${bytes(replica.bytes)}</dd>
+      </div>
+    </dl>
+    ${
+      readers.length
+        ? html`<ul class="readers">
+            ${readers.map((reader) => readerLine(reader, colours))}
+          </ul>`
+        : ''
+    }
+    <details
+      ?open=${open}
+      @toggle=${(/** @type {Event & { target: HTMLDetailsElement }} */ event) => {
+        if (event.target.open !== open) toggle(event.target.open)
+      }}
+    >
+      <summary>${t('topics.replicasOf', { count: replicas.length, inSync: isr.length })}</summary>
+      ${open ? replicasTable(partition, index, logEnd) : ''}
+    </details>
+  </article>`
+}
+
+/**
+ * The columns of a table of partitions.
+ * @param {number} chosen @param {(index: number) => void} choose
+ * @returns {import('../../kit/table.js').Column<Numbered>[]}
+ */
+export const columns = (chosen, choose) => [
+  {
+    id: 'partition',
+    label: t('topics.partition'),
+    value: ({ index }) => index,
+    cell: ({ index }) =>
+      html`<button
+        type="button"
+        class="small ${index === chosen ? 'primary' : 'quiet'}"
+        aria-pressed=${index === chosen ? 'true' : 'false'}
+        @click=${() => choose(index)}
+      >
+        ${t('topics.partitionNumber', { partition: String(index) })}
+      </button>`,
+  },
+  {
+    id: 'replicas',
+    label: t('topics.replicas'),
+    value: ({ partition }) => partition.isr.length - partition.replicas.length,
+    cell: ({ partition }) =>
+      html`${partition.replicas.map((id) => chip(id, partition))} ${lastKnown(partition.silence)}`,
+  },
+  {
+    id: 'records',
+    label: t('topics.records'),
+    value: ({ partition }) => Math.max(0, leading(partition).highWatermark - leading(partition).logStart),
+    number: true,
+  },
+]
+
+/** For facts that a real Kafka does not tell its clients. @param {import('lit').TemplateResult} part */
+const unlessKafka = (part) => (app.source.isKafka ? '' : part)
+
+const roleOf = (/** @type {number} */ id, /** @type {Known} */ { leader, isr }) =>
+  id === leader ? 'leader' : isr.includes(id) ? 'inSync' : 'outOfSync'
+
+const chip = (/** @type {number} */ id, /** @type {Known} */ partition) =>
+  html`<span
+    class="replica ${partition.isr.includes(id) ? 'in-sync' : ''} ${id === partition.leader ? 'leads' : ''}"
+    title=${t(`replica.${roleOf(id, partition)}`, { id })}
+    >${id}<span class="hidden"> ${t(`replica.${roleOf(id, partition)}`, { id })}</span></span
+  >`
+
+/** @param {ReturnType<typeof readersOf>[number]} reader @param {Map<string, number>} colours */
+function readerLine({ name, group, shares, committed, position, lag }, colours) {
+  return html`<li data-reader=${name}>
+    <i class="dot series-${colours.get(name) ?? 1}" aria-hidden="true"></i>
+    ${group ? html`<a href=${`#/groups/${encodeURIComponent(name)}`}><bdi>${name}</bdi></a>` : html`<span><bdi>${name}</bdi> <span class="rate">${t('topics.noGroup')}</span></span>`}
+    <span
+      >${committed === null ? (group ? t('topics.nothingCommitted') : '') : t(shares ? 'topics.finishedTo' : 'topics.committedAt', { offset: committed })}</span
+    >
+    ${position === null ? '' : html`<span>${t('topics.readsAt', { offset: position })}</span>`}
+    ${lag === null ? '' : html`<span class=${lag > 0 ? '' : 'rate'}>${t('topics.lag', { lag })}</span>`}
+    ${committed === null ? '' : lastKnown(app.store.sources.coordinator(name))}
+  </li>`
+}
+
+/** @param {Known} partition @param {number} index @param {number} logEnd */
+function replicasTable(partition, index, logEnd) {
+  const { replicas, isr, leader, progress, leaderEpoch } = partition
+  return html`<div
+    class="scroll"
+    tabindex="0"
+    role="region"
+    aria-label=${t('topics.replicasOfPartition', { partition: String(index) })}
+  >
+    <table class="replica-table">
+      <thead>
+        <tr>
+          <th>${t('topics.broker')}</th>
+          <th>${t('topics.role')}</th>
+          ${unlessKafka(
+            html`<th class="number">${t('topics.epoch')}</th>
+              <th class="number">${t('topics.logStart')}</th>
+              <th class="number">${t('topics.highWatermark')}</th>
+              <th class="number">${t('topics.logEnd')}</th>
+              <th class="number">${t('topics.behind')}</th>
+              <th class="number">${t('topics.segments')}</th>`,
+          )}
+          <th class="number">${t('topics.bytes')}</th>
+        </tr>
+      </thead>
+      <tbody>
+        ${replicas.map((/** @type {number} */ id) => {
+          const there = progress[id]
+          const down = !app.store.sources.isUp(id)
+          const behind = there ? Math.max(0, logEnd - there.logEnd) : 0
+          return html`<tr data-replica=${id}>
+            <td><a href=${`#/network/broker-${id}`}>${t('broker.name', { id })}</a></td>
+            <td>
+              ${id === leader ? t('topics.role.leader') : isr.includes(id) ? t('topics.role.inSync') : html`<b class="warn">${t('topics.role.outOfSync')}</b>`}${down ? html` <b class="bad">${t('topics.down')}</b>` : ''}
+            </td>
+            ${unlessKafka(html`<td class="number">${number(there?.leaderEpoch >= 0 ? there.leaderEpoch : leaderEpoch)}</td>`)}
+            ${
+              app.source.isKafka
+                ? html`<td class="number">${there && !down ? bytes(there.bytes) : '–'}</td>`
+                : there
+                  ? html`<td class="number">${number(there.logStart)}</td>
+                      <td class="number">${number(there.highWatermark)}</td>
+                      <td class="number">${number(there.logEnd)}</td>
+                      <td class="number">${behind ? html`<b class="warn">${number(behind)}</b>` : number(0)}</td>
+                      <td class="number">${number(there.segments.length)}</td>
+                      <td class="number">${bytes(there.bytes)}</td>`
+                  : html`<td class="number" colspan="6">${t('topics.notHeard')}</td>`
+            }
+          </tr>`
+        })}
+      </tbody>
+    </table>
+  </div>`
+}
+
+/** The legend of the strips. */
+export function legend() {
+  const one = (/** @type {string} */ look, /** @type {string} */ text) =>
+    html`<li><i class=${look} aria-hidden="true"></i>${text}</li>`
+  return html`<ul class="legend" aria-label=${t('topics.legend')}>
+    ${unlessKafka(one('segment', t('topics.legend.segments')))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
+    ${one('watermark', t('topics.highWatermark'))}${unlessKafka(one('uncommitted', t('topics.legend.uncommitted')))}
+    ${one('pin committed series-1', t('topics.legend.committed'))}${unlessKafka(one('pin position series-1', t('topics.legend.position')))}
+  </ul>`
+}
