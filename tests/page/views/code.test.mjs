@@ -1,7 +1,8 @@
 // The view Code: code runs, its output and errors are shown, and it can always be stopped.
 import assert from 'node:assert/strict'
+import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const EDITOR = '[data-editor=code]'
@@ -177,3 +178,34 @@ testMore(
     await says(page, EDITOR, /Records of one key/)
   },
 )
+
+testMore('the code that "Copy as" shows runs here as it is', { timeout: 120_000 }, async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'code' })
+  const value = '`${a}` \'"\\\n하나 שלום'
+  const deedsOf = (topic) => [
+    { what: 'createTopics', given: [{ topics: [{ topic, numPartitions: 1, replicationFactor: 3 }] }] },
+    {
+      what: 'alterConfigs',
+      given: [{ resources: [{ type: 2, name: topic, configEntries: [{ name: 'retention.ms', value: '99999999' }] }] }],
+    },
+    { what: 'send', given: [{ topic, compression: 1, messages: [{ key: value, value }] }] },
+    { what: 'addBroker', given: [] },
+    { what: 'kill', given: [2] },
+    { what: 'start', given: [2] },
+  ]
+  for (const [tool, brokers] of [
+    ['kafkajs', 3],
+    ['tabmq', 4],
+  ]) {
+    await run(page, commandsOf(deedsOf(tool)).find(({ name }) => name === tool).text)
+    const state = () =>
+      page.evaluate(async (topic) => {
+        const { admin, store } = /** @type {any} */ (globalThis).tabmq
+        return [(await admin.fetchTopicOffsets(topic).catch(() => []))[0]?.high, store.model.brokers.size].join()
+      }, tool)
+    await becomes(state, `1,${brokers}`)
+    await says(page, '.output', /Done\./)
+    await idle(page)
+    assert.equal(await page.locator('.output .error').count(), 0, await output(page))
+  }
+})

@@ -1,5 +1,5 @@
 // Commands for consumer groups.
-import { BOOTSTRAP, SERVER, js, line, lines, sh } from './quoting.js'
+import { BOOTSTRAP, SERVER, js, line, lines, option, pattern, sh } from './quoting.js'
 
 /** @typedef {import('../../sdk/index.js').Admin} Admin */
 /** @template {any[]} Given @typedef {import('./index.js').Words<Given>} Words */
@@ -12,8 +12,8 @@ import { BOOTSTRAP, SERVER, js, line, lines, sh } from './quoting.js'
 
 /** @type {Record<string, string>} */
 const STRATEGIES = { range: 'RangeAssignor', roundrobin: 'RoundRobinAssignor' }
-const groups = (/** @type {string} */ group) => `kafka-consumer-groups.sh ${BOOTSTRAP} --group ${sh(group)}`
-const shareGroups = (/** @type {string} */ group) => `kafka-share-groups.sh ${BOOTSTRAP} --group ${sh(group)}`
+const groups = (/** @type {string} */ group) => `kafka-consumer-groups.sh ${BOOTSTRAP} ${option('group', group)}`
+const shareGroups = (/** @type {string} */ group) => `kafka-share-groups.sh ${BOOTSTRAP} ${option('group', group)}`
 
 /** @type {Record<string, import('./index.js').Words>} */
 export default {
@@ -25,12 +25,12 @@ export default {
       if (kind === 'share')
         // The script takes one topic.
         return topics.map(
-          (topic) => `kafka-console-share-consumer.sh ${BOOTSTRAP} --topic ${sh(topic)} --group ${sh(group)}`,
+          (topic) => `kafka-console-share-consumer.sh ${BOOTSTRAP} ${option('topic', topic)} ${option('group', group)}`,
         )
       return [
         lines(
-          `kafka-console-consumer.sh ${BOOTSTRAP} --group ${sh(group)}`,
-          topics.length === 1 ? `--topic ${sh(topics[0])}` : `--include ${sh(topics.join('|'))}`,
+          `kafka-console-consumer.sh ${BOOTSTRAP} ${option('group', group)}`,
+          topics.length === 1 ? option('topic', topics[0]) : option('include', pattern(...topics)),
           fromBeginning && '--from-beginning',
           line(
             kind === 'consumer'
@@ -51,9 +51,10 @@ export default {
       const isNew = kind === 'consumer'
       return [
         lines(
-          `kcat -b ${SERVER} -G ${sh(group)} ${topics.map(sh).join(' ')}`,
+          `kcat -b ${SERVER} -G ${sh(group)}`,
           `${isNew ? '-X group.protocol=consumer' : `-X session.timeout.ms=${sessionTimeout}`} -X max.poll.interval.ms=${maxPollInterval}`,
           `-X ${isNew ? 'group.remote.assignor' : 'partition.assignment.strategy'}=${assignor} -X enable.auto.commit=${commit === 'auto'} -X auto.offset.reset=${fromBeginning ? 'earliest' : 'latest'}`,
+          `-- ${topics.map(sh).join(' ')}`,
         ),
       ]
     },
@@ -88,7 +89,7 @@ await consumer.run({
       const where = `--to-${to === 'time' ? 'datetime' : to}${value}`
       return [
         lines(
-          `${groups(group)} --topic ${sh(partition === '' ? topic : `${topic}:${partition}`)}`,
+          `${groups(group)} ${option('topic', partition === '' ? topic : `${topic}:${partition}`)}`,
           `--reset-offsets ${where} --execute`,
         ),
       ]
@@ -112,7 +113,7 @@ await admin.setOffsets({ groupId: ${js(group)}, topic: ${js(topic)}, partitions:
     scripts: ({ groupId, topic, partitions }) =>
       partitions.map(({ partition, offset }) =>
         lines(
-          `${groups(groupId)} --topic ${sh(`${topic}:${partition}`)}`,
+          `${groups(groupId)} ${option('topic', `${topic}:${partition}`)}`,
           `--reset-offsets --to-offset ${offset} --execute`,
         ),
       ),
@@ -120,7 +121,7 @@ await admin.setOffsets({ groupId: ${js(group)}, topic: ${js(topic)}, partitions:
   resetOffsets: /** @type {Words<Parameters<Admin['resetOffsets']>>} */ ({
     scripts: ({ groupId, topic, earliest }) => [
       lines(
-        `${groups(groupId)} --topic ${sh(topic)}`,
+        `${groups(groupId)} ${option('topic', topic)}`,
         `--reset-offsets ${earliest ? '--to-earliest' : '--to-latest'} --execute`,
       ),
     ],

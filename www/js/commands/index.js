@@ -1,4 +1,5 @@
-// Actions on the page, written as commands for other tools: Kafka's scripts, kcat, kafkajs.
+// Actions on the page, written as commands for other tools: Kafka's scripts, kcat, kafkajs. The JavaScript runs in Node
+// and in the view Code; with actions on brokers and links, only in the view Code.
 //
 //   copyAs(commandsOf([{ what: 'createTopics', given: [{ topics: [{ topic: 'orders' }] }] }]))
 //
@@ -28,9 +29,10 @@ import transactions from './transactions.js'
 /** @type {Record<string, Words>} */
 const WORDS = { ...topics, ...records, ...groups, ...transactions, ...brokers }
 const LISTED_MAX = 2
+const needsCluster = (/** @type {Deed} */ { what }) => WORDS[what].needs === 'cluster'
 
 /** The action as JavaScript; '' if kafkajs can't do it. @param {Deed} deed */
-export function inKafkajs({ what, given }) {
+function inKafkajs({ what, given }) {
   const { kafkajs, needs = 'admin' } = WORDS[what]
   if (kafkajs !== undefined) return kafkajs?.(...given) ?? ''
   return `await ${needs}.${what}(${given
@@ -55,7 +57,8 @@ export function commandsOf(deeds) {
       text: scripts,
     },
     { name: 'kcat', text: shell(told('kcat')) },
-    { name: 'kafkajs', text: module(deeds) },
+    { name: 'kafkajs', text: module(deeds, false) },
+    { name: 'tabmq', text: deeds.some(needsCluster) ? module(deeds, true) : '' },
   ].filter(({ text }) => text !== '')
 }
 
@@ -67,24 +70,31 @@ function shell(told) {
   return [...commands, ...(silent.length ? [`# this tool has no command for ${silent.join(', ')}`] : [])].join('\n')
 }
 
-/** @param {Deed[]} deeds */
-function module(deeds) {
-  // A block keeps the variables of one action apart from those of another.
-  const statements = deeds
-    .map(inKafkajs)
-    .filter(Boolean)
-    .map((code) => (deeds.length > 1 && code.startsWith('const ') ? `{\n  ${code.replaceAll('\n', '\n  ')}\n}` : code))
-  const needs = new Set(deeds.filter((deed) => inKafkajs(deed)).map(({ what }) => WORDS[what].needs ?? 'admin'))
-  const clients = ['admin', 'producer'].filter((name) => needs.has(/** @type {any} */ (name)))
-  const body = statements.join('\n')
+/** @param {Deed[]} deeds @param {boolean} isForPage the view Code has `kafka` and `cluster` */
+function module(deeds, isForPage) {
+  const done = deeds.filter((deed) => (isForPage || !needsCluster(deed)) && inKafkajs(deed))
+  if (done.length === 0) return ''
+  // A block keeps the variables of one action apart from those of another. A generator does not hold up the next action.
+  const body = done.map((deed) => {
+    const code = inKafkajs(deed)
+    if (done.length === 1 || !code.startsWith('const ')) return code
+    const block = `{\n  ${code.replaceAll('\n', '\n  ')}\n}`
+    return deed.what === 'generate' ? `void (async () => ${block})()` : block
+  })
+  const clients = ['admin', 'producer'].filter((name) =>
+    done.some(({ what }) => (WORDS[what].needs ?? 'admin') === name),
+  )
+  const missing = [...new Set(deeds.filter((deed) => !done.includes(deed)).map(({ what }) => what))]
   return [
-    ...(clients.length || needs.has('kafka')
-      ? [
-          `import { ${body.includes('CompressionTypes.') ? 'CompressionTypes, ' : ''}Kafka } from 'kafkajs'`,
+    ...(isForPage
+      ? ['// For the view Code.']
+      : [
+          `import { ${body.some((code) => code.includes('CompressionTypes.')) ? 'CompressionTypes, ' : ''}Kafka } from 'kafkajs'`,
           `const kafka = new Kafka({ brokers: ['${SERVER}'] })`,
-        ]
-      : []),
+        ]),
     ...clients.map((name) => `const ${name} = kafka.${name}()\nawait ${name}.connect()`),
-    ...(body ? [body] : []),
+    ...body,
+    ...clients.map((name) => `await ${name}.disconnect()`),
+    ...(missing.length ? [`// left out: ${missing.join(', ')}`] : []),
   ].join('\n')
 }

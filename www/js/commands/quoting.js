@@ -3,13 +3,28 @@
 /** The address of a broker on the user's own machine. */
 export const SERVER = 'localhost:9092'
 export const BOOTSTRAP = `--bootstrap-server ${SERVER}`
-/** The names of codecs in Kafka's tools and in kafkajs's CompressionTypes, by number. */
+/** The names of codecs in Kafka's tools, by number. */
 export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
-const CODECS_JS = ['None', 'GZIP', 'Snappy', 'LZ4', 'ZSTD']
 
-/** Quotes a text for a POSIX shell if necessary. @param {string | number} text */
-export const sh = (text) =>
-  /^[\w.,:/=@%+-]+$/.test(String(text)) ? String(text) : `'${String(text).replaceAll("'", String.raw`'\''`)}'`
+/** Quotes a text for bash and zsh if necessary. @param {string | number} given */
+export function sh(given) {
+  const text = String(given)
+  if (/^[\w.,:/@%+-][\w.,:/=@%+-]*$/.test(text)) return text
+  if (!/\p{Cc}/u.test(text)) return `'${text.replaceAll("'", String.raw`'\''`)}'`
+  // A terminal would change or obey a control character that is pasted.
+  const escaped = (/** @type {string} */ one) =>
+    ESCAPES[one] ??
+    [...new TextEncoder().encode(one)].map((byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('')
+  return `$'${text.replace(/[\p{Cc}'\\]/gu, escaped)}'`
+}
+/** @type {Record<string, string>} */
+const ESCAPES = { '\n': '\\n', '\r': '\\r', '\t': '\\t', "'": "\\'", '\\': '\\\\' }
+
+/** An option of Kafka's scripts. Some would take a value with a leading dash for the next option. @param {string} name @param {string} value */
+export const option = (name, value) => `--${name}${value.startsWith('-') ? '=' : ' '}${sh(value)}`
+
+/** For options that take a regular expression, where a dot would also match other topics. @param {string[]} topics */
+export const pattern = (...topics) => topics.map((topic) => topic.replaceAll('.', '\\.')).join('|')
 
 /** Joins the lines of one command. @param {(string | 0 | false | null | undefined)[]} parts empty ones are left out */
 export const lines = (...parts) => parts.filter(Boolean).join(' \\\n  ')
@@ -25,8 +40,13 @@ class Code {
     this.text = text
   }
 }
-/** A codec in JavaScript; undefined for no compression. @param {number | undefined} compression */
-export const codec = (compression) => (compression ? new Code(`CompressionTypes.${CODECS_JS[compression]}`) : undefined)
+/** A codec in JavaScript; undefined for none. kafkajs has only gzip, unless it gets other packages. @param {number | undefined} compression */
+export const codec = (compression) =>
+  compression
+    ? new Code(
+        `CompressionTypes.GZIP${compression > 1 ? ` /* ${CODECS[compression]} needs a package of its own */` : ''}`,
+      )
+    : undefined
 
 const decoder = new TextDecoder()
 /** A key, a value or a header as text. @param {any} bytes */
@@ -34,7 +54,7 @@ export const text = (bytes) =>
   bytes === null || bytes === undefined ? null : typeof bytes === 'string' ? bytes : decoder.decode(bytes)
 
 /**
- * A value as a person would write it in JavaScript. Undefined fields are left out.
+ * A value as a person would write it in JavaScript. Undefined fields and abort signals are left out.
  * @param {any} value @returns {string}
  */
 export function js(value) {
@@ -44,8 +64,9 @@ export function js(value) {
     return `'${JSON.stringify(value).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`
   if (Array.isArray(value)) return `[${value.map(js).join(', ')}]`
   if (value === null || typeof value !== 'object') return String(value)
-  const entries = Object.entries(value).filter(([, one]) => one !== undefined)
-  return entries.length
-    ? `{ ${entries.map(([name, one]) => `${/^[A-Za-z_$][\w$]*$/.test(name) ? name : js(name)}: ${js(one)}`).join(', ')} }`
-    : '{}'
+  const entries = Object.entries(value).filter(([, one]) => one !== undefined && !(one instanceof AbortSignal))
+  return entries.length ? `{ ${entries.map(([name, one]) => `${nameOf(name)}: ${js(one)}`).join(', ')} }` : '{}'
 }
+
+/** A plain `__proto__` would set the prototype. @param {string} name */
+const nameOf = (name) => (name === '__proto__' ? `[${js(name)}]` : /^[A-Za-z_$][\w$]*$/.test(name) ? name : js(name))

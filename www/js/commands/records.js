@@ -1,5 +1,5 @@
 // Commands that write and read records.
-import { BOOTSTRAP, CODECS, SERVER, acksName, codec, js, line, lines, sh, text } from './quoting.js'
+import { BOOTSTRAP, CODECS, SERVER, acksName, codec, js, line, lines, option, sh, text } from './quoting.js'
 
 /** @template {any[]} Given @typedef {import('./index.js').Words<Given>} Words */
 /** @typedef {import('../../sdk/index.js').Message} Message */
@@ -10,8 +10,8 @@ import { BOOTSTRAP, CODECS, SERVER, acksName, codec, js, line, lines, sh, text }
 
 /** The partitioner of Kafka's own clients. */
 const MURMUR2 = '-X partitioner=murmur2_random'
-/** The pause between the sends of a kafkajs loop, in ms. */
-const LOOP_MS = 100
+/** The records of one send of a kafkajs loop, which sends about ten times a second. @param {number} rate */
+const perSend = (rate) => Math.ceil(rate / 10)
 const keyed = (/** @type {Message['key']} */ key) => key !== null && key !== undefined
 const headersOf = (/** @type {Message} */ { headers = {} }) =>
   Object.entries(headers).flatMap(([name, values]) => [values].flat().map((value) => [name, text(value) ?? '']))
@@ -23,50 +23,8 @@ export default {
   /** The call of a producer. */
   send: /** @type {Words<[Send]>} */ ({
     needs: 'producer',
-    scripts: ({ topic, messages, acks, compression, more = 0 }) => {
-      // The script takes one record per line, and can't choose a partition.
-      const fits = messages.filter(
-        ({ key, value, partition }) => partition === undefined && !/[\n\t]/.test(`${text(key)}${text(value)}`),
-      )
-      return [
-        ...fits.map((message) => {
-          const headers = headersOf(message)
-          const columns = [
-            headers.length ? headers.map(([name, value]) => `${name}:${value}`).join(',') : null,
-            keyed(message.key) ? text(message.key) : null,
-            text(message.value) ?? 'NULL',
-          ].filter((column) => column !== null)
-          return (
-            `printf ${sh(`${columns.map(() => '%s').join('\\t')}\\n`)} ${columns.map(sh).join(' ')} |\n  ` +
-            lines(
-              line(
-                `kafka-console-producer.sh ${BOOTSTRAP} --topic ${sh(topic)} --producer-property acks=${acksName(acks)}`,
-                compression && `--compression-codec ${CODECS[compression]}`,
-              ),
-              headers.length > 0 && '--property parse.headers=true',
-              keyed(message.key) && '--property parse.key=true',
-              message.value === null && '--property null.marker=NULL',
-            )
-          )
-        }),
-        ...(fits.length ? andMore('#', more + messages.length - fits.length) : []),
-      ]
-    },
-    kcat: ({ topic, messages, acks, compression, more }) => [
-      ...messages.map((message) =>
-        lines(
-          line(
-            `kcat -b ${SERVER} -P -t ${sh(topic)} -X acks=${acksName(acks)}`,
-            compression && `-z ${CODECS[compression]}`,
-          ),
-          message.partition === undefined ? MURMUR2 : `-p ${message.partition}`,
-          keyed(message.key) && `-k ${sh(text(message.key) ?? '')}`,
-          ...headersOf(message).map(([name, value]) => `-H ${sh(`${name}=${value}`)}`),
-          message.value === null ? "-Z <(printf '')" : `<(printf %s ${sh(text(message.value) ?? '')})`,
-        ),
-      ),
-      ...andMore('#', more),
-    ],
+    scripts: (send) => eachMessage(send, consoleProducer),
+    kcat: (send) => eachMessage(send, kcatProducer),
     kafkajs: ({ topic, messages, acks, compression, more }) =>
       [
         `await producer.send(${js({
@@ -88,7 +46,7 @@ export default {
     needs: 'kafka',
     scripts: ({ topic, rate, count, size, acks, linger, batchSize, compression, idempotent }) => [
       lines(
-        `kafka-producer-perf-test.sh --topic ${sh(topic)} --throughput ${rate} --record-size ${size} --num-records ${count || rate * 60}`,
+        `kafka-producer-perf-test.sh ${option('topic', topic)} --throughput ${rate} --record-size ${size} --num-records ${count || rate * 60}`,
         `--producer-props bootstrap.servers=${SERVER} acks=${acksName(acks)} linger.ms=${linger} batch.size=${batchSize} compression.type=${CODECS[compression]} enable.idempotence=${idempotent}`,
       ),
     ],
@@ -101,24 +59,26 @@ export default {
       idempotent,
       keys,
       distribution,
-    }) => `const producer = kafka.producer({ idempotent: ${idempotent} })
-await producer.connect()
+      count,
+    }) => `const generator = kafka.producer({ idempotent: ${idempotent} })
+await generator.connect()
 const value = 'x'.repeat(${size})
-setInterval(() => producer.send({
-  topic: ${js(topic)}, acks: ${acks},${compression ? ` compression: ${js(codec(compression))},` : ''}
-  messages: Array.from({ length: ${Math.max(1, Math.round((rate * LOOP_MS) / 1000))} }, () => (${distribution === 'none' ? '{ value }' : `{ key: 'key-' + Math.ceil(Math.random() * ${keys}), value }`}))
-}), ${LOOP_MS})`,
+for (let left = ${count || Infinity}; left > 0; left -= ${perSend(rate)}) {
+  const messages = Array.from({ length: Math.min(left, ${perSend(rate)}) }, () => (${distribution === 'none' ? '{ value }' : `{ key: 'key-' + Math.ceil(Math.random() * ${keys}), value }`}))
+  await Promise.all([
+    generator.send({ topic: ${js(topic)}, acks: ${acks},${compression ? ` compression: ${js(codec(compression))},` : ''} messages }),
+    new Promise((resolve) => setTimeout(resolve, ${Math.round((1000 * perSend(rate)) / rate)}))
+  ])
+}
+await generator.disconnect()`,
   }),
-  /**
-   * Sends the rows of a JSON file. The second text is the column for the key, or ''. The last value is true if the file
-   * is one list, and false if it has one object per line.
-   */
-  produceFile: /** @type {Words<[string, string, string, boolean]>} */ ({
-    scripts: (file, topic, key, isList) => [
-      `${rows(file, key, isList)} |\n  ${line(`kafka-console-producer.sh ${BOOTSTRAP} --topic ${sh(topic)}`, key && '--property parse.key=true')}`,
+  /** Sends a JSON file: its name, the topic, the column for the key or '', and the path of its list or ''. */
+  produceFile: /** @type {Words<[string, string, string, string]>} */ ({
+    scripts: (file, topic, key, list) => [
+      `${rows(file, key, list)} |\n  ${line(`kafka-console-producer.sh ${BOOTSTRAP} ${option('topic', topic)}`, key && '--property parse.key=true --property null.marker=')}`,
     ],
-    kcat: (file, topic, key, isList) => [
-      `${rows(file, key, isList)} |\n  ${line(`kcat -b ${SERVER} -P -t ${sh(topic)} ${MURMUR2}`, key && "-K '\\t'")}`,
+    kcat: (file, topic, key, list) => [
+      `${rows(file, key, list)} |\n  ${line(`kcat -b ${SERVER} -P -t ${sh(topic)} ${MURMUR2}`, key && "-K '\\t' -Z")}`,
     ],
     kafkajs: null,
   }),
@@ -126,23 +86,99 @@ setInterval(() => producer.send({
     needs: 'kafka',
     scripts: ({ topic, partition, offset }) => [
       lines(
-        `kafka-console-consumer.sh ${BOOTSTRAP} --topic ${sh(topic)} --partition ${partition} --offset ${offset}`,
+        `kafka-console-consumer.sh ${BOOTSTRAP} ${option('topic', topic)} --partition ${partition} --offset ${offset}`,
         '--property print.key=true --property print.timestamp=true --property print.headers=true',
       ),
     ],
     kcat: ({ topic, partition, offset }) => [
       `kcat -b ${SERVER} -C -t ${sh(topic)} -p ${partition} -o ${offset} -f '%p:%o %T %k %h %s\\n'`,
     ],
-    kafkajs: ({ topic, partition, offset }) => `const consumer = kafka.consumer({ groupId: 'reader' })
+    kafkajs: ({ topic, partition, offset }) => `const consumer = kafka.consumer({ groupId: 'reader-' + Date.now() })
 await consumer.connect()
 await consumer.subscribe({ topics: [${js(topic)}], fromBeginning: true })
-consumer.run({ eachMessage: async ({ partition, message }) => console.log(partition, message.offset, String(message.key), String(message.value)) })
+consumer.run({
+  autoCommit: false,
+  eachMessage: async ({ partition, message }) => {
+    if (partition === ${partition}) console.log(message.offset, String(message.key), String(message.value))
+  }
+})
 consumer.seek({ topic: ${js(topic)}, partition: ${partition}, offset: '${offset}' })`,
   }),
 }
 
-/** One row per line, with its key before a tab. @param {string} file @param {string} key @param {boolean} isList */
-function rows(file, key, isList) {
-  const each = isList ? '.[]' : '.'
-  return `jq -r ${sh(`${each} | ${key ? `"\\(.[${JSON.stringify(key)}])\\t\\(tojson)"` : 'tojson'}`)} ${sh(file)}`
+/** @param {Send} send @param {(message: Message, send: Send) => string} commandOf */
+function eachMessage(send, commandOf) {
+  const commands = send.messages
+    .map((message) => commandOf(message, send))
+    // No argument can have a zero byte.
+    .filter((command) => command && !command.includes('\\x00'))
+  return commands.length
+    ? [...commands, ...andMore('#', (send.more ?? 0) + send.messages.length - commands.length)]
+    : []
+}
+
+/** Returns a function that gives a new separator at each call: a character that none of the texts has, and that is plain in a regular expression. @param {(string | null)[]} texts */
+function separators(texts) {
+  const free = [...':,;~#@%&!\x01\x02\x03'].filter((one) => !texts.some((text) => text?.includes(one)))
+  return () => free.shift() ?? '\0'
+}
+
+/** The script takes one record per line, and can't choose a partition. @param {Message} message @param {Send} send */
+function consoleProducer(message, { topic, acks, compression }) {
+  const [key, value, headers] = [text(message.key), text(message.value), headersOf(message)]
+  const texts = [key, value, ...headers.flat()]
+  if (message.partition !== undefined || texts.some((one) => /[\r\n]/.test(one ?? ''))) return ''
+  const hasTab = texts.some((one) => one?.includes('\t'))
+  const next = separators([...texts, ':,'])
+  const [colon, comma] = headers.flat().some((one) => /[:,]/.test(one)) ? [next(), next()] : ':,'
+  const tab = hasTab ? next() : '\t'
+  let marker = 'NULL'
+  while (texts.includes(marker)) marker += '_'
+  const columns = [headers.length ? headers.map((pair) => pair.join(colon)).join(comma) : null, key, value ?? marker]
+  const property = (/** @type {string} */ name, /** @type {string} */ value) => `--property ${sh(`${name}=${value}`)}`
+  return `printf '%s\\n' ${sh(columns.filter((column) => column !== null).join(tab))} |\n  ${lines(
+    line(
+      `kafka-console-producer.sh ${BOOTSTRAP} ${option('topic', topic)} --producer-property acks=${acksName(acks)}`,
+      compression && `--compression-codec ${CODECS[compression]}`,
+    ),
+    headers.length &&
+      line(
+        property('parse.headers', 'true'),
+        hasTab && property('headers.delimiter', tab),
+        colon !== ':' && `${property('headers.key.separator', colon)} ${property('headers.separator', comma)}`,
+      ),
+    key !== null && line(property('parse.key', 'true'), hasTab && property('key.separator', tab)),
+    value === null && property('null.marker', marker),
+  )}`
+}
+
+/** kcat skips a message that is empty, unless it splits a key from it. @param {Message} message @param {Send} send */
+function kcatProducer(message, { topic, acks, compression }) {
+  const [key, value, headers] = [text(message.key), text(message.value), headersOf(message)]
+  if ((value === '' && key === null) || headers.some(([name]) => name.includes('='))) return ''
+  const next = separators([key, value])
+  const split = value ? '' : next()
+  const input = value || (value === '' ? key : '') + split
+  return `printf %s ${sh(input)} |\n  ${lines(
+    line(
+      `kcat -b ${SERVER} -P -t ${sh(topic)} -X acks=${acksName(acks)}`,
+      compression && `-z ${CODECS[compression]}`,
+      message.partition === undefined ? MURMUR2 : `-p ${message.partition}`,
+    ),
+    line(
+      key !== null && value !== '' && `-k ${sh(key)}`,
+      ...headers.map(([name, value]) => `-H ${sh(`${name}=${value}`)}`),
+      input.includes('\n') && `-D ${sh(next())}`,
+      split && `-K ${sh(split)}`,
+      value === null && '-Z',
+    ),
+  )}`
+}
+
+/** One row per line, with its key before a tab. @param {string} file @param {string} key @param {string} list */
+function rows(file, key, list) {
+  const keyOf = `(objects | .[${JSON.stringify(key)}] | values | tostring) // ""`
+  const checked = String.raw`if test("[\t\r\n]") then error("a key has a tab or a line end") else . end`
+  const row = key ? `(${keyOf} | ${checked}) + "\\t" + tojson` : 'tojson'
+  return `jq -r ${sh(list ? `${list}[] | ${row}` : row)} < ${sh(file)}`
 }

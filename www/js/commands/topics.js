@@ -1,5 +1,5 @@
 // Commands for topics.
-import { BOOTSTRAP, line, lines, sh } from './quoting.js'
+import { BOOTSTRAP, js, line, lines, option, pattern, sh } from './quoting.js'
 
 /** @typedef {import('../../sdk/index.js').Admin} Admin */
 /** @template {any[]} Given @typedef {import('./index.js').Words<Given>} Words */
@@ -23,7 +23,7 @@ export default {
     scripts: ({ topics }) =>
       topics.map(({ topic, numPartitions, replicationFactor, configEntries = [] }) =>
         lines(
-          `kafka-topics.sh ${BOOTSTRAP} --create --topic ${sh(topic)}`,
+          `kafka-topics.sh ${BOOTSTRAP} --create ${option('topic', topic)}`,
           line(
             numPartitions !== undefined && numPartitions > 0 && `--partitions ${numPartitions}`,
             replicationFactor !== undefined && replicationFactor > 0 && `--replication-factor ${replicationFactor}`,
@@ -33,18 +33,20 @@ export default {
       ),
   }),
   deleteTopics: /** @type {Words<Parameters<Admin['deleteTopics']>>} */ ({
-    scripts: ({ topics }) => topics.map((topic) => `kafka-topics.sh ${BOOTSTRAP} --delete --topic ${sh(topic)}`),
+    scripts: ({ topics }) =>
+      topics.map((topic) => `kafka-topics.sh ${BOOTSTRAP} --delete ${option('topic', pattern(topic))}`),
   }),
   createPartitions: /** @type {Words<Parameters<Admin['createPartitions']>>} */ ({
     scripts: ({ topicPartitions }) =>
       topicPartitions.map(
-        ({ topic, count }) => `kafka-topics.sh ${BOOTSTRAP} --alter --topic ${sh(topic)} --partitions ${count}`,
+        ({ topic, count }) =>
+          `kafka-topics.sh ${BOOTSTRAP} --alter ${option('topic', pattern(topic))} --partitions ${count}`,
       ),
   }),
   alterConfigs: /** @type {Words<Parameters<Admin['alterConfigs']>>} */ ({
     scripts: ({ resources }) =>
       resources.flatMap(({ type, name, configEntries }) => {
-        const alter = `kafka-configs.sh ${BOOTSTRAP} --alter --entity-type ${ENTITIES[type]} --entity-name ${sh(name)}`
+        const alter = `kafka-configs.sh ${BOOTSTRAP} --alter --entity-type ${ENTITIES[type]} ${option('entity-name', name)}`
         const isSet = (/** @type {{ value?: string | null }} */ { value }) => value !== null && value !== undefined
         const set = configEntries.filter(isSet)
         const gone = configEntries.filter((entry) => !isSet(entry))
@@ -53,6 +55,16 @@ export default {
           ...(gone.length ? [lines(alter, `--delete-config ${sh(gone.map((entry) => entry.name).join(','))}`)] : []),
         ]
       }),
+    // kafkajs replaces all configs of a topic, so the others are given again. It has no configs of groups.
+    kafkajs: ({ resources: [{ type, name, configEntries }, ...others] }) =>
+      type !== 2 || others.length > 0
+        ? ''
+        : `const topic = ${js({ type, name })}
+const { resources: [{ configEntries }] } = await admin.describeConfigs({ resources: [topic] })
+const kept = configEntries
+  .filter(({ configName, configSource }) => configSource === 1 && !${js(configEntries.map(({ name }) => name))}.includes(configName))
+  .map(({ configName, configValue }) => ({ name: configName, value: configValue }))
+await admin.alterConfigs({ resources: [{ ...topic, configEntries: kept.concat(${js(configEntries.filter(({ value }) => value !== null))}) }] })`,
   }),
   deleteTopicRecords: /** @type {Words<Parameters<Admin['deleteTopicRecords']>>} */ ({
     scripts: ({ topic, partitions }) => [
@@ -88,9 +100,10 @@ export default {
       const elect = `kafka-leader-election.sh ${BOOTSTRAP} --election-type ${electionType}`
       return topics
         ? topics.flatMap(({ topic, partitions }) =>
-            partitions.map((partition) => `${elect} --topic ${sh(topic)} --partition ${partition}`),
+            partitions.map((partition) => `${elect} ${option('topic', topic)} --partition ${partition}`),
           )
         : [`${elect} --all-topic-partitions`]
     },
+    kafkajs: null,
   }),
 }

@@ -1,5 +1,5 @@
 // Commands for transactions.
-import { BOOTSTRAP, sh } from './quoting.js'
+import { BOOTSTRAP, option } from './quoting.js'
 
 /** @typedef {import('../../sdk/index.js').Admin} Admin */
 /** @template {any[]} Given @typedef {import('./index.js').Words<Given>} Words */
@@ -11,12 +11,12 @@ export default {
   listTransactions: { scripts: () => [`${transactions} list`], kafkajs: null },
   abortTransaction: /** @type {Words<Parameters<Admin['abortTransaction']>>} */ ({
     scripts: ({ topic, partition, startOffset }) => [
-      `${transactions} abort --topic ${sh(topic)} --partition ${partition} --start-offset ${startOffset}`,
+      `${transactions} abort ${option('topic', topic)} --partition ${partition} --start-offset ${startOffset}`,
     ],
     kafkajs: null,
   }),
   forceTerminateTransaction: /** @type {Words<Parameters<Admin['forceTerminateTransaction']>>} */ ({
-    scripts: (id) => [`${transactions} forceTerminateTransaction --transactionalId ${sh(id)}`],
+    scripts: (id) => [`${transactions} forceTerminateTransaction ${option('transactionalId', id)}`],
     kafkajs: null,
   }),
 }

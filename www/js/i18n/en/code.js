@@ -23,7 +23,7 @@ export default {
   'code.clear': 'Clear',
   'code.line': 'line {line}',
   'code.hint':
-    "Available: kafka, Kafka, cluster (kill, stop, start, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes and Partitioners. Your code runs as a module in a worker, so await works anywhere and an infinite loop won't freeze the page.",
+    "Available: kafka, Kafka, cluster (kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes and Partitioners. Your code runs as a module in a worker, so await works anywhere and an infinite loop won't freeze the page.",
   'code.state.idle': 'Not running',
   'code.state.starting': 'Starting…',
   'code.state.running': 'Running.',

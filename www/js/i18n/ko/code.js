@@ -22,7 +22,7 @@ export default {
   'code.clear': '지우기',
   'code.line': '{line}행',
   'code.hint':
-    '쓸 수 있는 것: kafka, Kafka, cluster(kill, stop, start, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes, Partitioners. 코드는 워커에서 모듈로 실행되므로 어디서나 await를 쓸 수 있고, 무한 루프에 빠져도 페이지는 멈추지 않습니다.',
+    '쓸 수 있는 것: kafka, Kafka, cluster(kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes, Partitioners. 코드는 워커에서 모듈로 실행되므로 어디서나 await를 쓸 수 있고, 무한 루프에 빠져도 페이지는 멈추지 않습니다.',
   'code.state.idle': '실행 중인 코드 없음',
   'code.state.starting': '시작하는 중…',
   'code.state.running': '실행 중입니다.',

@@ -2,11 +2,14 @@
 // and can always be stopped. One program runs at a time, and continues while another view is shown.
 import { app, atRewind } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
+import { SOURCE_CHANGES } from '../../state/actions.js'
 
 const LINES_MAX = 500
 /** The time in which the code must disconnect its clients before its worker is terminated, in ms. */
 const STOP_WAIT_MS = 4000
-const CALLS = ['kill', 'stop', 'start', 'setLink', 'brokers']
+const CALLS = [...SOURCE_CHANGES, 'brokers']
+/** The sandbox has kafkajs's names as globals. */
+const IMPORT = /^import\s*(\{[^}]*\})\s*from\s*['"]kafkajs['"]/m
 
 /**
  * @typedef {{ at: number, level: 'log'|'info'|'warn'|'error'|'debug'|'page', text: string, line?: number | null }} Line
@@ -64,6 +67,7 @@ export class Runner {
     this.clear()
     this.state = 'starting'
     this.open = []
+    code = code.replace(IMPORT, (_, names) => `const ${names.replace(/\bas\b/g, ':')} = globalThis`)
     const sandbox = new URL('./sandbox.js', import.meta.url)
     // The user's code begins in the second line. `finished` gets its own line, because the code may end with a comment.
     const url = URL.createObjectURL(

@@ -11,6 +11,7 @@
 //   { type: 'clients', open }  { type: 'ended' }
 //   { type: 'call', id, name, given }  of CALLS
 import { CompressionTypes, ConfigResourceTypes, Partitioners, clientOf } from '../../../sdk/index.js'
+import { SOURCE_CHANGES } from '../../state/actions.js'
 
 /** The first line of the worker's source is the import of this file. */
 const LINES_BEFORE = 1
@@ -20,7 +21,7 @@ const LINES_MAX = 100
 const TEXT_MAX = 2000
 /** Matches the servers of `cluster.bootstrapServers()`. */
 const OWN_BROKER = /^broker-\d+:9092$/
-const CALLS = ['kill', 'stop', 'start', 'setLink', 'brokers']
+const CALLS = [...SOURCE_CHANGES, 'brokers']
 
 const decoder = new TextDecoder()
 const post = (/** @type {any} */ message) => self.postMessage(message)
