@@ -163,8 +163,8 @@ testMore(
     for (const [name, text, words] of /** @type {[string, string, RegExp][]} */ ([
       ['broken.ndjson', '{"a":1}\n{"a":', /broken\.ndjson, line 2/],
       ['broken.json', '[\n{"a":1},\n{"a" 2}\n]', /broken\.json, line 3/],
-      ['broken.csv', 'a,b\n1,2\n3\n', /broken\.csv, line 3/],
-      ['picture.png', 'x', /must end with \.json/],
+      ['broken.csv', 'a,b\n1,2\n3,"4\n', /broken\.csv, line 3/],
+      ['picture.png', '\0\0x', /not a text file/],
     ])) {
       await choose(name, text)
       await until(`${words}`, async () => words.test(await page.textContent('[data-note=file]')))

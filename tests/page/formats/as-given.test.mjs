@@ -49,14 +49,14 @@ test('files become records as they stand there, whoever saved them', { timeout: 
   // The header has a line break, and there are more rows than one slice of the file has.
   const rows = Array.from({ length: 30_000 }, (_, id) => `${id},${2 * id}`)
   await give(page, 'prices.csv', `id,"price\n(EUR)"\n${rows.join('\n')}\n`)
-  await says(page, '[data-note=file].good', /^prices\.csv: 30,000 rows\.$/, { timeoutMs: 60_000 })
+  await says(page, '[data-note=file].good', /^prices\.csv: 30,000 records\.$/, { timeoutMs: 60_000 })
   await page.click('[data-form=file] button.primary')
   await says(page, '[data-note=file].good', /^Done: 30,000 records acked/, { timeoutMs: 60_000 })
 
   // Numbers that don't fit a double, as values and as keys; one object per line in a file with the extension of a list.
   const lines = ['{"b":1,"id":73314510714175489,"2":1e400}', '{"b":2,"id":9223372036854775807,"2":1.0}']
   await give(page, 'ids.json', lines.join('\n'))
-  await says(page, '[data-note=file].good', /^ids\.json: 2 rows\.$/)
+  await says(page, '[data-note=file].good', /^ids\.json: 2 records\.$/)
   assert.deepEqual(await produced(page, 'ids', 'id'), [
     ['73314510714175489', lines[0]],
     ['9223372036854775807', lines[1]],
@@ -70,13 +70,43 @@ test('files become records as they stand there, whoever saved them', { timeout: 
   assert.deepEqual(await violations(page), [])
   await picture(page, 'encoding.png')
   await page.click('[data-form=encoding] button')
-  await says(page, '[data-note=file].good', /^people\.csv: 1 row\.$/)
+  await says(page, '[data-note=file].good', /^people\.csv: 1 record\.$/)
   assert.deepEqual(await produced(page, 'people', 'name'), [['Zoë', '{"id":"1","name":"Zoë"}']])
-
-  // Invalid rows are refused with their line.
-  await give(page, 'short.csv', 'id,name\n1,a\n2\n')
-  await says(page, '[data-note=file].bad', /^short\.csv, line 3: 1 cells?, but the header in line 1 has 2 columns\.$/)
 })
+
+testMore(
+  'the first records and the skipped lines are shown before they are sent, and follow each choice',
+  async (t) => {
+    const query = 'demo=off&lang=en&storage=memory'
+    const page = await openPage(await openChromium(t), await startSite(t), { view: 'produce', query })
+    const shown = () => page.locator('.file-preview td:last-child').allTextContents()
+    const header = page.getByLabel('The first line is a header')
+    await give(page, '주문 내역.csv', 'Iris\n5.0,setosa\n4.8,setosa\n6.1\n')
+    await becomes(shown, ['{"column1":"5.0","column2":"setosa"}', '{"column1":"4.8","column2":"setosa"}'])
+    assert.deepEqual(
+      [await header.isChecked(), await page.inputValue('[data-form=file] [name=topic]')],
+      [false, 'file'],
+    )
+    await says(page, '[data-skipped=above]', /^Skipped 1 line above the table: line 1: Iris$/)
+    await says(page, '[data-skipped=cells]', /more or fewer cells.*: line 4: 6\.1$/)
+    assert.deepEqual(await violations(page), [])
+    await header.press('Space')
+    await becomes(shown, ['{"5.0":"4.8","setosa":"setosa"}'])
+    await page.keyboard.press('Space')
+    await says(page, '[data-form=file] button.primary', /^Send 2 records$/)
+    await page.selectOption('[name=format]', 'lines')
+    await becomes(shown, ['Iris', '5.0,setosa', '4.8,setosa', '6.1'])
+
+    await give(page, 'Café (1).json', '{"users":[{"id":1},{"id":2}],"teams":[{"id":3}]}')
+    await becomes(shown, ['{"id":1}', '{"id":2}'])
+    assert.equal(await page.inputValue('[data-form=file] [name=topic]'), 'Cafe-1')
+    await page.selectOption('[name=list]', '.teams')
+    await says(page, '[data-skipped=outside]', /line 1: \.users$/)
+    assert.deepEqual(await produced(page, 'teams', 'id'), [['3', '{"id":3}']])
+    await page.click('text=Show the records')
+    await says(page, 'tabmq-records', /"id": ?3/)
+  },
+)
 
 testMore(
   'records, filters and charts take what others chose: long numbers, large values, long names',

@@ -16,7 +16,7 @@ testMore('what is too large or damaged is refused in words', { timeout: 120_000 
   await drop('input[type=file]', 'wide.csv', columns(100_001))
   await says(page, '[data-note=file]', /wide\.csv, line 1: this row has more than 100,000 columns/)
   await drop('input[type=file]', 'wide.csv', columns(20_000))
-  await says(page, '[data-note=file]', /wide\.csv: 1 row\..* a_20, …/)
+  await says(page, '[data-note=file]', /wide\.csv: 1 record\..* a_20, …/)
   assert.equal(await page.locator('[data-form=file] [name=key] option').count(), 1001)
   await page.click('[data-form=file] button.primary')
   await says(page, '[data-note=file].good', /^Done: 1 /)

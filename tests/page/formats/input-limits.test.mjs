@@ -26,7 +26,7 @@ test('a row may have 16 Mi characters, in each format', () =>
       assert.ok((await read(name, file(16 << 20))).values.at(-1).length >= 16 << 20, name)
       assert.deepEqual(await refusal(name, file((16 << 20) + 1)), ['tooLong', 2], name)
     }
-    assert.deepEqual(await refusal('a.json', ' '.repeat(40e6)), ['tooLong', 1])
+    assert.deepEqual(await refusal('a.json', ' '.repeat(40e6)), ['noRow', 0])
   }))
 
 test('a row of stray quotes is refused at its beginning', () =>

@@ -1,7 +1,7 @@
 // JSON files become records whose values have the original text.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { rowsOf } from '../../../www/js/formats/rows.js'
+import { Reading } from '../../../www/js/formats/rows.js'
 import { read, refusal } from './files.mjs'
 
 test('numbers and the order of keys stay as the file has them', async () => {
@@ -52,16 +52,14 @@ test('a file cut anywhere gives the rows that the whole file gives', async () =>
 
 test('what is no row is refused with its line', async () => {
   assert.deepEqual(await refusal('a.ndjson', '{"a":1}\n\n{"a":}\n'), ['json', 3])
-  assert.deepEqual(await refusal('a.ndjson', '{"a":1}\n5\n'), ['noObject', 2])
-  assert.deepEqual(await refusal('a.json', '[{"a":1},\n\n5]'), ['entryNoObject', 3])
   assert.deepEqual(await refusal('a.json', '[{"a":1},\n\n{"a":}]'), ['json', 3])
-  assert.deepEqual(await refusal('a.json', '[{"a":1}\n,,]'), ['noEntry', 2])
+  assert.deepEqual(await refusal('a.json', '[{"a":1}\n,,]'), ['unexpected', 2])
+  assert.deepEqual(await refusal('a.json', '{"a":[{}]\n"b":1}'), ['unexpected', 2])
+  assert.deepEqual(await refusal('a.json', '{"a":[{}],\n"b":1'), ['openList', 2])
   assert.deepEqual(await refusal('a.json', '[{"a":1}]\n[]'), ['afterList', 2])
-  assert.deepEqual(await refusal('a.json', '[{"a":1},\n{"a":'), ['openList', 2])
-  assert.deepEqual(await refusal('a.json', '{\n"a":1\n}'), ['noList', 1])
+  assert.deepEqual(await refusal('a.json', '[{"a":1},\n{"a":2}'), ['openList', 2])
   assert.deepEqual(await refusal('a.json', '[]'), ['noRow', 0])
   assert.deepEqual(await refusal('a.json', ''), ['noRow', 0])
-  assert.deepEqual(await refusal('a.txt', '{}'), ['otherKind', 0])
 })
 
 test('a file of 86 MB is read to its end, a few rows at a time', async () => {
@@ -70,7 +68,7 @@ test('a file of 86 MB is read to its end, a few rows at a time', async () => {
   const file = new File(Array(86).fill(thousand), 'large.ndjson')
   assert.ok(file.size > 86_000_000)
   let [count, most] = [0, 0]
-  for await (const { rows } of rowsOf(file)) {
+  for await (const { rows } of new Reading(file).parts()) {
     count += rows.length
     most = Math.max(most, rows.length)
   }

@@ -89,6 +89,10 @@ test(
     await page.fill('[data-form=produce] [name=partition]', '4')
     await says(page, '[data-target]', /To partition 4, as you chose/)
     await page.click('tabmq-by-hand summary')
+    // A section stays open while its field is emptied.
+    await page.focus('[data-form=produce] [name=headers]')
+    for (const key of ['a', 'Backspace', 'b']) await page.keyboard.press(key)
+    assert.equal(await page.inputValue('[data-form=produce] [name=headers]'), 'b')
     await page.fill('[data-form=produce] [name=headers]', 'trace: 42\nvia: page\nvia: hand')
     await page.fill('[data-form=produce] [name=key]', 'chosen')
     await page.click('[data-form=produce] button.primary')
@@ -102,6 +106,9 @@ test(
       { partition: 4, key: 'chosen', value: 'hello', headers: { trace: '42', via: ['page', 'hand'] } },
       { partition: 4, key: 'chosen', value: null, headers: { trace: '42', via: ['page', 'hand'] } },
     ])
+    await page.click('.sent a >> nth=0')
+    await says(page, 'tabmq-records [data-part=value]', /hello/)
+    await says(page, 'tabmq-records', /trace/)
   },
 )
 
@@ -120,6 +127,11 @@ testMore(
     await page.fill('[data-form=produce] [name=headers]', 'trace: 1\nnothing')
     await page.click('[data-form=produce] button.primary')
     await error('produce', 'partition', /orders has partitions 0 to 2/)
+    // A wrong field opens its section.
+    await page.fill('[data-form=produce] [name=partition]', '')
+    await page.click('tabmq-by-hand summary')
+    await page.click('[data-form=produce] button.primary')
+    await becomes(() => page.evaluate(() => document.activeElement.getAttribute('name')), 'headers')
     await error('produce', 'headers', /Line 2/)
     assert.equal(await page.inputValue('[data-form=produce] [name=headers]'), 'trace: 1\nnothing')
     await page.fill('[data-form=generator] [name=topic]', 'not a name')
@@ -128,7 +140,6 @@ testMore(
     await page.click('[data-form=generator] button.primary')
     await error('generator', 'topic', /249 letters/)
     await error('generator', 'rate', /whole number from 1 to 1,000,000/)
-    await error('generator', 'idempotent', /Idempotence needs acks=all/)
     assert.equal(await page.inputValue('[data-form=generator] [name=rate]'), 'many')
     assert.equal(await page.locator('[data-generator]').count(), 0)
 
@@ -200,8 +211,6 @@ testMore('records that no ack was asked for are sent, and never called acked', {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'produce' })
-  await page.click('tabmq-generators summary')
-  await page.uncheck('[data-form=generator] [name=idempotent]')
   await page.selectOption('[data-form=generator] [name=acks]', '0')
   await page.click('[data-form=generator] button.primary')
   await until('records are sent', async () => (await figure(page, 'sent')) > 0, { timeoutMs: 60_000 })
@@ -332,7 +341,7 @@ testMore(
       buffer: Buffer.from(big),
     })
     const told = (words) => says(page, '[data-note=file]', words, { timeoutMs: 60_000 })
-    await told(/big\.ndjson: 60,000 rows\./)
+    await told(/big\.ndjson: 60,000 records\./)
     await page.selectOption('[data-form=file] [name=key]', '')
     await cancelWhen(page, 'file', { beyond: 1000 })
     await page.click('[data-form=file] button.primary')

@@ -1,181 +1,157 @@
-// Parses CSV with a header, slice by slice. A slice may end anywhere, even within the header or a quoted line break. Cells
-// stay texts. Papa gets only whole rows whose quotes are right: on others its work grows with the square of their length.
-import Papa from 'papaparse'
-import { ParseError, ROW_CHARS_MAX, countOf } from './parse-error.js'
+// Parses a table: CSV as in RFC 4180, with any line ends, spaces around cells, and TSV's quotes that are only text.
+// Cells stay texts.
+import { ParseError, ROW_CHARS_MAX } from './parse-error.js'
 
-/** The number of characters from which the delimiter and the line breaks are detected. */
-const SAMPLE_CHARS = 64 * 1024
 /** A spreadsheet has at most 16,384. */
 const COLUMNS_MAX = 100_000
-/** Longer runs of blanks are cut in the sample. With a wrong delimiter Papa reads a run again for each quote before it. */
-const [BLANKS, BLANKS_MAX] = [/[^\S\n]+/g, 512]
+/** The most rows of a footer. */
+const FOOTER_MAX = 20
+
+/** @param {string | undefined} character */
+const endsLine = (character) => character === '\n' || character === '\r'
+
+/** The number of cells up to the last one with text. Spreadsheets make every row as wide as the widest. @param {string[]} cells */
+export const usedOf = (cells) => cells.findLastIndex((cell) => cell.trim() !== '') + 1
 
 /**
- * @typedef {{ delimiter: string, linebreak: string, hint: boolean }} CsvFormat hint: the first line is Excel's `sep=;`
+ * The cells of the row at `from`; null if the row needs more text.
+ * @param {string} text @param {number} from @param {number} line @param {boolean} last
+ * @param {{ delimiter: string, width?: number, isPadded?: boolean }} layout
+ * @returns {{ cells: string[], end: number } | null}
  */
-
-/** @param {string} sample the file's beginning @returns {CsvFormat} */
-export function csvFormatOf(sample) {
-  const hint = /^sep=(.)\r?\n/i.exec(sample)
-  const { delimiter, linebreak } = Papa.parse(
-    sample.replace(BLANKS, (run) => run.slice(0, BLANKS_MAX)),
-    { preview: 20, skipEmptyLines: 'greedy' },
-  ).meta
-  return { delimiter: hint?.[1] ?? delimiter, linebreak: linebreak === '\r' ? '\r' : '\n', hint: hint !== null }
-}
-
-/** A row that becomes a record. Its cells have the names of the header. */
-class CsvRow {
-  #header
-  #cells
-
-  /** @param {Header} header @param {string[]} cells */
-  constructor(header, cells) {
-    this.#header = header
-    this.#cells = cells
+export function cellsAt(text, from, line, last, { delimiter, width, isPadded }) {
+  const endsCell = (/** @type {number} */ at) => at >= text.length || text[at] === delimiter || endsLine(text[at])
+  const afterSpaces = (/** @type {number} */ at) => {
+    while (text[at] === ' ' || (text[at] === '\t' && delimiter !== '\t')) at++
+    return at
   }
-
-  get columns() {
-    return this.#header.names
-  }
-
-  /** The JSON text is written by hand, because an object would put a column named "2" before one named "b". */
-  get value() {
-    return `{${this.#header.keys.map((key, at) => key + JSON.stringify(this.#cells[at])).join(',')}}`
-  }
-
-  /** @param {string} column @returns {string | null} */
-  textOf(column) {
-    return this.#cells[this.#header.names.indexOf(column)] ?? null
-  }
-}
-
-/**
- * @typedef {{ names: string[], keys: string[], line: number }} Header keys: the text that begins each member of a JSON
- *   object
- */
-
-/** Parses rows from slices of text that may be cut anywhere. */
-export class CsvRows {
-  #format
-  /** @type {Header | null} */ #header = null
-  /** The line number of the next row. */ #line = 1
-  /** @type {CsvRow[]} */ #rows = []
-  /** The beginning of the row that has not ended, and the number of its cells. */
-  #open = ''
-  #cells = 1
-  /** Where in a cell the text has ended. `closed`: behind a quote that may end it. @type {'start' | 'plain' | 'quoted' | 'closed' | 'padded'} */
-  #place = 'start'
-  /** Columns that were renamed, because another column has the same name. @type {string[]} */ renamed = []
-
-  /** @param {CsvFormat} format */
-  constructor(format) {
-    this.#format = format
-  }
-
-  /** @param {string} text @param {boolean} last */
-  take(text, last) {
-    const { delimiter, linebreak: newline } = this.#format
-    if (last) text += newline
-    const { end, fault } = this.#scan(text)
-    if (end > 0) {
-      // Papa would remove a byte order mark from the first row.
-      const { data } = Papa.parse(newline + this.#open + text.slice(0, end), { delimiter, newline })
-      this.#open = ''
-      for (const cells of data.slice(1, -1)) this.#row(cells)
+  const cells = []
+  for (let at = from; ; at++) {
+    const open = afterSpaces(at)
+    let cell = null
+    if (text[open] === '"') {
+      let close = text.indexOf('"', open + 1)
+      while (close >= 0 && text[close + 1] === '"') close = text.indexOf('"', close + 2)
+      const after = close < 0 ? text.length : afterSpaces(close + 1)
+      if (after === text.length && !last && text.length - from <= ROW_CHARS_MAX) return null
+      const quoted = close >= 0 && endsCell(after) ? text.slice(open + 1, close) : null
+      if (quoted !== null && !(delimiter === '\t' && spansRows(quoted, cells.length, width)))
+        [cell, at] = [quoted.replaceAll('""', '"'), after]
+      else if (delimiter !== '\t' && open === at)
+        throw new ParseError(close >= 0 ? 'strayQuote' : last ? 'openQuote' : 'tooLong', line)
     }
-    this.#open += text.slice(end)
-    if (fault) throw new ParseError(fault, this.#line, fault === 'columns' ? { max: COLUMNS_MAX } : {})
-    if (last && this.#open) throw new ParseError('openQuote', this.#line)
-    return this.#rows.splice(0)
+    if (cell === null) {
+      const start = at
+      while (!endsCell(at)) at++
+      cell = isPadded ? text.slice(start, at).trim() : text.slice(start, at)
+    }
+    if (cells.push(cell) > COLUMNS_MAX) throw new ParseError('columns', line, { max: COLUMNS_MAX })
+    if (at - from > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
+    if (at === text.length) return last ? { cells, end: at } : null
+    if (text[at] !== delimiter) return { cells, end: at + (text.startsWith('\r\n', at) ? 2 : 1) }
   }
+}
 
+/**
+ * True if two quotes of a TSV file are text in different rows: the tabs between them complete each row.
+ * @param {string} quoted @param {number} column of the first quote @param {number} [width]
+ */
+function spansRows(quoted, column, width) {
+  const widths = quoted.split(/[\r\n]+/).map((part, at) => part.split('\t').length + (at === 0 ? column : 0))
+  return quoted.includes('\t') && widths.length > 1 && widths.slice(0, -1).every((one) => one === width)
+}
+
+/** @typedef {import('./rows.js').Parser} Parser */
+/** Makes a JSON object of each row. @implements {Parser} */
+export class Table {
+  #layout
+  #reading
+  /** @type {string[]} */ #names = []
+  /** The text that begins each member of a JSON object. @type {string[]} */ #keys = []
   /**
-   * Finds the end of the last whole row, and what is wrong with the row after it.
-   * @param {string} text @returns {{ end: number, fault?: string }}
+   * The rows since a blank line, while all have text only in their first cell. They are a footer if the file ends.
+   * @type {{ cells: string[], line: number }[] | null}
    */
-  #scan(text) {
-    const { delimiter, linebreak } = this.#format
-    let [end, full] = [0, ROW_CHARS_MAX - this.#open.length]
-    for (let at = 0; at < text.length; at++) {
-      const character = text[at]
-      const place = this.#place
-      if (character === linebreak && place !== 'quoted') {
-        ;[end, full, this.#cells, this.#place] = [at + 1, at + 1 + ROW_CHARS_MAX, 1, 'start']
-        continue
-      }
-      // The \r of a line break does not count.
-      if (at > full || (at === full && character !== '\r')) return { end, fault: 'tooLong' }
-      if (place === 'quoted') this.#place = character === '"' ? 'closed' : place
-      else if (character === delimiter) {
-        if (++this.#cells > COLUMNS_MAX) return { end, fault: 'columns' }
-        this.#place = 'start'
-      } else if (character === '"' && (place === 'start' || place === 'closed')) this.#place = 'quoted'
-      else if (place === 'start' || place === 'plain') this.#place = 'plain'
-      else if (character.trim() === '') this.#place = 'padded'
-      else return { end, fault: 'strayQuote' }
-    }
-    return { end }
+  #notes = null
+
+  /** @param {import('./csv-layout.js').Layout} layout @param {import('./rows.js').Reading} reading */
+  constructor(layout, reading) {
+    this.#layout = layout
+    this.#reading = reading
   }
 
-  /** @param {string[]} cells */
-  #row(cells) {
-    const line = this.#line
-    const { linebreak, hint } = this.#format
-    for (const cell of cells) this.#line += countOf(linebreak, cell)
-    this.#line++
-    // Windows ends lines with \r\n. Files that were edited there may have both kinds of line breaks.
-    const end = cells.length - 1
-    if (linebreak === '\n' && cells[end].endsWith('\r')) cells[end] = cells[end].slice(0, -1)
-    // Spreadsheets save empty rows as delimiters only.
-    if (cells.every((cell) => cell.trim() === '') || (hint && line === 1)) return
-    if (!this.#header) {
-      this.#header = this.#headerOf(cells, line)
-      return
+  /** @type {Parser['next']} */
+  next(text, at, line, last) {
+    const row = cellsAt(text, at, line, last, this.#layout)
+    if (!row) return -1
+    const { cells, end } = row
+    const used = usedOf(cells)
+    if (used === 0) {
+      this.#reading.skip('blank', line, '')
+      if (this.#names.length > 1) this.#notes ??= []
+    } else if (line < this.#layout.line) this.#reading.skip('above', line, text.slice(at, end))
+    else if (this.#names.length === 0) this.#begin(cells, line)
+    else if (used === 1 && this.#notes && this.#notes.length < FOOTER_MAX) this.#notes.push({ cells, line })
+    else {
+      for (const note of this.#notes ?? []) this.#add(note.cells, note.line)
+      this.#notes = null
+      this.#add(cells, line)
     }
-    const wanted = this.#header.names.length
-    // Spreadsheets also make every row as wide as the widest one.
-    while (cells.length > wanted && cells[cells.length - 1].trim() === '') cells.pop()
-    if (cells.length !== wanted)
-      throw new ParseError('cells', line, { found: cells.length, count: wanted, header: this.#header.line })
-    this.#rows.push(new CsvRow(this.#header, cells))
+    return end
   }
 
-  /** @param {string[]} cells @param {number} line @returns {Header} */
-  #headerOf(cells, line) {
-    while (cells.length > 1 && cells[cells.length - 1].trim() === '') cells.pop()
-    const taken = new Set(cells)
+  end() {
+    for (const { cells, line } of this.#notes ?? []) this.#reading.skip('below', line, cells[0])
+  }
+
+  /** @param {string[]} cells @param {number} line */
+  #add(cells, line) {
+    const [columns, keys] = [this.#names, this.#keys]
+    if (cells.length < columns.length || usedOf(cells) > columns.length)
+      return this.#reading.skip('cells', line, cells.join(this.#layout.delimiter))
+    this.#reading.rows.push(new TableRow(columns, keys, cells))
+  }
+
+  /** Names the columns. @param {string[]} cells of the first row @param {number} line */
+  #begin(cells, line) {
+    const { hasHeader, width } = this.#layout
+    const length = Math.max(width, usedOf(cells))
+    const given = Array.from({ length }, (_, at) => (hasHeader && cells[at]?.trim()) || `column${at + 1}`)
+    const taken = new Set(given)
     /** The last number that each name has got. @type {Map<string, number>} */
     const numbers = new Map()
-    const names = cells.map((name) => {
+    this.#names = given.map((name) => {
       let number = numbers.get(name)
       numbers.set(name, 0)
       if (number === undefined) return name
       while (taken.has(`${name}_${++number}`));
       numbers.set(name, number)
-      this.renamed.push(`${name}_${number}`)
+      this.#reading.renamed.push(`${name}_${number}`)
       return `${name}_${number}`
     })
-    return { names, keys: names.map((name) => `${JSON.stringify(name)}:`), line }
+    this.#keys = this.#names.map((name) => `${JSON.stringify(name)}:`)
+    if (!hasHeader) this.#add(cells, line)
   }
 }
 
-/** Detects the format of a CSV file, and then parses its rows. */
-export class Csv {
-  #sample = ''
-  /** @type {CsvRows | null} */ #rows = null
-  kind = 'csv'
+class TableRow {
+  #keys
+  #cells
 
-  get renamed() {
-    return this.#rows?.renamed ?? []
+  /** @param {string[]} columns @param {string[]} keys @param {string[]} cells */
+  constructor(columns, keys, cells) {
+    this.columns = columns
+    this.#keys = keys
+    this.#cells = cells
   }
 
-  /** @param {string} text @param {boolean} last */
-  take(text, last) {
-    if (this.#rows) return this.#rows.take(text, last)
-    this.#sample += text
-    if (this.#sample.length < SAMPLE_CHARS && !last) return []
-    this.#rows = new CsvRows(csvFormatOf(this.#sample))
-    return this.#rows.take(this.#sample, last)
+  /** The JSON text is written by hand, because an object would put a column named "2" before one named "b". */
+  get value() {
+    return `{${this.#keys.map((key, at) => key + JSON.stringify(this.#cells[at])).join(',')}}`
+  }
+
+  /** @param {string} column @returns {string | null} */
+  textOf(column) {
+    return this.#cells[this.columns.indexOf(column)] ?? null
   }
 }

@@ -1,7 +1,7 @@
 // Reads a file's text slice by slice. The byte order mark decides the encoding. Without one it is UTF-8, or UTF-16 if
 // the zero bytes show it. Decoding is strict: for a file in another encoding, the error names the place, and U+FFFD is
 // never stored.
-import { ParseError } from './parse-error.js'
+import { ParseError, lineEnds } from './parse-error.js'
 
 /** The number of bytes that are read and parsed at once: some milliseconds of work. */
 const SLICE_BYTES = 256 * 1024
@@ -49,11 +49,13 @@ export class EncodingError extends ParseError {
 }
 
 /** The first bytes of files that are not text. @type {[string, number[]][]} */
-/** @type {[string, number[]][]} */
 const NO_TEXT = [
   ['utf32', [0xff, 0xfe, 0, 0]],
   ['workbook', [0x50, 0x4b, 3, 4]],
   ['workbook', [0xd0, 0xcf, 0x11, 0xe0]],
+  ['binary', [0x89, 0x50, 0x4e, 0x47]],
+  ['binary', [0xff, 0xd8, 0xff]],
+  ['binary', [0x25, 0x50, 0x44, 0x46, 0x2d]],
   ['compressed', [0x1f, 0x8b]],
 ]
 
@@ -104,13 +106,16 @@ export async function* textOf(file, { encoding, signal, sliceBytes = SLICE_BYTES
  */
 async function wrongPlace(file, encoding, wrong, sliceBytes) {
   const decoder = new TextDecoder(encoding, { fatal: true })
-  let line = 1
+  let [line, before] = [1, '']
   for (let from = 0; from <= wrong; from += sliceBytes) {
     const bytes = await bytesOf(file, from, from + sliceBytes)
     const step = from < wrong ? bytes.length : 1
     for (let at = 0; at < bytes.length; at += step) {
       try {
-        line += decoder.decode(bytes.subarray(at, at + step), { stream: true }).split('\n').length - 1
+        // With the character before, a CR LF that is cut counts once.
+        const text = before + decoder.decode(bytes.subarray(at, at + step), { stream: true })
+        line += lineEnds(text) - lineEnds(before)
+        before = text.slice(-1)
       } catch {
         return new EncodingError(line, encoding, await lineAround(file, from + at))
       }
@@ -127,7 +132,7 @@ async function wrongPlace(file, encoding, wrong, sliceBytes) {
 async function lineAround(file, at) {
   const from = Math.max(0, at - EXCERPT_BYTES / 2)
   const bytes = await bytesOf(file, from, from + EXCERPT_BYTES)
-  return bytes.subarray(bytes.subarray(0, at - from).lastIndexOf(10) + 1)
+  return bytes.subarray(bytes.subarray(0, at - from).findLastIndex((byte) => byte === 10 || byte === 13) + 1)
 }
 
 /** @param {Blob} file @param {number} from @param {number} to */

@@ -3,7 +3,7 @@
 // `JSON.parse`.
 
 /** @param {string} text @param {number} at of the opening quote @returns {number} after the closing one */
-function stringEnd(text, at) {
+export function stringEnd(text, at) {
   for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
     let escapes = 0
     while (text[end - 1 - escapes] === '\\') escapes++

@@ -1,177 +1,149 @@
-// Parses JSON: a list of objects, or one object per line. A record's value is the object's own text.
-import { isDeeperThan, oneLine, textAt } from './json-text.js'
-import { ParseError, ROW_CHARS_MAX, countOf } from './parse-error.js'
+// Parses JSON: a list, a list inside an object, or values one after the other. A record's value is the file's own text.
+import { isDeeperThan, oneLine, stringEnd, textAt } from './json-text.js'
+import { ParseError, ROW_CHARS_MAX, lineEnds } from './parse-error.js'
 
 /** Of the objects and lists in a row. */
 const DEPTH_MAX = 10_000
+/** Lists are looked for in objects down to this depth, and this many are offered. */
+const [SEARCHED_DEPTH, LISTS_MAX] = [8, 100]
+const SPACE = /\s+/y
+const WORD = /[^\s,:{}[\]"]*/y
 
-const newlines = (/** @type {string} */ text) => countOf('\n', text)
+/** @typedef {import('./rows.js').Parser} Parser */
+/** @typedef {{ path: string, count: number, hasObjects: boolean }} List path: as jq writes it, `.data.items` */
 
-/** An object that becomes a record. */
-class JsonRow {
-  #parsed
-
-  /** @param {string} text @param {Record<string, any>} parsed */
-  constructor(text, parsed) {
-    this.value = text
-    this.#parsed = parsed
-  }
-
-  get columns() {
-    return Object.keys(this.#parsed)
-  }
-
-  /** @param {string} column @returns {string | null} */
-  textOf(column) {
-    const value = Object.hasOwn(this.#parsed, column) ? this.#parsed[column] : null
-    return value === null || typeof value === 'string' ? value : textAt(this.value, [column])
-  }
-}
-
-/**
- * @param {string} text @param {number} line where it begins
- * @param {string} otherwise what is wrong with a value that is no object @param {any} [params]
- */
-function rowOf(text, line, otherwise, params) {
-  if (text.trim().length > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
+/** @param {string} text @param {number} line where it begins @returns {import('./rows.js').Row} */
+export function jsonRow(text, line) {
+  if (text.length > ROW_CHARS_MAX) throw new ParseError('tooLong', line)
   if (isDeeperThan(DEPTH_MAX, text)) throw new ParseError('tooDeep', line, { max: DEPTH_MAX })
-  let parsed
+  const parsed = parse(text, line)
+  const value = oneLine(text.trim())
+  const members = value[0] === '{' ? parsed : {}
+  return {
+    value,
+    columns: Object.keys(members),
+    textOf(column) {
+      const member = Object.hasOwn(members, column) ? members[column] : null
+      return member === null || typeof member === 'string' ? member : textAt(value, [column])
+    },
+  }
+}
+
+/** @param {string} text @param {number} line where it begins */
+function parse(text, line) {
   try {
-    parsed = JSON.parse(text)
-  } catch (error) {
-    throw new ParseError('json', line + linesBefore(text, error.message), { why: error.message })
+    return JSON.parse(text)
+  } catch ({ message }) {
+    // Engines name the place as `position N` or `line N`, or not at all.
+    const [, position, within = 1] = /position (\d+)|line (\d+)/.exec(message) ?? []
+    const before = position ? lineEnds(text, 0, Number(position)) : Number(within) - 1
+    throw new ParseError('json', line + before, { why: message })
   }
-  if (parsed === null || typeof parsed !== 'object' || Array.isArray(parsed))
-    throw new ParseError(otherwise, line, params)
-  return new JsonRow(oneLine(text.trim()), parsed)
 }
 
-/**
- * Counts the lines before the error. Engines name its place as `position N` or `line N`. Returns 0 without either.
- * @param {string} text @param {string} message
- */
-function linesBefore(text, message) {
-  const line = /line (\d+)/.exec(message)
-  if (line) return Number(line[1]) - 1
-  const position = /position (\d+)/.exec(message)
-  return position ? newlines(text.slice(0, Number(position[1]))) : 0
+/** The end of the value at `at`, found by its brackets. At most the text's length. @param {string} text @param {number} at */
+function valueEnd(text, at) {
+  if (!'{["'.includes(text[at])) {
+    WORD.lastIndex = at + 1
+    WORD.test(text)
+    return WORD.lastIndex
+  }
+  let depth = 0
+  do {
+    const character = text[at]
+    at = character === '"' ? stringEnd(text, at) : at + 1
+    if (character === '{' || character === '[') depth++
+    else if (character === '}' || character === ']') depth--
+  } while (depth > 0 && at < text.length)
+  return at
 }
 
-/** Parses one object per line. */
-class JsonLines {
-  #rest = ''
-  #line = 0
-  #begun = false
+/** Walks through the objects around lists token by token, and takes each entry of a list whole. @implements {Parser} */
+export class JsonValues {
+  #target
+  #reading
+  /** The objects and the list that are open. @type {(List & { close: string, name: string })[]} */ #open = []
+  /** @type {'value' | 'name' | ':' | ','} */ #expected = 'value'
+  /** The lines on which the first value of the file begins and ends. */ #first = { from: 0, to: 0 }
+  /** The lists that are not inside a list, and not empty. @type {List[]} */ lists = []
+  /** Where the file's second value begins; `nextLine` as in JSON Lines. @type {'' | 'nextLine' | 'elsewhere'} */ second =
+    ''
 
-  /** @param {string} text @param {boolean} last */
-  take(text, last) {
-    this.#rest += text
-    if (this.#rest.length > ROW_CHARS_MAX && !text.includes('\n')) throw new ParseError('tooLong', this.#line + 1)
-    if (!last && !text.includes('\n')) return []
-    const lines = this.#rest.split('\n')
-    this.#rest = (last ? '' : lines.pop()) ?? ''
-    const rows = []
-    for (const line of lines) {
-      this.#line++
-      const text = line.trim()
-      if (text === '') continue
-      // This is one object over several lines, or something else.
-      if (!this.#begun && !text.endsWith('}')) throw new ParseError('noList', this.#line)
-      this.#begun = true
-      rows.push(rowOf(line, this.#line, 'noObject'))
+  /**
+   * @param {string | null} target the path of the list whose entries are the rows. '': the file's values are the rows.
+   *   null: only find `lists` and `second`
+   * @param {import('./rows.js').Reading} reading
+   */
+  constructor(target, reading) {
+    this.#target = target
+    this.#reading = reading
+  }
+
+  /** @type {Parser['next']} */
+  next(text, at, line, last) {
+    SPACE.lastIndex = at
+    if (SPACE.test(text)) return SPACE.lastIndex
+    const [character, parent, expected] = [text[at], this.#open.at(-1), this.#expected]
+    if (!parent && this.#first.to) {
+      if (this.#target) throw new ParseError('afterList', line)
+      this.second ||= this.#first.from === this.#first.to && line > this.#first.to ? 'nextLine' : 'elsewhere'
+      if (this.#target === null) return text.length
     }
-    return rows
-  }
-}
-
-/** Parses the entries of one list. Each entry is found by its brackets, and parsed by itself. */
-class JsonList {
-  #rest = ''
-  /** The line number of the first character of `#rest`. */
-  #line = 1
-  #at = 0
-  #start = -1
-  #depth = 0
-  #quoted = false
-  #entries = 0
-  #begun = false
-  #ended = false
-
-  /** @param {string} text @param {boolean} last */
-  take(text, last) {
-    const all = this.#rest + text
-    /** @type {JsonRow[]} */
-    const rows = []
-    let done = 0
-    const entry = (/** @type {number} */ end) => {
-      const part = all.slice(this.#start, end)
-      const line = this.#line + newlines(all.slice(done, this.#start))
-      this.#line = line + newlines(part)
-      this.#start = -1
-      this.#entries++
-      done = end
-      rows.push(rowOf(part, line, 'entryNoObject', { entry: this.#entries }))
+    this.#first.from ||= line
+    if (character === parent?.close && (expected === ',' || (parent.count === 0 && expected !== ':'))) {
+      this.#open.pop()
+      return this.#ended(at + 1, line)
     }
-    const here = (/** @type {number} */ at) => this.#line + newlines(all.slice(done, at))
-    for (; this.#at < all.length; this.#at++) {
-      const at = this.#at
-      const character = all[at]
-      if (this.#quoted) {
-        if (character === '\\') this.#at++
-        else if (character === '"') this.#quoted = false
-        continue
-      }
-      if (character === ' ' || character === '\n' || character === '\r' || character === '\t') continue
-      if (this.#ended) throw new ParseError('afterList', here(at))
-      if (!this.#begun) {
-        this.#begun = true
-        continue
-      }
-      const closes = character === ']' || character === '}'
-      if (this.#depth === 0 && (character === ',' || character === ']')) {
-        if (this.#start >= 0) entry(at)
-        else if (character === ',' || this.#entries > 0)
-          throw new ParseError('noEntry', here(at), { before: character })
-        this.#ended = character === ']'
-        continue
-      }
-      if (this.#start < 0) this.#start = at
-      if (character === '"') this.#quoted = true
-      else if (character === '{' || character === '[') this.#depth++
-      else if (closes && this.#depth > 0) this.#depth--
+    if (parent && (expected === ',' || expected === ':')) {
+      if (character !== expected) throw new ParseError('unexpected', line, { found: character })
+      this.#expected = expected === ',' && parent.close === '}' ? 'name' : 'value'
+      return at + 1
     }
-    if (last && !this.#ended) throw new ParseError('openList', here(all.length))
-    const kept = this.#start >= 0 ? this.#start : all.length
-    this.#line = here(kept)
-    this.#rest = all.slice(kept)
-    if (this.#rest.length > ROW_CHARS_MAX) throw new ParseError('tooLong', this.#line)
-    this.#at -= kept
-    if (this.#start >= 0) this.#start = 0
-    return rows
+    if (expected === 'name' ? character !== '"' : ',:]}'.includes(character))
+      throw new ParseError('unexpected', line, { found: character })
+    const path = parent ? parent.path + parent.name : ''
+    const isSearched = this.#target !== '' && parent?.close !== ']' && this.#open.length < SEARCHED_DEPTH
+    if (isSearched && (character === '{' || character === '[')) {
+      const close = character === '{' ? '}' : ']'
+      const isOnPath = !path || this.#target === null || `${this.#target}.`.startsWith(`${path}.`)
+      if (!isOnPath) this.#outside(parent, path, line)
+      this.#open.push({ path: character === '[' ? path || '.' : path, close, name: '', count: 0, hasObjects: false })
+      this.#expected = character === '{' ? 'name' : 'value'
+      return at + 1
+    }
+    const end = valueEnd(text, at)
+    if (end === text.length && !last) return -1
+    const value = text.slice(at, end)
+    if (parent && expected === 'name') {
+      const name = parse(value, line)
+      parent.name = /^[A-Za-z_]\w*$/.test(name) ? `.${name}` : `.${JSON.stringify(name)}`
+      parent.count++
+      this.#expected = ':'
+      return end
+    }
+    if (parent?.close === ']') {
+      if (parent.count++ === 0 && this.lists.length < LISTS_MAX) this.lists.push(parent)
+      parent.hasObjects ||= character === '{'
+    } else this.#outside(parent, path, line)
+    if (parent ? parent.close === ']' && parent.path === this.#target : this.#target === '')
+      this.#reading.rows.push(jsonRow(value, line))
+    return this.#ended(end, line)
   }
-}
 
-/**
- * Chooses the format by the first character, not by the file's name: mongoexport and GH Archive use `.json` for one
- * object per line, too.
- */
-export class Json {
-  #head = ''
-  /** @type {JsonLines | JsonList | null} */ #rows = null
-  /** @type {string[]} */ renamed = []
-
-  get kind() {
-    return this.#rows instanceof JsonList ? 'list' : 'lines'
+  /** @param {number} line */
+  end(line) {
+    if (this.#open.length > 0) throw new ParseError('openList', line)
   }
 
-  /** @param {string} text @param {boolean} last */
-  take(text, last) {
-    if (this.#rows) return this.#rows.take(text, last)
-    this.#head += text
-    const first = text.trimStart()[0]
-    if (first === undefined && this.#head.length > ROW_CHARS_MAX) throw new ParseError('tooLong', 1)
-    if (first === undefined) return []
-    this.#rows = first === '[' ? new JsonList() : new JsonLines()
-    return this.#rows.take(this.#head, last)
+  /** Reports a member of an object around the chosen list. @param {List | undefined} parent @param {string} path @param {number} line */
+  #outside(parent, path, line) {
+    if (parent && this.#target?.startsWith(`${parent.path}.`)) this.#reading.skip('outside', line, path)
+  }
+
+  /** After a value. @param {number} end @param {number} line */
+  #ended(end, line) {
+    this.#expected = this.#open.length > 0 ? ',' : 'value'
+    if (this.#open.length === 0) this.#first.to ||= line
+    return end
   }
 }

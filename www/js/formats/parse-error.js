@@ -2,7 +2,7 @@
 export class ParseError extends Error {
   /**
    * @param {string} code @param {number} line from 1; 0 for the file as a whole
-   * @param {Record<string, any>} [params] of the sentence
+   * @param {Record<string, string | number>} [params] of the sentence
    */
   constructor(code, line, params = {}) {
     super(`line ${line}: ${code} ${Object.values(params).join(' ')}`.trim())
@@ -19,9 +19,9 @@ export class ParseError extends Error {
  */
 export const ROW_CHARS_MAX = 16 << 20
 
-/** How often a text has a character. @param {string} character @param {string} text */
-export function countOf(character, text) {
+/** Counts line ends: LF, CR LF and CR. @param {string} text @param {number} from @param {number} to */
+export function lineEnds(text, from = 0, to = text.length) {
   let count = 0
-  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++
+  for (let at = from; at < to; at++) if (text[at] === '\n' || (text[at] === '\r' && text[at + 1] !== '\n')) count++
   return count
 }

@@ -6,7 +6,7 @@ import { t } from '../i18n/index.js'
 
 /** @typedef {import('./field.js').Entered} Entered */
 
-/** @param {{ label: string, name?: string, accept: string, disabled: boolean, take: (file: File) => unknown }} zone */
+/** @param {{ label: string, name?: string, accept?: string, disabled: boolean, take: (file: File) => unknown }} zone */
 export function dropZone({ label, name, accept, disabled, take }) {
   const over = (/** @type {DragEvent} */ event, /** @type {boolean} */ on) => {
     event.preventDefault()
@@ -31,6 +31,12 @@ export function dropZone({ label, name, accept, disabled, take }) {
     @drop=${dropped}
   >
     <span>${label}</span><span class="button" aria-hidden="true">${t('form.chooseFile')}</span>
-    <input type="file" class="hidden" name=${name ?? nothing} accept=${accept} ?disabled=${disabled} @change=${chosen}
+    <input
+      type="file"
+      class="hidden"
+      name=${name ?? nothing}
+      accept=${accept ?? nothing}
+      ?disabled=${disabled}
+      @change=${chosen}
   /></label>`
 }

@@ -8,6 +8,7 @@ import { app } from '../../app.js'
 import { duration, number, t } from '../../i18n/index.js'
 import { commandsOf } from '../../commands/index.js'
 import { hindranceOfRecords } from '../../state/hindrances.js'
+import { recordsLink } from './topic.js'
 
 const SENT_SHOWN = 5
 /** The most partitions that are drawn. For more there is only the text. */
@@ -18,7 +19,7 @@ class ByHand extends View {
   static properties = { chosen: {} }
   /**
    * The latest sends, newest first.
-   * @type {{ topic: string, partition: number, offset: string | undefined, key: string | null, ms: number }[]}
+   * @type {{ topic: string, partition: number, offset: string, key: string | null }[]}
    */
   #sent = []
 
@@ -67,15 +68,17 @@ class ByHand extends View {
       >
         <div class="row">
           ${field(this.form, 'topic', { label: t('topics.topic'), type: 'select', options: topics })}
+          ${field(this.form, 'key', { label: t('record.key'), width: 16, mono: true, placeholder: t('produce.noKey') })}
           ${field(this.form, 'partition', { label: t('topics.partition'), width: 8, placeholder: t('produce.byKey') })}
-          ${field(this.form, 'acks', { label: 'acks', type: 'select', options: [{ value: '-1', label: 'all' }, '1', '0'] })}
         </div>
-        ${field(this.form, 'key', { label: t('record.key'), width: 24, mono: true, placeholder: t('produce.noKey') })}
         ${field(this.form, 'value', { label: t('record.value'), type: 'textarea', mono: true, disabled: values.tombstone })}
-        ${field(this.form, 'tombstone', { label: t('produce.tombstone'), type: 'checkbox', hint: values.tombstone ? t('produce.tombstoneHint') : '' })}
-        <details ?open=${Boolean(values.headers) || Boolean(this.form.errors.headers)}>
+        <details>
           <summary>${t('produce.headers')}</summary>
           ${field(this.form, 'headers', { label: t('produce.headersLabel'), type: 'textarea', mono: true, placeholder: 'trace-id: 42' })}
+          <div class="row">
+            ${field(this.form, 'acks', { label: 'acks', type: 'select', options: [{ value: '-1', label: 'all' }, '1', '0'] })}
+            ${field(this.form, 'tombstone', { label: t('produce.tombstone'), type: 'checkbox', hint: values.tombstone ? t('produce.tombstoneHint') : '' })}
+          </div>
         </details>
         ${this.#target()}
         <div class="row">
@@ -86,12 +89,12 @@ class ByHand extends View {
       ${this.form.note('produce')}
       ${
         this.#sent.length
-          ? html`<ol class="sent mono" aria-label=${t('produce.latest')}>
+          ? html`<ol class="sent" aria-label=${t('produce.latest')}>
               ${this.#sent.map(
-                ({ topic, partition, offset, key, ms }) =>
+                ({ key, ...place }) =>
                   html`<li>
-                    ${topic}-${partition}${offset === undefined ? '' : ` @${offset}`}
-                    <span>${key ?? t('produce.noKeyShort')}</span> <span class="rate">${duration(ms)}</span>
+                    ${recordsLink(place, t('produce.receipt', place))}
+                    <bdi class="mono">${key ?? t('produce.noKeyShort')}</bdi>
                   </li>`,
               )}
             </ol>`
@@ -144,17 +147,13 @@ class ByHand extends View {
       await this.producer.connect()
     })
     const [result] = await sent
+    app.store.selectedTopic = topic
     // With acks=0 there is no acknowledgement.
     if (!result) return t('produce.sent', { topic })
-    const ms = performance.now() - began
-    const offset = result.baseOffset
-    this.#sent = [{ topic, partition: result.partition, offset, key: key || null, ms }, ...this.#sent].slice(
-      0,
-      SENT_SHOWN,
-    )
-    return offset === undefined
-      ? t('produce.ackedTwice', { topic, partition: result.partition })
-      : t('produce.acked', { topic, partition: result.partition, offset: Number(offset), took: duration(ms) })
+    const { partition, baseOffset: offset } = result
+    if (offset === undefined) return t('produce.ackedTwice', { topic, partition })
+    this.#sent = [{ topic, partition, offset, key: key || null }, ...this.#sent].slice(0, SENT_SHOWN)
+    return t('produce.acked', { topic, partition, offset: Number(offset), took: duration(performance.now() - began) })
   }
 }
 customElements.define('tabmq-by-hand', ByHand)

@@ -1,19 +1,21 @@
 // Produces from a file or a sample, and imports a topic that was exported. Files are read slice by slice. The whole
-// file is checked first, so that errors are shown before any record is sent.
+// file is checked first, so that its first records, skipped lines and errors are shown before any record is sent.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { dropZone } from '../../kit/drop.js'
-import { Form, field } from '../../kit/field.js'
+import { Form, field, topicName } from '../../kit/field.js'
 import { Job } from '../../kit/job.js'
 import { copyAs } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { bytes, explain, lang, number, t } from '../../i18n/index.js'
 import { EncodingError } from '../../formats/encoding.js'
 import { ParseError } from '../../formats/parse-error.js'
-import { rowsOf } from '../../formats/rows.js'
+import { Reading } from '../../formats/rows.js'
 import { checkSize, unpackInSteps } from '../../../sdk/archive.js'
 import { ensureTopic } from '../../work/generators.js'
 import { commandsOf } from '../../commands/index.js'
+import { PREVIEW_ROWS, preview, skipped } from './preview.js'
+import { recordsLink, topicOf } from './topic.js'
 
 /** The most rows of one send, and the characters after which it takes no more. */
 const [BATCH, BATCH_CHARS] = [500, 4 << 20]
@@ -26,40 +28,49 @@ const SAMPLES = [
   { file: 'stocks.csv', name: 'stocks.csv', rows: 560, key: 'symbol' },
   { file: 'penguins.json', name: 'penguins.json', rows: 344, key: 'Species' },
 ]
-const topicRule = (/** @type {string} */ text) =>
-  /^[A-Za-z0-9._-]{1,249}$/.test(text) && text !== '.' && text !== '..' ? '' : t('produce.wrongTopic')
+/** The number of columns among which a key is proposed. */
+const KEYS_TRIED = 10
+const FORMATS = ['table', 'json', 'lines']
 
 /**
- * @typedef {{ file: File, columns: string[], rows: number, kind: string, encoding?: string }} Checked
- * @typedef {{ file: File, error: EncodingError }} Foreign
+ * @typedef {import('../../formats/rows.js').Row} Row
+ * @typedef {import('../../formats/rows.js').Options} Options
+ * @typedef {object} Checked
+ * @property {File} file
+ * @property {Options} options what the user has chosen
+ * @property {Reading} reading
+ * @property {Row[]} first the rows of the preview
+ * @property {Set<string>} columns
+ * @property {number} count of the records; 0 while the file is checked, and after an error
+ * @property {unknown} [error]
  * @typedef {{ name: string, files: Record<string, Uint8Array> }} Archive
  */
 
 class FromFile extends View {
   static slices = ['topics', 'page']
-  static properties = { file: { state: true }, foreign: { state: true }, archive: { state: true } }
+  static properties = { checked: { state: true }, archive: { state: true }, filled: { state: true } }
 
   constructor() {
     super()
-    /** The file, after a successful check. @type {Checked | null} */
-    this.file = null
-    /** A file whose encoding is not the expected one. @type {Foreign | null} */ this.foreign = null
+    /** @type {Checked | null} */ this.checked = null
     /** An exported topic. @type {Archive | null} */ this.archive = null
-    this.form = new Form(this, { topic: '', key: '' }, { topic: topicRule })
-    this.encodingForm = new Form(this, { encoding: '' })
-    this.importForm = new Form(this, { topic: '' }, { topic: topicRule })
+    /** The topic that got the records of the file. */ this.filled = ''
+    this.form = new Form(this, { topic: '', key: '' }, { topic: topicName })
+    this.readAs = new Form(this, { encoding: '', format: '', hasHeader: false, list: '' })
     this.job = new Job(this)
     this.producer = app.kafka.producer()
   }
 
   render() {
-    const { job } = this
+    const { job, checked, archive } = this
     return html`<section class="panel">
       <h2>${t('produce.fromFile')}</h2>
-      ${dropZone({ label: t('produce.drop'), accept: '.json,.ndjson,.jsonl,.csv,.tsv,.zip', disabled: job.running, take: (file) => this.#open(file) })}
+      ${dropZone({ label: t('produce.drop'), disabled: job.running, take: (file) => this.#open(file) })}
       ${app.source.isFar ? '' : this.#samples()}
-      ${this.file ? this.#fileForm(this.file) : ''}${this.archive ? this.#archiveForm(this.archive) : ''}
-      ${job.view('file')} ${this.foreign && !job.running ? this.#encodingForm(this.foreign) : ''}
+      ${checked?.reading.format ? html`${this.#choices(checked)} ${skipped(checked.reading)}` : ''}
+      ${checked?.count ? this.#fileForm(checked) : ''}${archive ? this.#archiveForm(archive) : ''} ${job.view('file')}
+      ${checked?.error instanceof EncodingError ? this.#encodingForm(checked, checked.error) : ''}
+      ${this.filled ? html`<p>${recordsLink({ topic: this.filled }, t('produce.showRecords'))}</p>` : ''}
     </section>`
   }
 
@@ -67,51 +78,60 @@ class FromFile extends View {
     const { job } = this
     return html`<div class="row presets" role="group" aria-label=${t('produce.samples')}>
       <span class="hint">${t('produce.samples')}</span>
-      ${SAMPLES.map((sample) => html`<button type="button" data-sample=${sample.name.split('.')[0]} ?disabled=${job.running} @click=${() => this.#sample(sample)}>${t('produce.sample', { name: sample.name.split('.')[0], count: sample.rows })}</button>`)}
+      ${SAMPLES.map((sample) => html`<button type="button" class="small" data-sample=${sample.name.split('.')[0]} ?disabled=${job.running} @click=${() => this.#sample(sample)}>${t('produce.sample', { name: sample.name.split('.')[0], count: sample.rows })}</button>`)}
     </div>`
   }
 
-  /** @param {Foreign} foreign */
-  #encodingForm({ file, error }) {
+  /** @param {Checked} checked @param {EncodingError} error */
+  #encodingForm({ file }, error) {
     const options = error.choices.map(({ encoding, text }) => ({ value: encoding, label: `${encoding}: ${text}` }))
     return html`<form
       novalidate
       data-form="encoding"
       @submit=${(/** @type {SubmitEvent} */ event) =>
-        this.encodingForm.submit(event, ({ encoding }) => this.#choose(file, encoding))}
+        this.readAs.submit(event, ({ encoding }) => void this.#check(file, { encoding }))}
     >
-      ${field(this.encodingForm, 'encoding', { label: t('produce.encoding', { line: error.line }), type: 'select', options })}
+      ${field(this.readAs, 'encoding', { label: t('produce.encoding', { line: error.line }), type: 'select', options })}
       <button class="primary">${t('produce.readSo')}</button>
     </form>`
   }
 
-  /** @param {File} file @param {string} encoding */
-  #choose(file, encoding) {
-    // The check shows its own result.
-    this.#check(file, '', encoding)
+  /** How the file is read. They stay while it is checked again, and after an error. @param {Checked} checked */
+  #choices({ file, options, reading: { lists } }) {
+    const { readAs } = this
+    const chosen = (/** @type {import('../../kit/field.js').Entered} */ { target: { name } }) =>
+      this.#check(file, { ...options, [name]: readAs.values[name] })
+    const disabled = this.#isSending
+    const choices = lists.map(({ path, count }) => ({ value: path, label: `${path} (${number(count)})` }))
+    return html`<div class="row" data-form="read-as" @change=${chosen}>
+      ${field(readAs, 'format', { label: t('produce.format'), type: 'select', disabled, options: FORMATS.map((value) => ({ value, label: t(`produce.format.${value}`) })) })}
+      ${readAs.values.format === 'table' ? field(readAs, 'hasHeader', { label: t('produce.hasHeader'), type: 'checkbox', disabled }) : ''}
+      ${lists.length ? field(readAs, 'list', { label: t('produce.list'), type: 'select', disabled, options: [...choices, { value: '', label: t('produce.wholeObject') }] }) : ''}
+    </div>`
+  }
+
+  get #isSending() {
+    return this.job.running && Boolean(this.checked?.count)
   }
 
   /** @param {Checked} checked */
   #fileForm(checked) {
-    const { file, columns, kind, encoding } = checked
+    const { file, columns, reading, options, first, count } = checked
+    const { topic, key } = this.form.values
     const { running } = this.job
-    const commands =
-      kind === 'csv' || encoding
-        ? []
-        : commandsOf([
-            { what: 'produceFile', given: [file.name, this.form.values.topic, this.form.values.key, kind === 'list'] },
-          ])
-    return html`<form
-      novalidate
-      data-form="file"
-      @submit=${(/** @type {SubmitEvent} */ event) =>
-        this.form.submit(event, (values) => this.#produce(checked, values))}
-    >
-      ${field(this.form, 'topic', { label: t('topics.topic'), width: 16, list: app.store.userTopics(), disabled: running })}
-      ${field(this.form, 'key', { label: t('produce.keyColumn'), type: 'select', disabled: running, options: [{ value: '', label: t('produce.noKey') }, ...columns.filter((column) => column !== '')] })}
-      <button class="primary" ?disabled=${running}>${t('produce.produce')}</button>
-      ${copyAs(commands)}
-    </form>`
+    // jq reads only JSON in UTF-8.
+    const isJson = reading.format === 'json' && !options.encoding
+    return html`${preview(first, key, count)}
+      <form
+        novalidate
+        data-form="file"
+        @submit=${(/** @type {SubmitEvent} */ event) => this.form.submit(event, () => this.#produce(checked))}
+      >
+        ${field(this.form, 'topic', { label: t('topics.topic'), width: 16, list: app.store.userTopics(), disabled: running })}
+        ${columns.size ? field(this.form, 'key', { label: t('produce.keyColumn'), type: 'select', disabled: running, options: [{ value: '', label: t('produce.noKey') }, ...columns] }) : ''}
+        <button class="primary" ?disabled=${running}>${t('produce.produce', { count })}</button>
+        ${isJson ? copyAs(commandsOf([{ what: 'produceFile', given: [file.name, topic, key, reading.list ?? ''] }])) : ''}
+      </form>`
   }
 
   /** @param {Archive} archive */
@@ -121,86 +141,78 @@ class FromFile extends View {
       novalidate
       data-form="import"
       @submit=${(/** @type {SubmitEvent} */ event) =>
-        this.importForm.submit(event, ({ topic }) => this.#import(archive, topic))}
+        this.form.submit(event, ({ topic }) => this.#import(archive, topic))}
     >
-      ${field(this.importForm, 'topic', { label: t('topics.new'), width: 16, disabled: running })}
+      ${field(this.form, 'topic', { label: t('topics.new'), width: 16, disabled: running })}
       <button class="primary" ?disabled=${running}>${t('produce.import')}</button>
     </form>`
   }
 
   /** @param {File} given */
   async #open(given) {
-    this.file = null
-    this.foreign = null
-    this.archive = null
-    if (!/\.zip$/i.test(given.name)) return this.#check(given, '')
+    this.checked = this.archive = null
+    this.filled = ''
+    this.form.set('topic', topicOf(given.name))
+    if (!/\.zip$/i.test(given.name)) return this.#check(given, {})
     try {
       checkSize(given.name, given.size)
       const files = await unpackInSteps(given.name, new Uint8Array(await given.arrayBuffer()))
       this.archive = { name: given.name, files }
-      this.importForm.set('topic', topicOf(given.name))
       this.job.say(t('produce.archive', { name: given.name, count: Object.keys(this.archive.files).length }))
     } catch (error) {
       this.job.say(explain(error), 'bad')
     }
   }
 
-  /**
-   * Checks a whole file, and finds its columns and its number of rows.
-   * @param {File} file @param {string} key @param {string} [encoding] overrides the file's own encoding
-   */
-  #check(file, key, encoding) {
+  /** Reads a whole file for its first rows, columns and number of records. @param {File} file @param {Options} options */
+  #check(file, options) {
     const { name, size } = file
-    this.file = null
-    this.foreign = null
+    this.job.dismiss()
+    this.filled = ''
     return this.job.run(t('produce.checking', { name }), async ({ signal, progress }) => {
-      /** @type {Set<string>} */
-      const columns = new Set()
-      let rows = 0
-      let kind = ''
-      /** @type {string[]} */
-      let renamed = []
+      const reading = new Reading(file, { ...options, signal })
+      /** @type {Checked} */
+      const checked = { file, options, reading, first: [], columns: new Set(), count: 0 }
+      if (this.checked) this.checked = { ...this.checked, options, count: 0, error: null }
+      const { first, columns } = checked
       try {
-        for await (const part of rowsOf(file, { signal, encoding })) {
-          for (const row of part.rows)
-            for (const column of row.columns) if (columns.size < COLUMNS_OFFERED) columns.add(column)
-          rows += part.rows.length
-          ;({ kind, renamed } = part)
-          progress(
-            part.bytes,
-            size,
-            t('produce.checkingPart', { name, done: { bytes: part.bytes }, of: { bytes: size } }),
-          )
+        for await (const { rows, bytes } of reading.parts()) {
+          for (const row of rows) {
+            if (checked.count++ < PREVIEW_ROWS) first.push(row)
+            for (const column of row.columns) if (column && columns.size < COLUMNS_OFFERED) columns.add(column)
+          }
+          progress(bytes, size, t('produce.checkingPart', { name, done: { bytes }, of: { bytes: size } }))
         }
       } catch (error) {
-        signal.throwIfAborted()
-        if (error instanceof EncodingError) {
-          this.foreign = { file, error }
-          const [first, ...others] = error.choices.map(({ encoding }) => encoding)
-          this.encodingForm.values.encoding = lang() === 'ko' && others.includes('euc-kr') ? 'euc-kr' : first
-        }
-        throw new Error(whyNot(name, error), { cause: error })
+        Object.assign(checked, { error, count: 0 })
       }
-      this.file = { file, columns: [...columns], rows, kind, encoding }
-      this.form.set('topic', topicOf(name))
-      this.form.set('key', key || this.file.columns[0])
-      const count = t('produce.rows', { name, count: rows })
+      signal.throwIfAborted()
+      this.checked = checked
+      const { format, hasHeader, list, renamed } = reading
+      const { error, count } = checked
+      const encodings = error instanceof EncodingError ? error.choices.map(({ encoding }) => encoding) : []
+      const encoding = lang() === 'ko' && encodings.includes('euc-kr') ? 'euc-kr' : encodings[0]
+      this.readAs.values = { format, hasHeader, list, encoding }
+      if (error) throw new Error(whyNot(name, error), { cause: error })
+      this.form.set('key', hasHeader === false ? '' : keyOf(first, columns))
+      const said = t('produce.rows', { name, count })
       const shown = renamed.slice(0, RENAMED_SHOWN).join(', ') + (renamed.length > RENAMED_SHOWN ? ', …' : '')
-      return renamed.length ? `${count} ${t('produce.renamed', { columns: shown })}` : count
+      return renamed.length ? `${said} ${t('produce.renamed', { columns: shown })}` : said
     })
   }
 
   /** @param {typeof SAMPLES[number]} sample */
   async #sample({ file, name, key }) {
-    this.archive = null
     const response = await fetch(`./data/${file}`)
     if (!response.ok) return this.job.say(t('produce.noSample', { name, status: response.status }), 'bad')
-    await this.#check(new File([await response.blob()], name), key)
-    if (this.file) this.#produce(this.file, this.form.values)
+    await this.#open(new File([await response.blob()], name))
+    this.form.set('key', key)
+    if (this.checked?.count) this.#produce(this.checked)
   }
 
-  /** Produces the rows. The job shows the progress. @param {Checked} checked @param {Record<string, any>} values */
-  #produce({ file, rows: of, encoding }, { topic, key }) {
+  /** Produces the rows. The job shows the progress. @param {Checked} checked */
+  #produce({ file, count: of, options }) {
+    const { topic, key } = this.form.values
     const started = performance.now()
     let acked = 0
     this.job.run(
@@ -210,7 +222,7 @@ class FromFile extends View {
       async ({ signal, progress }) => {
         await ensureTopic(topic)
         app.store.selectedTopic = topic
-        for await (const { rows } of rowsOf(file, { signal, encoding })) {
+        for await (const { rows } of new Reading(file, { ...options, signal }).parts()) {
           for (const messages of batchesOf(rows, key)) {
             signal.throwIfAborted()
             await this.producer.send({ topic, acks: -1, messages })
@@ -219,6 +231,7 @@ class FromFile extends View {
           }
         }
         if (acked !== of) throw new Error(t('produce.otherCount', { found: acked, count: of }))
+        this.filled = topic
         return t('produce.done', { count: acked, seconds: number((performance.now() - started) / 1000, 1) })
       },
       { partly: () => t('produce.ackedBefore', { count: acked }) },
@@ -234,7 +247,7 @@ class FromFile extends View {
           onProgress: ({ phase, bytes: sofar, of }) =>
             progress(sofar, of, t(`produce.import.${phase}`, { name, done: bytes(sofar), of: bytes(of) })),
         })
-        app.store.selectedTopic = topic
+        app.store.selectedTopic = this.filled = topic
         this.archive = null
         return t(offsetsKept ? 'produce.imported' : 'produce.importedAnew', {
           topic,
@@ -252,7 +265,7 @@ customElements.define('tabmq-from-file', FromFile)
 
 /**
  * Each record of a CSV file repeats the header, so a few short rows may be large records.
- * @param {import('../../formats/rows.js').Row[]} rows @param {string} key the column; '' for none
+ * @param {Row[]} rows @param {string} key the column; '' for none
  */
 function* batchesOf(rows, key) {
   let [messages, chars] = [/** @type {{ key: string | null, value: string }[]} */ ([]), 0]
@@ -267,9 +280,14 @@ function* batchesOf(rows, key) {
   if (messages.length > 0) yield messages
 }
 
-const topicOf = (/** @type {string} */ name) => name.replace(/\.[^.]*$/, '').replace(/[^A-Za-z0-9._-]/g, '-')
+/** The first column that tells the first rows apart, so that they spread over the partitions. @param {Row[]} rows @param {Set<string>} columns */
+function keyOf([row, ...others], columns) {
+  const differs = (/** @type {string} */ column) => others.some((other) => other.textOf(column) !== row.textOf(column))
+  const isShort = (/** @type {string} */ column) => /^[^{[].{0,99}$/.test(row.textOf(column) ?? '')
+  return [...columns].slice(0, KEYS_TRIED).find((column) => isShort(column) && differs(column)) ?? ''
+}
 
-/** @param {string} name @param {any} error */
+/** @param {string} name @param {unknown} error */
 function whyNot(name, error) {
   if (!(error instanceof ParseError)) return `${name}: ${explain(error)}`
   const why = t(`produce.unread.${error.code}`, error.params)

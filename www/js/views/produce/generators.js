@@ -1,10 +1,10 @@
 // Generators: a form to start one, and a card for each.
-import { html, nothing } from 'lit'
+import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { useStyles } from '../../kit/styles.js'
 import { termLine } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
-import { Form, field, wholeNumber } from '../../kit/field.js'
+import { Form, field, topicName, wholeNumber } from '../../kit/field.js'
 import { copyAs } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { bytes, duration, explain, number, t } from '../../i18n/index.js'
@@ -16,59 +16,15 @@ import { hindranceOfRecords } from '../../state/hindrances.js'
 useStyles('../workers.css', import.meta.url)
 
 const DISTRIBUTIONS = ['uniform', 'zipf', 'hot', 'none']
-/** The values that each preset puts into the form. @type {Record<string, Record<string, any>>} */
+/** What each preset changes in DEFAULTS. @type {Record<string, Partial<GeneratorSpec>>} */
 const PRESETS = {
-  gentle: {
-    rate: 20,
-    distribution: 'uniform',
-    keys: 10,
-    producers: 1,
-    size: 100,
-    linger: 5,
-    acks: '-1',
-    compression: '0',
-    idempotent: true,
-    count: '',
-  },
-  hot: {
-    rate: 1000,
-    distribution: 'hot',
-    keys: 100,
-    producers: 1,
-    size: 200,
-    linger: 5,
-    acks: '-1',
-    compression: '0',
-    idempotent: true,
-    count: '',
-  },
-  fast: {
-    rate: 50000,
-    distribution: 'zipf',
-    keys: 10000,
-    producers: 2,
-    size: 100,
-    linger: 20,
-    acks: '-1',
-    compression: '0',
-    idempotent: true,
-    count: '',
-  },
-  million: {
-    rate: 100000,
-    distribution: 'uniform',
-    keys: 1000,
-    producers: 2,
-    size: 50,
-    linger: 20,
-    acks: '-1',
-    compression: '0',
-    idempotent: true,
-    count: 1000000,
-  },
+  gentle: { rate: 20, keys: 10 },
+  hot: { rate: 1000, distribution: 'hot', size: 200 },
+  fast: { rate: 50_000, distribution: 'zipf', keys: 10_000, producers: 2, linger: 20 },
+  million: { rate: 100_000, keys: 1000, producers: 2, size: 50, linger: 20, count: 1_000_000 },
 }
-const topicRule = (/** @type {string} */ text) =>
-  /^[A-Za-z0-9._-]{1,249}$/.test(text) && text !== '.' && text !== '..' ? '' : t('produce.wrongTopic')
+
+/** @typedef {import('../../work/generators.js').GeneratorSpec} GeneratorSpec */
 
 class Generators extends View {
   static slices = ['topics', 'page']
@@ -78,14 +34,8 @@ class Generators extends View {
     super()
     /** The topic that the address names. */
     this.chosen = ''
-    const given = Object.fromEntries(
-      Object.entries({ ...DEFAULTS, ...PRESETS.gentle }).map(([name, value]) => [
-        name,
-        typeof value === 'number' ? String(value) : value,
-      ]),
-    )
-    this.form = new Form(this, given, {
-      topic: topicRule,
+    this.form = new Form(this, valuesOf('gentle'), {
+      topic: topicName,
       rate: wholeNumber(1, 1_000_000),
       keys: (text, { distribution }) => (distribution === 'none' ? '' : wholeNumber(1, 1_000_000)(text, {})),
       size: wholeNumber(1, 900_000),
@@ -93,7 +43,6 @@ class Generators extends View {
       linger: wholeNumber(0, 60_000),
       batchSize: wholeNumber(1, 16 << 20),
       count: (text) => (String(text).trim() === '' ? '' : wholeNumber(1, 1_000_000_000)(text, {})),
-      idempotent: (on, { acks }) => (on && acks !== '-1' ? t('produce.idempotentAcks') : ''),
     })
   }
 
@@ -110,13 +59,12 @@ class Generators extends View {
   render() {
     const { form } = this
     const keyless = form.values.distribution === 'none'
-    const advanced = ['linger', 'batchSize', 'idempotent', 'count'].some((name) => form.errors[name])
+    const canBeIdempotent = form.values.acks === '-1'
     return html`<section class="panel">
       <h2>${t('produce.generators')}</h2>
       <p class="hint">${t('produce.generatorsHint')}</p>
-      ${termLine('acks', 'key', 'batch', 'linger', 'idempotence')}
       <div class="row presets" role="group" aria-label=${t('produce.presets')}>
-        ${Object.keys(PRESETS).map((name) => html`<button type="button" data-preset=${name} @click=${() => this.#preset(name)}>${t(`produce.preset.${name}`)}</button>`)}
+        ${Object.keys(PRESETS).map((name) => html`<button type="button" class="small" data-preset=${name} @click=${() => this.#preset(name)}>${t(`produce.preset.${name}`)}</button>`)}
       </div>
       <form
         novalidate
@@ -125,23 +73,24 @@ class Generators extends View {
         @submit=${(/** @type {SubmitEvent} */ event) => form.submit(event, (values) => this.#start(values))}
       >
         <div class="row">
-          ${field(form, 'topic', { label: t('topics.topic'), width: 16, list: app.store.userTopics() })}
+          ${field(form, 'topic', { label: t('topics.topic'), width: 12, list: app.store.userTopics() })}
           ${field(form, 'rate', { label: t('produce.rate'), type: 'number', width: 8 })}
           ${field(form, 'size', { label: t('produce.size'), type: 'number', width: 7 })}
           ${field(form, 'distribution', { label: t('produce.distribution'), type: 'select', options: DISTRIBUTIONS.map((value) => ({ value, label: t(`produce.distribution.${value}`) })) })}
-          ${field(form, 'keys', { label: t('produce.keys'), type: 'number', width: 8, disabled: keyless })}
-          ${field(form, 'producers', { label: t('produce.producers'), type: 'number', width: 4 })}
           ${field(form, 'acks', { label: 'acks', type: 'select', options: [{ value: '-1', label: 'all' }, '1', '0'] })}
         </div>
-        <details ?open=${advanced || nothing}>
+        <details>
           <summary>${t('produce.more')}</summary>
           <div class="row">
+            ${field(form, 'keys', { label: t('produce.keys'), type: 'number', width: 8, disabled: keyless })}
+            ${field(form, 'producers', { label: t('produce.producers'), type: 'number', width: 4 })}
+            ${field(form, 'count', { label: t('produce.count'), type: 'number', width: 10, placeholder: t('produce.endless') })}
             ${field(form, 'linger', { label: 'linger.ms', type: 'number', width: 6 })}
             ${field(form, 'batchSize', { label: 'batch.size', type: 'number', width: 9 })}
             ${field(form, 'compression', { label: 'compression.type', type: 'select', options: Object.entries(CODECS).map(([value, label]) => ({ value, label })) })}
-            ${field(form, 'idempotent', { label: 'enable.idempotence', type: 'checkbox' })}
-            ${field(form, 'count', { label: t('produce.count'), type: 'number', width: 10, placeholder: t('produce.endless') })}
+            ${canBeIdempotent ? field(form, 'idempotent', { label: 'enable.idempotence', type: 'checkbox' }) : html`<p class="hint">${t('produce.idempotentAcks')}</p>`}
           </div>
+          ${termLine('acks', 'key', 'batch', 'linger', 'idempotence')}
         </details>
         <div class="row">
           <button class="primary" ?disabled=${form.busy}>${t('produce.start')}</button
@@ -178,7 +127,7 @@ class Generators extends View {
     >
       <header class="row spread">
         <h3><a href="#/topics/${encodeURIComponent(spec.topic)}">${spec.topic}</a></h3>
-        <span class="state">${t(`work.${state}`)}</span>
+        <span class="state">${t(state === 'crashed' ? 'state.killed' : `work.${state}`)}</span>
       </header>
       <p class="hint">${this.#inWords(spec)}</p>
       <dl class="figures">
@@ -215,7 +164,7 @@ class Generators extends View {
     </article>`
   }
 
-  /** @param {import('../../work/generators.js').GeneratorSpec} spec */
+  /** @param {GeneratorSpec} spec */
   #inWords({ rate, distribution, keys, size, producers, acks, linger, compression, idempotent }) {
     const parts = [
       t('produce.spec.rate', { rate, size: { bytes: size } }),
@@ -231,27 +180,35 @@ class Generators extends View {
 
   /** @param {string} name */
   #preset(name) {
-    for (const [field, value] of Object.entries(PRESETS[name]))
-      this.form.set(field, typeof value === 'number' ? String(value) : value)
+    for (const [field, value] of Object.entries(valuesOf(name))) if (field !== 'topic') this.form.set(field, value)
   }
 
   /** @param {Record<string, any>} values */
   async #start(values) {
     const spec = specOf(values)
     await start(spec)
+    app.store.selectedTopic = spec.topic
     return t('produce.started', { topic: spec.topic, size: bytes(spec.rate * spec.size) })
   }
 
-  /** @param {string} id @param {import('../../work/generators.js').GeneratorSpec} spec */
+  /** @param {string} id @param {GeneratorSpec} spec */
   async #again(id, spec) {
     await start(spec, id).catch((error) => this.form.say(explain(error), 'bad'))
   }
 }
 customElements.define('tabmq-generators', Generators)
 
-/** @param {Record<string, any>} values @returns {import('../../work/generators.js').GeneratorSpec} */
+/** The values of the form. @param {string} preset */
+function valuesOf(preset) {
+  const { idempotent, count, ...others } = { ...DEFAULTS, ...PRESETS[preset] }
+  const texts = Object.entries({ ...others, count: count || '' }).map(([name, value]) => [name, String(value)])
+  return { ...Object.fromEntries(texts), idempotent }
+}
+
+/** As in Kafka's producer, other acks than `all` turn idempotence off. @param {Record<string, any>} values @returns {GeneratorSpec} */
 function specOf(values) {
-  const { topic, distribution, idempotent } = values
+  const { topic, distribution } = values
+  const idempotent = values.idempotent && values.acks === '-1'
   const numbers = Object.fromEntries(
     ['rate', 'count', 'keys', 'size', 'producers', 'acks', 'linger', 'batchSize', 'compression'].map((name) => [
       name,

@@ -4,6 +4,7 @@ import { useStyles } from '../../kit/styles.js'
 import { withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { t } from '../../i18n/index.js'
+import { ROUTES } from '../../shell/routes.js'
 import './by-hand.js'
 import './generators.js'
 import './from-file.js'
@@ -24,14 +25,16 @@ class Produce extends View {
   }
 
   render() {
+    const topic = this.query.get('topic') ?? ''
     return html`<div class="head">
         <h1>${t('produce.title')}</h1>
         <p class="lead">${withTerms(t('produce.lead'))}</p>
+        ${ROUTES.has('play') ? html`<a href="#/play">${t('produce.back')}</a>` : ''}
       </div>
       <div class="produce-layout">
-        <tabmq-by-hand .chosen=${this.query.get('topic') ?? ''}></tabmq-by-hand>
+        <tabmq-by-hand .chosen=${topic}></tabmq-by-hand>
         <tabmq-from-file></tabmq-from-file>
-        <tabmq-generators .chosen=${this.query.get('topic') ?? ''}></tabmq-generators>
+        <tabmq-generators .chosen=${topic}></tabmq-generators>
       </div>`
   }
 }

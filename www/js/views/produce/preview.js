@@ -1,0 +1,56 @@
+// What a file gives before it is sent: its first records, and the lines that are skipped.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+
+export const PREVIEW_ROWS = 5
+const SHOWN_CHARS = 500
+
+/** @param {import('../../formats/rows.js').Row[]} rows @param {string} key the column; '' for none @param {number} count */
+export function preview(rows, key, count) {
+  const cell = (/** @type {string | null} */ text) => {
+    const shown = text?.slice(0, SHOWN_CHARS) ?? t('produce.noKeyShort')
+    return html`<td title=${shown}><bdi>${shown}</bdi></td>`
+  }
+  return html`<table class="file-preview">
+    ${
+      count > rows.length
+        ? html`<caption>
+            ${t('produce.preview', { shown: rows.length, count })}
+          </caption>`
+        : ''
+    }
+    <thead>
+      <tr>
+        ${key ? html`<th>${t('record.key')}</th>` : ''}
+        <th>${t('record.value')}</th>
+      </tr>
+    </thead>
+    <tbody>
+      ${rows.map(
+        (row) =>
+          html`<tr>
+            ${key ? cell(row.textOf(key)) : ''}${cell(row.value)}
+          </tr>`,
+      )}
+    </tbody>
+  </table>`
+}
+
+/** @param {import('../../formats/rows.js').Reading} reading */
+export const skipped = (reading) =>
+  [...reading.skipped].map(([cause, { count, first }]) => {
+    const more = count > first.length ? '…' : ''
+    const lineOf = (/** @type {{ line: number }} */ { line }) => t('produce.line', { line: String(line) })
+    const said = t(`produce.skipped.${cause}`, { count })
+    return html`<div class="skipped-rows" data-skipped=${cause}>
+      ${
+        cause === 'blank'
+          ? html`<p class="note">${said}: ${first.map(lineOf).join(', ')}${more}</p>`
+          : html`<p class="note warn">${said}:</p>
+              <ul>
+                ${first.map((row) => html`<li>${lineOf(row)}: <bdi class="mono">${row.text}</bdi></li>`)}
+                ${more ? html`<li>${more}</li>` : ''}
+              </ul>`
+      }
+    </div>`
+  })
