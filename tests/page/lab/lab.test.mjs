@@ -22,7 +22,7 @@ async function openLab(t, lang, time, script) {
 }
 
 for (const lang of ['en', 'ko']) {
-  testMore(`a loss in the Lab, from the crash to its cause (${lang})`, async (t) => {
+  testMore(`a loss in the Lab, from the kill to its cause (${lang})`, async (t) => {
     const page = await openLab(t, lang, 2700, { commands: COMMANDS })
     const words = (...keys) => wording(lang, ...keys)
 
@@ -30,19 +30,18 @@ for (const lang of ['en', 'ko']) {
       assert.deepEqual(await page.evaluate(() => indexedDB.databases()), [], 'no live cluster was started')
       await page.click('[data-panel=ledger]')
       await says(page, '.ledger-verdict', words('lab.ledger.kept'))
-      await page.click('[data-node="1"]')
-      await page.click('[data-do=crash]')
+      await page.click('[data-broker="1"] [data-quick=crash]')
       await page.waitForSelector('.pic-broker.crashed')
       await page.click('[data-do=until]')
       await page.selectOption('dialog [name=figure]', 'lost')
       await page.fill('dialog [name=value]', '0')
       await page.keyboard.press('Enter')
       await page.click('[data-panel=ledger]')
-      await says(page, '.ledger-verdict.bad', /orders-0: 5–6/)
-      assert.equal(await page.locator('.pic-cells .lost').count(), 2)
+      await says(page, '.ledger-verdict.bad', /shop.*#6, #7/)
+      assert.deepEqual(await page.locator('.pic-lost bdi').allTextContents(), ['#6', '#7'])
     })
 
-    await t.test('its mark on the scrubber goes back to the crash', async () => {
+    await t.test('its mark on the scrubber goes back to the kill', async () => {
       await page.click('.clock-scrubber .lost')
       await says(
         page,
@@ -101,6 +100,7 @@ for (const lang of ['en', 'ko']) {
       await says(page, 'tabmq-clock', words('lab.notice.step'))
       await page.keyboard.press(' ')
       await until('the clock runs', async () => (await now(page)) > fenced)
+      await page.click('[data-layer=acks]')
       await page.click('[data-do=settle]')
       await says(page, '[data-node=shop]', /12.*12/)
     })
@@ -122,7 +122,7 @@ for (const lang of ['en', 'ko']) {
       )
       assert.deepEqual(await violations(page), [])
       await page.click('[data-do=close]')
-      await says(page, '.ledger-verdict.bad', /5–6/)
+      await says(page, '.ledger-verdict.bad', /#6, #7/)
     })
 
     await t.test('a wrong command, link or file says what is wrong, and changes nothing', async () => {
@@ -147,7 +147,7 @@ for (const lang of ['en', 'ko']) {
   })
 }
 
-test('the picture has room for nine brokers and twenty clients, each of which can be slowed and crashed', async (t) => {
+test('the picture has room for nine brokers and twenty clients, each of which can be slowed and killed', async (t) => {
   const clients = Array.from({ length: 20 }, (_, n) => ({
     at: 100,
     client: `c${n}`,
@@ -162,7 +162,7 @@ test('the picture has room for nine brokers and twenty clients, each of which ca
   await page.click('text=4× slower')
   await says(page, '.bench-details', /needs 80 ms/)
   await page.click('[data-do=crashClient]')
-  await says(page, '[data-node=c19]', /crashed/)
+  await says(page, '[data-node=c19]', /killed/)
   assert.equal(await page.locator('[data-node]').count(), 29)
   for (const width of [1920, 360]) {
     await page.setViewportSize({ width, height: 900 })
@@ -191,6 +191,7 @@ test('the clock steps to a frame and a storage completion, forks, and plays at i
   await until('a minute of the run has passed', async () => (await now(page)) > 60000)
   await scrub(page, 9000)
   await says(page, '[data-node=shop]', /23 sent/)
+  await page.setViewportSize({ width: 1000, height: 720 })
   await page.click('[data-do=earlier]')
   await page.waitForSelector('[data-record="22"]', { state: 'detached' })
   await page.click('[data-run=A]')

@@ -22,10 +22,10 @@ test('all views show a run of the Lab', { timeout: 180_000 }, async (t) => {
 
   await t.test('looking changes neither the digest nor the script', async () => {
     const before = await script()
-    await says(page, 'tabmq-cluster .lead', /Broker 3 is the active controller/)
-    await open('groups/baristas')
+    await says(page, 'tabmq-network .lead', /Broker 3 is the active controller/)
+    await open('groups/billing')
     await says(page, '.view', /ann.*Has partitions orders #\d/)
-    await goTo(page, 'watch')
+    await goTo(page, 'charts')
     await says(page, '[data-chart]', /committed ?2\/s/)
     await goTo(page, 'records')
     await says(page, 'tabmq-virtual', /shop #(9|10)/)
@@ -53,14 +53,14 @@ test('all views show a run of the Lab', { timeout: 180_000 }, async (t) => {
   })
 
   await t.test('a kill is a command, of which nothing is shown before its time', async () => {
-    await goTo(page, 'cluster')
+    await goTo(page, 'network')
     await page.click('[data-broker="1"] button:text-is("Kill")')
     await says(page, '#status', /2 of 3/)
     await jump(9000)
     await says(page, 'tabmq-timeline', /fenced broker 1: no/)
     await jump(1000)
     await says(page, '#status', /3 of 3/)
-    await says(page, 'tabmq-timeline', /^(?!.*fenced broker 1: no).*baristas/)
+    await says(page, 'tabmq-timeline', /^(?!.*fenced broker 1: no).*billing/)
   })
 
   await t.test('members in workers start the clock, and end when it goes back', async () => {

@@ -17,7 +17,7 @@ export function nativeDigests(file) {
 /** Matches texts of the catalogue, one after the other, whatever their parameters are. @param {string} lang @param {string[]} keys */
 export function wording(lang, ...keys) {
   const texts = keys.map((key) => ({ en, ko })[lang][key]).map((entry) => entry.other ?? entry)
-  return new RegExp(texts.map((text) => text.replace(/[.()?|]/g, '\\$&').replace(/\{\w+\}/g, '.*?')).join('.*?'))
+  return new RegExp(texts.map((text) => text.replace(/[.()?|+]/g, '\\$&').replace(/\{[^}]+\}/g, '.*?')).join('.*?'))
 }
 
 /** The time on the clock, in ms. @param {Page} page */

@@ -47,7 +47,7 @@ export function pictureControls(session, sight) {
   const short = (
     /** @type {Command} */ command,
     /** @type {string} */ label,
-    act = () => void session.command(command),
+    /** @type {() => unknown} */ act = () => session.command(command),
   ) =>
     html`<button
       type="button"

@@ -1,0 +1,134 @@
+// The picture: its layers, its lines, its size, and the commands on it in free play.
+import assert from 'node:assert/strict'
+import { pack } from '../../../www/js/formats/packed-text.js'
+import { openChromium, startSite } from '../../support/browser.mjs'
+import { becomes, says, violations } from '../../support/page.mjs'
+import { testMore } from '../../support/tiers.mjs'
+import { overflows, reaches, scrub, visit } from './tools.mjs'
+
+const SHOP = [
+  { do: 'topic', topic: 'tickets', partitions: 3 },
+  { at: 100, do: 'producer', client: 'shop', topic: 'tickets', keys: ['ann', 'bob', 'eve'], count: 6 },
+  { at: 100, do: 'consumer', client: 'ann', topic: 'tickets', group: 'billing' },
+]
+const address = (time, commands) => `#/lab?t=${time}&script=${pack(JSON.stringify({ version: 1, commands }))}`
+
+async function openLab(t, time, commands) {
+  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en${address(time, commands)}`)
+  await reaches(page, time)
+  return page
+}
+
+const count = (page, selector) => page.locator(`tabmq-picture ${selector}`).count()
+
+/** The size of each text in the picture, in px. */
+const typeSizes = (page) =>
+  page
+    .locator('tabmq-picture *')
+    .evaluateAll((all) =>
+      all
+        .filter((one) => [...one.childNodes].some((node) => node.nodeType === 3 && node.data.trim()))
+        .map((one) => parseFloat(getComputedStyle(one).fontSize)),
+    )
+
+testMore('each layer is off until it is asked for, and the type grows with the window from 13 px', async (t) => {
+  const page = await openLab(t, 4000, SHOP)
+  const layers = {
+    replicas: '.pic-lane.follower',
+    offsets: '.pic-cell small',
+    acks: '.pic-client small:text("acks=all")',
+    watermark: '.pic-watermark',
+    commits: '.pic-commit',
+    quorum: 'small:text("controller")',
+    keys: '.pic-cell small:text("eve")',
+  }
+  for (const [layer, selector] of Object.entries(layers)) {
+    assert.equal(await count(page, selector), 0, layer)
+    await page.click(`[data-layer=${layer}]`)
+    await page.locator(`tabmq-picture ${selector}`).first().waitFor({ state: 'attached' })
+  }
+  assert.deepEqual(await violations(page), [])
+  const smallest = []
+  for (const [width, height] of [
+    [360, 700],
+    [1280, 720],
+    [1920, 1080],
+    [2560, 1440],
+  ]) {
+    await page.setViewportSize({ width, height })
+    await becomes(() => overflows(page), false)
+    smallest.push(Math.min(...(await typeSizes(page))))
+  }
+  assert.ok(smallest[0] >= 13 && smallest[1] >= 13 && smallest[2] > 16 && smallest[3] > smallest[2], `${smallest}`)
+})
+
+testMore('the lines to a group drop and return in a rebalance, and lanes are shaded meanwhile', async (t) => {
+  const page = await openLab(t, 4000, SHOP)
+  const readers = () =>
+    page
+      .locator('.pic-lines .reads:not(.dropped, .broken)')
+      .evaluateAll((paths) => paths.map((path) => /data-node="(.*?)"/.exec(path.dataset.line)[1]).sort())
+  await becomes(readers, ['ann', 'ann', 'ann'])
+  await page.click('[data-group=billing] [data-quick=consumer]')
+  await page.waitForSelector('[data-node=consumer-1]')
+  await page.click('[data-do=until]')
+  await page.selectOption('dialog [name=figure]', 'revoked')
+  await page.fill('dialog [name=value]', '0')
+  await page.keyboard.press('Enter')
+  await becomes(readers, [])
+  assert.equal(await count(page, '.pic-lane.unread'), 3)
+  await scrub(page, 9000)
+  await becomes(async () => [...new Set(await readers())], ['ann', 'consumer-1'])
+  assert.equal(await count(page, '.pic-lane.unread'), 0)
+})
+
+testMore('the common commands are on the picture, and forms have switches and choices', async (t) => {
+  const page = await openLab(t, 4000, SHOP)
+  await page.click('[data-quick=send]')
+  await page.click('.pic-groups > div > p [data-quick=consumer]')
+  await page.click('[data-broker="2"] [data-quick=crash]')
+  await page.click('[data-broker="2"] [data-quick=start]')
+  await page.click('[data-quick=producer]')
+  await page.selectOption('dialog [name=acks]', '1')
+  await page.selectOption('dialog [name=idempotent]', 'no')
+  await page.click('dialog button.primary')
+  await page.click('[data-quick=topic]')
+  await page.keyboard.press('Enter')
+  await page.click('[data-do=command]')
+  await page.selectOption('dialog [name=do]', 'link')
+  await page.fill('dialog [name=from]', '1')
+  await page.fill('dialog [name=to]', '3')
+  await page.check('dialog [name=cut]')
+  assert.deepEqual(await violations(page), [])
+  await page.click('dialog button.primary')
+  await says(page, '[data-node="1"]', /cut from 3/)
+  await page.click('[data-quick=heal]')
+  await page.click('[data-panel=script]')
+  await says(
+    page,
+    '.command-list',
+    /send one.*consumer-1 on tickets in group group-1.*Kill broker 2.*Start broker 2.*\(acks=1, idempotent=false\).*topic topic-1.*cut=true.*Heal/,
+  )
+})
+
+testMore("the ledger's headline is the worst thing that happened, and names whose records it counts", async (t) => {
+  const [topic, shop, ann] = [{ ...SHOP[0], partitions: 1 }, SHOP[1], { ...SHOP[2], crashAfter: 2 }]
+  const late = (commit) => [topic, shop, { ...ann, at: 3500, commit }, { at: 6000, do: 'startClient', client: 'ann' }]
+  const cases = [
+    [SHOP, 'good', /^Nothing that was acknowledged to shop is lost\.$/],
+    [late('before'), 'bad', /^Group billing never processed \d records \(#\d.*\)\.$/],
+    [late('after'), 'bad', /^Group billing processed .* again.*\(#1.*\)\.$/],
+    [
+      [topic, { ...shop, idempotent: false }, { at: 900, do: 'loseAck', client: 'shop' }],
+      'bad',
+      /duplicates? from shop/,
+    ],
+  ]
+  const page = await openLab(t, 1, SHOP)
+  await page.click('[data-panel=ledger]')
+  for (const [commands, tone, words] of cases) {
+    await visit(page, address(20000, commands))
+    await says(page, `.ledger-verdict.${tone}`, words)
+    assert.equal(await page.locator('[data-row=tickets]').count(), 0, "the topic's row repeats the producer's")
+  }
+})
