@@ -113,10 +113,11 @@ for (const lang of ['en', 'ko']) {
         assert.doesNotMatch(await page.innerText('.lesson-text'), /[{}]|\[\[/, id)
         await page.keyboard.press('ArrowRight')
       }
-      await says(page, '.lesson-verdict', /^[^{}]+$/)
+      await says(page, '.lesson-settings', /^[^{}]+$/)
+      assert.equal(await page.innerText('.lesson-answer'), answers[runs[0].answer].text[lang])
       assert.deepEqual(
-        await page.locator('.lesson-settings p').allTextContents(),
-        runs.map(({ answer }) => answers[answer].text[lang]),
+        await page.locator('.lesson-settings h3').allTextContents(),
+        runs.map(({ label }) => label[lang]),
       )
       assert.equal(await overflows(page), false, id)
       await page.keyboard.press('ArrowRight')

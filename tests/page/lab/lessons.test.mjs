@@ -101,9 +101,10 @@ for (const lang of ['en', 'ko']) {
         assert.ok((await page.innerText('.lesson-prediction')).includes(lesson.answers[0].text[lang]))
         await page.keyboard.press('ArrowRight')
       }
-      await says(page, '.lesson-prediction', words('lessons.prediction.wrong'))
+      await says(page, '.lesson-prediction.warn', words('lessons.predicted'))
       await says(page, '.lesson-verdict', /#5.*#7/)
-      assert.deepEqual(await page.locator('.lesson-settings dl div:last-child dd').allTextContents(), ['3', '0'])
+      await page.click('.lesson-text summary')
+      await says(page, '.lesson-text tr:last-child', /3 ?0$/)
       assert.deepEqual(await violations(page), [])
       await picture(page, `lesson-${lang}.png`)
     })

@@ -2,7 +2,7 @@
 import { html, nothing } from 'lit'
 import { number, t } from '../../i18n/index.js'
 import { withTerms } from '../../kit/terms.js'
-import { said, verdictOf } from '../../lab/lesson-format.js'
+import { questionOf, said, verdictOf } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
 /** @typedef {import('./lesson.js').Place} Place */
@@ -10,28 +10,46 @@ import { figureName } from '../lab/words.js'
 /** @param {Place} place */
 export function verdict({ lesson, outcomes, run, progress }) {
   const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
-  const mark = predicted === found ? 'right' : 'wrong'
-  return html`<p class="lesson-verdict" dir="auto">${verdictOf(lesson, outcomes[run], run)}</p>
-    ${predicted ? html`<p class="lesson-prediction ${mark}">${t(`lessons.prediction.${mark}`, { answer: said(predicted.text) })}</p>` : ''}
-    <p dir="auto">${withTerms(said(lesson.reason))}</p>`
+  const mark =
+    predicted === found
+      ? html`<p class="lesson-prediction good">${t('lessons.right')}</p>`
+      : predicted &&
+        html`<p class="lesson-prediction warn">${t('lessons.predicted', { answer: said(predicted.text) })}</p>`
+  return html`<p dir="auto">${questionOf(lesson, run)}</p>
+    <p class="lesson-answer" dir="auto">${said(found.text)}</p>
+    ${mark}
+    <p dir="auto">${withTerms(said(lesson.reason))}</p>
+    ${lesson.figures?.length ? figureTable(lesson, outcomes) : ''}`
+}
+
+/** @param {Place['lesson']} lesson @param {Place['outcomes']} outcomes */
+function figureTable({ runs, figures }, outcomes) {
+  const row = (/** @type {string} */ name) =>
+    html`<tr>
+      <th scope="row">${figureName(name)}</th>
+      ${outcomes.map(({ figures }) => html`<td class="number">${number(figures[name].value)}</td>`)}
+    </tr>`
+  return html`<details>
+    <summary>${t('lessons.figures')}</summary>
+    <div class="scroll" tabindex="0">
+      <table class="lab-table">
+        <tr>
+          <td></td>
+          ${runs.map(({ label }) => html`<th scope="col" class="number" dir="auto">${said(label)}</th>`)}
+        </tr>
+        ${figures?.map(row)}
+      </table>
+    </div>
+  </details>`
 }
 
 /** @param {Place} place @param {(run: number) => string} watch the address that plays a whole run */
 export function sideBySide({ lesson, outcomes, run: shown }, watch) {
-  const setting = (/** @type {Place['outcomes'][0]} */ { answers, figures }, /** @type {number} */ run) =>
+  const setting = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
     html`<li aria-current=${run === shown ? 'true' : nothing}>
       <h3 id="setting-${run}" dir="auto">${said(lesson.runs[run].label)}</h3>
       <a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>
-      <p dir="auto">${said(lesson.answers[answers[0]].text)}</p>
-      <dl>
-        ${lesson.figures?.map(
-          (name) =>
-            html`<div>
-              <dt>${figureName(name)}</dt>
-              <dd>${number(figures[name].value)}</dd>
-            </div>`,
-        )}
-      </dl>
+      <p class=${run === shown ? 'lesson-verdict' : ''} dir="auto">${verdictOf(lesson, outcome, run)}</p>
     </li>`
   return html`<ul class="lesson-settings" aria-label=${t('lessons.settings')}>
     ${outcomes.map(setting)}
