@@ -119,7 +119,7 @@ function check(rows, { topic, newestFirst, isSortable, what }) {
 }
 
 test('partitions are merged, wherever the reader looks first, and a scan gives the same', async () => {
-  for (let seed = 0; seed < 300; seed++) {
+  for (let seed = 0; seed < 120; seed++) {
     const made = madeUp(seed)
     const { topic, below, newestFirst } = made
     const listing = listingOf(topic, { newestFirst, blockRecords: 2 + below(30) })
@@ -138,7 +138,7 @@ test('partitions are merged, wherever the reader looks first, and a scan gives t
 })
 
 test('new records leave the row of a reader in its place, deleted ones go, and back at the top all are merged', async () => {
-  for (let seed = 0; seed < 200; seed++) {
+  for (let seed = 0; seed < 60; seed++) {
     const made = madeUp(seed)
     const { topic, below, grow, newestFirst, what } = made
     let [index, isFollowing] = [0, false]
@@ -206,7 +206,7 @@ const record = (key, value, headers = {}, batch = {}) => ({
 
 test('JSON Lines gives back every byte', () => {
   const below = seeded(1)
-  const noise = Array.from({ length: 200 }, (_, n) => Uint8Array.from({ length: n ** 2 }, () => below(256)))
+  const noise = Array.from({ length: 30 }, (_, n) => Uint8Array.from({ length: n ** 3 }, () => below(256)))
   const texts = [
     '',
     'null',

@@ -1,5 +1,6 @@
-// The view Records: scrolling, jumping, searching, following, and the bytes of one record.
+// The view Records: merging, scrolling, jumping, searching, following, saving, and the bytes of one record.
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
@@ -55,7 +56,7 @@ const fill = (page, count, { topic = 'orders', compression = 0, batch = 100, par
     { topic, count, compression, batch, partitions },
   )
 
-/** The visible rows: offset, time, key, value. @param {Page} page @returns {Promise<string[][]>} */
+/** The visible rows: partition, offset, time, key, value. @param {Page} page @returns {Promise<string[][]>} */
 const rows = (page) =>
   page.$$eval('.virtual-row .record-row', (all) =>
     all.map((row) => [...row.children].map((cell) => cell.textContent.trim())),
@@ -63,48 +64,87 @@ const rows = (page) =>
 /** @param {Page} page @param {string} text */
 const shows = (page, text) =>
   until(`“${text}” is in the list`, async () => (await rows(page)).some((row) => row.join(' ').includes(text)))
+/** The values of the rows in the page. @param {Page} page */
+const values = async (page) => (await rows(page)).map((row) => row[4])
+/** @param {Page} page @param {string} hash */
+const visit = (page, hash) => page.evaluate((hash) => void (location.hash = hash), hash)
+/** @param {Page} page @param {'offset' | 'time'} name @param {string} text */
+async function jump(page, name, text) {
+  if (!(await page.$('dialog'))) await page.click('[data-do=go-to]')
+  await page.fill(`dialog [name=${name}]`, text)
+  await page.click('[data-do=jump]')
+}
+/** @param {Page} page @param {string} format */
+async function saved(page, format) {
+  await page.click('[data-do=save]')
+  const [download] = await Promise.all([page.waitForEvent('download'), page.click(`[data-format=${format}]`)])
+  return readFile(await download.path(), 'utf8')
+}
+/**
+ * Sends the numbers from `from` up to `to` to the partitions in turn, with rising timestamps.
+ * @param {Page} page @param {number} from @param {number} to
+ */
+const spread = (page, from, to, { topic = 'spread', partitions = 3, replicas = 1 } = {}) =>
+  page.evaluate(
+    async ({ from, to, topic, partitions, replicas }) => {
+      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+      const configEntries = [{ name: 'retention.ms', value: '-1' }]
+      await admin.createTopics({
+        topics: [{ topic, numPartitions: partitions, replicationFactor: replicas, configEntries }],
+      })
+      const messages = Array.from({ length: to - from }, (_, n) => from + n).map((n) => ({
+        partition: n % partitions,
+        value: `n${n}`,
+        timestamp: 1_700_000_000_000 + n * 1000,
+      }))
+      const producer = kafka.producer()
+      await producer.send({ topic, messages })
+      await producer.disconnect()
+    },
+    { from, to, topic, partitions, replicas },
+  )
+/** Waits until the list begins with these numbers. @param {Page} page @param {number[]} numbers */
+const begins = (page, numbers) =>
+  becomes(
+    async () => (await values(page)).slice(0, numbers.length),
+    numbers.map((n) => `n${n}`),
+  )
 
 test(
-  'the records of a partition are listed as they come; first, last, an offset and a time are reached, and a wrong one is told beside its field',
+  'all partitions are merged, newest first; the oldest, a time and an offset are reached, and a wrong one is told beside its field',
   { timeout: 120_000 },
   async (t) => {
     const { page } = await open(t)
     await says(page, 'tabmq-records', /There is no topic yet/)
-    await fill(page, 1000)
-    await shows(page, 'guest-0')
-    await becomes(
-      async () => (await rows(page))[0]?.filter((_, cell) => cell !== 1),
-      ['0', 'guest-0', '+1 {"drink":"latte","number":0}'],
-    )
-    await page.click('[data-do=last]')
-    await shows(page, 'guest-999')
-    await page.click('[data-do=first]')
-    await shows(page, 'guest-3')
-    await page.fill('[name=offset]', '500')
-    await page.click('[data-do=jump]')
-    await shows(page, 'guest-500')
-    await says(page, 'tabmq-record h2', /Partition 0, offset 500/)
-    await until('it is in the address', () => /#\/records\?topic=orders&partition=0&offset=500$/.test(page.url()))
-    await page.fill('[name=offset]', '1000')
-    await page.click('[data-do=jump]')
+    await spread(page, 0, 3000)
+    await begins(page, [2999, 2998, 2997, 2996])
+    await page.selectOption('[name=order]', 'oldest')
+    await begins(page, [0, 1, 2, 3])
+    await jump(page, 'time', 'yesterday')
+    await says(page, '[data-field=time] .error', /a date like/)
+    await jump(page, 'time', '2999-01-01')
+    await says(page, '[data-field=time] .error', /No record since/)
+    await jump(page, 'time', String(1_700_000_000_000 + 700_500))
+    await says(page, 'tabmq-record h2', /Partition 2, offset 233/)
+    await says(page, '.virtual-row[aria-selected=true]', /n701$/)
+    assert.match(page.url(), /#\/records\?topic=spread&partition=all&order=oldest&record=2-233$/)
+    await page.selectOption('[name=partition]', '0')
+    await jump(page, 'offset', '1000')
     await says(page, '[data-field=offset] .error', /it has offsets 0 to 999/)
     assert.equal(await page.inputValue('[name=offset]'), '1000')
-    await page.fill('[name=offset]', '')
-    await page.fill('[name=time]', 'yesterday')
-    await page.click('[data-do=jump]')
-    await says(page, '[data-field=time] .error', /a date like/)
-    await page.fill('[name=time]', String(1_700_000_000_000 + 700_500))
-    await page.click('[data-do=jump]')
-    await says(page, 'tabmq-record h2', /offset 701/)
-    await page.fill('[name=time]', '2999-01-01')
-    await page.click('[data-do=jump]')
-    await says(page, '[data-field=time] .error', /No record since/)
-    // A link in another view.
-    await page.evaluate(() => {
-      location.hash = '#/records?topic=orders&partition=0&offset=42'
-    })
-    await says(page, 'tabmq-record h2', /offset 42/)
-    await shows(page, 'guest-42')
+    await jump(page, 'offset', '500')
+    await shows(page, 'n1500')
+    assert.match(page.url(), /partition=0&order=oldest&offset=500$/)
+    // Links in other views, and released addresses.
+    for (const [query, value] of /** @type {const} */ ([
+      ['partition=1&offset=42', /n127$/],
+      ['offset=7', /n21$/],
+      ['partition=all&record=2-900', /n2702$/],
+    ])) {
+      await visit(page, `#/records?topic=spread&${query}`)
+      await says(page, '.virtual-row[aria-selected=true]', value)
+      await says(page, '[data-part=value] pre', value)
+    }
     assert.deepEqual(await violations(page), [])
   },
 )
@@ -123,7 +163,9 @@ testMore(
       await send({ value: new Uint8Array([0, 1, 254, 255]) })
       await send({ key: 'gone', value: null })
     })
-    await shows(page, 'ann')
+    await shows(page, 'gone')
+    await page.selectOption('[name=order]', 'oldest')
+    await says(page, '.virtual-row', /ann/)
     await page.click('.virtual-row >> nth=0')
     await says(page, '[data-part=key] pre', /^ann$/)
     await becomes(() => page.textContent('[data-part=value] pre'), '{\n  "drink": "café",\n  "list": [\n    1\n  ]\n}')
@@ -151,7 +193,7 @@ testMore(
     await page.keyboard.press('ArrowDown')
     await page.keyboard.press('Enter')
     await says(page, '[data-part=value]', /tombstone/)
-    await page.click('form.find button:has-text("Copy as")')
+    await page.click('tabmq-records button:has-text("Copy as")')
     const copied = await page.textContent('dialog')
     assert.match(
       copied,
@@ -170,8 +212,7 @@ testMore(
     const { page } = await open(t)
     await fill(page, 40, { batch: 20 })
     await fill(page, 20, { batch: 20, compression: 1 })
-    await shows(page, 'guest-3')
-    await page.click('.virtual-row >> nth=3')
+    await visit(page, '#/records?topic=orders&partition=0&offset=3')
     await page.click('summary:has-text("The batch")')
     await page.waitForSelector('.hex-line')
     const field = () => page.getAttribute('[data-hex-field]', 'data-hex-field')
@@ -227,16 +268,21 @@ testMore(
     await explains(/^attributes not compressed, time of the producer bytes 21 to 22/)
     await page.hover('.hex-bytes [data-at="16"]')
     await explains(/^magic 2 byte 16/)
+    // Fields that arrive for the same bytes leave the pointer's field in sight.
+    await page.$eval('tabmq-hex', (/** @type {any} */ hex) => {
+      hex.inspected = { ...hex.inspected }
+      return hex.updateComplete
+    })
+    assert.equal(await field(), 'magic')
     // Without the pointer, the byte selected with the keys counts.
-    await page.hover('h1')
+    await page.hover('tabmq-record h2')
     await becomes(field, 'attributes')
     await page.click('.hex-outline summary')
     await page.click('.hex-outline button:has-text("value") >> nth=-1')
     await picture(page, 'batch.png')
     assert.deepEqual(await violations(page), [])
     // In a compressed batch, the stored records are one field; the decompressed ones have all fields.
-    await page.fill('[name=offset]', '45')
-    await page.click('[data-do=jump]')
+    await jump(page, 'offset', '45')
     await says(page, '[data-batch] [data-fact=compression]', /^gzip$/)
     await explains(/key of record 6 “guest-5”/)
     await page.click('[data-do=stored]')
@@ -255,12 +301,12 @@ testMore(
   async (t) => {
     const { page } = await open(t)
     await fill(page, 5000, { batch: 500, partitions: 2 })
-    await shows(page, 'guest-0')
-    const told = (words) => says(page, '[data-note=search]', words)
+    await shows(page, 'guest-4999')
+    const told = (words) => says(page, '.records-list h2', words)
     await page.fill('[name=text]', 'GUEST-4321')
     await page.click('[data-do=search]')
     await told(/1 record found among 5,000/)
-    await becomes(async () => (await rows(page)).map((row) => row[0]), ['4,321'])
+    await becomes(async () => (await rows(page)).map((row) => row[1]), ['4,321'])
     await page.click('.virtual-row')
     await says(page, 'tabmq-record h2', /offset 4,321/)
     await page.selectOption('[name=kind]', 'filter')
@@ -285,10 +331,10 @@ testMore(
     await page.click('[data-do=search]')
     await told(/9 records found among 5,000/)
     await becomes(
-      async () => (await rows(page)).map((row) => row[0]),
-      ['0', '20', '30', '40', '50', '60', '70', '80', '90'],
+      async () => (await rows(page)).map((row) => row[1]),
+      ['90', '80', '70', '60', '50', '40', '30', '20', '0'],
     )
-    await page.selectOption('[name=partition]', 'all')
+    await page.selectOption('[name=order]', 'oldest')
     await page.fill('[name=text]', 'value.number >= 4998')
     await page.click('[data-do=search]')
     await told(/2 records found among 5,000/)
@@ -311,65 +357,143 @@ testMore(
   async (t) => {
     const { page } = await open(t)
     await fill(page, 200)
-    await shows(page, 'guest-0')
-    const isOpen = async () => (await page.$$('tabmq-record')).length > 0
-    await page.fill('[name=time]', new Date(1_700_000_100_000).toISOString())
-    await page.click('[data-do=jump]')
-    await says(page, '[data-note=jump]', /Offset 100 is the first/)
+    await visit(page, '#/records?topic=orders&partition=0&offset=100')
     await says(page, 'tabmq-record h2', /offset 100/)
+    await saved(page, 'csv')
     await page.fill('[name=text]', 'guest-42')
     await page.click('[data-do=search]')
-    await says(page, '[data-note=search]', /1 record found/)
-    await says(page, '[data-note=jump]', /^$/)
-    assert.equal(await isOpen(), false, 'offset 100 is not among what was found')
+    await says(page, '.records-list h2', /1 record found/)
+    await says(page, '[data-note=save]', /^$/)
+    assert.equal(await page.$('tabmq-record'), null, 'offset 100 is not among what was found')
     await page.click('.virtual-row')
     await says(page, 'tabmq-record h2', /offset 42/)
-    await page.fill('[name=text]', '')
-    await page.click('[data-do=tail]')
-    await says(page, '[data-note=search]', /^$/)
-    assert.equal(await isOpen(), false, 'offset 42 is not among the newest')
     // All records are in the first list: the one that is open stays, and is in sight.
-    await shows(page, 'guest-199')
-    // While the list moves to its end, a row may go away under the click.
-    await until('a record is open', async () => (await isOpen()) || void (await page.click('.virtual-row')))
-    await says(page, 'tabmq-record h2', /offset 1\d\d/)
-    // Which row is the first in sight depends on how far the list has followed the end.
-    const [, offset] = (await page.textContent('tabmq-record h2')).match(/offset (\d+)/)
     await page.click('[data-do=browse]')
-    await shows(page, `guest-${offset}`)
-    assert.equal(await isOpen(), true)
+    await says(page, '.records-list h2', /^200 records/)
+    await says(page, '.virtual-row[aria-selected=true]', /guest-42/)
+    await says(page, 'tabmq-record h2', /offset 42/)
   },
 )
 
 testMore(
-  'of all partitions the last record is the newest, and the first one the oldest',
+  'empty partitions, deleted records and a dead leader: the list says what it has',
   { timeout: 120_000 },
   async (t) => {
     const { page } = await open(t)
-    await page.evaluate(async () => {
-      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
-      await admin.createTopics({ topics: [{ topic: 'three', numPartitions: 4 }] })
-      const times = [2000, 9000, 1000]
-      const messages = times.flatMap((time, partition) =>
-        Array.from({ length: 100 }, (_, n) => ({
-          partition,
-          value: `${partition}-${n}`,
-          timestamp: Date.now() - 100_000 + time + n,
-        })),
-      )
-      await kafka.producer().send({ topic: 'three', messages })
-    })
-    await page.selectOption('[name=topic]', 'three')
-    await page.selectOption('[name=partition]', '3')
+    await spread(page, 0, 2)
+    await page.selectOption('[name=partition]', '2')
     await says(page, '.records-list', /other partitions have some/)
     await page.click('[data-do=all]')
-    await page.click('[data-do=last]')
-    await shows(page, '1-99')
-    await page.click('[data-do=first]')
-    await shows(page, '2-0')
-    await page.selectOption('[name=partition]', '3')
-    await page.evaluate(() => (location.hash = '#/records?topic=three'))
-    await says(page, '.records-list h2', /^300 records/)
+    await begins(page, [1, 0])
+    await spread(page, 2, 900)
+    const leader = await page.evaluate(async () => {
+      const { admin, cluster, store } = /** @type {any} */ (globalThis).tabmq
+      await admin.deleteTopicRecords({ topic: 'spread', partitions: [{ partition: 0, offset: '298' }] })
+      const { leader } = store.model.topics.get('spread')[1]
+      await cluster.kill(leader)
+      return leader
+    })
+    await says(page, '[data-unreadable]', /^Partition 1 has no leader now, so its records are missing/)
+    await begins(page, [899, 897, 896, 894, 893, 890])
+    await says(page, '.records-list h2', /^302 records/)
+    assert.equal((await saved(page, 'jsonl')).split('\n').length, 303)
+    await says(page, '[data-note=save]', /Saved 302 records.*Partition 1 has no leader/)
+    await page.evaluate((id) => /** @type {any} */ (globalThis).tabmq.cluster.start(id), leader)
+    await begins(page, [899, 898, 897, 896, 895, 894, 893, 892, 890])
+    assert.equal(await page.$('[data-unreadable]'), null)
+  },
+)
+
+testMore(
+  'all that is listed or matches is saved, beyond the screen; Cancel saves nothing',
+  { timeout: 240_000 },
+  async (t) => {
+    const { page } = await open(t)
+    await spread(page, 0, 20_000)
+    await begins(page, [19_999, 19_998])
+    const all = Array.from({ length: 20_000 }, (_, n) => `n${n}`)
+    const lines = (await saved(page, 'jsonl')).trimEnd().split('\n')
+    assert.deepEqual(
+      lines.map((line) => JSON.parse(line).value),
+      all.toReversed(),
+    )
+    await says(page, '[data-note=save]', /^Saved 20,000 records: spread\.jsonl/)
+    await visit(page, '#/records?topic=spread&order=oldest&q=n1')
+    await says(page, '.records-list h2', /The first 1,000 matches/)
+    const [head, ...cells] = (await saved(page, 'csv')).trimEnd().split('\r\n')
+    assert.equal(head, '\ufeffpartition,offset,timestamp,key,value,headers,marker')
+    assert.deepEqual(
+      cells.map((line) => line.split('"')[1]),
+      all.filter((value) => value.startsWith('n1')),
+    )
+    let downloads = 0
+    page.on('download', () => downloads++)
+    await cancelWhen(page, 'save')
+    await page.click('[data-do=save]')
+    assert.deepEqual(await violations(page), [])
+    await page.click('[data-format=csv]')
+    await says(page, '[data-note=save]', /^Cancelled/)
+    assert.equal(downloads, 0)
+  },
+)
+
+testMore(
+  '1,000 partitions take few elements and requests, in Records and on their page',
+  { timeout: 290_000 },
+  async (t) => {
+    const { page } = await open(t)
+    await visit(page, '#/topics')
+    await spread(page, 0, 3000, { topic: 'three' })
+    await spread(page, 0, 3000, { topic: 'thousand', partitions: 1000 })
+    await says(page, 'tabmq-topics h2', /6,000 records/, { timeoutMs: 120_000 })
+    await page.evaluate(() => {
+      const shared = /** @type {any} */ (globalThis)
+      const { source, admin } = shared.tabmq
+      for (const [owner, name] of [
+        [source, 'fetchBatches'],
+        [admin, 'fetchTopicOffsetsByTimestamp'],
+      ]) {
+        const call = owner[name].bind(owner)
+        owner[name] = (...given) => (shared.requests++, call(...given))
+      }
+    })
+    /** @param {string} hash @param {() => Promise<unknown>} isDrawn */
+    async function opens(hash, isDrawn) {
+      const start = Date.now()
+      await page.evaluate((hash) => void Object.assign(globalThis, { requests: 0 }).location.assign(hash), hash)
+      await isDrawn()
+      const [requests, elements] = await page.evaluate(() => [
+        /** @type {any} */ (globalThis).requests,
+        document.querySelectorAll('main *').length,
+      ])
+      t.diagnostic(`${hash}: ${requests} requests, ${elements} elements, ${Date.now() - start} ms`)
+      assert.ok(requests < 120 && elements < 900, `${hash}: ${requests} requests, ${elements} elements`)
+    }
+    for (const topic of ['three', 'thousand']) {
+      await opens(`#/topics/${topic}`, () => says(page, 'tabmq-topic h1', new RegExp(topic)))
+      await opens(`#/records?topic=${topic}`, () => begins(page, [2999, 2998, 2997]))
+    }
+    await page.click('button[name=partition]')
+    assert.deepEqual(await violations(page), [])
+    await page.keyboard.type('777')
+    await page.keyboard.press('Enter')
+    await begins(page, [2777, 1777, 777])
+
+    await visit(page, '#/topics/thousand?partition=500')
+    await page.waitForSelector('[data-partition="500"].pointed')
+    await page.$eval('.partitions .scroll', (box) => box.scrollTo(0, box.scrollHeight))
+    await page.click('tr[data-key="999"] button')
+    await says(page, '[data-partition="999"] [data-high-watermark]', /^3$/)
+    assert.deepEqual(await violations(page), [])
+    // A wrong field that is out of sight comes back.
+    await page.click('[data-do=move]')
+    await page.fill('dialog [name=p0]', 'x')
+    await page.click('dialog button[name=page]')
+    await page.keyboard.type('996')
+    await page.keyboard.press('Enter')
+    await page.fill('dialog [name=p999]', '1, 2')
+    await page.click('dialog button.primary')
+    await says(page, '[data-field=p0] .error', /Enter broker ids/)
   },
 )
 
@@ -379,20 +503,20 @@ testMore(
   async (t) => {
     const { site, browser, page } = await open(t)
     await fill(page, 200)
-    await shows(page, 'guest-0')
+    await shows(page, 'guest-199')
     await page.selectOption('[name=kind]', 'filter')
     await page.fill('[name=text]', "value.number = 42 or key = 'guest-7'")
     await page.click('[data-do=search]')
-    await says(page, '[data-note=search]', /2 records found/)
+    await says(page, '.records-list h2', /2 records found/)
     const address = page.url()
     await page.click('[data-do=browse]')
     assert.doesNotMatch(page.url(), /q=/)
     await page.close()
     const other = await browser.open(address)
-    await says(other, '[data-note=search]', /2 records found among 200/, { timeoutMs: 60_000 })
-    await becomes(async () => (await rows(other)).map((row) => row[0]), ['7', '42'])
+    await says(other, '.records-list h2', /2 records found among 200/, { timeoutMs: 60_000 })
+    await becomes(async () => (await rows(other)).map((row) => row[1]), ['42', '7'])
     await other.goto(`${site.url}/?demo=off&lang=en#/records?topic=orders&q=guest-199`)
-    await says(other, '[data-note=search]', /1 record found among 200/, { timeoutMs: 60_000 })
+    await says(other, '.records-list h2', /1 record found among 200/, { timeoutMs: 60_000 })
   },
 )
 
@@ -402,7 +526,7 @@ testMore(
   async (t) => {
     const { page } = await open(t)
     await fill(page, 100_000, { batch: 2000 })
-    await shows(page, 'guest-0')
+    await shows(page, 'guest-99999')
     await page.evaluate(() => {
       const late = []
       Object.assign(globalThis, { late })
@@ -413,11 +537,11 @@ testMore(
     await page.fill('[name=text]', 'guest-1')
     await page.selectOption('[name=kind]', 'text')
     await page.click('[data-do=search]')
-    await says(page, '[data-note=search]', /Showing the first 1,000/, { timeoutMs: 60_000 })
+    await says(page, '.records-list h2', /The first 1,000 matches/, { timeoutMs: 60_000 })
     await page.fill('[name=text]', 'nobody')
     await cancelWhen(page, 'search')
     await page.click('[data-do=search]')
-    await says(page, '[data-note=search]', /Cancelled\. 0 records were found before that/, { timeoutMs: 60_000 })
+    await says(page, '[data-note=search]', /^Cancelled/, { timeoutMs: 60_000 })
     // Collects all messages until the end.
     await page.evaluate(() => {
       const told = []
@@ -430,7 +554,7 @@ testMore(
       })
     })
     await page.click('[data-do=search]')
-    await says(page, '[data-note=search]', /0 records found among 100,000/, { timeoutMs: 120_000 })
+    await says(page, '.records-list h2', /0 records found among 100,000/, { timeoutMs: 120_000 })
     const told = await page.evaluate(() => /** @type {any} */ (globalThis).told)
     assert.ok(
       told.filter((text) => /Searched [\d,]+ of 100,000 offsets, 0 found/.test(text)).length > 1,
@@ -442,40 +566,89 @@ testMore(
 )
 
 testMore(
-  'the newest records are followed as they come, paused by a button or by scrolling up, and go on',
+  'new records appear on top, also among matches, and move neither a scrolled list nor an open record',
   { timeout: 240_000 },
   async (t) => {
     const { page } = await open(t)
-    await fill(page, 200, { partitions: 2 })
-    await shows(page, 'guest-0')
-    await page.click('[data-do=tail]')
-    await shows(page, 'guest-199')
-    await fill(page, 10)
-    await until(
-      'new ones come',
-      async () => (await rows(page)).filter((row) => /guest-9\b/.test(row.join(' '))).length > 0,
-    )
-    await page.click('[data-do=pause-tail]')
-    await fill(page, 30)
-    await says(page, '[data-note=tail]', /Paused: 30 newer records wait/)
-    assert.ok(!(await rows(page)).some((row) => /guest-29\b/.test(row.join(' '))))
+    await spread(page, 0, 300)
+    await begins(page, [299, 298])
+    await spread(page, 300, 310)
+    await begins(page, [309, 308, 307, 306])
+    const placeOf = (value) => page.locator(`.virtual-row:has(bdi:text-is("${value}"))`).boundingBox()
+    await page.$eval('.virtual', (box) => box.scrollTo(0, 3007))
+    await shows(page, 'n205')
+    const scrolled = await placeOf('n205')
+    await spread(page, 310, 410)
+    await says(page, '[data-do=newest]', /100 new records/)
+    await becomes(() => placeOf('n205'), scrolled)
     assert.deepEqual(await violations(page), [])
-    await page.click('[data-do=pause-tail]')
-    await shows(page, 'guest-29')
-    await page.focus('.virtual')
-    await page.keyboard.press('Home')
-    // Scrolling up pauses the tail.
-    await says(page, '[data-note=tail]', /Paused/)
-    // Only the newest records are kept.
-    await page.click('[data-do=tail]')
-    await page.selectOption('[name=kind]', 'filter')
-    await page.fill('[name=text]', "value.drink = 'latte'")
-    await page.click('[data-do=tail]')
-    await fill(page, 50)
-    await until('the five lattes among them, and nothing else', async () => {
-      const seen = await rows(page)
-      return seen.length >= 5 && seen.every((row) => /latte/.test(row.join(' ')))
-    })
+    await page.click('[data-do=newest]')
+    await begins(page, [409, 408, 407])
+    await page.click('.virtual-row >> nth=1')
+    await says(page, '[data-part=value] pre', /n408/)
+    const opened = await placeOf('n408')
+    await spread(page, 410, 411)
+    await says(page, '[data-do=newest]', /1 new record$/)
+    await becomes(() => placeOf('n408'), opened)
+    await says(page, '.virtual-row[aria-selected=true]', /n408/)
+
+    await page.fill('[name=text]', 'n41')
+    await page.click('[data-do=search]')
+    await begins(page, [410, 41])
+    await page.uncheck('[name=live]')
+    await spread(page, 411, 441)
+    await says(page, '[data-note=live]', /30 newer records wait/)
+    await begins(page, [410, 41])
+    await page.check('[name=live]')
+    await begins(page, [419, 418, 417, 416, 415, 414, 413, 412, 411, 410, 41])
+    await says(page, '.records-list h2', /11 records found among 441/)
+  },
+)
+
+testMore(
+  'a long name, a large value and text from right to left keep their places',
+  { timeout: 120_000 },
+  async (t) => {
+    const { page } = await open(t)
+    const topic = 'w'.repeat(249)
+    await page.evaluate(async (topic) => {
+      const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
+      await admin.createTopics({ topics: [{ topic, numPartitions: 1 }] })
+      const messages = [
+        { key: 'k'.repeat(5000), value: 'v'.repeat(900_000), headers: { ['h'.repeat(500)]: 'x'.repeat(5000) } },
+        { key: 'מפתח', value: '\u202eשלום 123', headers: { a: 'b' } },
+        { value: 'from the year 287,168', timestamp: 9e15 },
+      ]
+      await admin.alterConfigs({
+        resources: [
+          {
+            type: 2,
+            name: topic,
+            configEntries: [{ name: 'message.timestamp.after.max.ms', value: '9223372036854775807' }],
+          },
+        ],
+      })
+      for (const message of messages) await kafka.producer().send({ topic, messages: [message] })
+    }, topic)
+    for (const width of [360, 1280]) {
+      await page.setViewportSize({ width, height: 800 })
+      for (const [hash, selector] of [
+        ['#/topics', '.topic-link'],
+        [`#/topics/${topic}`, '.partition'],
+        [`#/topics/${topic}x`, '.empty'],
+        [`#/records?topic=${topic}x`, 'tabmq-records .empty'],
+        [`#/records?topic=${topic}&offset=0`, '[data-part=value]'],
+      ]) {
+        await visit(page, hash)
+        await page.waitForSelector(selector)
+        assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= width, `${selector} at ${width}`)
+      }
+      await shows(page, 'שלום')
+      const lefts = await page.$$eval('.virtual-row:nth-child(2) :is(bdi, .tag)', (all) =>
+        all.map((one) => one.getBoundingClientRect().left),
+      )
+      assert.ok(lefts[0] < lefts[1] && lefts[1] < lefts[2], 'key, tag, value')
+    }
   },
 )
 
@@ -497,7 +670,7 @@ testMore(
       await producer.disconnect()
     })
     await page.evaluate(() => {
-      location.hash = '#/records?topic=million&partition=0'
+      location.hash = '#/records?topic=million&partition=0&order=oldest'
     })
     await says(page, '.records-list', /1,000,000 records/)
     await shows(page, 'record 0')
@@ -508,11 +681,11 @@ testMore(
       }, share)
       await until(`records at ${share * 100} %`, async () => {
         const seen = await rows(page)
-        const [offset] = seen[Math.floor(seen.length / 2)] ?? ['']
+        const [, offset] = seen[Math.floor(seen.length / 2)] ?? ['', '']
         const number = Number(offset.replace(/,/g, ''))
         return (
           Math.abs(number - share * 1_000_000) < 100 &&
-          seen.every((row) => row.at(-1) === `record ${row[0].replace(/,/g, '')}`)
+          seen.every((row) => row.at(-1) === `record ${row[1].replace(/,/g, '')}`)
         )
       })
     }
@@ -541,10 +714,10 @@ testMore(
 testMore('at 360 pixels and in Korean the list, a record and its bytes are whole', { timeout: 120_000 }, async (t) => {
   const { page } = await open(t)
   await fill(page, 50)
+  await page.selectOption('select[name=lang]', 'ko')
   await page.setViewportSize({ width: 360, height: 800 })
   await page.emulateMedia({ colorScheme: 'dark' })
-  await page.selectOption('select[name=lang]', 'ko')
-  await shows(page, 'guest-0')
+  await shows(page, 'guest-49')
   await page.click('.virtual-row >> nth=2')
   await page.click('summary:has-text("배치의 바이트")')
   await page.waitForSelector('.hex-line')

@@ -218,7 +218,7 @@ testMore(
     assert.deepEqual(await changed(), ['retention.ms=3600000', 'segment.ms=60000'])
     await page.click('.pause')
     await becomes(changed, ['segment.ms=60000'])
-    await goTo(page, 'watch')
+    await goTo(page, 'charts')
     await says(
       page,
       '.timeline',
@@ -425,6 +425,7 @@ testMore(
     await page.keyboard.press('Escape')
     await page.click('dialog button.primary')
     await becomes(replicasOf, wanted)
+    await page.click('[data-partition="0"] summary')
     await until('the new replica has all', async () => {
       const cells = await page.locator(`[data-partition="0"] [data-replica="${free}"] td`).allTextContents()
       return cells[5] === '300'
@@ -590,3 +591,55 @@ testMore(
     assert.deepEqual(await latest(), [200, '119'])
   },
 )
+
+testMore(
+  "a topic named like Kafka's own is listed and deleted, and what was said of it goes with it",
+  { timeout: 90_000 },
+  async (t) => {
+    const { page } = await open(t)
+    await page.fill('[name=topic]', '__mine')
+    for (const [times, selector] of /** @type {const} */ ([
+      [1, '[data-note=topic].good'],
+      [2, '[data-field=topic] .error'],
+    ])) {
+      for (let time = 0; time < times; time++) await page.click('[data-form=create] button.primary')
+      await page.waitForSelector(selector)
+      await produce(page, '__mine', 1)
+      await says(page, 'tabmq-topics h2', /^1 topic, 1 record$/)
+      await page.click('[data-delete=__mine]')
+      await page.click('dialog button.danger')
+      await page.waitForSelector(selector, { state: 'detached' })
+    }
+  },
+)
+
+testMore('of 300 topics only those in sight are drawn and asked for their configs', { timeout: 240_000 }, async (t) => {
+  const { page } = await open(t, 'network')
+  await page.evaluate(async () => {
+    const shared = /** @type {any} */ (globalThis)
+    const { admin } = shared.tabmq
+    const topics = Array.from({ length: 300 }, (_, n) => ({
+      topic: `t${100 + n}`,
+      numPartitions: 1,
+      replicationFactor: 1,
+    }))
+    await admin.createTopics({ topics })
+    const describe = admin.describeConfigs.bind(admin)
+    shared.asked = 0
+    admin.describeConfigs = (call) => (shared.asked++, describe(call))
+  })
+  await goTo(page, 'topics')
+  await says(page, 'tabmq-topics h2', /^300 topics/)
+  assert.ok((await page.locator('a.topic-link').count()) <= 40)
+  assert.ok((await page.evaluate(() => /** @type {any} */ (globalThis).asked)) <= 45)
+  assert.deepEqual(await violations(page), [])
+  // The Tab key goes on beyond the rows that were drawn.
+  await page.focus('tr[data-key=t139] a')
+  await page.waitForSelector('tr[data-key=t140]')
+  await page.$eval('.scroll', (box) => box.scrollTo(0, box.scrollHeight))
+  await page.click('tr[data-key=t399] .row-actions a')
+  await page.click('button[name=topic]')
+  assert.ok((await page.locator('dialog .virtual-row').count()) <= 40)
+  await page.click('dialog .virtual-row:has-text("t101")')
+  await until('it is chosen', () => page.url().includes('topic=t101'))
+})

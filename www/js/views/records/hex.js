@@ -72,6 +72,7 @@ class Hex extends View {
     if (changed.has('batch') || changed.has('opened')) this.hovered = null
     if (!['batch', 'inspected', 'record', 'opened'].some((name) => changed.has(name))) return
     this.fields = this.#fieldsOf()
+    if (!['batch', 'record', 'opened'].some((name) => changed.has(name))) return
     const own =
       this.fields.find(({ record, name }) => record === this.record && (name === 'value' || name === 'key')) ??
       this.fields.find(({ record }) => record === this.record)

@@ -47,6 +47,7 @@ export class RecordList extends View {
 
   /** @type {Listing<import('./reader.js').Row, import('./row.js').Brief> | Matches | undefined} */ #rows
   /** @type {Reader | undefined} */ #reader
+  /** @type {Selection | undefined} */ #opened
   #abort = new AbortController()
   /** @type {import('./merge.js').Range[]} */ #ranges = []
   /** The leaders' epochs. With another leader a log may be another one, so the list is read again. */ #epochs = ''
@@ -72,16 +73,19 @@ export class RecordList extends View {
     this.requestUpdate()
   }
 
-  /** @param {Map<string, unknown>} changed */
-  willUpdate(changed) {
+  willUpdate() {
     if (!this.isConnected) return
     const ranges = rangesOf(this.selection)
     // After a start, leaders report their logs one by one. A search then begins again, so that its matches are merged.
     const epochs = partitionsOf(this.selection)
       .map((one) => one.leader !== null && `${one.leaderEpoch} ${this.selection.test && !leading(one).highWatermark}`)
       .join()
-    if (changed.has('selection')) this.#open(ranges)
-    else if (epochs !== this.#epochs || ranges.some(({ to }, at) => to < this.#ranges[at].to)) {
+    if (this.selection !== this.#opened) {
+      this.#opened = this.selection
+      this.#due = null
+      if (!this.#saving.running) this.#saving.dismiss()
+      this.#open(ranges)
+    } else if (epochs !== this.#epochs || ranges.some(({ to }, at) => to < this.#ranges[at].to)) {
       const top = this.#list?.top ? this.#list.first : NaN
       const visible = Array.from({ length: top >= 0 ? 20 : 0 }, (_, row) => this.#rows?.at(top + row))
       this.#due ??= visible.find((row) => ranges.some(({ partition }) => partition === row?.partition)) ?? null

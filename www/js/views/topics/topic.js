@@ -20,8 +20,6 @@ import { removeTopic } from './removing.js'
 import { lastKnown } from '../last-known.js'
 
 const EVERY_MS = 200
-/** With up to this many cards, the details of each are open. */
-const OPEN_MAX = 4
 
 class Topic extends View {
   static slices = [
@@ -146,15 +144,12 @@ class Topic extends View {
       </div>
       ${this.job.view('table')} ${moving(topic, partitions)} ${compaction(topic, partitions)}
       <section class="panel" aria-label=${t('topics.partitionsOf', { topic })}>
-        <div class="row spread">
-          <h2>${t('topics.partitions')}</h2>
-          ${legend()}
-        </div>
-        ${termLine('partition', 'leader', 'leaderEpoch', 'replica', 'isr')}
+        <h2>${t('topics.partitions')}</h2>
         ${this.#partitions(
           topic,
           partitions.map((partition, index) => ({ index, partition })),
         )}
+        ${legend()} ${termLine('partition', 'leader', 'leaderEpoch', 'replica', 'isr')}
       </section>
       <section class="panel"><tabmq-topic-configs .topic=${topic}></tabmq-topic-configs></section>`
   }
@@ -171,7 +166,7 @@ class Topic extends View {
       card(topic, one, {
         colours,
         isPointed: one.index === this.chosen,
-        open: this.opened.get(one.index) ?? (shown.length <= OPEN_MAX || one.index === this.chosen),
+        open: this.opened.get(one.index) ?? (shown.length === 1 || one.index === this.chosen),
         toggle: (open) => (this.opened = new Map(this.opened).set(one.index, open)),
       }),
     )

@@ -167,7 +167,7 @@ class Topics extends View {
         cell: ({ topic }) =>
           html`<div class="row-actions">
             <a href=${`#/records?topic=${encodeURIComponent(topic)}`}>${t('nav.records')}</a>
-            ${isInternalTopic(topic) ? '' : html`<button type="button" class="quiet danger small" data-delete=${topic} aria-label=${t('topics.deleteTopic', { topic })} @click=${() => removeTopic(topic)}>${t('topics.delete')}</button>`}
+            ${isInternalTopic(topic) ? '' : html`<button type="button" class="quiet small" data-delete=${topic} aria-label=${t('topics.deleteTopic', { topic })} @click=${() => removeTopic(topic)}>${t('topics.delete')}</button>`}
           </div>`,
       },
     ]
