@@ -18,9 +18,6 @@ cp node_modules/@lit/reactive-element/{reactive-element,css-tag}.js "$out/vendor
 cp node_modules/uplot/dist/uPlot.min.css "$out/vendor/uplot/"
 # The package has its ES module only unminified.
 node_modules/.bin/esbuild node_modules/uplot/dist/uPlot.esm.js --minify --log-level=warning --outfile="$out/vendor/uplot/uplot.js"
-# Not an ES module. `stream` is used only in Node.
-node_modules/.bin/esbuild node_modules/papaparse/papaparse.js --bundle --external:stream --format=esm --minify --log-level=warning \
-  --outfile="$out/vendor/papaparse.js"
 node_modules/.bin/esbuild uqr --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/uqr.js"
 cp node_modules/fflate/esm/browser.js "$out/vendor/fflate.js"
 cp node_modules/vega-datasets/data/{flights-20k.json,weather.csv,stocks.csv,penguins.json} "$out/data/"

@@ -11,16 +11,7 @@ const out = process.argv[2]
 /** The npm packages that bundle-sdk.mjs puts into the package. */
 const PACKAGE = ['fflate', 'ws', '@ungap/structured-clone']
 /** The npm packages that copy-libraries.sh copies or bundles. The others in node_modules are tools. */
-const PAGE = [
-  'lit',
-  'uplot',
-  'papaparse',
-  'fflate',
-  'uqr',
-  'vega-datasets',
-  '@codemirror/view',
-  '@codemirror/lang-javascript',
-]
+const PAGE = ['lit', 'uplot', 'fflate', 'uqr', 'vega-datasets', '@codemirror/view', '@codemirror/lang-javascript']
 
 /**
  * The text of a package's licence. If there are several to choose from, MIT, which is the shortest.

@@ -5,6 +5,8 @@ import { gzipSync } from 'node:zlib'
 
 /** No visitor of the site loads these files: only the page of `npx tabmq pipe --ui` does. */
 const FOR_KAFKA = /^js\/(source\/(kafka|survey|changes)|views\/network\/kafka)\.js$/
+/** A visitor loads one language, as one file. Korean, the larger one, is counted. */
+const OTHER_TEXTS = /^js\/i18n\/(en[./]|ko\/|glossary\/(en|ko)\.js)/
 /** The files of the package that the page loads. The others are for other sites, for Node and for development. */
 const PACKAGE = ['index.js', 'model.js', 'archive.js', 'tabmq_bg.wasm'].map((name) => `sdk/${name}`)
 
@@ -17,7 +19,7 @@ function partOf(name) {
   if (name.startsWith('vendor/')) return 'libraries'
   if (name.startsWith('sdk/')) return 'package'
   if (name.startsWith('lab/')) return 'labWasm'
-  return /\/(lab|learn|picture|editor|glossary)(\/|\.js$)/.test(name.replace('code/editor', '')) ? 'lab' : 'page'
+  return /\/(lab|learn)\//.test(name) ? 'lab' : 'page'
 }
 
 /** The bytes of each part after gzip. @param {string} dist the folder of a build */
@@ -25,7 +27,7 @@ export async function weigh(dist) {
   const weights = { page: 0, libraries: 0, editor: 0, package: 0, lab: 0, labWasm: 0 }
   for (const name of await readdir(dist, { recursive: true })) {
     if (!/\.(js|css|html|wasm)$/.test(name) || (name.startsWith('sdk/') && !PACKAGE.includes(name))) continue
-    if (!FOR_KAFKA.test(name)) weights[partOf(name)] += await gzipped(join(dist, name))
+    if (!FOR_KAFKA.test(name) && !OTHER_TEXTS.test(name)) weights[partOf(name)] += await gzipped(join(dist, name))
   }
   return weights
 }
