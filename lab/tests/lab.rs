@@ -7,6 +7,8 @@ use std::path::Path;
 use serde_json::{Value, json};
 use tabmq_lab::{Lesson, Run};
 
+const LESSONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../www/lessons");
+
 /// Records that only broker 1 has are acknowledged, and then broker 1 crashes.
 fn script() -> Value {
     json!({ "version": 1, "seed": 3, "commands": [
@@ -98,7 +100,10 @@ fn a_fork_without_the_fault_loses_nothing_and_the_original_still_does() {
     let mut fork = run.clone();
     ask(&mut fork, "remove", json!({ "index": 3 }));
     assert_eq!(figure(&mut fork, "lost")["value"], 0);
-    assert_eq!(figure(&mut run, "lost"), json!({ "value": 3, "offsets": "orders-0: 10–12" }));
+    assert_eq!(
+        figure(&mut run, "lost"),
+        json!({ "value": 3, "offsets": "orders-0: 10–12", "numbers": [[11, 13]] })
+    );
 }
 
 #[test]
@@ -235,11 +240,69 @@ fn a_wrong_command_says_where_and_changes_nothing() {
     }
 }
 
+/// A lesson of the course, with what its texts claim as its goals. `lesson-checks.json` has `[run, step, check]` for each.
+fn with_checks(id: &str) -> Value {
+    let checks: Value = serde_json::from_str(include_str!("lesson-checks.json")).unwrap();
+    let text = std::fs::read_to_string(format!("{LESSONS}/{id}.json")).unwrap();
+    let mut lesson: Value = serde_json::from_str(&text).unwrap();
+    let goal =
+        |row: &Value| json!({ "text": { "en": row[2] }, "run": row[0], "step": row[1], "check": row[2] });
+    lesson["goals"] = checks[id].as_array().expect(id).iter().map(goal).collect();
+    lesson
+}
+
+#[test]
+fn a_released_lesson_plays_and_writes_scripts_of_version_1() {
+    let lesson = Lesson::read(include_str!("../../tests/releases/d79f899/files/lesson.json")).unwrap();
+    let outcomes = lesson.play().unwrap();
+    lesson.confirm(&outcomes).unwrap();
+    let mut script = outcomes[0].script.clone();
+    assert_eq!(script["version"], 1);
+    script["version"] = 2.into();
+    assert_eq!(Run::open(&script).err().unwrap().place, "version");
+}
+
+/// The number of each cell, with its mark.
+fn marked(cells: &Value) -> String {
+    let name = |cell: &Value| {
+        let label = cell["label"].as_str().map_or_else(|| format!("#{}", cell["number"]), str::to_owned);
+        cell["mark"].as_str().map_or(label.clone(), |mark| format!("{label}:{mark}"))
+    };
+    cells.as_array().unwrap().iter().map(name).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn the_scene_keeps_what_was_lost_and_marks_what_a_group_skipped_or_repeated() {
+    let (lost, cells, received) =
+        ("/partitions/0/lost", "/partitions/0/replicas/0/cells", "/clients/2/received");
+    for (id, run, time, part, expected) in [
+        ("acks-0", 0, 7600, lost, "#6 #7 #8 #9"),
+        ("acks-1", 0, 4000, lost, ""),
+        ("acks-1", 0, 9500, lost, "#5 #6 #7"),
+        ("acks-1", 0, 9500, cells, "#1 #2 #3 #4 #8 #9 #10"),
+        ("acks-1", 1, 9500, lost, ""),
+        ("retention", 1, 11_200, lost, "#4:skipped #5:skipped #6:skipped"),
+        ("commit-order", 0, 10_100, cells, "#1:twice #2:twice #3:twice #4 #5 #6 #7"),
+        ("commit-order", 0, 10_100, received, "#7 #6 #5 #4 #3:twice #2:twice #1:twice"),
+        // Committed, but the consumer is still at work on them.
+        ("commit-order", 1, 4000, cells, "#1 #2 #3 #4 #5 #6 #7"),
+        ("commit-order", 1, 10_100, cells, "#1 #2 #3 #4:skipped #5:skipped #6 #7"),
+    ] {
+        let outcomes = Lesson::read(&with_checks(id).to_string()).unwrap().play().unwrap();
+        let scene = ask(&mut played(&outcomes[run].script, time), "scene", json!({ "cells": 20 }));
+        assert_eq!(marked(scene.pointer(part).unwrap()), expected, "{id}, run {run}, at {time}: {part}");
+    }
+}
+
 #[test]
 fn a_wrong_lesson_says_where_and_what() {
-    let lesson: Value = serde_json::from_str(include_str!("../../www/lessons/acks-1.json")).unwrap();
+    let lesson = with_checks("acks-1");
     for (pointer, value, said) in [
-        ("/version", json!(2), "version: a later tabmq made this file"),
+        ("/version", json!(3), "version: a later tabmq made this file"),
+        ("/version", json!(1), "version: must be 2 in a lesson with `layers`"),
+        ("/layers/0", json!("colours"), "layers[0]: unknown variant `colours`"),
+        ("/steps/2/layers", json!("offsets"), "steps[2].layers: invalid type"),
+        ("/runs/0/verdict/en", json!("{#gone}"), "runs[0].verdict: there is no figure `gone`"),
         ("/title", json!({ "en": " " }), "title: needs a text"),
         ("/steps/1/ms", json!("long"), "steps[1].ms: must be a whole number"),
         ("/steps/1/commands/0/broker", json!(8), "steps[1].commands[0]: there is no broker 8"),
@@ -263,21 +326,18 @@ fn a_wrong_lesson_says_where_and_what() {
 fn every_lesson_comes_out_as_written_and_each_of_its_checks_can_fail() {
     let seeds = std::env::var("LESSON_SEEDS").map_or(2, |seeds| seeds.parse().unwrap());
     let mut faults = Vec::new();
-    for entry in Path::new(env!("CARGO_MANIFEST_DIR")).join("../www/lessons").read_dir().unwrap() {
+    for entry in Path::new(LESSONS).read_dir().unwrap() {
         let path = entry.unwrap().path();
-        let mut json: Value = serde_json::from_str(&std::fs::read_to_string(&path).unwrap()).unwrap();
-        if !["replay", "unclean-election"].iter().any(|id| path.file_stem().unwrap() == *id) {
+        let id = path.file_stem().unwrap().to_str().unwrap();
+        let mut json = with_checks(id);
+        if !["replay", "unclean-election"].contains(&id) {
             for answer in json["answers"].as_array_mut().unwrap() {
                 answer["check"] = format!("{} and violations == 0", answer["check"].as_str().unwrap()).into();
             }
         }
         for seed in 0..seeds {
             json["seed"] = seed.into();
-            faults.extend(
-                judge(&json)
-                    .err()
-                    .map(|fault| format!("{:?}, seed {seed}: {fault}", path.file_name().unwrap())),
-            );
+            faults.extend(judge(&json).err().map(|fault| format!("{id}, seed {seed}: {fault}")));
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));

@@ -17,11 +17,14 @@ export default {
   'editor.list.runs': 'Runs',
   'editor.list.goals': 'Goals',
   'editor.hint.steps':
-    'The first step sets the scene; then the reader predicts. Drag a command along its time line. [[leader|these words]] links to a term of the glossary.',
+    'The first step sets the scene; then the reader predicts. A layer that a step shows stays in the later steps. Drag a command along its time line. [[leader|these words]] links to a term of the glossary.',
   'editor.hint.answers': 'At the end of a run, the check of exactly one answer must hold.',
   'editor.hint.runs':
-    'One run for each setting that the lesson compares. In a verdict, {figure} is a figure and {offsets} its offsets.',
-  'editor.hint.goals': 'A goal is met when its check holds at the end of its step.',
+    'One run for each setting that the lesson compares. In a verdict, {figure} is a figure, {names} names its messages as the picture does, and {offsets} gives their offsets.',
+  'editor.hint.goals': 'Optional. The cluster refuses the lesson unless each check holds at the end of its step.',
+  'editor.hint.question': 'In the question, {setting} stands for the setting of the run.',
+  'picture.layer.copies': 'Copies',
+  'editor.noPanel': 'Picture only',
   'editor.field.title': 'Title',
   'editor.field.summary': 'Summary',
   'editor.field.question': 'Question',

@@ -2,27 +2,27 @@
 export default {
   broker: {
     name: 'Broker',
-    text: 'A server that stores records and serves them to clients. Several brokers form a cluster.',
+    text: 'A server that stores messages and serves them to clients. Several brokers form a cluster.',
     forms: ['broker', 'brokers'],
   },
   producer: {
     name: 'Producer',
-    text: 'A program that sends records to a topic. It does not know who will read them.',
+    text: 'A program that sends messages to a topic. It does not know who will read them.',
     forms: ['producer', 'producers'],
   },
   consumer: {
     name: 'Consumer',
-    text: 'A program that fetches records at its own pace. Reading a record does not delete it.',
+    text: 'A program that fetches messages at its own pace. Reading a message does not delete it.',
     forms: ['consumer', 'consumers'],
   },
   record: {
     name: 'Record',
-    text: 'One message, with a value, a timestamp and perhaps a key. A stored record never changes.',
+    text: 'A message as a partition stores it: a value, a timestamp and perhaps a key. A record never changes.',
     forms: ['record', 'records'],
   },
   topic: {
     name: 'Topic',
-    text: 'A name for records of one kind, such as orders. Producers write to a topic, and any number of consumers read it.',
+    text: 'A name for messages of one kind, such as tickets. Producers write to a topic, and any number of consumers read it.',
     forms: ['topic', 'topics'],
   },
   bootstrap: {
@@ -37,7 +37,7 @@ export default {
   },
   partition: {
     name: 'Partition',
-    text: 'One of the logs into which a topic is divided. Records have an order within a partition, but not across partitions.',
+    text: 'One of the parts into which a topic is divided. Messages have an order within a partition, but not across partitions.',
     forms: ['partition', 'partitions'],
   },
   partitioner: {
@@ -52,7 +52,7 @@ export default {
   },
   key: {
     name: 'Key',
-    text: "An optional label of a record, such as a customer's name. Equal keys go to the same partition while the number of partitions stays the same.",
+    text: "An optional label of a message, such as a customer's name. Equal keys go to the same partition while the number of partitions stays the same.",
     forms: ['record key', 'record keys'],
   },
   log: {
@@ -108,7 +108,7 @@ export default {
   acks: {
     name: 'Acknowledgement (acks)',
     text: "A broker's answer that a record is stored. The producer's setting acks says who must have the record first: nobody (0), the leader (1) or all in-sync replicas (all).",
-    forms: ['ack', 'acks'],
+    forms: ['ack', 'acks', 'acknowledgement', 'acknowledgements'],
   },
   controller: {
     name: 'Controller',
@@ -127,7 +127,7 @@ export default {
   },
   heartbeat: {
     name: 'Heartbeat',
-    text: 'A regular message that says that its sender is alive. Brokers send heartbeats to the controller, and consumers to their coordinator.',
+    text: 'A regular request that says that its sender is alive. Brokers send heartbeats to the controller, and consumers to their coordinator.',
     forms: ['heartbeat', 'heartbeats'],
   },
   fencing: {
@@ -217,7 +217,7 @@ export default {
   },
   exactlyOnce: {
     name: 'Exactly once',
-    text: 'Each input record affects the committed output once, even after a crash. The promise covers topics and offsets, but nothing outside the cluster.',
+    text: 'Each input record affects the committed output once, even after a failure. The promise covers topics and offsets, but nothing outside the cluster.',
     forms: ['exactly once', 'exactly-once'],
   },
   shareGroup: {
@@ -232,7 +232,7 @@ export default {
   },
   idempotence: {
     name: 'Idempotence',
-    text: 'A producer numbers its records, so that the leader recognizes a retry. The leader acknowledges the retry without storing the records again.',
+    text: 'A producer gives its records sequence numbers, so that the leader recognizes a retry. The leader acknowledges the retry without storing the records again.',
     forms: ['idempotence', 'idempotent'],
   },
   batch: {

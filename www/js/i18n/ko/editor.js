@@ -17,11 +17,15 @@ export default {
   'editor.list.runs': '실행',
   'editor.list.goals': '목표',
   'editor.hint.steps':
-    '첫 단계에서 상황을 만들고, 그다음 독자가 예측합니다. 명령은 시간 막대에서 끌어 옮기세요. [[leader|이런 글]]은 용어 설명으로 연결됩니다.',
+    '첫 단계에서 상황을 만들고, 그다음 독자가 예측합니다. 한 단계에서 켠 표시는 이후 단계에도 남습니다. 명령은 시간 막대에서 끌어 옮기세요. [[leader|이런 글]]은 용어 설명으로 연결됩니다.',
   'editor.hint.answers': '실행이 끝났을 때 정확히 한 보기의 조건만 성립해야 합니다.',
   'editor.hint.runs':
-    '비교할 설정마다 실행을 하나씩 둡니다. 결과 문장에서 {figure}는 수치, {offsets}는 그 오프셋입니다.',
-  'editor.hint.goals': '해당 단계가 끝날 때 조건이 성립하면 목표를 달성합니다.',
+    '비교할 설정마다 실행을 하나씩 둡니다. 결과 문장에서 수치는 {figure}, 그림에 나오는 메시지 번호는 {names}, 오프셋은 {offsets}처럼 씁니다.',
+  'editor.hint.goals':
+    '없어도 됩니다. 해당 단계가 끝날 때 조건이 성립하지 않으면 클러스터가 수업을 받아 주지 않습니다.',
+  'editor.hint.question': '질문 속 {setting} 자리에는 그 실행의 설정 이름이 들어갑니다.',
+  'picture.layer.copies': '복사 현황',
+  'editor.noPanel': '그림만',
   'editor.field.title': '제목',
   'editor.field.summary': '요약',
   'editor.field.question': '질문',

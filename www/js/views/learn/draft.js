@@ -3,17 +3,19 @@ import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
 import { lang, t } from '../../i18n/index.js'
 import { typed, valueOf } from '../../lab/commands.js'
-import { said } from '../../lab/course.js'
+import { LAYERS, said } from '../../lab/lesson-format.js'
 import { askCommand, checkFields } from '../lab/forms.js'
 import { commandWords } from '../lab/words.js'
+import { layerSwitches } from '../picture/layers.js'
 import { addTo, removeFrom } from './lists.js'
 
 /**
- * @typedef {import('../../lab/types.js').Lesson} Lesson
+ * @typedef {import('../../lab/lesson-types.js').Lesson} Lesson
+ * @typedef {import('../../lab/lesson-types.js').Layer} Layer
  * @typedef {import('../../kit/field.js').Entered} Entered
  */
 
-const PANELS = ['story', 'messages', 'ledger']
+const PANELS = [undefined, 'story', 'messages', 'ledger']
 
 /** @param {Lesson} draft @param {() => void} edited @param {string} wrong the place of the last mistake */
 export const draftFields = (draft, edited, wrong) => new Fields(draft, edited, wrong).all()
@@ -33,11 +35,13 @@ class Fields {
       list.map((item, index) => `${index}: ${said(item.label ?? item.action ?? item.text).slice(0, 40)}`)
     return html`<section class="panel">
         ${this.#text(draft, 'title')} ${this.#text(draft, 'summary')} ${this.#text(draft, 'question', 2)}
+        <p class="hint">${t('editor.hint.question', { setting: '{setting}' })}</p>
         ${this.#text(draft, 'reason', 3)}
         <div class="lab-fields">
           ${this.#value(cluster, 'brokers', 'number')} ${this.#value(cluster, 'voters', 'numbers')}
           ${this.#value(draft, 'seed', 'number')} ${this.#value(draft, 'figures', 'names')}
         </div>
+        ${this.#layers(draft)}
       </section>
       ${this.#list(
         'steps',
@@ -48,11 +52,11 @@ class Fields {
               ${this.#choice(
                 step,
                 'show',
-                PANELS.map((name) => t(`lab.panel.${name}`)),
+                PANELS.map((name) => t(name ? `lab.panel.${name}` : 'editor.noPanel')),
                 PANELS,
               )}
             </div>
-            ${this.#commands(step)}`,
+            ${this.#layers(step, draft.layers)} ${this.#commands(step)}`,
       )}
       ${this.#list('answers', (answer) => [this.#text(answer, 'text'), this.#check(answer)])}
       ${this.#list(
@@ -82,7 +86,7 @@ class Fields {
 
   /** @param {import('./lists.js').List} name @param {(item: any) => unknown} fields */
   #list(name, fields) {
-    /** @type {unknown[]} */ const items = this.draft[name]
+    /** @type {unknown[]} */ const items = this.draft[name] ?? []
     const item = (/** @type {unknown} */ one, /** @type {number} */ index) =>
       html`<fieldset class=${this.wrong.startsWith(`${name}[${index}]`) ? 'wrong' : ''} data-place="${name}[${index}]">
         <legend>
@@ -103,7 +107,7 @@ class Fields {
       </fieldset>`
     return html`<section class="panel">
       <h2>${t(`editor.list.${name}`)}</h2>
-      <p class="hint">${t(`editor.hint.${name}`, { figure: '{lost}', offsets: '{@lost}' })}</p>
+      <p class="hint">${t(`editor.hint.${name}`, { figure: '{lost}', names: '{#lost}', offsets: '{@lost}' })}</p>
       ${items.map(item)}
       <p>
         <button
@@ -158,6 +162,13 @@ class Fields {
         ${labels.map((label, index) => html`<option value=${index} .selected=${live(index === chosen)}>${label}</option>`)}
       </select></label
     >`
+  }
+
+  /** @param {{ layers?: Layer[] }} owner @param {Layer[]} shown those that need no switch */
+  #layers(owner, shown = []) {
+    const offered = LAYERS.filter((layer) => !shown.includes(layer))
+    const changed = (/** @type {Layer[]} */ layers) => this.#set(owner, 'layers', layers.length ? layers : undefined)
+    return offered.length ? layerSwitches(owner.layers ?? [], changed, offered) : ''
   }
 
   /** @param {{ check: string }} owner */

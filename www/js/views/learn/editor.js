@@ -10,6 +10,7 @@ import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { fetchLesson } from '../../lab/course.js'
 import { Mistake } from '../../lab/engine.js'
+import { upgraded } from '../../lab/lesson-format.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
 import { draftFields } from './draft.js'
@@ -20,7 +21,7 @@ const EXAMPLE = 'decoupling'
 
 class Editor extends Part {
   static properties = { query: { attribute: false } }
-  /** @type {import('../../lab/types.js').Lesson | null} */ #draft = null
+  /** @type {import('../../lab/lesson-types.js').Lesson | null} */ #draft = null
   /** @type {Error | null} */ #error = null
   /** The place of the draft's mistake. */ #wrong = ''
   #isBusy = false
@@ -75,7 +76,7 @@ class Editor extends Part {
     const [link, from, kept] = [query.get('lesson'), query.get('from'), stored('draft') ?? '']
     // A reload must not begin again.
     writeAddress('#/lessons/edit', false)
-    this.#draft ??= isEditable(kept) ? JSON.parse(kept) : null
+    this.#draft ??= isEditable(kept) ? upgraded(JSON.parse(kept)) : null
     if (link || from || !this.#draft)
       await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)), !link && !from)
   }
@@ -84,14 +85,14 @@ class Editor extends Part {
   async #take(text, isExample = false) {
     // For any other text the engine says what is wrong.
     if (!isEditable(text)) await this.session.workingEngine().playLesson(text)
-    const [lesson, own] = [JSON.parse(text), stored('draft')]
+    const [lesson, own] = [upgraded(JSON.parse(text)), stored('draft')]
     const question = {
       title: t('editor.replace'),
       text: t('editor.replace.text'),
       action: t('editor.replace'),
       danger: true,
     }
-    if (own && own !== JSON.stringify(lesson) && !(await confirm(question))) return
+    if (own && ![text, JSON.stringify(lesson)].includes(own) && !(await confirm(question))) return
     this.#draft = lesson
     if (own || !isExample) store('draft', JSON.stringify(lesson))
     await this.#checked()

@@ -1,5 +1,6 @@
 // Adds to and removes from the lists of a draft, and keeps what refers to their items right.
 import { COMMANDS } from '../../lab/commands.js'
+import { LESSON_VERSION } from '../../lab/lesson-format.js'
 
 /** @typedef {'steps' | 'answers' | 'runs' | 'goals'} List */
 
@@ -18,20 +19,20 @@ const knobs = (part) =>
       : Object.values(part).flatMap(knobs)
     : []
 
-/** @param {import('../../lab/types.js').Lesson} draft @param {List} list */
+/** @param {import('../../lab/lesson-types.js').Lesson} draft @param {List} list */
 export function addTo(draft, list) {
-  draft[list].push(/** @type {any} */ (structuredClone(NEW[list])))
+  ;(draft[list] ??= []).push(/** @type {any} */ (structuredClone(NEW[list])))
   if (list === 'runs') for (const values of knobs(draft)) values.push(values.at(-1))
 }
 
-/** @param {import('../../lab/types.js').Lesson} draft @param {List} list @param {number} gone */
+/** @param {import('../../lab/lesson-types.js').Lesson} draft @param {List} list @param {number} gone */
 export function removeFrom(draft, list, gone) {
-  draft[list].splice(gone, 1)
+  draft[list]?.splice(gone, 1)
   const moved = (index = 0) => Math.max(0, index < gone ? index : index - 1)
-  if (list === 'steps') for (const goal of draft.goals) goal.step = moved(goal.step)
+  if (list === 'steps') for (const goal of draft.goals ?? []) goal.step = moved(goal.step)
   if (list === 'answers') for (const run of draft.runs) run.answer = moved(run.answer)
   if (list !== 'runs') return
-  for (const goal of draft.goals) goal.run = moved(goal.run)
+  for (const goal of draft.goals ?? []) goal.run = moved(goal.run)
   for (const values of knobs(draft)) values.splice(gone, 1)
   for (const command of draft.steps.flatMap((step) => step.commands ?? []))
     if (Array.isArray(command.only)) command.only = command.only.filter((run) => run !== gone).map(moved)
@@ -43,10 +44,11 @@ export function isEditable(text) {
   const isText = (/** @type {any} */ part) =>
     isObject(part) && Object.values(part).every((words) => typeof words === 'string')
   try {
-    /** @type {import('../../lab/types.js').Lesson} */
-    const { version, cluster = {}, steps, answers, runs, goals } = JSON.parse(text)
+    /** @type {import('../../lab/lesson-types.js').Lesson} */
+    const { version, cluster = {}, steps, answers, runs, goals = [], layers } = JSON.parse(text)
     return (
-      version === 1 &&
+      [1, LESSON_VERSION].includes(version) &&
+      [{ layers }, ...steps].every((part) => Array.isArray(part.layers ?? [])) &&
       isObject(cluster) &&
       runs.every(({ label }) => isText(label)) &&
       [answers, goals].every((list) => list.every((item) => isText(item.text) && typeof item.check === 'string')) &&
