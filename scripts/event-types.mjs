@@ -23,6 +23,7 @@ const NUMBER = /^([iu](8|16|32|64|size)|BrokerId|Generation|Offset|PartitionInde
 /** @type {Record<string, string>} */
 const OTHERS = {
   bool: 'boolean',
+  Coded: 'Coded',
   String: 'string',
   "&'static str": 'string',
   TopicName: 'string',

@@ -8,7 +8,7 @@
 //!              \- files <- client <- sim, web
 //! ```
 
-pub use tabmq_base::{config, event, mutation, rng, sorted, time, types};
+pub use tabmq_base::{coded, config, event, mutation, rng, sorted, time, types};
 #[doc(inline)]
 pub use tabmq_broker as broker;
 #[doc(inline)]

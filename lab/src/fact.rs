@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use serde::{Serialize, Serializer};
+use tabmq::coded::Coded;
 use tabmq::event::ClusterEvent;
 use tabmq::protocol::ApiKey;
 use tabmq::time::{Duration, Instant};
@@ -73,6 +74,7 @@ pub enum What {
     /// The command that is the cause could not be carried out.
     Refused {
         reason: String,
+        coded: Coded,
     },
     /// A timer was due.
     Timer,

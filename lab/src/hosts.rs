@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tabmq::coded;
+use tabmq::coded::Coded;
 use tabmq::sim::Impairment;
 use tabmq::types::BrokerId;
 
@@ -11,7 +13,7 @@ use crate::observed::Observed;
 use crate::script::Cluster;
 
 /// Done, or the reason why not.
-pub type Done<T = ()> = Result<T, String>;
+pub type Done<T = ()> = Result<T, Coded>;
 
 pub const CUT_PERMILLE: u64 = 1000;
 
@@ -28,7 +30,9 @@ impl Hosts {
     }
 
     pub fn known(&self, broker: Broker) -> Done<BrokerId> {
-        self.ids().find(|id| id.0 == broker.0).ok_or_else(|| format!("there is no broker {}", broker.0))
+        self.ids()
+            .find(|id| id.0 == broker.0)
+            .ok_or_else(|| coded!("noBroker", "there is no broker {id}", id = broker.0))
     }
 
     pub fn all_known(&self, brokers: &[Broker]) -> Done<Vec<BrokerId>> {
@@ -39,9 +43,9 @@ impl Hosts {
     pub fn add(&mut self, lab: &mut Observed, cluster: &Cluster) -> Done {
         let id = BrokerId(self.states.len() as i32 + 1);
         if id.0 > BROKERS_MAX {
-            return Err(format!("a run has at most {BROKERS_MAX} brokers"));
+            return Err(coded!("brokersMax", "a run has at most {max} brokers", max = BROKERS_MAX));
         }
-        lab.world.join(cluster.config_of(id).map_err(|error| error.to_string())?);
+        lab.world.join(cluster.config_of(id).map_err(|error| Coded::other(error.to_string()))?);
         self.set(lab, id, Process::Running);
         Ok(())
     }
@@ -58,11 +62,18 @@ impl Hosts {
             (_, Removed)
                 if lab.ledger.partitions.values().any(|partition| partition.replicas.contains(&id)) =>
             {
-                return Err(format!("broker {id} still has replicas: reassign them first"));
+                return Err(coded!("hasReplicas", "broker {id} still has replicas: reassign them first", id));
             }
             // The storage stays, because the invariants may still count on what it has.
             (Crashed | Stopped, Removed) => {}
-            (state, _) => return Err(format!("broker {id} is {state:?}").to_lowercase()),
+            (state, _) => {
+                return Err(coded!(
+                    "brokerState",
+                    "broker {id} is {state}",
+                    id,
+                    state = format!("{state:?}").to_lowercase()
+                ));
+            }
         }
         self.set(lab, id, to);
         Ok(())

@@ -1,6 +1,7 @@
 //! Reads JSON that people wrote. Each error says where it is.
 
 use std::fmt;
+use tabmq::coded::Coded;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -13,13 +14,20 @@ pub struct InputError {
     pub place: String,
     /// What is wrong.
     pub what: String,
+    /// `what` as a code with values, if the cluster has refused a command.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub coded: Option<Box<Coded>>,
 }
 
 pub type Read<T> = Result<T, InputError>;
 
 impl InputError {
     pub(crate) fn new(place: impl Into<String>, what: impl fmt::Display) -> Self {
-        Self { place: place.into(), what: what.to_string() }
+        Self { place: place.into(), what: what.to_string(), coded: None }
+    }
+
+    pub(crate) fn refused(place: impl Into<String>, coded: Coded) -> Self {
+        Self { coded: Some(Box::new(coded.clone())), ..Self::new(place, coded) }
     }
 
     /// The same mistake, seen from the input that has this one at `outer`.

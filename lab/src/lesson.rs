@@ -252,7 +252,7 @@ impl Lesson {
         }
         let mut needed = commands.iter().filter(|(_, _, may_fail)| !may_fail);
         needed
-            .find_map(|(place, timed, _)| Some(InputError::new(place, run.refusal(0, timed)?)))
+            .find_map(|(place, timed, _)| Some(InputError::refused(place, run.refusal(0, timed)?)))
             .map_or(Ok((run, goals)), Err)
     }
 

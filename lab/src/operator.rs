@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use tabmq::client::{Admin, AdminCall, AdminReply, CallId, NewTopic};
+use tabmq::coded;
+use tabmq::coded::Coded;
 use tabmq::sim::Said;
 use tabmq::types::BrokerId;
 
@@ -48,10 +50,15 @@ impl Operator {
         let brokers = spec.on.as_ref().map_or_else(|| Ok(hosts.ids().collect()), |on| hosts.all_known(on))?;
         let count = spec.replicas.map_or(brokers.len().clamp(1, 3), |replicas| replicas.0 as usize);
         if count > brokers.len() {
-            return Err(format!("{count} replicas need as many brokers, and there are {}", brokers.len()));
+            return Err(coded!(
+                "tooFewBrokers",
+                "{count} replicas need as many brokers, and there are {brokers}",
+                count,
+                brokers = brokers.len()
+            ));
         }
         if self.topics.len() >= TOPICS_MAX {
-            return Err(format!("a run has at most {TOPICS_MAX} topics"));
+            return Err(coded!("topicsMax", "a run has at most {max} topics", max = TOPICS_MAX));
         }
         self.topics.insert(command, spec.topic.clone());
         let from =
@@ -90,9 +97,11 @@ impl Operator {
                         }));
                         continue;
                     }
-                    (Ok(AdminReply::Done(false)), _) => "the topic exists already".to_owned(),
+                    (Ok(AdminReply::Done(false)), _) => {
+                        coded!("TOPIC_ALREADY_EXISTS", "the topic exists already")
+                    }
                     (Ok(_), _) => continue,
-                    (Err(error), _) => error.message,
+                    (Err(error), _) => error.coded(),
                 };
             self.topics.remove(&command);
             refuse(lab, command, reason);
@@ -106,7 +115,12 @@ pub fn configuration(resource: i8, name: &Name, config: &Configs) -> AdminCall {
     AdminCall::AlterConfigs { resources: vec![(resource, name.to_string(), changes)], validate_only: false }
 }
 
-pub fn refuse(lab: &mut Observed, command: FactId, reason: String) {
+pub fn refuse(lab: &mut Observed, command: FactId, coded: Coded) {
     lab.ledger.count("refusals", "");
-    lab.recorder.add(Node::Client(Name::of(OPERATOR)), Some(command), Vec::new(), What::Refused { reason });
+    lab.recorder.add(
+        Node::Client(Name::of(OPERATOR)),
+        Some(command),
+        Vec::new(),
+        What::Refused { reason: coded.to_string(), coded },
+    );
 }

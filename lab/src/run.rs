@@ -13,6 +13,7 @@ use crate::fact::{Fact, What};
 use crate::input::{InputError, Read, require};
 use crate::script::{COMMANDS_MAX, Script};
 use crate::stage::Stage;
+use tabmq::coded::Coded;
 
 /// With more copies, every second one is dropped, and the time between them doubles.
 const COPIES_MAX: usize = 20;
@@ -119,7 +120,7 @@ impl Run {
         let Some(reason) = self.refusal(seen, &timed) else { return Ok(()) };
         self.remove(index)?;
         self.seek(begin);
-        Err(InputError::new("", reason))
+        Err(InputError::refused("", reason))
     }
 
     /// Takes a command out, and plays again up to the time on the clock.
@@ -132,10 +133,10 @@ impl Run {
     }
 
     /// Why a command was refused, according to the facts from `first` on.
-    pub(crate) fn refusal(&self, first: usize, timed: &Rc<Timed>) -> Option<String> {
+    pub(crate) fn refusal(&self, first: usize, timed: &Rc<Timed>) -> Option<Coded> {
         self.facts()[first..].iter().find_map(|fact| match (&fact.what, &self.journal[fact.cause?].what) {
-            (What::Refused { reason }, What::Command { command }) if Rc::ptr_eq(command, timed) => {
-                Some(reason.clone())
+            (What::Refused { coded, .. }, What::Command { command }) if Rc::ptr_eq(command, timed) => {
+                Some(coded.clone())
             }
             _ => None,
         })

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use tabmq::client::AdminCall;
+use tabmq::coded;
 use tabmq::rng::Rng;
 use tabmq::sim::{Impairment, Latencies, World};
 use tabmq::types::BrokerId;
@@ -215,7 +216,10 @@ impl Stage {
                 operator.call(lab, id, AdminCall::ElectLeaders { unclean: false, partitions: None })
             }
             Command::AddVoter { broker } => {
-                let new = lab.world.broker(hosts.known(*broker)?).ok_or("a new voter must be running")?;
+                let new = lab
+                    .world
+                    .broker(hosts.known(*broker)?)
+                    .ok_or_else(|| coded!("voterDown", "a new voter must be running"))?;
                 let (directory, host) = (new.quorum().directory(), format!("broker-{}", broker.0));
                 operator.call(lab, id, AdminCall::AddRaftVoter { id: broker.0, directory, host, port: 9092 });
             }
@@ -252,16 +256,16 @@ impl Stage {
         if [OPERATOR, GUEST].contains(&&*actor.name)
             || self.actors.iter().any(|other| other.name == actor.name)
         {
-            return Err(format!("the name {} is taken", actor.name));
+            return Err(coded!("nameTaken", "the name {name} is taken", name = actor.name));
         }
         if self.actors.len() >= CLIENTS_MAX {
-            return Err(format!("a run has at most {CLIENTS_MAX} clients"));
+            return Err(coded!("clientsMax", "a run has at most {max} clients", max = CLIENTS_MAX));
         }
         for topic in output.into_iter().chain([&actor.topic]) {
             if !self.operator.topics.values().any(|asked| asked == topic)
                 && self.lab.ledger.partitions_of(topic).next().is_none()
             {
-                return Err(format!("there is no topic {topic}"));
+                return Err(coded!("noTopic", "there is no topic {topic}", topic));
             }
         }
         actor.change(&mut self.lab, Process::Running)?;
@@ -271,5 +275,8 @@ impl Stage {
 }
 
 fn named<'a>(actors: &'a mut [Actor], name: &Name) -> Done<&'a mut Actor> {
-    actors.iter_mut().find(|actor| actor.name == *name).ok_or_else(|| format!("there is no client {name}"))
+    actors
+        .iter_mut()
+        .find(|actor| actor.name == *name)
+        .ok_or_else(|| coded!("noClient", "there is no client {name}", name))
 }

@@ -3,6 +3,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+pub mod coded;
 pub mod config;
 pub mod event;
 pub mod mutation;

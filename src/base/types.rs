@@ -1,5 +1,7 @@
 //! A type for every kind of number and name. A missing value is `None`; only `protocol/` uses the protocol's `-1`.
 
+use crate::coded;
+use crate::coded::Coded;
 use std::fmt;
 use std::sync::Arc;
 
@@ -276,16 +278,25 @@ const NAME_LENGTH_MAX: usize = 249;
 
 /// Kafka's rules for topic names.
 pub fn check_topic_name(name: &str) -> Result<(), String> {
+    topic_name_fault(name).map_or(Ok(()), |fault| Err(fault.text))
+}
+
+/// What [`check_topic_name`] finds, with its code.
+pub fn topic_name_fault(name: &str) -> Option<Coded> {
     let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
-    match name {
-        "" => Err("Topic name is invalid: it is empty.".to_owned()),
-        "." | ".." => Err(format!("Topic name is invalid: '{name}' is not allowed.")),
-        _ if name.len() > NAME_LENGTH_MAX => {
-            Err(format!("Topic name is invalid: it is longer than {NAME_LENGTH_MAX} characters."))
-        }
-        _ if !name.chars().all(legal) => Err(format!(
-            "Topic name is invalid: '{name}' contains one or more characters other than ASCII letters, digits, '.', '_' and '-'."
-        )),
-        _ => Ok(()),
-    }
+    Some(match name {
+        "" => coded!("topicNameEmpty", "Topic name is invalid: it is empty."),
+        "." | ".." => coded!("topicNameDots", "Topic name is invalid: '{name}' is not allowed.", name),
+        _ if name.len() > NAME_LENGTH_MAX => coded!(
+            "topicNameLong",
+            "Topic name is invalid: it is longer than {max} characters.",
+            max = NAME_LENGTH_MAX
+        ),
+        _ if !name.chars().all(legal) => coded!(
+            "topicNameCharacters",
+            "Topic name is invalid: '{name}' contains one or more characters other than ASCII letters, digits, '.', '_' and '-'.",
+            name
+        ),
+        _ => return None,
+    })
 }

@@ -25,7 +25,10 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::topic_name_fault;
 use tabmq_protocol::{ApiKey, ErrorCode};
 
 pub use admin::{
@@ -139,12 +142,37 @@ pub struct ClientError {
     pub partition: Option<i32>,
     /// The errors of other topics of the same call, when topics are created.
     pub others: Vec<ClientError>,
+    /// The code of `message`, if there is one beside Kafka's. See [`ClientError::coded`].
+    pub own_code: Option<Box<Coded>>,
 }
 
 impl ClientError {
     /// A failure of this kind, with a message for the user.
     pub fn new(kind: FailureKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), topic: None, partition: None, others: Vec::new() }
+        Self {
+            kind,
+            message: message.into(),
+            topic: None,
+            partition: None,
+            others: Vec::new(),
+            own_code: None,
+        }
+    }
+
+    fn of(kind: FailureKind, coded: Coded) -> Self {
+        Self { own_code: Some(Box::new(coded.clone())), ..Self::new(kind, coded.text) }
+    }
+
+    /// The failure as a code with values. A broker's error has Kafka's name as its code, unless the client knows more.
+    pub fn coded(&self) -> Coded {
+        let mut coded = match (&self.own_code, self.kind) {
+            (Some(coded), _) => Coded::clone(coded),
+            (None, FailureKind::Protocol(error)) => Coded { text: self.message.clone(), ..error.coded() },
+            (None, _) => Coded::other(&self.message),
+        };
+        coded.values.extend(self.topic.clone().map(|topic| ("topic", topic)));
+        coded.values.extend(self.partition.map(|partition| ("partition", partition.to_string())));
+        coded
     }
 
     fn protocol(error: ErrorCode, message: Option<&str>) -> Self {
@@ -158,6 +186,9 @@ impl ClientError {
     }
 
     fn at(mut self, topic: &str, partition: Option<i32>) -> Self {
+        if self.kind == FailureKind::Protocol(ErrorCode::InvalidTopicException) {
+            self.own_code = topic_name_fault(topic).map(Box::new);
+        }
         self.topic = Some(topic.to_owned());
         self.partition = partition;
         self
@@ -176,12 +207,19 @@ impl ClientError {
 impl From<&NetError> for ClientError {
     fn from(error: &NetError) -> Self {
         match error {
-            NetError::Unreachable => Self::new(FailureKind::Connection, "The broker could not be reached."),
-            NetError::Disconnected => Self::new(FailureKind::Connection, "The connection was lost."),
-            NetError::TimedOut => Self::new(FailureKind::Timeout, "The broker did not answer in time."),
-            NetError::Undecodable => {
-                Self::new(FailureKind::Connection, "The broker's answer could not be read.")
+            NetError::Unreachable => {
+                Self::of(FailureKind::Connection, coded!("brokerAway", "The broker could not be reached."))
             }
+            NetError::Disconnected => {
+                Self::of(FailureKind::Connection, coded!("connectionLost", "The connection was lost."))
+            }
+            NetError::TimedOut => {
+                Self::of(FailureKind::Timeout, coded!("unanswered", "The broker did not answer in time."))
+            }
+            NetError::Undecodable => Self::of(
+                FailureKind::Connection,
+                coded!("undecodable", "The broker's answer could not be read."),
+            ),
             NetError::Unsupported(api) => Self::new(FailureKind::Unsupported, net::lack(*api)),
         }
     }

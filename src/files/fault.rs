@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::types::{LeaderEpoch, Offset, PartitionIndex, TopicName};
 use tabmq_protocol::batch::BatchError;
 
@@ -74,41 +76,80 @@ impl FileError {
     }
 }
 
+impl FileError {
+    /// The code, the values and the sentence.
+    pub fn coded(&self) -> Coded {
+        coded!("file", "{file}, byte {at}", file = self.file, at = self.at).because(self.fault.coded())
+    }
+}
+
 impl fmt::Display for FileError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}, byte {}: {}", self.file, self.at, self.fault)
+        f.write_str(&self.coded().text)
+    }
+}
+
+impl Fault {
+    /// The code, the values and the sentence.
+    pub fn coded(&self) -> Coded {
+        match self {
+            Fault::NoLog => coded!("noLog", "there is no .log file among these files"),
+            Fault::ForeignPath => coded!("foreignPath", "not a path of Kafka's (<topic>-<partition>/<file>)"),
+            Fault::ForeignFile => {
+                coded!("foreignFile", "not a file that Kafka keeps in a partition's directory")
+            }
+            Fault::OtherTopic(topic) => {
+                coded!("otherTopic", "of another topic than '{topic}', which came before", topic)
+            }
+            Fault::Twice => coded!("twice", "this file is there twice"),
+            Fault::PartitionMissing(partition) => {
+                coded!("partitionMissing", "partition {partition} is missing before this one", partition)
+            }
+            Fault::BatchCut { claimed, left } => {
+                coded!(
+                    "batchCut",
+                    "the batch is cut short: it claims {claimed} bytes, {left} are left",
+                    claimed,
+                    left
+                )
+            }
+            Fault::Batch(error) => error.coded(),
+            Fault::OffsetNotAscending { base, expected } => {
+                coded!(
+                    "offsetBack",
+                    "the batch begins at offset {base}, where at least {expected} was expected",
+                    base,
+                    expected
+                )
+            }
+            Fault::EpochWentBack(before) => {
+                coded!(
+                    "epochBelow",
+                    "the batch's leader epoch is below {before}, that of the batch before",
+                    before
+                )
+            }
+            Fault::EpochDiffers { batch, checkpoint } => {
+                coded!(
+                    "epochDiffers",
+                    "the batch's leader epoch is {batch}, the checkpoint says {checkpoint}",
+                    batch,
+                    checkpoint
+                )
+            }
+            Fault::IndexWithoutLog => coded!("indexAlone", "an index without its .log"),
+            Fault::EntryCut => coded!("entryCut", "the last entry is cut short"),
+            Fault::EntryNotAscending => {
+                coded!("entryNotAfter", "the entry does not come after the one before")
+            }
+            Fault::EntryDiffersFromLog => coded!("entryWrong", "the entry does not fit the .log"),
+            Fault::CheckpointMalformed(what) => coded!("checkpointMalformed", "{detail}", detail = what),
+        }
     }
 }
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Fault::NoLog => f.write_str("there is no .log file among these files"),
-            Fault::ForeignPath => f.write_str("not a path of Kafka's (<topic>-<partition>/<file>)"),
-            Fault::ForeignFile => f.write_str("not a file that Kafka keeps in a partition's directory"),
-            Fault::OtherTopic(topic) => write!(f, "of another topic than '{topic}', which came before"),
-            Fault::Twice => f.write_str("this file is there twice"),
-            Fault::PartitionMissing(partition) => {
-                write!(f, "partition {partition} is missing before this one")
-            }
-            Fault::BatchCut { claimed, left } => {
-                write!(f, "the batch is cut short: it claims {claimed} bytes, {left} are left")
-            }
-            Fault::Batch(error) => error.fmt(f),
-            Fault::OffsetNotAscending { base, expected } => {
-                write!(f, "the batch begins at offset {base}, where at least {expected} was expected")
-            }
-            Fault::EpochWentBack(before) => {
-                write!(f, "the batch's leader epoch is below {before}, that of the batch before")
-            }
-            Fault::EpochDiffers { batch, checkpoint } => {
-                write!(f, "the batch's leader epoch is {batch}, the checkpoint says {checkpoint}")
-            }
-            Fault::IndexWithoutLog => f.write_str("an index without its .log"),
-            Fault::EntryCut => f.write_str("the last entry is cut short"),
-            Fault::EntryNotAscending => f.write_str("the entry does not come after the one before"),
-            Fault::EntryDiffersFromLog => f.write_str("the entry does not fit the .log"),
-            Fault::CheckpointMalformed(what) => f.write_str(what),
-        }
+        f.write_str(&self.coded().text)
     }
 }

@@ -9,6 +9,8 @@
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{LogId, Offset};
 
@@ -178,14 +180,21 @@ pub enum IoError {
     Other(String),
 }
 
+impl IoError {
+    /// The code, the values and the sentence.
+    pub fn coded(&self) -> Coded {
+        match self {
+            IoError::QuotaExceeded => coded!("quota", "the storage quota is used up"),
+            IoError::Poisoned => coded!("earlierWrite", "an earlier write failed"),
+            IoError::Deleted => coded!("storedDeleted", "what was stored was deleted while it was in use"),
+            IoError::Other(reason) => Coded::other(reason),
+        }
+    }
+}
+
 impl std::fmt::Display for IoError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            IoError::QuotaExceeded => "the storage quota is used up",
-            IoError::Poisoned => "an earlier write failed",
-            IoError::Deleted => "what was stored was deleted while it was in use",
-            IoError::Other(reason) => reason,
-        })
+        f.write_str(&self.coded().text)
     }
 }
 

@@ -13,6 +13,8 @@ use super::seal::{stored_batches, unsealed};
 use super::segment::{DecodedRow, Segment, decode_row};
 use super::tail::{StateBefore, Tail};
 use crate::io::{Chunk, IoOp, Recovered, RecoveredLog, SegmentRow};
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
@@ -59,16 +61,25 @@ pub struct RecoveryReport {
     pub reason: CutReason,
 }
 
+impl CutReason {
+    /// The code, the values and the sentence.
+    pub fn coded(&self) -> Coded {
+        match self {
+            CutReason::CorruptBatch(error) => coded!("corrupt", "a batch is corrupt").because(error.coded()),
+            CutReason::Gap { found } => coded!("gap", "the next batch begins at {found}", found),
+            CutReason::EpochWentBack { latest, found } => {
+                coded!("epochBack", "leader epoch {found} follows {latest}", found, latest)
+            }
+            CutReason::UnreadableRow { base } => {
+                coded!("segmentRow", "the row of segment {base} is unreadable", base)
+            }
+        }
+    }
+}
+
 impl std::fmt::Display for CutReason {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            CutReason::CorruptBatch(error) => write!(f, "a batch is corrupt: {error}"),
-            CutReason::Gap { found } => write!(f, "the next batch begins at {found}"),
-            CutReason::EpochWentBack { latest, found } => {
-                write!(f, "leader epoch {found} follows {latest}")
-            }
-            CutReason::UnreadableRow { base } => write!(f, "the row of segment {base} is unreadable"),
-        }
+        f.write_str(&self.coded().text)
     }
 }
 

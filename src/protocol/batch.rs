@@ -21,6 +21,8 @@
 
 use std::ops::Range;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::ErrorCode;
@@ -76,17 +78,27 @@ impl BatchError {
     }
 }
 
+impl BatchError {
+    /// The code, the values and the sentence.
+    pub fn coded(&self) -> Coded {
+        match self {
+            BatchError::CutShort => coded!("batchShort", "the batch is cut short"),
+            BatchError::TrailingBytes => coded!("batchTrailing", "bytes follow the batch"),
+            BatchError::Magic(magic) => coded!("batchMagic", "magic {magic} is not served, only 2", magic),
+            BatchError::Crc { stored, computed } => {
+                let (stored, computed) = (format!("{stored:08x}"), format!("{computed:08x}"));
+                coded!("batchCrc", "the checksum is {stored}, the bytes give {computed}", stored, computed)
+            }
+            BatchError::Inconsistent(what) | BatchError::Records(what) => {
+                coded!("batchMalformed", "{detail}", detail = what)
+            }
+        }
+    }
+}
+
 impl std::fmt::Display for BatchError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            BatchError::CutShort => f.write_str("the batch is cut short"),
-            BatchError::TrailingBytes => f.write_str("bytes follow the batch"),
-            BatchError::Magic(magic) => write!(f, "magic {magic} is not served, only 2"),
-            BatchError::Crc { stored, computed } => {
-                write!(f, "the checksum is {stored:08x}, the bytes give {computed:08x}")
-            }
-            BatchError::Inconsistent(what) | BatchError::Records(what) => f.write_str(what),
-        }
+        f.write_str(&self.coded().text)
     }
 }
 

@@ -1,5 +1,7 @@
 //! Kafka's error codes, as of 4.4 (`Errors.java`). A client may repeat a request after a retriable error.
 
+use tabmq_base::coded::Coded;
+
 macro_rules! errors {
     ($($code:literal $name:ident $($retriable:ident)?,)+) => {
         /// An error of a response. The protocol guide says what each one means.
@@ -196,6 +198,13 @@ impl std::error::Error for ErrorCode {}
 /// The code on the wire: 0 for none.
 pub fn code_of(error: Option<ErrorCode>) -> i16 {
     error.map_or(0, |error| error.code())
+}
+
+impl ErrorCode {
+    /// Has Kafka's name of the error as its code and its sentence.
+    pub fn coded(self) -> Coded {
+        Coded { code: wire_name(self).into(), ..Coded::other(wire_name(self)) }
+    }
 }
 
 /// Kafka's name of an error, such as `NOT_LEADER_OR_FOLLOWER`.

@@ -66,6 +66,7 @@ mod voters;
 
 use bytes::Bytes;
 
+use tabmq_base::coded::Coded;
 use tabmq_base::config::{BrokerConfig, METADATA_TOPIC};
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::mutation::{Mutation, mutated};
@@ -305,7 +306,7 @@ impl Quorum {
             (IoFor::State, result) => {
                 node.outbox.state_written(!matches!(result, IoResult::Failed(_)));
                 match result {
-                    IoResult::Failed(error) => self.storage_failed(turn, error.to_string()),
+                    IoResult::Failed(error) => self.storage_failed(turn, error.coded()),
                     _ => {
                         while node.release_held(turn) {
                             role.lead_if_elected(node, turn);
@@ -321,7 +322,7 @@ impl Quorum {
                 if let IoFor::Replay(read) = io_for {
                     replay.read_ended(node, read, None);
                 }
-                self.storage_failed(turn, error.to_string());
+                self.storage_failed(turn, error.coded());
             }
             (_, IoResult::Done) => panic!("a read ended without its chunks"),
         }
@@ -336,7 +337,7 @@ impl Quorum {
         }
         match outcome {
             IoOutcome::Done { .. } => role.log_durable(node, turn),
-            IoOutcome::Failed { error, .. } => self.storage_failed(turn, error.to_string()),
+            IoOutcome::Failed { error, .. } => self.storage_failed(turn, error.coded()),
         }
         self.node.submit_log_io(turn);
     }
@@ -360,8 +361,8 @@ impl Quorum {
     }
 
     /// Closes the connections whose responses were held back, and resigns. The node takes part again when storage works.
-    fn storage_failed(&mut self, turn: &mut Turn<'_>, reason: String) {
-        turn.fx.event(ClusterEvent::StorageFailed { reason });
+    fn storage_failed(&mut self, turn: &mut Turn<'_>, coded: Coded) {
+        turn.fx.event(ClusterEvent::StorageFailed { reason: coded.to_string(), coded });
         self.node.outbox.drop_held(turn);
         self.resign(turn);
         self.node.storage_retry_at.get_or_insert(turn.now + STORAGE_RETRY);

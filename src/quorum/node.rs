@@ -87,6 +87,7 @@ impl Node {
                 end: report.end,
                 bytes_cut: report.bytes_cut,
                 reason: report.reason.to_string(),
+                coded: report.reason.coded(),
             });
         }
         for op in ops {

@@ -78,8 +78,8 @@ impl StoredLogs {
         });
         for RecoveryReport { end, bytes_cut, reason, .. } in found.reports {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
-            let reason = reason.to_string();
-            turn.fx.event(ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason });
+            let (reason, coded) = (reason.to_string(), reason.coded());
+            turn.fx.event(ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason, coded });
         }
         Partition::new(spec, found.incarnation, found.log, high_watermark)
     }
@@ -102,7 +102,8 @@ impl StoredLogs {
             let outcome = stray.log.io_done(result);
             replicas.ios.submit_queued(turn, &mut stray.log, incarnation);
             if let IoOutcome::Failed { error, .. } = outcome {
-                turn.fx.event(ClusterEvent::StorageFailed { reason: error.to_string() });
+                turn.fx
+                    .event(ClusterEvent::StorageFailed { reason: error.to_string(), coded: error.coded() });
                 replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
             }
             return false;
@@ -126,7 +127,8 @@ impl StoredLogs {
         if let IoOutcome::Failed { error, .. } = outcome {
             // A full storage tells it itself, once.
             if !failed_before && error != IoError::QuotaExceeded {
-                turn.fx.event(ClusterEvent::StorageFailed { reason: error.to_string() });
+                turn.fx
+                    .event(ClusterEvent::StorageFailed { reason: error.to_string(), coded: error.coded() });
             }
             if replicas.chores.deadline(&Chore::RetryStorage).is_none() {
                 replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
@@ -146,7 +148,7 @@ impl StoredLogs {
         result: &IoResult,
     ) {
         let IoResult::Failed(error) = result else { return };
-        turn.fx.event(ClusterEvent::StorageFailed { reason: error.to_string() });
+        turn.fx.event(ClusterEvent::StorageFailed { reason: error.to_string(), coded: error.coded() });
         match replicas.partitions.get_mut(&log) {
             // A reassignment has brought the replica back meanwhile, so deleting the log again would delete the new one.
             // Nothing of the new one is in storage yet, because operations complete in order.

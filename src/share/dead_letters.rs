@@ -9,6 +9,8 @@
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::config::{Creation, DeadLetterConfig, TopicConfig, topic_value};
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::mutation::{Mutation, mutated};
@@ -18,7 +20,6 @@ use tabmq_controller::Resource;
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::PeerResult;
 use tabmq_protocol::batch::{BatchHeader, batches};
-use tabmq_protocol::error::wire_name;
 use tabmq_protocol::messages::ProduceRequest;
 use tabmq_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, Record, RecordHeader, decode_records};
@@ -173,7 +174,7 @@ impl Shares {
         };
         match error {
             None => self.buried(key, dead),
-            Some(error) => self.burial_failed(cx, key, dead, error.is_retriable(), wire_name(error)),
+            Some(error) => self.burial_failed(cx, key, dead, error.is_retriable(), error.coded()),
         }
     }
 
@@ -193,7 +194,7 @@ impl Shares {
         key: &ShareKey,
         dead: &[Dead],
         passes: bool,
-        reason: String,
+        reason: Coded,
     ) {
         let now = cx.turn.now;
         let Some(shared) = self.partitions.get_mut(key) else { return };
@@ -210,7 +211,8 @@ impl Shares {
             topic: topic.unwrap_or_else(|| TopicName::from("")),
             partition: key.log.partition,
             count: dead.iter().map(|dead| dead.last - dead.first + 1).sum(),
-            reason,
+            reason: reason.to_string(),
+            coded: reason,
         });
     }
 
@@ -255,14 +257,19 @@ impl Shares {
 
 impl Context<'_> {
     /// The partition for the dead letters of `key`. The error says if it may pass, and its reason.
-    fn place_for_dead(&mut self, key: &ShareKey, name: &str) -> Result<Place, (bool, String)> {
-        let lasting = |reason: String| Err((false, reason));
+    fn place_for_dead(&mut self, key: &ShareKey, name: &str) -> Result<Place, (bool, Coded)> {
+        let lasting = |reason: Coded| Err((false, reason));
         if name.is_empty() {
-            return lasting("the group no longer has a topic for them".to_owned());
+            return lasting(coded!("noDeadLetters", "the group no longer has a topic for them"));
         }
         let prefix = self.config.value("errors.deadletterqueue.topic.name.prefix").unwrap_or_default();
         if !name.starts_with(&*prefix) {
-            return lasting(format!("the name of the topic {name} does not begin with {prefix}"));
+            return lasting(coded!(
+                "deadLettersPrefix",
+                "the name of the topic {name} does not begin with {prefix}",
+                name,
+                prefix
+            ));
         }
         let named = TopicName::from(name);
         let Some((topic, found)) = self.image.topic_named(&named) else {
@@ -274,15 +281,20 @@ impl Context<'_> {
                 let creation = Creation { partitions: -1, replication_factor: -1, configs };
                 self.create_topic(name, creation);
             }
-            return Err((creates, format!("the topic {name} does not exist")));
+            return Err((creates, coded!("deadLettersMissing", "the topic {name} does not exist", name)));
         };
         let own = self.image.configs(&Resource::Topic(named));
         if topic_value(self.config, ENABLED, own.get(ENABLED).map(String::as_str)) != "true" {
-            return lasting(format!("the topic {name} does not have {ENABLED}"));
+            return lasting(coded!(
+                "deadLettersDisabled",
+                "the topic {name} does not have {config}",
+                name,
+                config = ENABLED
+            ));
         }
         let partition = PartitionIndex(key.log.partition.0 % found.partitions.len().max(1) as i32);
         match found.partitions.get(&partition).and_then(|state| state.leader) {
-            None => Err((true, wire_name(ErrorCode::LeaderNotAvailable))),
+            None => Err((true, ErrorCode::LeaderNotAvailable.coded())),
             Some(leader) => {
                 let bytes_max = TopicConfig::resolve(self.config, &own).max_message_bytes;
                 Ok(Place { leader, topic, partition, bytes_max })

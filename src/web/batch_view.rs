@@ -49,7 +49,7 @@ pub fn decode_batches(bytes: &Uint8Array) -> Array {
 /// reason if the batch can't be decoded.
 #[wasm_bindgen(js_name = inspectBatch)]
 pub fn inspect_batch(bytes: &Uint8Array) -> Result<JsValue, JsValue> {
-    let wrong = |error: BatchError| JsValue::from(js_sys::Error::new(&error.to_string()));
+    let wrong = |error: BatchError| JsValue::from(super::client::coded_error(&error.coded()));
     let inspected = records::inspect_batch(&Bytes::from(bytes.to_vec())).map_err(wrong)?;
     let object = Object::new();
     set_header(&object, &inspected.header);

@@ -15,6 +15,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::future_to_promise;
 use web_sys::{MessageEvent, MessagePort};
 
+use tabmq_base::coded::Coded;
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
@@ -715,6 +716,7 @@ fn error_object(error: &ClientError) -> JsValue {
     };
     set(&object, "kind", &kind.into());
     set(&object, "message", &error.message.as_str().into());
+    set(&object, "coded", &coded_object(&error.coded()));
     set(&object, "retriable", &error.retriable().into());
     if let Some(topic) = &error.topic {
         set(&object, "topic", &topic.into());
@@ -726,6 +728,18 @@ fn error_object(error: &ClientError) -> JsValue {
         set(&object, "others", &error.others.iter().map(error_object).collect::<Array>());
     }
     object.into()
+}
+
+pub(super) fn coded_object(coded: &Coded) -> JsValue {
+    // Cannot fail: it has only strings.
+    serde_wasm_bindgen::to_value(coded).unwrap_or_default()
+}
+
+/// An `Error` with the sentence as its message, and the field `coded`.
+pub(crate) fn coded_error(coded: &Coded) -> js_sys::Error {
+    let error = js_sys::Error::new(&coded.text);
+    set(&error, "coded", &coded_object(coded));
+    error
 }
 
 pub(super) fn set(object: &Object, name: &str, value: &JsValue) {

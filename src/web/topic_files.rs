@@ -15,7 +15,7 @@ use tabmq_client::{Copier, CopierCall, CopierReply, ReadBatches};
 use tabmq_files::{FileError, PartitionWriter, Piece, TopicReader, log_end, without};
 
 use super::args::FromJs;
-use super::client::{Engine, ms, set};
+use super::client::{Engine, coded_object, ms, set};
 
 /// The client of one export or import.
 #[wasm_bindgen]
@@ -208,5 +208,6 @@ fn file_error(error: &FileError) -> JsValue {
     set(&object, "file", &error.file.as_str().into());
     set(&object, "at", &(error.at as f64).into());
     set(&object, "message", &error.to_string().into());
+    set(&object, "coded", &coded_object(&error.coded()));
     object.into()
 }

@@ -61,7 +61,7 @@ const VIEWS = {
     element.hasAttribute('lesson')
       ? `lessons/${element.getAttribute('lesson')}?step=${element.getAttribute('step') ?? 0}`
       : 'lab',
-  'tabmq-cluster': (element) => element.getAttribute('view') ?? 'cluster',
+  'tabmq-cluster': (element) => element.getAttribute('view') ?? 'play',
 }
 
 // A server that renders a page has no custom elements.

@@ -269,6 +269,8 @@ export interface ClusterEventFacts {
     bytesCut: number
     /** The damage, in words. */
     reason: string
+    /** `reason` as a code with values. */
+    coded: Coded
   }
   /**
    * A closed segment in this broker's storage is damaged. If other replicas are in sync, one of them becomes leader,
@@ -311,6 +313,8 @@ export interface ClusterEventFacts {
     }[]
     /** The reason for the change, in words. */
     reason: string
+    /** `reason` as a code with values. */
+    coded: Coded
   }
   /** A group has committed an offset, or a new coordinator has loaded it. Frequent. */
   offsetsCommitted: {
@@ -335,6 +339,8 @@ export interface ClusterEventFacts {
     count: number
     /** The reason, in words, or Kafka's name of the error. */
     reason: string
+    /** `reason` as a code with values. */
+    coded: Coded
   }
   /**
    * The records of a partition that a share group has begun to read and not finished, from the partition's leader.
@@ -400,6 +406,8 @@ export interface ClusterEventFacts {
   storageFailed: {
     /** The storage's error message. */
     reason: string
+    /** `reason` as a code with values. */
+    coded: Coded
   }
   /** The browser's quota is reached: this broker refuses records of clients until there is room. */
   storageFull: {}
@@ -423,6 +431,7 @@ export interface ClusterEventFacts {
       registered?: boolean
       quorumRole?: string
       reason?: string
+      coded?: Coded
     }
   }
   /** A broker was removed permanently. */
@@ -435,20 +444,20 @@ export interface ClusterEventFacts {
    * (does not respond), 'handed over', 'taken over' (while it was frozen), 'fenced' (by storage), 'failed' (its brokers
    * did not start).
    */
-  ownerGone: { reason: string }
+  ownerGone: { reason: string; coded: Coded }
   /**
    * The brokers now run in this tab (`here`) or in another one. `reason`: what happened to the last owner. The state of
    * topics and groups is reported again, and faults that were set with `setLink` are gone.
    */
-  ownerChanged: { here: boolean; reason: string }
+  ownerChanged: { here: boolean; reason: string; coded: Coded }
   /** Kafka clients outside the browser can reach the brokers at these addresses: see `cluster.attach`. */
   attached: { addresses: string[] }
   /** They can't any more. `reason`: a sentence. */
-  detached: { reason: string }
+  detached: { reason: string; coded: Coded }
   /** The browser has deleted the cluster's data while it was open. The cluster is closed. */
-  storageDeleted: { reason: string }
+  storageDeleted: { reason: string; coded: Coded }
   /** This tab could not become the owner. It tries again, unless another tab does. */
-  ownerFailed: { reason: string }
+  ownerFailed: { reason: string; coded: Coded }
 }
 /**
  * `broker`: the broker that reported the event; null for events about tabs. `at`: ms since the Unix epoch. `frequent`:
@@ -462,6 +471,18 @@ export type ClusterEvent = {
     frequent?: true
   } & ClusterEventFacts[Type]
 }[keyof ClusterEventFacts]
+
+/** A reason or an error as data. Tell them apart by `code`: the English sentence may change in a release. */
+export interface Coded {
+  /** A word in camel case, or Kafka's name of an error. `other`: only `text` is known. */
+  code: string
+  /** The names and numbers that the sentence is about, as texts. */
+  values: Record<string, string>
+  /** The English sentence. */
+  text: string
+  /** The reason behind this one. */
+  cause?: Coded
+}
 
 /** The event that listeners of a client get. */
 export interface ClientEvent<Type extends string = string, Payload = any> {

@@ -4,6 +4,7 @@ import type {
   AdminEventPayloads,
   AdminEvents,
   ClusterEvent,
+  Coded,
   ConsumerEventPayloads,
   ConsumerEvents,
   ShareConsumerEventPayloads,
@@ -104,6 +105,8 @@ export interface Broker {
   quorumEpoch: number
   /** Why it crashed. */
   reason?: string
+  /** `reason` as a code with values. */
+  coded?: Coded
   /** When its worker started or ended, in ms since the Unix epoch. */
   since?: number
   /** True while the browser's quota is reached, and this broker refuses records of clients. */
@@ -1590,6 +1593,8 @@ export const logLevel: { NOTHING: 0; ERROR: 1; WARN: 2; INFO: 4; DEBUG: 5 }
 
 export class KafkaJSError extends Error {
   readonly retriable: boolean
+  /** The error as a code with values. Errors that only a mistake in the program causes may have none. */
+  readonly coded?: Coded
 }
 export class KafkaJSNonRetriableError extends KafkaJSError {}
 /** A broker responded with one of Kafka's error codes. */

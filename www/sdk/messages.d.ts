@@ -34,7 +34,7 @@ export type FromBroker =
   /** The worker's script runs: see platform/workers.js. */
   | { type: 'loaded' }
   | { type: 'ready'; version: number }
-  | { type: 'failed'; version: number; reason: string }
+  | { type: 'failed'; version: number; reason?: string; coded?: import('./events.js').Coded }
   /** `fenced`: storage reported that another tab owns the cluster. `dataDeleted`: the cluster's data was deleted. */
   | { type: 'crashed'; reason: string; fenced?: boolean; dataDeleted?: boolean }
   | { type: 'stopped' }
@@ -88,4 +88,4 @@ export type FromLender =
   /** A group has begun to rebalance. */
   | { type: 'rebalancing'; group: string }
   /** The cluster was closed in the page's tab. */
-  | { type: 'over'; reason: string }
+  | { type: 'over'; reason: string; coded?: import('./events.js').Coded }

@@ -1,7 +1,7 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
 import init, { BrokerHost } from './tabmq.js'
-import { MESSAGES_VERSION, otherScript } from './base/index.js'
+import { MESSAGES_VERSION, because, otherScript } from './base/index.js'
 import { Reserve, answerPulse, headroom, standStill } from './broker/index.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
@@ -17,7 +17,7 @@ self.onmessage = async ({ data: message, ports }) => {
   switch (data.type) {
     case 'open':
       try {
-        if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js'))
+        if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js').text)
         const wasm = await init({ module_or_path: data.module })
         const { database } = data.config
         if (!database) grow = headroom(wasm)
@@ -26,8 +26,7 @@ self.onmessage = async ({ data: message, ports }) => {
         post({ type: 'ready', version: MESSAGES_VERSION })
       } catch (error) {
         const isOther = error instanceof WebAssembly.LinkError
-        const reason = isOther ? otherScript('worker.js') : String(error?.message ?? error)
-        post({ type: 'failed', version: MESSAGES_VERSION, reason })
+        post({ type: 'failed', version: MESSAGES_VERSION, ...because(isOther ? otherScript('worker.js') : error) })
       }
       break
     case 'connectPeer':

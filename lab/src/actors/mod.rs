@@ -11,6 +11,7 @@ mod worker;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use tabmq::coded;
 use tabmq::protocol::ApiKey;
 use tabmq::protocol::error::wire_name;
 use tabmq::sim::ToClient;
@@ -101,7 +102,12 @@ impl Actor {
             (self.status.state, to),
             (Stopped | Crashed, Running) | (Running, Stopping) | (Running | Stopping, Crashed)
         ) {
-            return Err(format!("{} is {}", self.name, format!("{:?}", self.status.state).to_lowercase()));
+            return Err(coded!(
+                "clientState",
+                "{name} is {state}",
+                name = self.name,
+                state = format!("{:?}", self.status.state).to_lowercase()
+            ));
         }
         self.status.state = to;
         line::note(lab, &self.name, None, What::Process { state: to });
@@ -115,7 +121,7 @@ impl Actor {
 
     pub fn send(&mut self, lab: &mut Observed, key: Option<Name>, content: Content) -> Done {
         let Some(Program::Sender(sender)) = &mut self.program else {
-            return Err(format!("{} is not a running producer", self.name));
+            return Err(coded!("notProducer", "{name} is not a running producer", name = self.name));
         };
         sender.send(lab, &mut self.status, key, content);
         Ok(())
@@ -127,7 +133,7 @@ impl Actor {
             Some(Program::Reader(_)) if !self.status.partitions.is_empty() => {
                 Ok(self.status.partitions.clone())
             }
-            _ => Err(format!("{} has no partitions of a consumer group", self.name)),
+            _ => Err(coded!("notAssigned", "{name} has no partitions of a consumer group", name = self.name)),
         }
     }
 

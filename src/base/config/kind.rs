@@ -1,6 +1,8 @@
 //! The types of config values, and their normal form.
 
 use super::ConfigError;
+use crate::coded;
+use crate::coded::Coded;
 use crate::time::Duration;
 
 /// The type of a config's values.
@@ -61,40 +63,44 @@ impl Kind {
     /// Normalizes a value: removes surrounding spaces, turns `TRUE` into `true`, removes spaces and repetitions from a
     /// list. The error has Kafka's text about valid values.
     pub fn normalize(self, name: &str, value: &str) -> Result<String, ConfigError> {
-        let invalid = |value: &str, want: String| ConfigError::Invalid {
+        self.check(name, value).map_err(|(value, want)| ConfigError::Invalid {
             name: name.to_owned(),
             value: value.to_owned(),
-            want,
-        };
+            want: want.text,
+        })
+    }
+
+    /// The normal form, or the invalid part of the value with what is wanted instead.
+    pub(super) fn check<'a>(self, name: &str, value: &'a str) -> Result<String, (&'a str, Coded)> {
         let trimmed = value.trim();
-        let refuse = |want: String| Err(invalid(value, want));
+        let refuse = |want: Coded| Err((value, want));
         match self {
             Kind::Bool => match trimmed.to_ascii_lowercase().as_str() {
                 word @ ("true" | "false") => Ok(word.to_owned()),
-                _ => refuse("Expected value to be either true or false".to_owned()),
+                _ => refuse(coded!("notBoolean", "Expected value to be either true or false")),
             },
             Kind::Int { min, max } => match trimmed.parse::<i32>() {
-                Ok(number) => bounded(number, min, max, i32::MAX).map_err(|want| invalid(value, want)),
-                Err(_) => refuse("Not a number of type INT".to_owned()),
+                Ok(number) => bounded(number, min, max, i32::MAX).map_err(|want| (value, want)),
+                Err(_) => refuse(not_whole("INT")),
             },
             Kind::Short { min, max } => match trimmed.parse::<i16>() {
-                Ok(number) => bounded(number, min, max, i16::MAX).map_err(|want| invalid(value, want)),
-                Err(_) => refuse("Not a number of type SHORT".to_owned()),
+                Ok(number) => bounded(number, min, max, i16::MAX).map_err(|want| (value, want)),
+                Err(_) => refuse(not_whole("SHORT")),
             },
             Kind::Long { min, max } => match trimmed.parse::<i64>() {
-                Ok(number) => bounded(number, min, max, i64::MAX).map_err(|want| invalid(value, want)),
-                Err(_) => refuse("Not a number of type LONG".to_owned()),
+                Ok(number) => bounded(number, min, max, i64::MAX).map_err(|want| (value, want)),
+                Err(_) => refuse(not_whole("LONG")),
             },
             Kind::Ratio => match decimal(trimmed) {
-                Some(ratio) if ratio < 0.0 => refuse("Value must be at least 0".to_owned()),
-                Some(ratio) if ratio > 1.0 => refuse("Value must be no more than 1".to_owned()),
+                Some(ratio) if ratio < 0.0 => refuse(too_low(&0)),
+                Some(ratio) if ratio > 1.0 => refuse(too_high(&1)),
                 Some(_) => Ok(trimmed.to_owned()),
-                None => refuse("Not a number of type DOUBLE".to_owned()),
+                None => refuse(coded!("notNumber", "Not a number of type DOUBLE")),
             },
             Kind::GzipLevel => match trimmed.parse::<i32>() {
                 Ok(level) if level == -1 || (1..=9).contains(&level) => Ok(level.to_string()),
-                Ok(_) => refuse("Value must be between 1 and 9 or equal to -1".to_owned()),
-                Err(_) => refuse("Not a number of type INT".to_owned()),
+                Ok(_) => refuse(coded!("notGzipLevel", "Value must be between 1 and 9 or equal to -1")),
+                Err(_) => refuse(not_whole("INT")),
             },
             Kind::Text => Ok(trimmed.to_owned()),
             Kind::Word(words) => match words.contains(&trimmed) {
@@ -103,26 +109,28 @@ impl Kind {
             },
             Kind::OffsetReset => match is_offset_reset(trimmed) {
                 true => Ok(trimmed.to_owned()),
-                false => refuse(
+                false => refuse(coded!(
+                    "notOffsetReset",
                     "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'."
-                        .to_owned(),
-                ),
+                )),
             },
             Kind::Texts => Ok(items(trimmed).join(",")),
             Kind::Words(words) => {
                 let items = items(trimmed);
                 match items.iter().find(|item| !words.contains(item)) {
                     None => Ok(items.join(",")),
-                    Some(wrong) => Err(invalid(wrong, one_of(words))),
+                    Some(wrong) => Err((*wrong, one_of(words))),
                 }
             }
             Kind::Replicas => {
                 let items = items(trimmed);
                 match items == ["*"] || items.iter().all(|item| is_replica(item)) {
                     true => Ok(items.join(",")),
-                    false => refuse(format!(
+                    false => refuse(coded!(
+                        "notReplicas",
                         "{name} must be the literal '*' or a list of replicas in the following format: \
-                         [partitionId]:[brokerId],[partitionId]:[brokerId],..."
+                         [partitionId]:[brokerId],[partitionId]:[brokerId],...",
+                        name
                     )),
                 }
             }
@@ -146,6 +154,18 @@ impl Kind {
             Kind::Texts | Kind::Words(_) | Kind::Replicas => 7,
         }
     }
+}
+
+fn not_whole(kind: &str) -> Coded {
+    coded!("notWhole", "Not a number of type {kind}", kind)
+}
+
+fn too_low(min: &dyn std::fmt::Display) -> Coded {
+    coded!("tooLow", "Value must be at least {min}", min)
+}
+
+fn too_high(max: &dyn std::fmt::Display) -> Coded {
+    coded!("tooHigh", "Value must be no more than {max}", max)
 }
 
 /// The items of a list, without spaces and repetitions.
@@ -178,23 +198,18 @@ pub(super) fn decimal(text: &str) -> Option<f64> {
     Some(if number.starts_with('-') { -value } else { value }).filter(|value| !value.is_nan())
 }
 
-fn bounded<N: PartialOrd + std::fmt::Display>(
-    number: N,
-    min: N,
-    max: N,
-    widest: N,
-) -> Result<String, String> {
+fn bounded<N: PartialOrd + std::fmt::Display>(number: N, min: N, max: N, widest: N) -> Result<String, Coded> {
     if number < min {
-        return Err(format!("Value must be at least {min}"));
+        return Err(too_low(&min));
     }
     match number > max && max < widest {
-        true => Err(format!("Value must be no more than {max}")),
+        true => Err(too_high(&max)),
         false => Ok(number.to_string()),
     }
 }
 
-fn one_of(words: &[&str]) -> String {
-    format!("String must be one of: {}", words.join(", "))
+fn one_of(words: &[&str]) -> Coded {
+    coded!("notWord", "String must be one of: {words}", words = words.join(", "))
 }
 
 fn is_replica(item: &str) -> bool {
@@ -313,12 +328,12 @@ mod tests {
             (long_from(-1), "", "Not a number of type LONG"),
             (int_from(0), "5000000000", "Not a number of type INT"),
             (Kind::Ratio, "1.5", "Value must be no more than 1"),
-            (Kind::Bool, "yes", "Expected value to be either true or false"),
-            (Kind::GzipLevel, "0", "Value must be between 1 and 9 or equal to -1"),
+            (Kind::Bool, "yes", coded!("notBoolean", "Expected value to be either true or false")),
+            (Kind::GzipLevel, "0", coded!("notGzipLevel", "Value must be between 1 and 9 or equal to -1")),
             (Kind::Word(&["CreateTime"]), "createtime", "String must be one of: CreateTime"),
             (Kind::Int { min: 1, max: 17 }, "18", "Value must be no more than 17"),
         ] {
-            assert_eq!(refused(kind, value), invalid(value, want));
+            assert_eq!(refused(kind, value), (value, want));
         }
         assert_eq!(refused(policy, "delete,keep"), invalid("keep", "String must be one of: compact, delete"));
         for wrong in ["x", "0:", ":1", "0:1,*", "0:-1"] {

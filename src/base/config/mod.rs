@@ -24,6 +24,9 @@ mod row;
 mod topic;
 mod topics;
 
+use crate::coded;
+use crate::coded::Coded;
+
 pub use broker::BrokerConfig;
 pub use client_metrics::{check_client_metrics, client_metrics_entries};
 pub use group::{
@@ -85,19 +88,49 @@ pub enum ConfigError {
     },
 }
 
-impl std::fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl ConfigError {
+    fn coded(&self) -> Coded {
         match self {
-            ConfigError::Unknown { scope: "", name } => write!(f, "Unknown config name: {name}"),
-            ConfigError::Unknown { scope, name } => write!(f, "Unknown {scope} config name: {name}"),
-            ConfigError::Invalid { name, value, want } => {
-                write!(f, "Invalid value {value} for configuration {name}: {want}")
+            ConfigError::Unknown { scope: "", name } => {
+                coded!("unknownConfig", "Unknown config name: {name}", name)
             }
-            ConfigError::ReadOnly { name } => write!(f, "Cannot update these configs dynamically: [{name}]"),
-            ConfigError::Pattern { pattern } => write!(f, "Illegal client matching pattern: {pattern}"),
-            ConfigError::Conflict { reason } => write!(f, "{reason}"),
+            ConfigError::Unknown { scope, name } => {
+                coded!("unknownConfig", "Unknown {scope} config name: {name}", scope, name)
+            }
+            ConfigError::Invalid { name, value, want } => invalid(name, value, Coded::other(want)),
+            ConfigError::ReadOnly { name } => {
+                coded!("fixedConfig", "Cannot update these configs dynamically: [{name}]", name)
+            }
+            ConfigError::Pattern { pattern } => {
+                Coded::other(format!("Illegal client matching pattern: {pattern}"))
+            }
+            ConfigError::Conflict { reason } => Coded::other(reason),
         }
     }
+}
+
+impl std::fmt::Display for ConfigError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.coded().text)
+    }
+}
+
+fn invalid(name: &str, value: &str, want: Coded) -> Coded {
+    coded!("invalidConfig", "Invalid value {value} for configuration {name}", name, value).because(want)
+}
+
+/// Each refusal that a broker may give for this one config, in any scope. Kafka's wire carries only the sentence, so a
+/// client finds the code by making the same checks.
+pub fn refusals_of(name: &str, value: &str) -> Vec<Coded> {
+    let mut refusals = vec![ConfigError::ReadOnly { name: name.to_owned() }.coded()];
+    for (scope, row) in [("topic", topics::row(name)), ("group", groups::row(name)), ("", brokers::row(name))]
+    {
+        refusals.extend(match row {
+            Some(row) => row.kind.check(name, value).err().map(|(value, want)| invalid(name, value, want)),
+            None => Some(ConfigError::Unknown { scope, name: name.to_owned() }.coded()),
+        });
+    }
+    refusals
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use tabmq_base::coded;
 use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_protocol::consumer_protocol::{
@@ -370,7 +371,10 @@ fn elected(topic: &messages::elect_leaders_response::ReplicaElectionResult) -> T
 fn quorum_of(body: &messages::DescribeQuorumResponse) -> Result<QuorumDescription, ClientError> {
     let partition = body.topics.first().and_then(|topic| topic.partitions.first());
     let Some(partition) = partition else {
-        return Err(ClientError::new(FailureKind::Connection, "The quorum was not described."));
+        return Err(ClientError::of(
+            FailureKind::Connection,
+            coded!("noQuorum", "The quorum was not described."),
+        ));
     };
     check(partition.error_code, partition.error_message.as_ref(), None)?;
     let replicas = |states: &[messages::describe_quorum_response::ReplicaState]| {

@@ -4,7 +4,9 @@ mod answers;
 mod calls;
 mod requests;
 
-use tabmq_base::config::KeyType;
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
+use tabmq_base::config::{KeyType, refusals_of};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, TopicName};
@@ -100,7 +102,10 @@ impl Client for Admin {
             if task.deadline <= now {
                 self.forget_topic_of(&task.call);
                 let error = task.last_error.unwrap_or_else(|| {
-                    ClientError::new(FailureKind::Timeout, "The call was not answered in time.")
+                    ClientError::of(
+                        FailureKind::Timeout,
+                        coded!("unanswered", "The call was not answered in time."),
+                    )
                 });
                 self.out.reply(id, Err(error));
                 continue;
@@ -137,13 +142,19 @@ impl Admin {
             self.closed = true;
             self.net.close();
             for (task, _) in std::mem::take(&mut self.tasks) {
-                let error = ClientError::new(FailureKind::Closed, "The admin was closed first.");
+                let error = ClientError::of(
+                    FailureKind::Closed,
+                    coded!("closedFirst", "The admin was closed first."),
+                );
                 self.out.reply(task, Err(error));
             }
             return self.out.reply(id, Ok(AdminReply::Done(true)));
         }
         if self.closed {
-            return self.out.reply(id, Err(ClientError::new(FailureKind::Closed, "The admin is closed.")));
+            return self.out.reply(
+                id,
+                Err(ClientError::of(FailureKind::Closed, coded!("clientClosed", "The admin is closed."))),
+            );
         }
         self.net.refresh(now);
         // The metadata may be older than the new partitions.
@@ -310,6 +321,9 @@ impl Admin {
             if error.kind == FailureKind::Protocol(ErrorCode::UnsupportedVersion) {
                 error.message = lack(request(&task.call, None).key());
             }
+            if let Some(coded) = config_refusal(&task.call, &error.message) {
+                error.own_code = Some(Box::new(coded));
+            }
             self.forget_topic_of(&task.call);
             return self.out.reply(id, Err(error));
         }
@@ -400,5 +414,20 @@ fn target(call: &AdminCall) -> Target {
             broker.map_or(Target::Any, Target::Broker)
         }
         _ => Target::Any,
+    }
+}
+
+/// The code of a broker's refusal of a config: that of the client's own check, if both say the same.
+fn config_refusal(call: &AdminCall, message: &str) -> Option<Coded> {
+    let same = |name: &str, value: &str| refusals_of(name, value).into_iter().find(|own| own.text == message);
+    match call {
+        AdminCall::CreateTopics { topics, .. } => {
+            topics.iter().flat_map(|topic| &topic.configs).find_map(|(name, value)| same(name, value))
+        }
+        AdminCall::AlterConfigs { resources, .. } => {
+            let mut changes = resources.iter().flat_map(|(_, _, changes)| changes);
+            changes.find_map(|(name, value)| same(name, value.as_deref().unwrap_or_default()))
+        }
+        _ => None,
     }
 }

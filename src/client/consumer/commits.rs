@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use tabmq_base::coded;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -189,7 +190,10 @@ impl Commits {
             self.fail_calls(&ClientError::protocol(ErrorCode::RebalanceInProgress, None), out);
         }
         while let Some((call, ..)) = self.calls.pop_front_if(|(.., deadline)| *deadline <= turn.now) {
-            let error = ClientError::new(FailureKind::Timeout, "The offsets were not committed in time.");
+            let error = ClientError::of(
+                FailureKind::Timeout,
+                coded!("uncommitted", "The offsets were not committed in time."),
+            );
             out.reply(call, Err(error));
         }
         if self.commit.is_some() || !turn.coordinator.is_known() {

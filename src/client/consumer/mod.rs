@@ -10,6 +10,7 @@ mod api;
 mod commits;
 mod deliveries;
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest, sweep_pause};
 use tabmq_base::types::{Generation, TopicName, TopicPartition};
@@ -217,7 +218,8 @@ impl Consumer {
             ConsumerCall::Progress { .. } | ConsumerCall::Processed { .. } | ConsumerCall::Commit(_)
         );
         if self.closed || (self.closing.is_some() && !finishes) {
-            let error = ClientError::new(FailureKind::Closed, "The consumer is closed.");
+            let error =
+                ClientError::of(FailureKind::Closed, coded!("clientClosed", "The consumer is closed."));
             return self.out.reply(id, Err(error));
         }
         match call {
@@ -499,7 +501,8 @@ impl Consumer {
             self.closing = None;
             self.closed = true;
             self.net.close();
-            let error = ClientError::new(FailureKind::Closed, "The consumer was closed first.");
+            let error =
+                ClientError::of(FailureKind::Closed, coded!("closedFirst", "The consumer was closed first."));
             self.commits.fail_calls(&error, &mut self.out);
             self.out.reply(call, Ok(ConsumerReply::Done));
         }

@@ -14,6 +14,7 @@ use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, TopicName};
@@ -189,7 +190,12 @@ impl Client for Copier {
         for id in self.tasks.keys().copied().collect::<Vec<_>>() {
             let Some(mut task) = self.tasks.remove(&id) else { continue };
             if task.deadline <= now {
-                let late = || ClientError::new(FailureKind::Timeout, "The brokers did not answer in time.");
+                let late = || {
+                    ClientError::of(
+                        FailureKind::Timeout,
+                        coded!("unanswered", "The brokers did not answer in time."),
+                    )
+                };
                 let error = task.last_error.unwrap_or_else(late);
                 self.out.reply(id, Err(error.at(task.topic.as_str(), Some(task.partition))));
                 continue;
@@ -228,7 +234,10 @@ impl Copier {
 
     fn call(&mut self, now: Instant, id: CallId, call: CopierCall) {
         if self.closed && !matches!(call, CopierCall::Close) {
-            return self.out.reply(id, Err(ClientError::new(FailureKind::Closed, "The copier is closed.")));
+            return self.out.reply(
+                id,
+                Err(ClientError::of(FailureKind::Closed, coded!("clientClosed", "The copier is closed."))),
+            );
         }
         let mut allowed = self.patience;
         let (topic, partition, work) = match call {
@@ -266,7 +275,13 @@ impl Copier {
         self.closed = true;
         self.net.close();
         for (task, _) in std::mem::take(&mut self.tasks) {
-            self.out.reply(task, Err(ClientError::new(FailureKind::Closed, "The copier was closed first.")));
+            self.out.reply(
+                task,
+                Err(ClientError::of(
+                    FailureKind::Closed,
+                    coded!("closedFirst", "The copier was closed first."),
+                )),
+            );
         }
         self.out.reply(id, Ok(CopierReply::Done));
     }

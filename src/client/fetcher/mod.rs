@@ -439,5 +439,5 @@ impl Fetcher {
 
 /// The error for a batch that can't be decoded.
 pub fn unreadable(error: &BatchError) -> ClientError {
-    ClientError::new(FailureKind::Protocol(error.code()), error.to_string())
+    ClientError::of(FailureKind::Protocol(error.code()), error.coded())
 }

@@ -1,5 +1,6 @@
 //! Handles responses and deadlines, and gives each call its result.
 
+use tabmq_base::coded;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::Instant;
 use tabmq_protocol::messages::ProduceResponse;
@@ -240,8 +241,11 @@ impl Producer {
 
     fn not_sent(&self) -> ClientError {
         match self.net.is_connected() {
-            true => ClientError::new(FailureKind::Timeout, "Not sent in time."),
-            false => ClientError::new(FailureKind::Connection, "No broker could be reached in time."),
+            true => ClientError::of(FailureKind::Timeout, coded!("notSent", "Not sent in time.")),
+            false => ClientError::of(
+                FailureKind::Connection,
+                coded!("unreached", "No broker could be reached in time."),
+            ),
         }
     }
 
@@ -258,9 +262,10 @@ impl Producer {
                 batch.unknown |= in_flight;
                 let error = match batch.last_error.or(self.net.partition_error(&place.0, place.1)) {
                     Some(error) => ClientError::protocol(error, None),
-                    None if batch.unknown => {
-                        ClientError::new(FailureKind::Timeout, "Not acked in time; it may be in the log.")
-                    }
+                    None if batch.unknown => ClientError::of(
+                        FailureKind::Timeout,
+                        coded!("unacked", "Not acked in time; it may be in the log."),
+                    ),
                     None => self.not_sent(),
                 };
                 self.batch_failed(&place, batch, error);

@@ -1,5 +1,6 @@
 //! The producer id and epoch, with which brokers recognize duplicates (KIP-98), and how a producer gets new ones.
 
+use tabmq_base::coded;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{ProducerEpoch, ProducerId};
 use tabmq_protocol::messages::InitProducerIdRequest;
@@ -73,8 +74,9 @@ impl Producer {
             batch.refused = false;
         }
         for batch in unknown {
-            let message = "The outcome is not known, and the producer had to begin anew.";
-            self.batch_failed(place, batch, ClientError::new(FailureKind::Timeout, message));
+            let message =
+                coded!("beganAnew", "The outcome is not known, and the producer had to begin anew.");
+            self.batch_failed(place, batch, ClientError::of(FailureKind::Timeout, message));
         }
     }
 }

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -329,7 +330,8 @@ impl Producer {
 
     fn call(&mut self, now: Instant, id: CallId, call: ProducerCall) {
         if self.closed || self.closing.is_some() {
-            let error = ClientError::new(FailureKind::Closed, "The producer is closed.");
+            let error =
+                ClientError::of(FailureKind::Closed, coded!("clientClosed", "The producer is closed."));
             return self.out.reply(id, Err(error));
         }
         match call {
@@ -376,7 +378,10 @@ impl Producer {
             ProducerCall::Close => {
                 self.closing = Some(id);
                 for (count, _) in std::mem::take(&mut self.counts) {
-                    let error = ClientError::new(FailureKind::Closed, "The producer was closed first.");
+                    let error = ClientError::of(
+                        FailureKind::Closed,
+                        coded!("closedFirst", "The producer was closed first."),
+                    );
                     self.out.reply(count, Err(error));
                 }
             }
@@ -429,7 +434,10 @@ impl Producer {
                     answered.push((*id, Err(ClientError::protocol(error, None).at(topic.as_str(), None))));
                 }
                 (None, None) if *deadline <= now => {
-                    let error = ClientError::new(FailureKind::Timeout, "The topic did not appear in time.");
+                    let error = ClientError::of(
+                        FailureKind::Timeout,
+                        coded!("topicLate", "The topic did not appear in time."),
+                    );
                     answered.push((*id, Err(error.at(topic.as_str(), None))));
                 }
                 (None, None) => {}

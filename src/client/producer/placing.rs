@@ -5,6 +5,7 @@ use std::mem::take;
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
 use tabmq_base::config::BATCH_BYTES_MAX;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant};
@@ -13,7 +14,7 @@ use tabmq_protocol::ErrorCode;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, RecordHeader};
 
 use super::super::partitioner::partition_of_key;
-use super::super::{CallId, ClientError};
+use super::super::{CallId, ClientError, FailureKind};
 use super::{Batch, Producer, ProducerRecord, SendCall, Tried, UNKNOWN_TOPIC_WAIT};
 
 /// The largest record, in bytes. Its request stays below the default of `socket.request.max.bytes`, above which a broker
@@ -155,8 +156,13 @@ impl Producer {
         };
         let size = size_at_most(record);
         if size > RECORD_BYTES_MAX {
-            let message = format!("The record has {size} bytes; the limit is {RECORD_BYTES_MAX}.");
-            let error = ClientError::protocol(ErrorCode::MessageTooLarge, Some(&message));
+            let message = coded!(
+                "recordTooLarge",
+                "The record has {size} bytes; the limit is {max}.",
+                size,
+                max = RECORD_BYTES_MAX
+            );
+            let error = ClientError::of(FailureKind::Protocol(ErrorCode::MessageTooLarge), message);
             call.error = Some(error.at(topic.as_str(), Some(partition)));
             return;
         }

@@ -17,6 +17,7 @@ mod sessions;
 mod tests;
 mod unread;
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::TopicName;
@@ -307,5 +308,5 @@ impl ShareConsumer {
 }
 
 fn closed() -> ClientError {
-    ClientError::new(FailureKind::Closed, "The consumer is closed.")
+    ClientError::of(FailureKind::Closed, coded!("clientClosed", "The consumer is closed."))
 }

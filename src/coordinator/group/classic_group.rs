@@ -20,6 +20,8 @@
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, GroupMember};
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
@@ -364,7 +366,7 @@ impl ClassicGroup {
     }
 
     /// Changes the state, and emits an event with the reason.
-    pub(super) fn transition(&mut self, turn: &mut ShardTurn<'_>, state: State, reason: String) {
+    pub(super) fn transition(&mut self, turn: &mut ShardTurn<'_>, state: State, reason: Coded) {
         let allowed = match state {
             State::Empty | State::CompletingRebalance => &[State::PreparingRebalance][..],
             State::PreparingRebalance => &[State::Empty, State::CompletingRebalance, State::Stable],
@@ -377,7 +379,7 @@ impl ClassicGroup {
         self.announce(turn, state.name(), reason);
     }
 
-    pub(super) fn announce(&self, turn: &mut ShardTurn<'_>, state: &'static str, reason: String) {
+    pub(super) fn announce(&self, turn: &mut ShardTurn<'_>, state: &'static str, reason: Coded) {
         let members = self.members().map(|member| GroupMember {
             id: member.id.clone(),
             client_id: member.client_id.clone(),
@@ -390,7 +392,8 @@ impl ClassicGroup {
             state,
             generation: self.generation,
             members: members.collect(),
-            reason,
+            reason: reason.to_string(),
+            coded: reason,
         });
     }
 
@@ -449,16 +452,16 @@ impl ClassicGroup {
     }
 
     /// The group has been restored from its last record. Every member gets a new session.
-    pub(super) fn restored(&mut self, turn: &mut ShardTurn<'_>, reason: String) {
+    pub(super) fn restored(&mut self, turn: &mut ShardTurn<'_>, reason: Coded) {
         for member in self.member_ids() {
             self.restart_session(turn, &member);
         }
         self.announce(turn, self.state.name(), reason);
         if self.size() > turn.shared.settings.group_size_max {
-            self.prepare_rebalance(turn, "the group is larger than group.max.size".to_owned());
+            self.prepare_rebalance(turn, coded!("groupTooLarge", "the group is larger than group.max.size"));
         } else if self.size() > 0 && self.leader.is_none() {
             // It was a consumer group, and a member has left.
-            self.prepare_rebalance(turn, "no leader has divided the partitions".to_owned());
+            self.prepare_rebalance(turn, coded!("notDivided", "no leader has divided the partitions"));
         }
     }
 

@@ -7,6 +7,7 @@
 //! | Heartbeat | REBALANCE_IN_PROGRESS while there are partitions to give up or to get |
 //! | LeaveGroup | removes members |
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Duration;
 use tabmq_effects::ReplyToken;
@@ -74,7 +75,12 @@ impl Shard {
         });
         if let Some(old) = replaced {
             // The last member of the consumer protocol comes back as a classic one.
-            self.expel(turn, &request.group_id, &old, "comes back with the classic protocol");
+            self.expel(
+                turn,
+                &request.group_id,
+                &old,
+                coded!("backAsClassic", "{id} comes back with the classic protocol", id = old),
+            );
             return self.join(turn, token, version, client, request);
         }
         let asked = request.member_id.to_string();
@@ -159,7 +165,7 @@ impl Shard {
             .with_protocol_type(Some(wire(CONSUMER)))
             .with_protocol_name(Some(protocol));
         let name = draft.name.clone();
-        self.write_draft(turn, draft, format!("{id} joined with the classic protocol"));
+        self.write_draft(turn, draft, coded!("joinedAsClassic", "{id} joined with the classic protocol", id));
         turn.cancel_timer(&Timer::member(&name, &id, Wait::Rejoin));
         turn.set_timer(Timer::member(&name, &id, Wait::Session), duration(request.session_timeout_ms));
         turn.set_timer(Timer::member(&name, &id, Wait::Sync), duration(rebalance_timeout_ms));
@@ -247,7 +253,7 @@ impl Shard {
         let answers = answers.collect();
         if !gone.is_empty() {
             let gone: Vec<String> = gone.into_iter().collect();
-            let reason = format!("{} left", gone.join(", "));
+            let reason = coded!("left", "{id} left", id = gone.join(", "));
             self.remove_members(turn, draft, gone, reason);
         }
         answers

@@ -6,6 +6,8 @@
 
 use std::rc::Rc;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, GroupMember};
 use tabmq_base::time::Duration;
 use tabmq_base::types::{Generation, TopicName};
@@ -163,7 +165,8 @@ impl Shard {
             .with_member_epoch(current.epoch)
             .with_heartbeat_interval_ms(interval.as_millis() as i32)
             .with_assignment(tells.then(|| assignment(&current.assigned)));
-        let reason = if joins { format!("{id} joined") } else { format!("{id} reported") };
+        let reason =
+            if joins { coded!("joined", "{id} joined", id) } else { coded!("reported", "{id} reported", id) };
         self.write_draft(turn, draft, reason);
         turn.set_timer(Timer::member(&request.group_id, &id, Wait::Session), session);
         Ok(response)
@@ -190,9 +193,9 @@ impl Shard {
             current.revoking = Owned::new();
             current.assigned.values_mut().for_each(|since| *since = 0);
             draft.change(GroupChange::Current(id.to_owned(), Some(current)));
-            self.write_draft(turn, draft, format!("the static member {id} is away"));
+            self.write_draft(turn, draft, coded!("staticAway", "the static member {id} is away", id));
         } else {
-            self.remove_members(turn, draft, vec![id.to_owned()], format!("{id} left"));
+            self.remove_members(turn, draft, vec![id.to_owned()], coded!("left", "{id} left", id));
         }
         Ok(response)
     }
@@ -214,7 +217,7 @@ impl Shard {
     }
 
     /// Writes a draft's records, and tells its new state.
-    pub(super) fn write_draft(&mut self, turn: &mut ShardTurn<'_>, draft: Draft, reason: String) {
+    pub(super) fn write_draft(&mut self, turn: &mut ShardTurn<'_>, draft: Draft, reason: Coded) {
         if let Some(mut classic) = self.groups.remove(&draft.name) {
             // The members learn from this error that they must join again.
             classic.dissolve(turn, ErrorCode::RebalanceInProgress);
@@ -231,7 +234,7 @@ impl Shard {
     }
 
     /// This broker has become the coordinator, or the group has not changed its type after all.
-    pub(super) fn restore_consumer_group(&self, turn: &mut ShardTurn<'_>, name: &str, reason: &str) {
+    pub(super) fn restore_consumer_group(&self, turn: &mut ShardTurn<'_>, name: &str, reason: Coded) {
         let Some(group) = self.hard.modern_group(name) else { return };
         self.start_sessions(turn, name, group);
         for (id, member) in group.members() {
@@ -240,7 +243,7 @@ impl Shard {
                 turn.set_timer(Timer::member(name, id, Wait::Revocation), timeout);
             }
         }
-        group.announce(turn, name, reason.to_owned());
+        group.announce(turn, name, reason);
     }
 
     /// Starts the session of each member.
@@ -275,7 +278,7 @@ impl Shard {
         turn: &mut ShardTurn<'_>,
         mut draft: Draft,
         members: Vec<String>,
-        reason: String,
+        reason: Coded,
     ) {
         for member in &members {
             for wait in Wait::ALL {
@@ -290,19 +293,19 @@ impl Shard {
     }
 
     /// A member's time is over: it is removed.
-    pub(super) fn expel(&mut self, turn: &mut ShardTurn<'_>, name: &str, member: &str, reason: &str) {
+    pub(super) fn expel(&mut self, turn: &mut ShardTurn<'_>, name: &str, member: &str, reason: Coded) {
         let Some(group) = self.hard.modern_group(name).filter(|group| group.members().contains_key(member))
         else {
             return;
         };
         let draft = Draft::new(name, group.clone());
-        self.remove_members(turn, draft, vec![member.to_owned()], format!("{member} {reason}"));
+        self.remove_members(turn, draft, vec![member.to_owned()], reason);
     }
 }
 
 impl ConsumerGroup {
     /// Emits an event with the group's state.
-    fn announce(&self, turn: &mut ShardTurn<'_>, name: &str, reason: String) {
+    fn announce(&self, turn: &mut ShardTurn<'_>, name: &str, reason: Coded) {
         self.announce_as(turn, name, self.state(), reason);
     }
 
@@ -311,7 +314,7 @@ impl ConsumerGroup {
         turn: &mut ShardTurn<'_>,
         name: &str,
         state: &'static str,
-        reason: String,
+        reason: Coded,
     ) {
         let members = self.members().iter().map(|(id, member)| GroupMember {
             id: id.clone(),
@@ -325,7 +328,8 @@ impl ConsumerGroup {
             state,
             generation: Generation(self.epoch().epoch),
             members: members.collect(),
-            reason,
+            reason: reason.to_string(),
+            coded: reason,
         });
     }
 }

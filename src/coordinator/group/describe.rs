@@ -5,6 +5,7 @@
 //! - ListGroups 4: by state (KIP-518). 5: by type (KIP-848).
 //! - DeleteGroups: deletes groups without members, and their offsets (KIP-229).
 
+use tabmq_base::coded;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LogId, PartitionIndex};
 use tabmq_effects::{ReplyToken, Turn};
@@ -229,10 +230,10 @@ impl Shard {
             if let Some(mut group) = classic {
                 group.dissolve(turn, ErrorCode::GroupIdNotFound);
                 records.push(GroupRecord::Group { group: name.to_string(), value: None });
-                group.announce(turn, "Dead", "deleted".to_owned());
+                group.announce(turn, "Dead", coded!("deleted", "deleted"));
             } else if let Some(group) = consumer {
                 records.extend(deletion(name, group));
-                group.announce_as(turn, name, "Dead", "deleted".to_owned());
+                group.announce_as(turn, name, "Dead", coded!("deleted", "deleted"));
             }
         }
         turn.write(records);

@@ -1,6 +1,7 @@
 //! Deletes expired offsets: `OFFSETS_RETENTION` after the group became empty (KIP-211), or after the commit if the
 //! offsets belong to no group; or together with their topic. A group without members and offsets is deleted, too.
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Duration;
 use tabmq_base::types::TopicName;
@@ -46,7 +47,7 @@ impl Shard {
         for name in gone {
             records.push(GroupRecord::Group { group: name.clone(), value: None });
             if let Some(group) = self.groups.remove(&name) {
-                group.announce(turn, "Dead", "it has no members, and its offsets expired".to_owned());
+                group.announce(turn, "Dead", coded!("expired", "it has no members, and its offsets expired"));
             }
         }
         self.expire_consumer_groups(turn, &mut records);
@@ -83,7 +84,7 @@ impl Shard {
                     turn,
                     name,
                     "Dead",
-                    "it has no members, and its offsets expired".to_owned(),
+                    coded!("expired", "it has no members, and its offsets expired"),
                 );
             }
         }

@@ -9,6 +9,7 @@
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
 use tabmq_base::rng::Rng;
 use tabmq_base::types::Generation;
 use tabmq_effects::ReplyToken;
@@ -64,10 +65,7 @@ impl Join {
             },
             client_id: client.client_id.clone(),
             client_host: client.host.clone(),
-            reason: match request.reason {
-                Some(reason) if !reason.is_empty() => format!(" ({})", &*reason),
-                _ => String::new(),
-            },
+            reason: request.reason.as_deref().unwrap_or_default().to_owned(),
         }
     }
 
@@ -179,8 +177,8 @@ impl ClassicGroup {
             self.new_member_added = true;
         }
         let reason = match &join.instance {
-            Some(instance) => format!("static member {instance} joined as {id}{}", join.reason),
-            None => format!("{id} joined{}", join.reason),
+            Some(instance) => coded!("staticJoined", "static member {instance} joined as {id}", instance, id),
+            None => coded!("joined", "{id} joined", id),
         };
         let member = Member {
             id: id.clone(),
@@ -198,7 +196,7 @@ impl ClassicGroup {
         self.add(member, &join.protocol_type);
         // The new member sends no heartbeats yet; this session ends the wait if its client is gone.
         self.start_session(turn, &id, NEW_MEMBER_JOIN_TIMEOUT);
-        self.rebalance_or_complete_join(turn, reason);
+        self.rebalance_or_complete_join(turn, reason.noting(&join.reason));
     }
 
     /// An existing member joins again.
@@ -208,16 +206,17 @@ impl ClassicGroup {
         let leads = self.is_leader(&join.member);
         let id = &join.member;
         let reason = match self.state() {
-            State::PreparingRebalance => format!("{id} rejoined{}", join.reason),
+            State::PreparingRebalance => coded!("rejoined", "{id} rejoined", id),
             // The member may not have received the first response.
             State::CompletingRebalance if same => return self.tell_generation(turn, &join, leads),
-            State::Stable if leads => format!("the leader {id} asked for a new assignment{}", join.reason),
+            State::Stable if leads => coded!("leaderAsked", "the leader {id} asked for a new assignment", id),
             State::Stable if same => return self.tell_generation(turn, &join, false),
             State::CompletingRebalance | State::Stable => {
-                format!("{id} changed its subscription{}", join.reason)
+                coded!("subscribed", "{id} changed its subscription", id)
             }
             State::Empty => return join.refuse(turn, id, ErrorCode::UnknownMemberId),
         };
+        let reason = reason.noting(&join.reason);
         self.update_member(turn, join);
         self.rebalance_or_complete_join(turn, reason);
     }
@@ -258,8 +257,12 @@ impl ClassicGroup {
             turn.reply(waiter.token, sync_error(fenced));
         }
         self.restart_session(turn, &new_id);
-        let reason =
-            format!("static member {} came back{}", old.instance.as_deref().unwrap_or_default(), join.reason);
+        let reason = coded!(
+            "staticBack",
+            "static member {instance} came back",
+            instance = old.instance.as_deref().unwrap_or_default()
+        )
+        .noting(&join.reason);
         let waiter = join.waiter;
         join.member = new_id.clone();
         self.update_member(turn, join);

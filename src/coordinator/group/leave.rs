@@ -3,6 +3,8 @@
 //! - 3: several members; a static one may be named by its instance id alone (KIP-345).
 //! - 5: a reason for each member (KIP-800).
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::messages::leave_group_request::MemberIdentity;
@@ -47,6 +49,14 @@ impl Shard {
     }
 }
 
+/// The reason of the rebalance after members have left: each with the reason that it gave.
+fn left(gone: &[(String, &str)]) -> Coded {
+    let left = |id: &str, why| coded!("left", "{id} left", id).noting(why);
+    let sentences: Vec<String> = gone.iter().map(|(id, why)| left(id, why).text).collect();
+    let ids: Vec<&str> = gone.iter().map(|(id, _)| id.as_str()).collect();
+    Coded { text: sentences.join("; "), ..left(&ids.join(", "), gone[0].1) }
+}
+
 impl ClassicGroup {
     fn leave(&mut self, turn: &mut ShardTurn<'_>, leaving: &[MemberIdentity]) -> Vec<MemberResponse> {
         let mut gone = Vec::new();
@@ -55,18 +65,14 @@ impl ClassicGroup {
             let left = self.member_leaving(identity);
             if let Ok(id) = &left {
                 self.remove_waiting(turn, id);
-                let why = identity.reason.as_deref().filter(|reason| !reason.is_empty());
-                gone.push(match why {
-                    Some(why) => format!("{id} left ({why})"),
-                    None => format!("{id} left"),
-                });
+                gone.push((id.clone(), identity.reason.as_deref().unwrap_or_default()));
             }
             answers.push(leave_result(identity, left.err()));
         }
         if !gone.is_empty() {
             match self.state() {
                 State::Stable | State::CompletingRebalance => {
-                    self.rebalance_or_complete_join(turn, gone.join("; "));
+                    self.rebalance_or_complete_join(turn, left(&gone));
                 }
                 State::PreparingRebalance => self.complete_join_if_all_joined(turn),
                 State::Empty => {}

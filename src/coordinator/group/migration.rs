@@ -6,6 +6,7 @@
 
 use std::rc::Rc;
 
+use tabmq_base::coded::Coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{Generation, LogId, TopicName};
 use tabmq_protocol::ErrorCode;
@@ -134,7 +135,7 @@ impl Shard {
         turn: &mut ShardTurn<'_>,
         draft: Draft,
         leaving: &[String],
-        reason: String,
+        reason: Coded,
     ) {
         let Draft { name, group, mut records } = draft;
         records.extend(deletion(&name, &group));

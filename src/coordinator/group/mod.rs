@@ -50,6 +50,8 @@ mod sync;
 #[cfg(test)]
 mod tests;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::config::{BrokerConfig, GroupConfig, OFFSETS_TOPIC};
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
@@ -175,12 +177,12 @@ impl Wait {
     const ALL: [Wait; 4] = [Wait::Session, Wait::Revocation, Wait::Rejoin, Wait::Sync];
 
     /// Why the coordinator removes a member that did not do it, for the group's event.
-    fn overdue(self) -> &'static str {
+    fn overdue(self, id: &str) -> Coded {
         match self {
-            Wait::Session => "was silent until its session ended",
-            Wait::Revocation => "did not give up its partitions in time",
-            Wait::Rejoin => "did not rejoin in time",
-            Wait::Sync => "did not fetch the assignment in time",
+            Wait::Session => coded!("sessionEnded", "{id} was silent until its session ended", id),
+            Wait::Revocation => coded!("notRevoked", "{id} did not give up its partitions in time", id),
+            Wait::Rejoin => coded!("notRejoined", "{id} did not rejoin in time", id),
+            Wait::Sync => coded!("notSynced", "{id} did not fetch the assignment in time", id),
         }
     }
 }

@@ -1,6 +1,8 @@
 //! A rebalance: the join phase (PreparingRebalance) and the sync phase (CompletingRebalance). Each ends when all
 //! members have sent their request, or by a timeout.
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::time::Duration;
 use tabmq_base::types::Generation;
 use tabmq_protocol::ErrorCode;
@@ -36,7 +38,7 @@ impl Shard {
 
 impl ClassicGroup {
     /// Starts a rebalance, or completes the join phase of the current one if all members have joined.
-    pub(super) fn rebalance_or_complete_join(&mut self, turn: &mut ShardTurn<'_>, reason: String) {
+    pub(super) fn rebalance_or_complete_join(&mut self, turn: &mut ShardTurn<'_>, reason: Coded) {
         match self.state() {
             State::PreparingRebalance => self.complete_join_if_all_joined(turn),
             State::Empty | State::CompletingRebalance | State::Stable => self.prepare_rebalance(turn, reason),
@@ -52,7 +54,7 @@ impl ClassicGroup {
     }
 
     /// Asks all members to join again.
-    pub(super) fn prepare_rebalance(&mut self, turn: &mut ShardTurn<'_>, reason: String) {
+    pub(super) fn prepare_rebalance(&mut self, turn: &mut ShardTurn<'_>, reason: Coded) {
         if self.state() == State::CompletingRebalance {
             self.drop_assignments(turn, ErrorCode::RebalanceInProgress);
         }
@@ -110,17 +112,25 @@ impl ClassicGroup {
         self.protocol = self.select_protocol();
         self.pending_sync.clear();
         if self.size() == 0 {
-            self.transition(turn, State::Empty, "no member is left".to_owned());
+            self.transition(turn, State::Empty, coded!("nobodyLeft", "no member is left"));
             let record = self.record(&Default::default());
             turn.write(vec![record]);
         } else {
             let reason = match late.len() {
-                0 => format!("{} joined", members_in_words(self.size())),
-                dropped => format!(
-                    "{} joined; {} did not rejoin in time",
-                    members_in_words(self.joined_count()),
-                    members_in_words(dropped)
+                0 => coded!(
+                    "membersJoined",
+                    &format!("{} joined", members_in_words(self.size())),
+                    count = self.size()
                 ),
+                late => {
+                    let count = self.joined_count();
+                    let text = format!(
+                        "{} joined; {} did not rejoin in time",
+                        members_in_words(count),
+                        members_in_words(late)
+                    );
+                    coded!("someJoined", &text, count, late)
+                }
             };
             self.transition(turn, State::CompletingRebalance, reason);
             self.answer_joins(turn);
@@ -171,7 +181,8 @@ impl ClassicGroup {
             self.remove(member);
             self.cancel_session(turn, member);
         }
-        let reason = format!("{} did not fetch the assignment in time", members_in_words(late.len()));
+        let text = format!("{} did not fetch the assignment in time", members_in_words(late.len()));
+        let reason = coded!("notFetched", &text, count = late.len());
         self.prepare_rebalance(turn, reason);
     }
 
@@ -187,8 +198,13 @@ impl ClassicGroup {
             return;
         }
         let reason = match member.is_new {
-            true => format!("the join of {id} waited too long"),
-            false => format!("the session of {id} timed out after {} ms", member.session_timeout_ms),
+            true => coded!("joinWaited", "the join of {id} waited too long", id),
+            false => coded!(
+                "timedOut",
+                "the session of {id} timed out after {ms} ms",
+                id,
+                ms = member.session_timeout_ms
+            ),
         };
         self.remove_waiting(turn, id);
         match self.state() {

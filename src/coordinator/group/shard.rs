@@ -7,6 +7,7 @@
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Duration;
@@ -71,7 +72,8 @@ impl runtime::Shard for Shard {
 
     fn loaded(&mut self, turn: &mut ShardTurn<'_>) {
         turn.set_timer(Timer::Expiry, turn.shared.settings.offsets_retention_check_interval);
-        let reason = format!("loaded from __consumer_offsets-{}", turn.partition);
+        let reason =
+            coded!("loaded", "loaded from __consumer_offsets-{partition}", partition = turn.partition);
         let mut consumer_groups = Vec::new();
         for (name, written) in self.hard.groups() {
             match written.classic(name) {
@@ -83,7 +85,7 @@ impl runtime::Shard for Shard {
             group.restored(turn, reason.clone());
         }
         for name in consumer_groups {
-            self.restore_consumer_group(turn, &name, &reason);
+            self.restore_consumer_group(turn, &name, reason.clone());
         }
         // A page that was opened after a commit has no other way to hear of it.
         for (group, topics) in self.hard.offsets() {
@@ -115,7 +117,7 @@ impl runtime::Shard for Shard {
             (Some(Written::Consumer(_)), Some(group)) => {
                 group.dissolve(turn, append_error(error));
                 self.groups.remove(name);
-                self.restore_consumer_group(turn, name, "it could not change its type");
+                self.restore_consumer_group(turn, name, coded!("typeKept", "it could not change its type"));
             }
             // A member could not be removed.
             (Some(Written::Consumer(group)), None) => {
@@ -126,7 +128,7 @@ impl runtime::Shard for Shard {
             // It could not be deleted, or could not become a consumer group.
             (Some(written), None) => {
                 if let Some(mut group) = written.classic(name) {
-                    group.restored(turn, "it could not be changed".to_owned());
+                    group.restored(turn, coded!("unchanged", "it could not be changed"));
                     self.groups.insert(name.to_owned(), group);
                 }
             }
@@ -148,7 +150,7 @@ impl runtime::Shard for Shard {
             Timer::Member { group, member, wait: Wait::Session } if self.groups.contains_key(&group) => {
                 self.session_expired(turn, &group, &member);
             }
-            Timer::Member { group, member, wait } => self.expel(turn, &group, &member, wait.overdue()),
+            Timer::Member { group, member, wait } => self.expel(turn, &group, &member, wait.overdue(&member)),
             Timer::Join { group } => self.join_phase_over(turn, &group),
             Timer::Sync { group } => self.sync_phase_over(turn, &group),
             Timer::Expiry => self.expire_offsets(turn),

@@ -6,6 +6,7 @@
 use std::rc::Rc;
 
 use crate::SHARE_MEMBER_ID_MAX;
+use tabmq_base::coded;
 use tabmq_base::types::TopicName;
 use tabmq_effects::{ReplyToken, Turn};
 use tabmq_protocol::messages::share_group_describe_response::{self as described, DescribedGroup, Member};
@@ -126,7 +127,8 @@ impl Shard {
                 });
                 Assignment::default().with_topic_partitions(topics.collect())
             }));
-        let reason = if joins { format!("{id} joined") } else { format!("{id} reported") };
+        let reason =
+            if joins { coded!("joined", "{id} joined", id) } else { coded!("reported", "{id} reported", id) };
         self.write_draft(turn, draft, reason);
         turn.set_timer(Timer::member(&request.group_id, &id, Wait::Session), config.session_timeout);
         Ok(response)
@@ -140,7 +142,7 @@ impl Shard {
         let draft = self.share_draft(&request.group_id, false)?;
         let id = request.member_id.as_str();
         draft.check_member(id)?;
-        self.remove_members(turn, draft, vec![id.to_owned()], format!("{id} left"));
+        self.remove_members(turn, draft, vec![id.to_owned()], coded!("left", "{id} left", id));
         Ok(ShareGroupHeartbeatResponse::default()
             .with_member_id(Some(request.member_id.clone()))
             .with_member_epoch(LEAVES))
@@ -217,7 +219,7 @@ impl GroupCoordinator {
         self.on_shard(turn, partition, |shard, turn| {
             let Ok(mut draft) = shard.share_draft(name, true) else { return turn.reply(token, refusal) };
             draft.next_epoch(turn.shared);
-            shard.write_draft(turn, draft, "its offsets were altered".to_owned());
+            shard.write_draft(turn, draft, coded!("offsetsAltered", "its offsets were altered"));
             turn.then(move |_, turn, written| {
                 turn.reply(token, if written.is_ok() { done } else { refusal });
             });

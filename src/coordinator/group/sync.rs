@@ -6,6 +6,7 @@
 
 use bytes::Bytes;
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::Generation;
 use tabmq_effects::ReplyToken;
@@ -118,8 +119,10 @@ impl ClassicGroup {
         }
         if let Err(error) = written.map_err(append_error) {
             self.drop_assignments(turn, error);
-            let name = tabmq_protocol::error::wire_name(error);
-            return self.prepare_rebalance(turn, format!("the assignment could not be written: {name}"));
+            return self.prepare_rebalance(
+                turn,
+                coded!("notWritten", "the assignment could not be written").because(error.coded()),
+            );
         }
         for id in self.member_ids() {
             let own = assignment.remove(&id).unwrap_or_default();
@@ -134,7 +137,11 @@ impl ClassicGroup {
             }
         }
         let leader = self.leader.clone().unwrap_or_default();
-        self.transition(turn, State::Stable, format!("the assignment of the leader {leader} is committed"));
+        self.transition(
+            turn,
+            State::Stable,
+            coded!("assigned", "the assignment of the leader {leader} is committed", leader),
+        );
     }
 
     /// Removes all assignments, and answers waiting SyncGroup requests with `error`, so that the members join again.

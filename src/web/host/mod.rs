@@ -82,7 +82,7 @@ impl BrokerHost {
         let broker_config = BrokerConfig::from_js(&config)?;
         let database: Option<String> = field(&config, "database")?;
         let opened = Store::open(database.as_deref(), field(&config, "ownerEpoch")?, reserve).await;
-        let (store, opened) = opened.map_err(|reason| JsValue::from_str(&reason))?;
+        let (store, opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
         let broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
         let inner = Rc::new_cyclic(|this| Inner {
             broker: RefCell::new(broker),

@@ -7,6 +7,8 @@ use js_sys::{Function, Reflect};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::memory::MemoryStorage;
@@ -30,7 +32,7 @@ impl Store {
         database: Option<&str>,
         owner_epoch: Option<f64>,
         reserve: Option<Reserve>,
-    ) -> Result<(Store, Opened), String> {
+    ) -> Result<(Store, Opened), Coded> {
         let store = match database {
             None => Store::Memory(MEMORY.with(Rc::clone)),
             Some(name) => {
@@ -38,11 +40,17 @@ impl Store {
                     Some(epoch) => IndexedDb::open_as_owner(name, epoch, reserve).await,
                     None => IndexedDb::open(name).await,
                 };
-                Store::IndexedDb(db.map_err(|error| format!("storage can't be opened: {error:?}"))?)
+                Store::IndexedDb(db.map_err(|error| {
+                    coded!("storageNotOpened", "storage can't be opened").because(error.coded())
+                })?)
             }
         };
         let opened = open_logs(&store, clock::now()).await;
-        Ok((store, opened.map_err(|error| format!("storage can't be read: {error:?}"))?))
+        Ok((
+            store,
+            opened
+                .map_err(|error| coded!("storageNotRead", "storage can't be read").because(error.coded()))?,
+        ))
     }
 
     pub fn close(&self) {

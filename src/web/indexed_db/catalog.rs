@@ -63,7 +63,7 @@ pub async fn delete_database(name: String) -> Result<(), JsValue> {
 }
 
 fn js_error(error: IoError) -> JsValue {
-    let made = js_sys::Error::new(&error.to_string());
+    let made = crate::client::coded_error(&error.coded());
     if error == IoError::QuotaExceeded {
         made.set_name("QuotaExceededError");
     }

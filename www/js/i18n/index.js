@@ -3,7 +3,6 @@
 // by the parameter `count`. In Korean, `{topic}{을/를}` gets the particle that fits. Only the chosen language is loaded, so
 // there are no texts until `setLanguage` has resolved.
 import { particle, textOf } from './particles.js'
-import { entryOf } from './reasons.js'
 
 /**
  * @typedef {Record<string, { name: string, text: string, forms: string[] }>} Glossary
@@ -175,31 +174,46 @@ export function duration(ms) {
   ).format(size)
 }
 
-/**
- * What a broker or a client said in English, in the reader's language. A sentence that is in no catalogue stays as it is.
- * @param {string | undefined} said @returns {string}
- */
-export function inReadersWords(said = '') {
-  const whole = translated(said)
-  if (whole !== null) return whole
-  // A client may have added why, in parentheses.
-  const [, own = '', added = ''] = /^(.*?)( \(.*\))$/s.exec(said) ?? []
-  const words = translated(own)
-  return words === null ? said : words + added
+/** @typedef {import('../../sdk/index.js').Coded} Coded */
+
+const KAFKAS = /^[A-Z_]+$/
+/** The end of a member's id. What stands before it is the client's id. */
+const UUID = /-[\da-f]{8}-[\da-f-]{27}/g
+
+/** The sentence for a code, from `errors.js`. @param {Coded} coded @returns {string} */
+function sentence({ code, values, text, cause }) {
+  const name = Object.hasOwn(catalogue.default, `error.${code}`) ? code : KAFKAS.test(code) ? 'refused' : 'original'
+  const template = JSON.stringify(catalogue.default[`error.${name}`])
+  const used = [...template.matchAll(/\{(\w+)\}/g)].map(([, value]) => value)
+  const params = Object.fromEntries(used.map((value) => [value, isolated(values[value]?.replace(UUID, ''))]))
+  // Many of Kafka's errors come with their name as the only message.
+  const detail = text.startsWith(code) ? '' : `(${t('error.original', { text })})`
+  const why = cause && sentence(cause)
+  const said = t(`error.${name}`, { ...params, text, detail, cause: why }).trim()
+  const hasPlace = !values.topic || used.some((value) => values[value] === values.topic)
+  const place = hasPlace ? '' : `${isolated(values.topic)}${values.partition ? `-${values.partition}` : ''}: `
+  return place + said + (why && !used.includes('cause') ? ` (${why})` : '')
 }
 
-/** @param {string} said @returns {string | null} null if it is in no catalogue */
-function translated(said) {
-  const entry = entryOf(said)
-  if (!entry) return null
-  const { kind, name, values } = entry
-  if (values.error) values.error = inReadersWords(values.error)
-  return kind === 'error' ? t(`error.${name}`, values) : t(`reason.${name}`, values)
-}
+/** Keeps a name in a right-to-left script from turning its neighbours around. */
+const isolated = (name = '') => (/[\u0590-\u08ff]/.test(name) ? `\u2068${name}\u2069` : name)
 
-/** An error as a person reads it: Kafka's name of it first, and then what is wrong. @param {any} error */
+/** The reason of an event, or of a broker's state. @param {{ reason?: string, coded?: Coded }} event */
+export const reasonOf = ({ reason = '', coded }) => (coded ? sentence(coded) : reason)
+
+/** An error as a person reads it: what is wrong, what to do, and Kafka's name of it. @param {any} error @returns {string} */
 export function explain(error) {
-  const said = inReadersWords(String(error?.message ?? error))
-  // Some messages are only Kafka's name of the error, with the partition.
-  return error?.type && !said.startsWith(error.type) ? `${error.type}: ${said}` : said
+  const { coded, type, name, errors } = error ?? {}
+  if (Array.isArray(errors) && errors[1]?.coded) return errors.map(explain).join(' ')
+  if (coded && coded.code !== 'other') return sentence(coded) + (KAFKAS.test(type ?? '') ? ` (${type})` : '')
+  const text = String(error?.message ?? error)
+  // The page's own errors are in the reader's language already. Those of the browser and the package are English.
+  const isTranslated = /[가-힣]/.test(text) && !/^(KafkaJS|Tabmq)/.test(name)
+  return isTranslated ? text : t('error.unexpected', { text })
+}
+
+/** Whether an error or an event, or a cause of it, has one of the codes. @param {{ coded?: Coded }} what @param {string[]} codes */
+export function hasCode({ coded }, ...codes) {
+  for (let one = coded; one; one = one.cause) if (codes.includes(one.code)) return true
+  return false
 }

@@ -2,12 +2,13 @@
 
 /** The worker is ended if it gives no answer for this long, in ms. The first answer includes the download. */
 const ANSWER_WAIT_MS = 60000
+import { reasonOf } from '../i18n/index.js'
 
 /** A mistake in a script, a lesson, a link or a command. Nothing of it was done. */
 export class Mistake extends Error {
-  /** @param {{ place: string, what: string }} mistake */
-  constructor({ place, what }) {
-    super(place ? `${place}: ${what}` : what)
+  /** @param {{ place: string, what: string, coded?: import('../../sdk/index.js').Coded }} mistake */
+  constructor({ place, what, coded }) {
+    super((place ? `${place}: ` : '') + reasonOf({ reason: what, coded }))
     this.place = place
   }
 }

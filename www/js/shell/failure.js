@@ -3,7 +3,7 @@ import { html } from 'lit'
 import { View } from '../kit/view.js'
 import { confirm } from '../kit/dialog.js'
 import { option } from '../app.js'
-import { explain, t } from '../i18n/index.js'
+import { explain, hasCode, t } from '../i18n/index.js'
 import { addressOf, allowUpgrade, destroy, freeName, known, InUseError } from '../state/clusters.js'
 
 /**
@@ -12,16 +12,18 @@ import { addressOf, allowUpgrade, destroy, freeName, known, InUseError } from '.
  */
 
 /** @param {any} error of createCluster @returns {Kind} */
-export function kindOf({ name, message, option }) {
-  if (name === 'TabmqClusterInUseError') return /another version/.test(message) ? 'otherTab' : 'inUse'
+export function kindOf(error) {
+  const { name, option } = error
+  if (name === 'TabmqClusterInUseError') return hasCode(error, 'otherVersion') ? 'otherTab' : 'inUse'
   if (name === 'OlderError') return 'older'
-  if (/written by a newer version/.test(message)) return 'newer'
+  if (hasCode(error, 'newer')) return 'newer'
   if (option === 'name') return 'address'
-  if (/quota/i.test(message)) return 'full'
-  if (/gives this frame no storage/.test(message)) return 'frame'
-  if (/refuses storage/.test(message)) return 'storage'
-  if (/Web Locks/.test(message)) return 'locks'
-  return /could not be loaded|WebAssembly|CompileError/.test(`${name} ${message}`) ? 'files' : 'brokers'
+  if (name === 'QuotaExceededError' || hasCode(error, 'quota')) return 'full'
+  if (hasCode(error, 'frame')) return 'frame'
+  if (hasCode(error, 'storageRefused')) return 'storage'
+  if (hasCode(error, 'noLocks')) return 'locks'
+  const lacksFile = hasCode(error, 'notLoaded', 'scriptNotLoaded', 'otherScript', 'wasmRefused')
+  return lacksFile || error instanceof WebAssembly.CompileError ? 'files' : 'brokers'
 }
 
 class Failure extends View {

@@ -7,7 +7,9 @@ export const isDown = ({ state }) => state === 'crashed' || state === 'stopped'
 
 /**
  * The model calls a broker crashed also after Kill and Freeze. The text of the result is `state.<result>`.
- * @param {{ state?: Broker['state'], reason?: string }} broker
+ * @param {{ state?: Broker['state'], reason?: string, coded?: Broker['coded'] }} broker
  */
-export const brokerState = ({ state, reason }) =>
-  state === 'crashed' && (reason === 'killed' || reason === 'frozen') ? reason : state
+export const brokerState = ({ state, reason, coded }) => {
+  const why = coded?.code ?? reason
+  return state === 'crashed' && (why === 'killed' || why === 'frozen') ? why : state
+}

@@ -36,8 +36,6 @@ import { concerns, isInternal } from './timeline.js'
 
 const TIMELINE_MAX = 1000
 const RATES_EVERY_MS = 500
-/** The beginning of the reason for brokers that ended together with their tab. */
-const OWNER_GONE = 'the tab that ran it'
 
 /** @type {Record<string, Slice[]>} */
 const TOUCHES = {
@@ -296,7 +294,7 @@ export class Store {
     const { brokers, controller } = this.model
     const all = [...brokers.values()]
     if (controller !== null && all.some(({ state }) => state === 'running')) return false
-    return all.some(({ state, reason }) => state === 'starting' || reason?.startsWith(OWNER_GONE))
+    return all.some(({ state, coded }) => state === 'starting' || coded?.code === 'withOwner')
   }
 
   /** @param {ClusterEvent} event */

@@ -1,5 +1,6 @@
 // Chooses the sentence of the catalogue for an event, and the broker, link, topic or group that it concerns.
-import { inReadersWords } from '../i18n/index.js'
+import { reasonOf, t } from '../i18n/index.js'
+import { brokerState } from './brokers.js'
 
 /**
  * @typedef {import('../../sdk/index.js').ClusterEventFacts} Facts
@@ -58,7 +59,7 @@ const words = (key, params = {}, tone = '') => ({ key: `event.${key}`, params, t
  */
 export function inWords(event, at) {
   const { topic, partition, id, epoch, from, to } = event
-  const reason = inReadersWords(event.reason)
+  const reason = reasonOf(event)
   const place = topic === undefined ? '' : partition === undefined ? topic : `${topic}-${partition}`
   if (at !== undefined) {
     if (event.type === 'partitionChanged' && event.elected && event.leader === at)
@@ -137,7 +138,7 @@ export function inWords(event, at) {
     case 'storageDeleted':
       return words('storageDeleted', {}, 'bad')
     case 'connectionRefused':
-      return words('refused', { reason }, 'bad')
+      return words('refused', { reason: t('error.original', { text: reason }) }, 'bad')
     case 'linkChanged':
       return link(event)
     case 'attached':
@@ -162,13 +163,14 @@ function grouped({ kind, group, state, generation, members }, reason) {
 }
 
 /** @param {Facts['workerState']['facts']} facts */
-function worker({ state, reason }) {
-  switch (state) {
+function worker(facts) {
+  switch (brokerState(facts)) {
+    case 'frozen':
+      return words('frozen', {}, 'bad')
+    case 'killed':
+      return words('killed', {}, 'bad')
     case 'crashed':
-      if (reason === 'frozen') return words('frozen', {}, 'bad')
-      return reason === 'killed'
-        ? words('killed', {}, 'bad')
-        : words('crashed', { reason: inReadersWords(reason) }, 'bad')
+      return words('crashed', { reason: reasonOf(facts) }, 'bad')
     case 'starting':
       return words('starting')
     case 'stopping':

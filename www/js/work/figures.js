@@ -35,4 +35,5 @@ export const plain = (error) => ({
   type: error?.type,
   message: String(error?.message ?? error),
   option: error?.option,
+  coded: error?.coded,
 })

@@ -1,17 +1,21 @@
 // Errors with kafkajs's names and fields, so that programs which distinguish them work unchanged.
+import { coded, codedOf, isCoded } from './coded.js'
+
+/** @typedef {import('./coded.js').Coded} Coded */
 
 export class KafkaJSError extends Error {
-  /** @param {string} message @param {{ retriable?: boolean, cause?: unknown }} [options] */
+  /** @param {string | Coded} message @param {{ retriable?: boolean, cause?: unknown }} [options] */
   constructor(message, { retriable = true, cause } = {}) {
-    super(message, cause === undefined ? undefined : { cause })
+    super(isCoded(message) ? message.text : message, cause === undefined ? undefined : { cause })
     // The constructor's own name would not do, because minifiers change it.
     this.name = Object.keys(CLASSES).find((name) => CLASSES[name] === this.constructor) ?? this.constructor.name
     this.retriable = retriable
+    if (isCoded(message)) this.coded = message
   }
 }
 
 export class KafkaJSNonRetriableError extends KafkaJSError {
-  /** @param {string} message @param {{ cause?: unknown }} [options] */
+  /** @param {string | Coded} message @param {{ cause?: unknown }} [options] */
   constructor(message, options = {}) {
     super(message, { ...options, retriable: false })
   }
@@ -20,8 +24,8 @@ export class KafkaJSNonRetriableError extends KafkaJSError {
 /** A broker responded with one of Kafka's error codes. `type` is its name, `code` its number. */
 export class KafkaJSProtocolError extends KafkaJSError {
   /**
-   * @param {{ message: string, type: string, code: number, retriable: boolean, topic?: string, partition?: number }}
-   *   error
+   * @param {{ message: string, type: string, code: number, retriable: boolean, topic?: string, partition?: number,
+   *   coded?: Coded }} error
    */
   constructor(error) {
     super(error.message, { retriable: error.retriable })
@@ -29,6 +33,11 @@ export class KafkaJSProtocolError extends KafkaJSError {
     this.code = error.code
     this.topic = error.topic
     this.partition = error.partition
+    this.coded = error.coded ?? {
+      code: error.type,
+      values: error.topic ? { topic: error.topic } : {},
+      text: error.message,
+    }
   }
 }
 
@@ -61,6 +70,7 @@ export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
   /** @param {any} error @param {{ retryCount: number, retryTime: number }} tries */
   constructor(error, { retryCount, retryTime }) {
     super(messageOf(error), { cause: error })
+    this.coded = error?.coded
     this.originalError = error
     this.retryCount = retryCount
     this.retryTime = retryTime
@@ -73,9 +83,9 @@ export class KafkaJSTimeout extends KafkaJSNonRetriableError {}
 
 /** An option is unknown or out of range; `option` names it. */
 export class TabmqOptionError extends KafkaJSNonRetriableError {
-  /** @param {string} option @param {string} reason */
+  /** @param {string} option @param {string | Coded} reason */
   constructor(option, reason) {
-    super(`${option}: ${reason}`)
+    super(coded('option', '{option}: {cause}', { option, cause: reason }))
     this.option = option
   }
 }
@@ -85,10 +95,14 @@ export class RejectError extends KafkaJSNonRetriableError {}
 
 /** Another tab has this cluster open, and does not share it with this tab. */
 export class TabmqClusterInUseError extends KafkaJSNonRetriableError {
-  /** @param {string} name @param {string} [why] */
-  constructor(name, why = 'this one was asked not to share it') {
+  /** @param {string} name @param {string | Coded} [why] */
+  constructor(name, why = coded('notShared', 'this one was asked not to share it')) {
     super(
-      `Cluster '${name}' is open in another tab, and ${why}. Take it over (takeOver: true), close that tab, or open a cluster of another name.`,
+      coded(
+        'inUse',
+        "Cluster '{name}' is open in another tab, and {cause}. Take it over (takeOver: true), close that tab, or open a cluster of another name.",
+        { name, cause: why },
+      ),
     )
   }
 }
@@ -98,9 +112,9 @@ export class TabmqClusterInUseError extends KafkaJSNonRetriableError {
  * of the first error. Nothing was created.
  */
 export class TabmqFileError extends KafkaJSNonRetriableError {
-  /** @param {{ file: string, at: number, message: string }} error */
-  constructor({ file, at, message }) {
-    super(message)
+  /** @param {{ file: string, at: number, coded: Coded }} error */
+  constructor({ file, at, coded }) {
+    super(coded)
     this.file = file
     this.byte = at
   }
@@ -165,7 +179,11 @@ export class TabmqStorageDeletedError extends KafkaJSNonRetriableError {
   /** @param {string} name */
   constructor(name) {
     super(
-      `The browser has deleted the data of cluster '${name}' while it was open: its site data was cleared, or a script has deleted its databases`,
+      coded(
+        'dataDeleted',
+        "The browser has deleted the data of cluster '{name}' while it was open: its site data was cleared, or a script has deleted its databases",
+        { name },
+      ),
     )
   }
 }
@@ -212,20 +230,25 @@ export function typed(failure) {
   if (failure === undefined || failure === null) return new KafkaJSError('A promise was rejected without a reason')
   const { kind, message, retriable } = failure
   const words = wordsOf(failure)
+  const said = failure.coded ?? words
   switch (kind) {
     case 'protocol':
       return new KafkaJSProtocolError({ ...failure, message: words })
     case 'timeout':
-      return new KafkaJSRequestTimeoutError(words, { retriable })
+      return new KafkaJSRequestTimeoutError(said, { retriable })
     case 'connection':
-      return new KafkaJSConnectionError(words, { retriable })
+      return new KafkaJSConnectionError(said, { retriable })
     case 'invalid': {
       const [option, ...rest] = message.split(': ')
-      return rest.length ? new TabmqOptionError(option, rest.join(': ')) : new KafkaJSNonRetriableError(message)
+      return rest.length ? new TabmqOptionError(option, rest.join(': ')) : new KafkaJSNonRetriableError(said)
     }
     case 'closed':
+      // Without a code of its own, the message says why the cluster has ended.
+      return new KafkaJSNonRetriableError(
+        codedOf(said).code === 'other' ? coded('ended', '{cause}', { cause: said }) : said,
+      )
     case 'unsupported':
-      return new KafkaJSNonRetriableError(words)
+      return new KafkaJSNonRetriableError(coded('unsupported', '{cause}', { cause: said }))
     default:
       return new KafkaJSError(String(message ?? failure))
   }

@@ -1,4 +1,5 @@
 // Checks options against tables of rules. The error for an unknown or invalid option names it.
+import { coded } from './coded.js'
 import { TabmqOptionError } from './errors.js'
 
 /**
@@ -45,7 +46,10 @@ export const INT_MAX = 0x7fffffff
 /** @param {any} value @param {string} option @param {number} min @param {number} max @returns {number} */
 export function wholeOf(value, option, min, max) {
   if (Number.isInteger(value) && value >= min && value <= max) return value
-  throw new TabmqOptionError(option, `must be a whole number from ${min} to ${max}, not ${shown(value)}`)
+  throw new TabmqOptionError(
+    option,
+    coded('notInRange', 'must be a whole number from {min} to {max}, not {value}', { min, max, value: shown(value) }),
+  )
 }
 
 /** @param {any} value @param {string} [option] */
@@ -123,7 +127,9 @@ export function topicOf(value, option = 'topic') {
     return value
   throw new TabmqOptionError(
     option,
-    `must be 1 to 249 letters, digits, dots, dashes or underscores, not ${JSON.stringify(value)}`,
+    coded('notTopicName', 'must be 1 to 249 letters, digits, dots, dashes or underscores, not {value}', {
+      value: JSON.stringify(value),
+    }),
   )
 }
 

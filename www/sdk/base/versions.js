@@ -1,5 +1,6 @@
 // The version of the messages between tabs (tabs/presence.js), and between a page and its workers (messages.d.ts).
 // After a site's update, an open tab or a cached script may still be of the previous release.
+import { coded } from './coded.js'
 
 /** Raise it when a message changes so that the other side would misread it. A tab or script that sends none counts as another version. */
 export const MESSAGES_VERSION = 1
@@ -17,4 +18,8 @@ export const RELOAD_BOTH = 'that tab has another version of tabmq: reload this t
 
 /** Why a worker can't use the wasm module that the page has given it. @param {string} script */
 export const otherScript = (script) =>
-  `${script} has another version of tabmq than the page: use the files of one version, and reload the page`
+  coded(
+    'otherScript',
+    '{script} has another version of tabmq than the page: use the files of one version, and reload the page',
+    { script },
+  )

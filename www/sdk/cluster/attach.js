@@ -1,12 +1,12 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/gate.js); this page tells it which to open, and passes its connections to the brokers.
-import { KafkaJSConnectionError, TabmqListenError } from '../base/index.js'
+import { KafkaJSConnectionError, TabmqListenError, coded } from '../base/index.js'
 import { Listening, dial, relay } from '../net/index.js'
 
 /**
  * Opens a port for each broker. Resolves when all are open.
  * @param {import('../net/listeners.js').Door} door @param {string} url that the command has printed
- * @param {(reason: string) => void} detached is called when the command, or the connection with it, has ended
+ * @param {(reason: unknown) => void} detached is called when the command, or the connection with it, has ended
  *   after that
  */
 export async function attach(door, url, detached) {
@@ -22,7 +22,7 @@ export async function attach(door, url, detached) {
       else calls.get(message.call)?.(message)
     },
     (reason) => {
-      const error = new KafkaJSConnectionError(`${reason} (npx tabmq attach)`)
+      const error = new KafkaJSConnectionError(coded('ended', '{cause} (npx tabmq attach)', { cause: reason }))
       for (const answer of [...calls.values()]) answer({ error })
       listening.end()
       door.closed.removeEventListener('abort', over)
@@ -78,7 +78,7 @@ export async function attach(door, url, detached) {
   }
 
   const listening = new Listening(door, hello.port, hello.host, newGate)
-  const over = () => hangUp(door.closed.reason.message)
+  const over = () => hangUp(door.closed.reason)
   door.closed.addEventListener('abort', over)
   try {
     await listening.open()
@@ -88,5 +88,5 @@ export async function attach(door, url, detached) {
   }
   isAttached = true
   tunnel.say({ type: 'ready' })
-  return { listening, detach: () => hangUp('disconnected on this page') }
+  return { listening, detach: () => hangUp(coded('detached', 'disconnected on this page')) }
 }

@@ -1,7 +1,7 @@
 // The catalog: the stored list of a cluster's brokers, which can be added and removed, and its settings. Only the tab
 // that owns the cluster writes it.
 import { beginOwnership, deleteDatabase, readCatalog, writeCatalog } from '../tabmq.js'
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
 import { within } from '../platform/index.js'
 import { released, withReserve } from '../broker/index.js'
 
@@ -155,7 +155,11 @@ async function read(name) {
   const catalog = parsed(text)
   if (catalog?.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
   if (!(catalog?.version >= 1) || !Array.isArray(catalog.brokers) || !Array.isArray(catalog.voters))
-    throw new TabmqStartError(`The list of the brokers of cluster '${name}' is damaged. Its data stays as it is.`)
+    throw new TabmqStartError(
+      coded('listDamaged', "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.", {
+        name,
+      }),
+    )
   const { brokers } = catalog
   const added = { created: brokers.length, next: Math.max(...brokers) + 1, gone: [], settings: null }
   return { ...added, ...catalog, version: VERSION }
@@ -186,7 +190,11 @@ function parsed(text) {
 /** @param {string} detail @param {unknown} [cause] */
 function newer(detail, cause) {
   return new TabmqStartError(
-    `The cluster was written by a newer version of tabmq, and stays as it is. Reload the page, or update tabmq: ${detail}`,
+    coded(
+      'newer',
+      'The cluster was written by a newer version of tabmq, and stays as it is. Reload the page, or update tabmq: {cause}',
+      { cause: detail },
+    ),
     { cause },
   )
 }
@@ -232,7 +240,11 @@ function deleted(database, whose) {
     deleteDatabase(database),
     () =>
       new KafkaJSNonRetriableError(
-        `The data of ${whose} can't be deleted: another tab still has it open, or the browser has not closed it yet for a worker that ended`,
+        coded(
+          'notDeleted',
+          "The data of {name} can't be deleted: another tab still has it open, or the browser has not closed it yet for a worker that ended",
+          { name: whose },
+        ),
       ),
   )
 }
@@ -241,7 +253,7 @@ function deleted(database, whose) {
 function storageRefused(error) {
   if (/written by a newer version/.test(error?.message)) throw newer(error.message, error)
   throw new TabmqStartError(
-    `The browser refuses storage (private mode, or no space left): ${error?.message ?? error}`,
+    coded('storageRefused', 'The browser refuses storage (private mode, or no space left): {cause}', { cause: error }),
     { cause: error },
   )
 }

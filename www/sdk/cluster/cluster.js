@@ -1,6 +1,6 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
 import { within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka } from '../kafka/index.js'
@@ -78,7 +78,12 @@ export class Cluster {
     await within(
       READY_WAIT_MS,
       this.#startAll(),
-      () => new TabmqStartError(`The storage or a worker was not ready within ${READY_WAIT_MS / 1000} s`),
+      () =>
+        new TabmqStartError(
+          coded('notReady', 'The storage or a worker was not ready within {seconds} s', {
+            seconds: READY_WAIT_MS / 1000,
+          }),
+        ),
     )
     // Not earlier: a config that the brokers refuse must not be stored.
     if (store) await this.#catalog.keep(settings)
@@ -88,15 +93,20 @@ export class Cluster {
       () => {
         const waiting = this.brokers().filter(({ id, state }) => state !== 'running' && !later.includes(id))
         const failed = waiting.find(({ state }) => state === 'crashed')
-        if (failed) throw new TabmqStartError(`Broker ${failed.id} crashed: ${failed.reason}`)
+        if (failed)
+          throw new TabmqStartError(
+            coded('brokerCrashed', 'Broker {id} crashed: {cause}', { id: failed.id, cause: failed.coded }),
+          )
         return waiting.length === 0 && this.model.controller !== null
       },
       () =>
         new TabmqStartError(
-          `Not ready within ${READY_WAIT_MS / 1000} s: ` +
-            this.brokers()
+          coded('notReady', 'Not ready within {seconds} s: {cause}', {
+            seconds: READY_WAIT_MS / 1000,
+            cause: this.brokers()
               .map(({ id, state }) => `broker ${id} is ${state}`)
               .join(', '),
+          }),
         ),
     )
     for (const id of later) this.#startLater(id)
@@ -147,7 +157,11 @@ export class Cluster {
   /** Crashes a broker: it ends at once. With `silent`, its connections stay open. @param {number} id */
   async kill(id, { silent = false } = {}) {
     this.#workers.running(id)
-    this.#workers.end(id, 'crashed', { silent, reason: 'killed', comesBack: true })
+    this.#workers.end(id, 'crashed', {
+      silent,
+      reason: silent ? coded('frozen', 'killed') : coded('killed', 'killed'),
+      comesBack: true,
+    })
   }
 
   /** @param {number} id */
@@ -168,7 +182,13 @@ export class Cluster {
     await this.#until(
       STOP_WAIT_MS,
       () => !this.#workers.isUp(id),
-      () => new KafkaJSNonRetriableError(`Broker ${id} did not stop within ${STOP_WAIT_MS / 1000} s`),
+      () =>
+        new KafkaJSNonRetriableError(
+          coded('brokerNotStopped', 'Broker {id} did not stop within {seconds} s', {
+            id,
+            seconds: STOP_WAIT_MS / 1000,
+          }),
+        ),
     )
   }
 
@@ -185,7 +205,13 @@ export class Cluster {
     await this.#until(
       READY_WAIT_MS,
       () => this.model.brokers.get(id)?.state === 'running',
-      () => new TabmqStartError(`Broker ${id} was not ready within ${READY_WAIT_MS / 1000} s`),
+      () =>
+        new TabmqStartError(
+          coded('brokerNotReady', 'Broker {id} was not ready within {seconds} s', {
+            id,
+            seconds: READY_WAIT_MS / 1000,
+          }),
+        ),
     )
     await this.#listener.settled()
   }
@@ -206,7 +232,9 @@ export class Cluster {
   addBroker() {
     return this.#inTurn(async () => {
       if (this.#catalog.brokers.length >= BROKERS_MAX)
-        throw new KafkaJSNonRetriableError(`A cluster has at most ${BROKERS_MAX} brokers`)
+        throw new KafkaJSNonRetriableError(
+          coded('brokersMax', 'A cluster has at most {max} brokers', { max: BROKERS_MAX }),
+        )
       // Stored first, so that a reload in the meantime starts the broker as well.
       const id = await this.#catalog.add()
       try {
@@ -312,7 +340,7 @@ export class Cluster {
   /** Ends the brokers. Their data stays. */
   end() {
     if (this.#closing.signal.aborted) return
-    this.#closing.abort(new KafkaJSNonRetriableError('The brokers were ended in this tab'))
+    this.#closing.abort(new KafkaJSNonRetriableError(coded('brokersEnded', 'The brokers were ended in this tab')))
     this.#workers.endAll()
   }
 }

@@ -1,7 +1,7 @@
 // Removes a broker permanently. Its replicas move to the other brokers while clients read and write them. Then it stops
 // being a voter, stops, and its data is deleted. `decommission` events report the progress. Moves that have begun
 // continue after an error.
-import { KafkaJSNonRetriableError } from '../base/index.js'
+import { KafkaJSNonRetriableError, coded } from '../base/index.js'
 import { moveAway } from './reassignment.js'
 import { checkQuorumWithout, leaveQuorum } from './voters.js'
 
@@ -85,7 +85,11 @@ export class Decommission {
         () => told() !== was,
         () =>
           new KafkaJSNonRetriableError(
-            `The brokers do not agree on the replicas of broker ${id}; call it again to continue`,
+            coded(
+              'replicasOfUnclear',
+              'The brokers do not agree on the replicas of broker {id}; call it again to continue',
+              { id },
+            ),
           ),
       )
       return was
@@ -111,7 +115,11 @@ export class Decommission {
         progress,
         () =>
           new KafkaJSNonRetriableError(
-            `${left} of ${held.length} partitions are still on broker ${id}, and nothing moved for ${MOVE_WAIT_MS / 1000} s; call it again to continue`,
+            coded(
+              'stillThere',
+              '{left} of {held} partitions are still on broker {id}, and nothing moved for {seconds} s; call it again to continue',
+              { left, held: held.length, id, seconds: MOVE_WAIT_MS / 1000 },
+            ),
           ),
       )
     }

@@ -1,5 +1,5 @@
 // The cluster's one listener for Kafka clients outside this process: `listen` in Node, or `attach` in a page.
-import { KafkaJSNonRetriableError } from '../base/index.js'
+import { KafkaJSNonRetriableError, because } from '../base/index.js'
 import { listen } from '../platform/index.js'
 import { attach } from './attach.js'
 import { HOST_PREFIX, PORT } from './connections.js'
@@ -36,7 +36,7 @@ export class ExternalListener {
   async attach(url) {
     const attaching = attach(this.#door, url, (reason) => {
       this.#listening = null
-      this.#feed.emit({ type: 'detached', broker: null, reason })
+      this.#feed.emit({ type: 'detached', broker: null, ...because(reason) })
     })
     const addresses = await this.#open(attaching.then(({ listening }) => listening))
     this.#detach = (await attaching).detach

@@ -1,6 +1,6 @@
 // Moves a broker's replicas to the other brokers before it is removed, by reassignment and leader election (KIP-455).
 // Clients can read and write during the move.
-import { KafkaJSNonRetriableError } from '../base/index.js'
+import { KafkaJSNonRetriableError, coded } from '../base/index.js'
 
 /**
  * @typedef {{ topic: string, partition: number, leader: number, replicas: number[] }} Held
@@ -54,7 +54,11 @@ async function partitionsOf(admin, model) {
     if (!apart) return partitions
     if (Date.now() > deadline) {
       throw new KafkaJSNonRetriableError(
-        `The brokers do not agree on the replicas of ${apart.topic}-${apart.partition}; call it again to continue`,
+        coded(
+          'replicasUnclear',
+          'The brokers do not agree on the replicas of {topic}-{partition}; call it again to continue',
+          { topic: apart.topic, partition: apart.partition },
+        ),
       )
     }
     await new Promise((resolve) => setTimeout(resolve, 50))
@@ -69,12 +73,20 @@ function checkRoom(id, partitions, others) {
   for (const { topic, partition, leader, replicas } of partitions) {
     if (replicas.length > others.length) {
       throw new KafkaJSNonRetriableError(
-        `Topic '${topic}' has ${replicas.length} replicas, more than the ${others.length} brokers that run without broker ${id}: add a broker, or give the topic fewer replicas`,
+        coded(
+          'tooManyReplicas',
+          "Topic '{topic}' has {replicas} replicas, more than the {brokers} brokers that run without broker {id}: add a broker, or give the topic fewer replicas",
+          { topic, replicas: replicas.length, brokers: others.length, id },
+        ),
       )
     }
     if (leader < 0)
       throw new KafkaJSNonRetriableError(
-        `${topic}-${partition} has no leader, so nothing can be copied from it: start its brokers first`,
+        coded(
+          'noLeader',
+          '{topic}-{partition} has no leader, so nothing can be copied from it: start its brokers first',
+          { topic, partition },
+        ),
       )
   }
 }

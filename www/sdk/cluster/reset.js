@@ -1,5 +1,5 @@
 // Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
-import { ConfigResourceTypes, KafkaJSTimeout } from '../base/index.js'
+import { ConfigResourceTypes, KafkaJSTimeout, coded } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Admin, Kafka, askUntil, ownConfigs } from '../kafka/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
@@ -125,7 +125,8 @@ export class Reset {
   /** Waits for each running broker. @param {string} what @param {(id: number) => Promise<boolean>} has */
   async #untilEach(what, has) {
     const waits = this.#running.map(async (id) => {
-      if (!(await askUntil(() => has(id), PAUSE_MS))) throw new KafkaJSTimeout(`Broker ${id} has not ${what} in time`)
+      if (!(await askUntil(() => has(id), PAUSE_MS)))
+        throw new KafkaJSTimeout(coded('unanswered', `Broker {id} has not ${what} in time`, { id }))
     })
     await Promise.all(waits)
   }

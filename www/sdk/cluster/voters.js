@@ -1,5 +1,5 @@
 // Changes the voters of the metadata quorum (KIP-853), one at a time.
-import { KafkaJSNonRetriableError, TabmqOptionError } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, coded } from '../base/index.js'
 
 /** How long `cluster.brokers()` may take to show a committed change, in ms. */
 const SHOWN_WAIT_MS = 2000
@@ -45,12 +45,18 @@ export async function checkQuorumWithout(admin, id, others) {
   if (!voters.includes(id)) return
   const left = voters.filter((voter) => voter !== id)
   if (left.length === 0)
-    throw new KafkaJSNonRetriableError(`Broker ${id} is the quorum's only voter: make another broker a voter first`)
+    throw new KafkaJSNonRetriableError(
+      coded('onlyVoter', "Broker {id} is the quorum's only voter: make another broker a voter first", { id }),
+    )
   const majority = Math.floor(left.length / 2) + 1
   const up = left.filter((voter) => others.includes(voter))
   if (up.length < majority) {
     throw new KafkaJSNonRetriableError(
-      `Without broker ${id} the quorum's voters are ${left.join(', ')}. ${majority} of them have to run, and ${up.length} do: start another one first`,
+      coded(
+        'noMajority',
+        "Without broker {id} the quorum's voters are {voters}. {majority} of them have to run, and {running} do: start another one first",
+        { id, voters: left.join(', '), majority, running: up.length },
+      ),
     )
   }
 }
@@ -72,7 +78,12 @@ export async function leaveQuorum(admin, id) {
   // A leader that removes itself resigns, so its response may be lost.
   const left = await voterIds(admin)
   if (left.includes(id))
-    throw failure ?? new KafkaJSNonRetriableError(`Broker ${id} is a voter again: another client made it one meanwhile`)
+    throw (
+      failure ??
+      new KafkaJSNonRetriableError(
+        coded('voterAgain', 'Broker {id} is a voter again: another client made it one meanwhile', { id }),
+      )
+    )
   return left
 }
 

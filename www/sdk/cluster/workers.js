@@ -1,7 +1,7 @@
 // One worker for each broker, and a MessageChannel for each pair of brokers. The page starts, connects and ends the
 // workers. Messages between brokers never pass through the page.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
-import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, otherScript } from '../base/index.js'
+import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, because, coded, otherScript } from '../base/index.js'
 import { startWorker, within } from '../platform/index.js'
 import { freeze } from '../broker/index.js'
 import { Connections } from './connections.js'
@@ -9,7 +9,11 @@ import { Links } from './links.js'
 
 /** The time in which a worker must open its storage, in ms. */
 const START_WAIT_MS = 20000
-const STORAGE_LATE = `its storage did not answer within ${START_WAIT_MS / 1000} s. A tab that does not respond may block it: close that tab, or restart the browser`
+const STORAGE_LATE = coded(
+  'storageLate',
+  'its storage did not answer within {seconds} s. A tab that does not respond may block it: close that tab, or restart the browser',
+  { seconds: START_WAIT_MS / 1000 },
+)
 /**
  * The time in which a worker must close its storage before it is terminated, in ms. For browsers that would not close
  * it.
@@ -19,7 +23,12 @@ const END_WAIT_MS = 1000
 /**
  * @typedef {import('../messages.js').To<import('../messages.js').ToBroker> & Pick<Worker, 'terminate' | 'onmessage' |
  *   'onerror'>} BrokerWorker
+ * @typedef {string | import('../events.js').Coded | undefined} Reason
  */
+
+/** @param {{ reason: string, fenced?: boolean, dataDeleted?: boolean }} crash */
+const crashOf = ({ reason, fenced, dataDeleted }) =>
+  fenced ? coded('ownerFenced', reason) : dataDeleted ? coded('storedDeleted', reason) : reason
 
 export class Workers {
   /** @type {Set<number>} Brokers whose storage did not answer when they last started. */
@@ -28,7 +37,7 @@ export class Workers {
   /** @type {Map<number, BrokerWorker>} Workers that have announced themselves. */
   #workers = new Map()
   /**
-   * @type {Map<number, (reason: string) => void>} For each worker that has not announced itself yet, the function that
+   * @type {Map<number, (reason: Reason) => void>} For each worker that has not announced itself yet, the function that
    *   reports its failure.
    */
   #starting = new Map()
@@ -116,23 +125,25 @@ export class Workers {
     this.#feed.emit({
       type: 'workerState',
       broker: id,
-      facts: { id, state: 'starting', roles, reason },
+      facts: { id, state: 'starting', roles, ...because(reason) },
     })
-    const worker = await this.#workerFor(id).catch(({ message: reason }) => {
-      this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', reason } })
-      throw new TabmqStartError(`Broker ${id} did not start: ${reason}`)
+    const worker = await this.#workerFor(id).catch((reason) => {
+      this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', ...because(reason) } })
+      throw new TabmqStartError(coded('brokerNotStarted', 'Broker {id} did not start: {cause}', { id, cause: reason }))
     })
     if (this.#closed.aborted) {
       worker.terminate()
       throw this.#closed.reason
     }
     await new Promise((resolve, reject) => {
-      const failed = (/** @type {string} */ reason) => {
+      const failed = (/** @type {Reason} */ reason) => {
         clearTimeout(deadline)
         this.#starting.delete(id)
         worker.terminate()
-        this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', reason } })
-        reject(new TabmqStartError(`Broker ${id} did not start: ${reason}`))
+        this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'crashed', ...because(reason) } })
+        reject(
+          new TabmqStartError(coded('brokerNotStarted', 'Broker {id} did not start: {cause}', { id, cause: reason })),
+        )
       }
       const deadline = setTimeout(() => {
         this.unanswered.add(id)
@@ -142,7 +153,7 @@ export class Workers {
       worker.onerror = (event) => {
         event.preventDefault()
         if (this.#workers.get(id) === worker) this.#crashed(id, event.message)
-        else failed(event.message ?? 'its script could not be loaded')
+        else failed(event.message ?? coded('scriptNotLoaded', 'its script could not be loaded'))
       }
       worker.onmessage = ({ data: message }) => {
         /** @type {import('../messages.js').FromBroker} */ const data = message
@@ -157,11 +168,11 @@ export class Workers {
             resolve(undefined)
             break
           case 'failed':
-            failed(data.reason)
+            failed(data.coded ?? data.reason)
             break
           case 'crashed':
-            if (this.#workers.get(id) === worker) this.#crashed(id, data.reason)
-            else failed(data.reason)
+            if (this.#workers.get(id) === worker) this.#crashed(id, crashOf(data))
+            else failed(crashOf(data))
             if (data.fenced) this.#fenced()
             if (data.dataDeleted) this.#dataDeleted()
             break
@@ -203,7 +214,7 @@ export class Workers {
     return disk.worker
   }
 
-  /** @param {number} id @param {string} reason */
+  /** @param {number} id @param {Reason} reason */
   #crashed(id, reason) {
     this.end(id, 'crashed', { reason })
   }
@@ -212,7 +223,7 @@ export class Workers {
    * Ends a broker. The connections of its peers and clients are closed, as an operating system would do, unless
    * `silent`.
    * @param {number} id @param {'crashed' | 'stopped'} state
-   * @param {{ silent?: boolean, reason?: string, comesBack?: boolean }} [how] comesBack: keeps what the broker has stored
+   * @param {{ silent?: boolean, reason?: Reason, comesBack?: boolean }} [how] comesBack: keeps what the broker has stored
    *   in memory
    */
   end(id, state, { silent = false, reason, comesBack = false } = {}) {
@@ -226,7 +237,7 @@ export class Workers {
       for (const peer of this.#workers.values()) peer.postMessage({ type: 'disconnectPeer', broker: id })
       this.#connections.hangUp(id)
     }
-    this.#feed.emit({ type: 'workerState', broker: id, facts: { state, quorumRole: '', reason } })
+    this.#feed.emit({ type: 'workerState', broker: id, facts: { state, quorumRole: '', ...because(reason) } })
   }
 
   /** @param {number} id */

@@ -2,7 +2,8 @@
 
 /**
  * @typedef {{ id: number, state: 'starting'|'running'|'stopping'|'stopped'|'crashed',
- *   roles: string[], quorumRole: string, quorumEpoch: number, storageFull: boolean, reason?: string, since?: number }}
+ *   roles: string[], quorumRole: string, quorumEpoch: number, storageFull: boolean, reason?: string,
+ *   coded?: import('../events.js').Coded, since?: number }}
  *   Broker `since`: start of this state, in ms since the epoch; `storageFull`: the broker refuses
  *   records, because the browser's quota is reached
  * @typedef {{ logStart: number, highWatermark: number, lastStable: number, logEnd: number, bytes: number, role: string,

@@ -1,5 +1,5 @@
 // What the .log files of a partition say about its offsets, from the headers of their batches.
-import { TabmqFileError } from '../base/index.js'
+import { TabmqFileError, coded } from '../base/index.js'
 import { decodeBatches } from '../kafka/index.js'
 
 export const CHECKPOINT = 'leader-epoch-checkpoint'
@@ -105,8 +105,12 @@ const messagesOf = (batch) => decodeBatches(batch)[0].messages
 
 /** @param {string} file @param {number} from @param {number} to */
 function missing(file, from, to) {
-  const fault = `the segment with the offsets ${from} to ${to - 1} is missing`
-  return new TabmqFileError({ file, at: 0, message: `${file}, byte 0: ${fault}` })
+  const fault = coded('segmentMissing', 'the segment with the offsets {from} to {to} is missing', { from, to: to - 1 })
+  return new TabmqFileError({
+    file,
+    at: 0,
+    coded: coded('file', '{file}, byte {at}: {cause}', { file, at: 0, cause: fault }),
+  })
 }
 
 /** How many items are below a number. @param {ArrayLike<number>} ascending @param {number} number */

@@ -6,6 +6,7 @@ import {
   TabmqSnapshotError,
   abortSignal,
   check,
+  coded,
   func,
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
@@ -122,7 +123,9 @@ function exportEntry(cluster, { topic, id, signal }, grown) {
       })),
     }
     if (id !== undefined && id !== (await topicIdOf(admin, topic)))
-      throw new KafkaJSError(`Topic '${topic}' was deleted during the snapshot: take another one`)
+      throw new KafkaJSError(
+        coded('deletedMeanwhile', "Topic '{topic}' was deleted during the snapshot: take another one", { topic }),
+      )
     return { entry, own }
   })
 }

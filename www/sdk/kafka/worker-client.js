@@ -5,7 +5,7 @@
 //   const kafka = (await clientOf(port)).kafka({ clientId: 'w' }) // worker
 //
 // The worker connects directly to the brokers' workers. The messages on the port are in messages.d.ts.
-import { KafkaJSNonRetriableError, MESSAGES_VERSION, otherScript } from '../base/index.js'
+import { KafkaJSNonRetriableError, MESSAGES_VERSION, because, otherScript } from '../base/index.js'
 import { closingForMany, useModule } from '../platform/index.js'
 import { Kafka } from './kafka.js'
 
@@ -45,7 +45,7 @@ export function lend({ end: cluster, module, connect, ended }) {
   }
   worker.postMessage({ type: 'hello', version: MESSAGES_VERSION, module, servers: cluster.bootstrapServers() })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
-  const over = () => worker.postMessage({ type: 'over', reason: cluster.closed.reason.message })
+  const over = () => worker.postMessage({ type: 'over', ...because(cluster.closed.reason) })
   if (cluster.closed.aborted) over()
   else cluster.closed.addEventListener('abort', over)
   let isEnded = false
@@ -89,7 +89,7 @@ export async function clientOf(port) {
           for (const listener of [...rebalances]) listener(message.group)
           return
         case 'over':
-          return closing.abort(new KafkaJSNonRetriableError(message.reason))
+          return closing.abort(new KafkaJSNonRetriableError(message.coded ?? message.reason))
       }
     }
   })

@@ -11,7 +11,7 @@
 //
 // The page names the versions that it speaks as the WebSocket's subprotocols (`tabmq.1`), and the command names the one in
 // use in its first text, the hello. An end that names none speaks version 1.
-import { KafkaJSConnectionError, TabmqOptionError } from '../base/index.js'
+import { KafkaJSConnectionError, TabmqOptionError, coded, codedOf } from '../base/index.js'
 import { webSocket } from '../platform/index.js'
 
 const HEAD_BYTES = 5
@@ -31,7 +31,7 @@ const REFUSED_BY_PAGE = 4008
 const TOO_LARGE = 1009
 export const VERSION = 1
 export const SUBPROTOCOL = `tabmq.${VERSION}`
-export const COMMAND_ENDED = 'npx tabmq has ended'
+export const COMMAND_ENDED = coded('commandEnded', 'npx tabmq has ended')
 export const COMMAND_IS_OLDER = 'the command is of an older tabmq than this page: update tabmq, and start it again'
 const PAGE_IS_OLDER = 'this page has an older tabmq than the command: reload the page, or update its tabmq'
 
@@ -190,14 +190,16 @@ const COMMANDS = { attach: 'npx tabmq attach', pipe: 'npx tabmq pipe', ui: 'npx 
  * Connects to a command. Resolves with what it says first.
  * @param {keyof typeof COMMANDS} command @param {any} url that the command has printed
  * @param {(message: any) => void} heard is called with each later message
- * @param {(reason: string) => void} gone is called when the connection has ended
- * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: string) => void }>}
+ * @param {(reason: string | import('../events.js').Coded) => void} gone is called when the connection has ended
+ * @returns {Promise<{ tunnel: Tunnel, hello: any, hangUp: (reason: unknown) => void }>}
  */
 export async function dial(command, url, heard, gone) {
   checkUrl(command, url)
   const Socket = await webSocket()
   return new Promise((resolve, reject) => {
     let isOpen = false
+    /** Why this end has hung up. @type {import('../events.js').Coded | undefined} */
+    let own
     const socket = socketOf(Socket, command, url)
     const timer = setTimeout(() => socket.close(), ANSWER_WAIT_MS)
     /** @param {{ version?: unknown }} message */
@@ -206,7 +208,11 @@ export async function dial(command, url, heard, gone) {
       if (version !== VERSION) return tunnel.close(PAGE_IS_OLDER)
       clearTimeout(timer)
       isOpen = true
-      resolve({ tunnel, hello: message, hangUp: (reason) => socket.close(1000, shortened(reason)) })
+      resolve({
+        tunnel,
+        hello: message,
+        hangUp: (reason) => socket.close(1000, shortened((own = codedOf(reason)).text)),
+      })
     }
     const tunnel = new Tunnel(socket, (message) => (isOpen ? heard(message) : greeted(message)), REFUSED_BY_PAGE)
     socket.onerror = () => {}
@@ -215,9 +221,13 @@ export async function dial(command, url, heard, gone) {
       tunnel.ended()
       const tooLarge = event.code === TOO_LARGE ? `a message can have ${MESSAGE_BYTES_MAX} bytes at most` : ''
       const reason = tunnel.closedFor || event.reason || tooLarge
-      if (isOpen) return gone(reason || COMMAND_ENDED)
-      const why = reason || `nothing answers at ${new URL(url).host}; does the command still run?`
-      reject(new KafkaJSConnectionError(`${why} (${COMMANDS[command]})`, { retriable: !reason }))
+      if (isOpen) return gone(own ?? (reason || COMMAND_ENDED))
+      const values = { command: COMMANDS[command], address: new URL(url).host }
+      // A refusal arrives as a sentence: the reason of a WebSocket's end has no room for more.
+      const why = reason
+        ? coded('commandRefused', '{cause} ({command})', { ...values, cause: reason })
+        : coded('commandSilent', 'nothing answers at {address}; does the command still run? ({command})', values)
+      reject(new KafkaJSConnectionError(why, { retriable: !reason }))
     }
   })
 }

@@ -1,12 +1,12 @@
 // What differs between a browser and Node. This file is the browser's part. The build for Node (scripts/bundle-sdk.mjs)
 // has node/index.js in its place, which exports the same names.
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
 
 export { compile } from './compile.js'
 export { startWorker } from './workers.js'
 
 /** The error of all calls after `close`. @param {string} name of the cluster */
-export const closedHere = (name) => `The cluster '${name}' is closed in this tab`
+export const closedHere = (name) => coded('closedHere', "The cluster '{name}' is closed in this tab", { name })
 
 /** For the option `storage`. @type {import('../base/options.js').Rule<'indexeddb' | 'memory'>} */
 export const storageRule = {
@@ -28,12 +28,19 @@ export async function checkPlatform(storage) {
   if (storage === 'memory') return
   if (!navigator.locks) {
     throw new TabmqStartError(
-      'This page has no Web Locks (they need https or localhost), so two tabs could write the same data.',
+      coded(
+        'noLocks',
+        'This page has no Web Locks (they need https or localhost), so two tabs could write the same data.',
+      ),
     )
   }
   await navigator.locks.query().catch((error) => {
     throw new TabmqStartError(
-      `The browser gives this frame no storage (it is sandboxed, or belongs to another site than the page): open the cluster with storage: 'memory'. ${error.message}`,
+      coded(
+        'frame',
+        "The browser gives this frame no storage (it is sandboxed, or belongs to another site than the page): open the cluster with storage: 'memory'. {cause}",
+        { cause: error },
+      ),
       { cause: error },
     )
   })

@@ -1,5 +1,5 @@
 // Compiles the wasm module in a browser: from the script itself (`tabmq/inline`) or from a file.
-import { TabmqStartError } from '../base/index.js'
+import { TabmqStartError, coded } from '../base/index.js'
 import { wasmText } from './embedded.js'
 import { wasmFile } from './file-urls.js'
 
@@ -18,25 +18,32 @@ export async function compile(given) {
   } catch (error) {
     if (!(error instanceof WebAssembly.CompileError)) throw error
     throw new TabmqStartError(
-      `The browser refuses the WebAssembly module: ${error.message}. (A Content-Security-Policy needs 'wasm-unsafe-eval' in script-src.)`,
+      coded(
+        'wasmRefused',
+        "The browser refuses the WebAssembly module: {cause}. (A Content-Security-Policy needs 'wasm-unsafe-eval' in script-src.)",
+        { cause: error },
+      ),
       { cause: error },
     )
   }
 }
 
+/** @param {string | URL} url @param {unknown} cause */
+const notLoaded = (url, cause) => coded('notLoaded', `{url} could not be loaded: {cause}. ${HELP}`, { url, cause })
+
 /** @param {string | URL} url */
 async function fetched(url) {
   const response = await fetch(url).catch((error) => {
-    throw new TabmqStartError(`${url} could not be loaded: ${error.message}. ${HELP}`, { cause: error })
+    throw new TabmqStartError(notLoaded(url, error), { cause: error })
   })
-  if (!response.ok) throw new TabmqStartError(`${url} could not be loaded: HTTP ${response.status}. ${HELP}`)
+  if (!response.ok) throw new TabmqStartError(notLoaded(url, `HTTP ${response.status}`))
   const type = response.headers.get('content-type') ?? 'no type'
   if (type.startsWith('application/wasm')) return response
   // Some servers send .wasm files with another type, which compileStreaming refuses. Others answer every path with
   // their page, which also has another type.
   const bytes = new Uint8Array(await response.arrayBuffer())
   if (!MAGIC.every((byte, at) => bytes[at] === byte))
-    throw new TabmqStartError(`${url} could not be loaded: what is there is no WebAssembly (${type}). ${HELP}`)
+    throw new TabmqStartError(notLoaded(url, `what is there is no WebAssembly (${type})`))
   return wasmResponse(bytes)
 }
 

@@ -1,6 +1,6 @@
 // Loads the wasm module, compiles it once per page, and initialises the glue code with it.
 import init from '../tabmq.js'
-import { KafkaJSNonRetriableError, TabmqStartError } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqStartError, coded } from '../base/index.js'
 import { compile } from './browser.js'
 
 /** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
@@ -25,8 +25,13 @@ export async function openModule(wasmUrl) {
 export async function useModule(module) {
   await init({ module_or_path: module }).catch((error) => {
     if (!(error instanceof WebAssembly.LinkError)) throw error
-    const files = 'tabmq_bg.wasm could not be loaded, because it has another version of tabmq than this script'
-    throw new TabmqStartError(`${files}: use the files of one version, and reload the page`, { cause: error })
+    const files = 'could not be loaded, because it has another version of tabmq than this script'
+    throw new TabmqStartError(
+      coded('otherScript', `{script} ${files}: use the files of one version, and reload the page`, {
+        script: 'tabmq_bg.wasm',
+      }),
+      { cause: error },
+    )
   })
   isThere = true
   return module

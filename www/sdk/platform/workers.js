@@ -4,6 +4,7 @@
 //   a blob of the script's text    needs no file, and gets the page's COEP; a CSP may refuse it (worker-src)
 //   the file                       must be of the page's origin, and sent with COEP where the page has that
 //   a blob that imports the file   works for a file of another origin (a CDN) that is sent with CORS
+import { TabmqStartError, coded } from '../base/index.js'
 import { hubText, workerText } from './embedded.js'
 import { hubFile, workerFile } from './file-urls.js'
 
@@ -47,8 +48,12 @@ export async function startWorker(given, name) {
   const worker = file && ((await attempt(file)) ?? (await attempt(importing)))
   if (importing) URL.revokeObjectURL(importing)
   if (worker) return worker
-  throw new Error(
-    `its script could not be loaded (${refusals.join('; ')}). Set workerUrl to the URL of worker.js, or allow worker-src blob: in the page's Content-Security-Policy (BUNDLERS.md in the package)`,
+  throw new TabmqStartError(
+    coded(
+      'scriptNotLoaded',
+      "its script could not be loaded ({cause}). Set workerUrl to the URL of worker.js, or allow worker-src blob: in the page's Content-Security-Policy (BUNDLERS.md in the package)",
+      { cause: refusals.join('; ') },
+    ),
   )
 }
 

@@ -1,6 +1,6 @@
 // A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/pipe.js) for each
 // connection that a client of this page wants, and all of them share one WebSocket.
-import { KafkaJSConnectionError } from '../base/index.js'
+import { KafkaJSConnectionError, coded } from '../base/index.js'
 import { clientPort, dial } from '../net/index.js'
 
 /** The pause before another attempt to reach the command, in ms. */
@@ -25,7 +25,7 @@ export class Pipe {
   }
 
   #dial() {
-    if (this.#isClosed) throw new KafkaJSConnectionError('The connection is closed')
+    if (this.#isClosed) throw new KafkaJSConnectionError(coded('connectionLost', 'The connection is closed'))
     const dialed = (this.#dialed ??= dial(
       'pipe',
       this.#url,

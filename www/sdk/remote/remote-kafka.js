@@ -7,6 +7,7 @@ import {
   KafkaJSRequestTimeoutError,
   TabmqOptionError,
   addressOf,
+  coded,
   placeAt,
 } from '../base/index.js'
 import { asking, closingForMany, openModule, tcp } from '../platform/index.js'
@@ -104,14 +105,16 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls }) {
   }
   const firstWait = Math.max(ANSWER_WAIT_MS, options.requestTimeout ?? 0)
   const admin = new Kafka(watched, options).admin({ timeout: Math.min(3 * firstWait, DAY_MS), signal: givingUp.signal })
-  const late = new KafkaJSRequestTimeoutError(`No answer within ${firstWait} ms`)
+  const late = new KafkaJSRequestTimeoutError(coded('unanswered', 'No answer within {ms} ms', { ms: firstWait }))
   const timer = setTimeout(() => contact.isPromising || givingUp.abort(late), firstWait)
   try {
     await admin.describeCluster()
   } catch (error) {
     if (!(error instanceof KafkaJSRequestTimeoutError || error instanceof KafkaJSConnectionError)) throw error
     const why = trouble() || contact.reason(servers.join(', '), usesTls)
-    throw new KafkaJSConnectionError(`The cluster can't be reached: ${why}`, { cause: error })
+    throw new KafkaJSConnectionError(coded('clusterAway', "The cluster can't be reached: {cause}", { cause: why }), {
+      cause: error,
+    })
   } finally {
     clearTimeout(timer)
     admin.disconnect().catch(() => {})

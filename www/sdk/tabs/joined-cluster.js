@@ -2,10 +2,11 @@
 // cluster itself go to the owner's page over one port (messages.d.ts).
 //
 // If the owner's tab is closed or crashes, its lock becomes free. If it is frozen, it stops answering.
-import { KafkaJSConnectionError, KafkaJSTimeout, restored } from '../base/index.js'
+import { KafkaJSConnectionError, KafkaJSTimeout, coded, restored } from '../base/index.js'
 import { Connections } from '../cluster/index.js'
 import { Heartbeat } from './heartbeat.js'
 import { Pulse } from './owner-liveness.js'
+import { ownerReason } from './owner-reasons.js'
 
 /** The calls that a joined tab can make, with their timeouts in ms. Each is a little longer than the owner's own.
  *  @type {Readonly<Record<string, number>>} */
@@ -148,7 +149,10 @@ export class Joined {
         this.#calls.delete(id)
         reject(
           new KafkaJSTimeout(
-            `The tab that runs the cluster did not answer '${name}' within ${COMMANDS[name] / 1000} s`,
+            coded('tabSilent', "The tab that runs the cluster did not answer '{name}' within {seconds} s", {
+              name,
+              seconds: COMMANDS[name] / 1000,
+            }),
           ),
         )
       }, COMMANDS[name])
@@ -186,7 +190,9 @@ export class Joined {
     this.#reach = { up: [], silent: [] }
     this.#connections.hangUpAll()
     const error = new KafkaJSConnectionError(
-      `The tab that ran the cluster is gone (${reason}): the call may or may not have taken effect`,
+      coded('tabGone', 'The tab that ran the cluster is gone ({cause}): the call may or may not have taken effect', {
+        cause: ownerReason(reason),
+      }),
     )
     for (const answer of [...this.#calls.values()]) answer({ error })
   }

@@ -23,6 +23,8 @@ import {
   TabmqClusterInUseError,
   TabmqStartError,
   TabmqStorageDeletedError,
+  because,
+  coded,
 } from '../base/index.js'
 import { checkPlatform, closedHere, closingForMany, openModule, within } from '../platform/index.js'
 import {
@@ -42,6 +44,9 @@ import { ALONE, Visitors } from './memory-presence.js'
 import { Search } from './owner-discovery.js'
 import { Presence } from './presence.js'
 import { Departed } from './stale-members.js'
+import { ownerReason } from './owner-reasons.js'
+
+const otherVersion = (/** @type {string} */ sentence) => coded('otherVersion', sentence)
 
 /** The time for which a closing tab may keep the lock before the cluster counts as in use, in ms. */
 const LOCK_WAIT_MS = 1500
@@ -137,7 +142,12 @@ export class Ownership {
     await new Promise((resolve, reject) => {
       this.#opening = { resolve, reject }
       timer = setTimeout(
-        () => reject(new TabmqStartError(`Neither joined nor ready within ${READY_WAIT_MS / 1000} s`)),
+        () =>
+          reject(
+            new TabmqStartError(
+              coded('notReady', 'Neither joined nor ready within {seconds} s', { seconds: READY_WAIT_MS / 1000 }),
+            ),
+          ),
         READY_WAIT_MS,
       )
       this.#wait()
@@ -188,7 +198,10 @@ export class Ownership {
         (await within(
           READY_WAIT_MS,
           nextEpoch(this.#name),
-          () => new TabmqStartError(`Storage has not answered within ${READY_WAIT_MS / 1000} s`),
+          () =>
+            new TabmqStartError(
+              coded('notReady', 'Storage has not answered within {seconds} s', { seconds: READY_WAIT_MS / 1000 }),
+            ),
         ))
       // A tab that was frozen since it got the lock may have lost it. Its ownership number would be the latest all the
       // same.
@@ -213,7 +226,7 @@ export class Ownership {
       })
       if (epoch !== null) this.#epoch = epoch
       owning.guests = this.#invite(owning.cluster, owning.departed, epoch ?? 0)
-      if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, reason: this.#reason })
+      if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, ...ownerReason(this.#reason) })
       await owning.cluster.open()
       this.#settled(owning.cluster.settings)
       owning.guests?.ready()
@@ -302,7 +315,7 @@ export class Ownership {
   #dataDeleted(owning) {
     if (this.#owning !== owning) return
     const error = new TabmqStorageDeletedError(this.#name)
-    this.#feed.emit({ type: 'storageDeleted', broker: null, reason: error.message })
+    this.#feed.emit({ type: 'storageDeleted', broker: null, ...because(error) })
     this.#shut('storage deleted', error)?.release()
     this.#presence?.leave()
   }
@@ -319,9 +332,9 @@ export class Ownership {
   }
 
   #makeWay() {
-    this.#feed.emit({ type: 'ownerGone', broker: null, reason: this.#reason })
+    this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(this.#reason) })
     if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#wait()
-    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: this.#reason })
+    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#reason) })
     this.close()
   }
 
@@ -365,7 +378,7 @@ export class Ownership {
       if (await this.#own(hold)) this.#opening?.resolve()
     } catch (error) {
       if (this.#opening) return this.#opening.reject(error)
-      this.#feed.emit({ type: 'ownerFailed', broker: null, reason: error.message })
+      this.#feed.emit({ type: 'ownerFailed', broker: null, ...because(error) })
       setTimeout(() => {
         if (!this.#owning) this.#wait()
       }, RETRY_MS)
@@ -380,7 +393,7 @@ export class Ownership {
       feed: this.#feed,
       presence: this.#presence,
       welcomed: ({ version, epoch, known }) => {
-        if (version !== TAB_VERSION) this.#turnedAway(RELOAD_OTHER)
+        if (version !== TAB_VERSION) this.#turnedAway(otherVersion(RELOAD_OTHER))
         if (version !== TAB_VERSION || epoch < this.#epoch) return false
         this.#epoch = epoch
         this.#options.brokers = undefined
@@ -388,7 +401,7 @@ export class Ownership {
         joined.departed(this.#departed)
         if (this.#role === 'opening') return true
         this.#role = 'joined'
-        this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: this.#reason })
+        this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#reason) })
         return true
       },
       ready: ({ created, settings }) => {
@@ -411,12 +424,16 @@ export class Ownership {
     this.#joined = null
     if (this.#role === 'joined') this.#role = 'waiting'
     this.#reason = reason
-    this.#feed.emit({ type: 'ownerGone', broker: null, reason })
+    this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(reason) })
     for (const { id } of this.#feed.brokers()) {
       this.#feed.emit({
         type: 'workerState',
         broker: id,
-        facts: { state: 'stopped', quorumRole: '', reason: `the tab that ran it: ${reason}` },
+        facts: {
+          state: 'stopped',
+          quorumRole: '',
+          ...because(coded('withOwner', 'the tab that ran it: {cause}', { cause: ownerReason(reason) })),
+        },
       })
     }
     if (reason === 'destroyed') return this.close()
@@ -424,11 +441,11 @@ export class Ownership {
     this.#wait()
   }
 
-  /** Fails, because the owner does not let this tab join. @param {string} why */
+  /** Fails, because the owner does not let this tab join. @param {string | import('../events.js').Coded} why */
   #turnedAway(why) {
     const error = new TabmqClusterInUseError(this.#name, why)
     if (this.#opening) return this.#opening.reject(error)
-    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, reason: error.message })
+    this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
     this.close()
   }
 
@@ -437,7 +454,7 @@ export class Ownership {
     const owners = await this.#presence.owners()
     // The lock is free, so this tab or another one will get it.
     if (owners === null) return this.#wait()
-    if (owners.length === 0) return this.#turnedAway(RELOAD_OTHER)
+    if (owners.length === 0) return this.#turnedAway(otherVersion(RELOAD_OTHER))
     const hold = await this.#take(owner ?? owners[0]).catch(() => null)
     if (hold) this.#inherit(hold)
     else this.#wait()
@@ -451,7 +468,9 @@ export class Ownership {
   async #take(from) {
     const signal = AbortSignal.timeout(TURN_WAIT_MS)
     const turn = await this.#presence.turnToTakeOver(signal).catch((error) => {
-      throw signal.aborted ? new KafkaJSConnectionError('Other tabs are taking the cluster over') : error
+      throw signal.aborted
+        ? new KafkaJSConnectionError(coded('takenMeanwhile', 'Other tabs are taking the cluster over'))
+        : error
     })
     this.#taking = true
     try {
@@ -499,11 +518,15 @@ export class Ownership {
         break
       case 'met':
         // An owner from before there were versions lets any tab join.
-        this.#search?.heard(message.version === TAB_VERSION ? message : { type: 'refused', why: RELOAD_OTHER })
+        this.#search?.heard(
+          message.version === TAB_VERSION ? message : { type: 'refused', why: otherVersion(RELOAD_OTHER) },
+        )
         break
       case 'starting':
-      case 'refused':
         this.#search?.heard(message)
+        break
+      case 'refused':
+        this.#search?.heard(message.version === TAB_VERSION ? message : { ...message, why: otherVersion(message.why) })
         break
       case 'owner':
         if (message.epoch < this.#epoch) break
@@ -534,7 +557,7 @@ export class Ownership {
       this.#wait()
       throw error
     }
-    throw new KafkaJSConnectionError('Another tab has taken the cluster over meanwhile')
+    throw new KafkaJSConnectionError(coded('takenMeanwhile', 'Another tab has taken the cluster over meanwhile'))
   }
 
   /** The error for a call that no tab can carry out. */
@@ -542,7 +565,9 @@ export class Ownership {
     if (this.closed.aborted) return this.closed.reason
     return this.#role === 'closed'
       ? new KafkaJSNonRetriableError(closedHere(this.#name))
-      : new KafkaJSConnectionError(`No tab runs the cluster '${this.#name}' at the moment`)
+      : new KafkaJSConnectionError(
+          coded('noTab', "No tab runs the cluster '{name}' at the moment", { name: this.#name }),
+        )
   }
 
   /**

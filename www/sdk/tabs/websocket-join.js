@@ -1,7 +1,7 @@
 // A cluster that runs in Node, in a page that has joined it (`npx tabmq --ui`). It takes the place of ownership.js,
 // which is for the clusters of this browser: this page can't take the brokers over, and can't find them again once they
 // are gone.
-import { KafkaJSConnectionError, KafkaJSNonRetriableError } from '../base/index.js'
+import { KafkaJSConnectionError, KafkaJSNonRetriableError, because, coded } from '../base/index.js'
 import { closingForMany, openModule, within } from '../platform/index.js'
 import { COMMAND_ENDED, FarPort, dial } from '../net/index.js'
 import { hostOf } from './client-hosts.js'
@@ -13,7 +13,7 @@ const WELCOME_WAIT_MS = 10000
 export class Visit {
   #feed
   /** Not there before the other side has answered. @type {Joined} */ #joined
-  #why = 'npx tabmq has ended, or has disconnected this page, which did not answer'
+  #why = coded('commandGone', 'npx tabmq has ended, or has disconnected this page, which did not answer')
   #closing = closingForMany()
   /** @type {WebAssembly.Module} */ module
   host = ''
@@ -45,7 +45,8 @@ export class Visit {
       url,
       (message) => port.heard(message),
       (reason) => {
-        if (reason !== COMMAND_ENDED) this.#why = `npx tabmq has disconnected this page: ${reason}`
+        if (reason !== COMMAND_ENDED)
+          this.#why = coded('disconnected', 'npx tabmq has disconnected this page: {cause}', { cause: reason })
         this.#joined?.end('gone')
       },
     )
@@ -68,15 +69,23 @@ export class Visit {
         ended: () => this.#parted(),
       })
     })
-    await within(WELCOME_WAIT_MS, welcomed, () => new KafkaJSConnectionError('The cluster does not answer'))
+    await within(
+      WELCOME_WAIT_MS,
+      welcomed,
+      () => new KafkaJSConnectionError(coded('unanswered', 'The cluster does not answer')),
+    )
   }
 
   #parted() {
     const reason = this.#why
-    this.#closing.abort(new KafkaJSNonRetriableError(`The cluster is gone: ${reason}`))
+    this.#closing.abort(new KafkaJSNonRetriableError(coded('ended', 'The cluster is gone: {cause}', { cause: reason })))
     for (const { id } of this.#feed.brokers())
-      this.#feed.emit({ type: 'workerState', broker: id, facts: { state: 'stopped', quorumRole: '', reason } })
-    this.#feed.emit({ type: 'ownerGone', broker: null, reason })
+      this.#feed.emit({
+        type: 'workerState',
+        broker: id,
+        facts: { state: 'stopped', quorumRole: '', ...because(reason) },
+      })
+    this.#feed.emit({ type: 'ownerGone', broker: null, ...because(reason) })
   }
 
   /** @param {string} name @param {...any} args */

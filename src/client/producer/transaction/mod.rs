@@ -15,6 +15,7 @@ mod steps;
 
 use std::collections::VecDeque;
 
+use tabmq_base::coded;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::TopicName;
 use tabmq_protocol::messages::TransactionalId;
@@ -142,7 +143,9 @@ impl Transactions {
             return Some(error.clone());
         }
         let open = self.phase == Phase::Open && self.ending.is_none() && !self.is_sealed;
-        (!open).then(|| ClientError::new(FailureKind::Invalid, "There is no open transaction."))
+        (!open).then(|| {
+            ClientError::of(FailureKind::Invalid, coded!("txnNone", "There is no open transaction."))
+        })
     }
 
     /// Records are sent in the open transaction.
@@ -192,7 +195,10 @@ impl Producer {
         match txns.fenced.clone() {
             Some(error) => self.out.reply(call, Err(error)),
             None if busy => {
-                let error = ClientError::new(FailureKind::Invalid, "The last transaction is still open.");
+                let error = ClientError::of(
+                    FailureKind::Invalid,
+                    coded!("txnOpen", "The last transaction is still open."),
+                );
                 self.out.reply(call, Err(error));
             }
             None => txns.beginning = Some((call, deadline)),
@@ -228,9 +234,10 @@ impl Producer {
         };
         let error = match () {
             () if txns.fenced.is_some() => txns.fenced.clone(),
-            () if txns.phase != Phase::Open || txns.ending.is_some() => {
-                Some(ClientError::new(FailureKind::Invalid, "There is no open transaction."))
-            }
+            () if txns.phase != Phase::Open || txns.ending.is_some() => Some(ClientError::of(
+                FailureKind::Invalid,
+                coded!("txnNone", "There is no open transaction."),
+            )),
             () if commit => txns.failed.clone(),
             () => None,
         };
@@ -261,9 +268,9 @@ impl Producer {
 }
 
 fn not_transactional() -> ClientError {
-    ClientError::new(FailureKind::Invalid, "The producer has no transactional id.")
+    ClientError::of(FailureKind::Invalid, coded!("txnNoId", "The producer has no transactional id."))
 }
 
 fn aborted() -> ClientError {
-    ClientError::new(FailureKind::Closed, "The transaction was aborted.")
+    ClientError::of(FailureKind::Closed, coded!("txnAborted", "The transaction was aborted."))
 }

@@ -1,5 +1,6 @@
 //! The requests of a transaction, one at a time, and what their responses mean.
 
+use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{ProducerEpoch, ProducerId, TopicName};
@@ -127,9 +128,10 @@ impl Producer {
         let Some(txns) = &mut self.transactions else { return };
         let late = match txns.last_error {
             Some(error) => ClientError::protocol(error, None),
-            None => {
-                ClientError::new(FailureKind::Timeout, "The transaction coordinator did not answer in time.")
-            }
+            None => ClientError::of(
+                FailureKind::Timeout,
+                coded!("txnLate", "The transaction coordinator did not answer in time."),
+            ),
         };
         if let Some((call, _)) = txns.beginning.take_if(|(_, at)| *at <= now) {
             self.out.reply(call, Err(late.clone()));

@@ -4,7 +4,7 @@ import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { attempt } from '../../kit/toasts.js'
 import { app } from '../../app.js'
-import { inReadersWords, rich, t, time } from '../../i18n/index.js'
+import { reasonOf, rich, t, time } from '../../i18n/index.js'
 import { deadLetterTopic, keepDeadLetters } from '../../work/dead-letters.js'
 import { factsOf } from '../topics/facts.js'
 
@@ -63,7 +63,7 @@ class DeadLetters extends View {
       .filter((event) => event.type === 'deadLettersLost')
       .findLast(({ group }) => group === this.group)
     if (!loss) return ''
-    const params = { time: time(loss.at), reason: inReadersWords(loss.reason) }
+    const params = { time: time(loss.at), reason: reasonOf(loss) }
     return html`<b class="bad">${t('groups.deadLettersLost', params)}</b>`
   }
 

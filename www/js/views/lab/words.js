@@ -1,6 +1,6 @@
 // Facts, commands and figures as sentences.
 import { html } from 'lit'
-import { t } from '../../i18n/index.js'
+import { reasonOf, t } from '../../i18n/index.js'
 import { COMMANDS, typed } from '../../lab/commands.js'
 import { Mistake, NotBuilt } from '../../lab/engine.js'
 import { inWords } from '../../state/timeline.js'
@@ -108,7 +108,7 @@ export function factWords(fact) {
       }
     default:
       return {
-        text: t(`lab.fact.${kind}`, { ...fact, ...params }),
+        text: t(`lab.fact.${kind}`, { ...fact, ...params, reason: reasonOf(fact) }),
         tone: ['refused', 'dropped'].includes(kind) ? 'bad' : '',
       }
   }

@@ -4,7 +4,7 @@ import { View } from '../../kit/view.js'
 import { confirm, openDialog } from '../../kit/dialog.js'
 import { during, toast } from '../../kit/toasts.js'
 import { app } from '../../app.js'
-import { byteRate, bytes, explain, inReadersWords, t } from '../../i18n/index.js'
+import { byteRate, bytes, explain, reasonOf, t } from '../../i18n/index.js'
 import { brokerState, isDown } from '../../state/brokers.js'
 import { inWords } from '../../state/timeline.js'
 import { partitionsInWords } from '../partitions.js'
@@ -132,9 +132,7 @@ function details(id, close) {
   const actions = /** @type {Action[]} */ (Object.keys(ACTIONS))
   return html` <dl class="facts-list">
       <dt>${t('broker.state')}</dt>
-      <dd>
-        ${t(`state.${state}`)}${broker.reason && state === broker.state ? `: ${inReadersWords(broker.reason)}` : ''}
-      </dd>
+      <dd>${t(`state.${state}`)}${broker.reason && state === broker.state ? `: ${reasonOf(broker)}` : ''}</dd>
       <dt>${t('broker.quorum')}</dt>
       <dd>${quorumRole(broker)}</dd>
       <dt>${t('broker.leadsTitle')}</dt>

@@ -82,13 +82,13 @@ function ofMessage({ label, partition, stage, leader, followers, arrivals }, pla
 /** @param {number} broker @param {number[]} led @param {string} topic */
 function ofBroker(broker, led, topic) {
   const id = String(broker)
-  const { state = 'stopped', reason = '' } = app.store.model.brokers.get(broker) ?? {}
+  const { state = 'stopped', reason = '', coded = undefined } = app.store.model.brokers.get(broker) ?? {}
   const partitions = app.store.sources.partitions(topic)
   if (!isDown({ state })) {
     const isBehind = partitions.some(({ replicas, isr }) => replicas.includes(broker) && !isr.includes(broker))
     return t(state !== 'running' || isBehind ? 'play.say.starting' : 'play.say.back', { id })
   }
-  const down = t(`play.say.down.${brokerState({ state, reason })}`, { id })
+  const down = t(`play.say.down.${brokerState({ state, reason, coded })}`, { id })
   const orphans = led.filter((index) => partitions[index]?.leader === null)
   const about = (/** @type {number[]} */ list) => ({ partitions: listed(list), count: list.length })
   const hasCopy = (/** @type {number} */ index) => partitions[index].isr.length > 0

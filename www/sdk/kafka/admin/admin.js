@@ -13,6 +13,7 @@ import {
   brokerOf,
   by,
   check,
+  coded,
   creationError,
   flag,
   list,
@@ -107,7 +108,7 @@ export class Admin {
   }
 
   get #open() {
-    if (this.#isDisconnected) throw new KafkaJSError('The admin is disconnected')
+    if (this.#isDisconnected) throw new KafkaJSError(coded('clientClosed', 'The admin is disconnected'))
     if (!this.#host) {
       const { client, connect, closed } = this.#shared
       this.#host = new AdminHost(client, this.#timeout, connect)
@@ -197,7 +198,12 @@ export class Admin {
       )
       if (ready) return
       if (Date.now() > deadline)
-        throw new KafkaJSTimeout(`Topics ${topics.join(', ')} had no leaders within ${this.#timeout} ms`)
+        throw new KafkaJSTimeout(
+          coded('noLeaders', 'Topics {topics} had no leaders within {ms} ms', {
+            topics: topics.join(', '),
+            ms: this.#timeout,
+          }),
+        )
       await new Promise((resolve) => setTimeout(resolve, 10))
     }
   }

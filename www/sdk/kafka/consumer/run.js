@@ -12,6 +12,7 @@ import {
   KafkaJSTimeout,
   RejectError,
   TabmqOptionError,
+  coded,
   groupError,
   messageOf,
   offsetOf,
@@ -163,8 +164,14 @@ export class ConsumerRun {
         this.#fail(
           new KafkaJSTimeout(
             this.#groupId
-              ? `Group '${this.#groupId}' had no place for this consumer within ${patience / 1000} s`
-              : `The offsets of topic '${[...this.#parts.topics.keys()]}' were not known within ${patience / 1000} s`,
+              ? coded('notJoined', "Group '{group}' had no place for this consumer within {seconds} s", {
+                  group: this.#groupId,
+                  seconds: patience / 1000,
+                })
+              : coded('offsetsLate', "The offsets of topic '{topics}' were not known within {seconds} s", {
+                  topics: [...this.#parts.topics.keys()],
+                  seconds: patience / 1000,
+                }),
           ),
         ),
       patience,
@@ -613,7 +620,9 @@ export class ConsumerRun {
    * Records that are unfinished by then are delivered again.
    */
   async stop() {
-    const early = new KafkaJSNonRetriableError('The consumer was stopped before it was in its group')
+    const early = new KafkaJSNonRetriableError(
+      coded('closedFirst', 'The consumer was stopped before it was in its group'),
+    )
     this.#stop.abort(early)
     this.#unwatch()
     this.#unhide()

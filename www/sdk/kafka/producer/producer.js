@@ -9,6 +9,7 @@ import {
   anything,
   by,
   check,
+  coded,
   flag,
   func,
   list,
@@ -111,7 +112,7 @@ export class Producer {
 
   /** @param {string} [transactionalId] */
   #opened(transactionalId) {
-    if (this.#isDisconnected) throw new KafkaJSError('The producer is disconnected')
+    if (this.#isDisconnected) throw new KafkaJSError(coded('clientClosed', 'The producer is disconnected'))
     const { createPartitioner, linger, batchSize, bufferMemory, deliveryTimeout } = this.#options
     const { idempotent, transactionTimeout, allowAutoTopicCreation } = this.#options
     const { client, connect, closed } = this.#shared

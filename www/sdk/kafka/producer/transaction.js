@@ -5,6 +5,7 @@ import {
   anything,
   by,
   check,
+  coded,
   list,
   offsetOf,
   partitionOf,
@@ -85,7 +86,7 @@ export class Transaction {
 
   abort() {
     return this.#end(() => {
-      this.#failure ??= new KafkaJSNonRetriableError('The transaction was aborted')
+      this.#failure ??= new KafkaJSNonRetriableError(coded('txnAborted', 'The transaction was aborted'))
       return asking(() => this.#sends.endTransaction(false)).catch((error) => {
         if (!this.#isInDoubt || error?.type !== 'INVALID_TXN_STATE') throw error
         const message = 'The earlier commit has succeeded after all. To go on, make a new producer'

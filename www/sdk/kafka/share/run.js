@@ -7,6 +7,7 @@ import {
   KafkaJSTimeout,
   RejectError,
   TabmqOptionError,
+  coded,
   groupError,
   messageOf,
   typed,
@@ -117,7 +118,12 @@ export class ShareRun {
     })
     if (this.#parts.options.eachMessage) this.#consume()
     const late = () =>
-      new KafkaJSTimeout(`Group '${groupId}' had no place for this consumer within ${patience / 1000} s`)
+      new KafkaJSTimeout(
+        coded('notJoined', "Group '{group}' had no place for this consumer within {seconds} s", {
+          group: groupId,
+          seconds: patience / 1000,
+        }),
+      )
     try {
       await within(patience, joined, late)
     } catch (error) {
@@ -376,4 +382,5 @@ export class ShareRun {
 /** A group delivers each record at least twice. @param {Delivery} record @param {number} outcome */
 const mayGiveUp = ({ deliveryCount }, outcome) => outcome === REJECT || (outcome === RELEASE && deliveryCount > 1)
 
-const stoppedEarly = () => new KafkaJSNonRetriableError('The consumer was stopped before it was in its group')
+const stoppedEarly = () =>
+  new KafkaJSNonRetriableError(coded('closedFirst', 'The consumer was stopped before it was in its group'))
