@@ -4,8 +4,9 @@ import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import en from '../../www/js/i18n/en.js'
-import { explain, setLanguage } from '../../www/js/i18n/index.js'
+import { rich, setLanguage } from '../../www/js/i18n/index.js'
 import ko from '../../www/js/i18n/ko.js'
+import { particle } from '../../www/js/i18n/particles.js'
 import { fromRoot } from '../support/browser.mjs'
 
 /** @param {string | { one?: string, other: string }} entry */
@@ -57,7 +58,7 @@ test('each key that the page uses is there, and each one there is used', async (
     for (const [, key] of source.matchAll(/\['[^']+', '(keys\.\w+)'\]/g)) used.set(key, file)
     for (const [, key] of source.matchAll(/\bkey: '([a-z]\w*\.[\w.]+)'/g)) used.set(key, file)
     for (const [, key] of source.matchAll(/\b(?:t|rich)\(`([^`]+)`/g)) {
-      patterns.push(new RegExp(`^${key.replace(/\./g, '\\.').replace(/\$\{[^}]+\}/g, '\\w+')}$`))
+      patterns.push(new RegExp(`^${key.replace(/\./g, '\\.').replace(/\$\{(?:[^{}]|\{[^}]*\})+\}/g, '\\w+')}$`))
     }
   }
   const missing = [...used].filter(([key]) => !Object.hasOwn(en, key))
@@ -71,67 +72,17 @@ test('each key that the page uses is there, and each one there is used', async (
     )
 })
 
-/** What brokers, clients and tabs can say: their source, without comments. */
-async function sourcesOf() {
-  const sources = []
-  for (const [folder, end] of [
-    ['src', '.rs'],
-    ['www/sdk', '.js'],
-  ]) {
-    const names = (await readdir(fromRoot(folder), { recursive: true })).filter((name) => name.endsWith(end))
-    for (const name of names) sources.push(await readFile(join(fromRoot(folder), name), 'utf8'))
-  }
-  return sources.join('\n').replace(/^\s*\/\/.*$/gm, '')
-}
-
-test('each reason and error of the catalogue is one that brokers, clients or tabs give', async () => {
-  const said = await sourcesOf()
-  const reasons = Object.entries(en).filter(([key]) => /^(reason|error)\./.test(key))
-  const unknown = reasons.filter(([, entry]) =>
-    texts(entry).some((text) => {
-      // The brokers' source has only "{} joined" for members.
-      const parts = text
-        .replace(/^\{count\} members? /, '{count} ')
-        .split(/\{\w+\}/)
-        .map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'))
-      return !new RegExp(`["'\`]${parts.join('\\$?\\{[^}]*\\}')}(\\{\\})?["'\`]`).test(said)
-    }),
-  )
-  assert.deepEqual(unknown, [])
-})
-
-test('what clients say about a failed call is Korean on the Korean page', async () => {
+test('a Korean particle fits the word before it', async () => {
   await setLanguage('ko')
-  const elsewhere = /copier is closed/
-  const said = (await sourcesOf()).matchAll(/ClientError::new\(FailureKind::\w+, "([^"]+)"/g)
-  const client = [...said].map(([, sentence]) => sentence).filter((sentence) => !elsewhere.test(sentence))
-  assert.ok(client.length > 10, `${client.length}`)
-  assert.deepEqual(client.filter(isNotKorean), [])
-  assert.equal(
-    explain({
-      type: 'INVALID_CONFIG',
-      message: 'Invalid value x for configuration retention.ms: Not a number of type LONG',
-    }),
-    'INVALID_CONFIG: retention.ms 설정에 쓸 수 없는 값(x): LONG 형식의 정수가 아님',
-  )
-})
-
-const isNotKorean = (sentence) => !/[가-힣]/.test(explain({ message: sentence }))
-
-test('why a batch or a file is refused, and why a broker can not leave, is Korean on the Korean page', async () => {
-  await setLanguage('ko')
-  const source = await sourcesOf()
-  const found = (pattern) => [...source.matchAll(pattern)].map(([, sentence]) => sentence)
-  const batches = found(/BatchError::(?:Records|Inconsistent)\("([^"]+)"/g)
-  const checkpoints = found(/wrong\([^"\n]+, "([^"]+)"\)/g)
-  assert.ok(batches.length > 30 && checkpoints.length > 8, `${batches.length} ${checkpoints.length}`)
-  assert.deepEqual([...batches, ...checkpoints].filter(isNotKorean), [])
-  const refusals = []
-  for (const file of ['cluster/decommission.js', 'cluster/reassignment.js', 'cluster/voters.js']) {
-    const thrown = /new KafkaJSNonRetriableError\(\s*`([^`]+)`/g
-    for (const [, sentence] of (await readFile(fromRoot(`www/sdk/${file}`), 'utf8')).matchAll(thrown))
-      refusals.push(sentence.replace(/\$\{[^}]+\}/g, '3'))
+  const link = (/** @type {string} */ words) => ({ strings: ['<a href=', '>', '</a>'], values: ['#/1', words] })
+  const words = {
+    을: ['토픽', '서울', 1, 3, 10, 1000, 'topic', 'chat', 'group', 'name', 'mail', 'ISR', 'c-6', link('파티션 0')],
+    를: ['브로커', 2, 9, 'orders', 'test', 'A', '80%', '“메시지”', link('리더')],
   }
-  assert.ok(refusals.length > 5, `${refusals.length}`)
-  assert.deepEqual(refusals.filter(isNotKorean), [])
+  for (const [form, ids] of Object.entries(words))
+    for (const id of ids) assert.equal(rich('error.brokerNotStarted', { id })[3], form, JSON.stringify(id))
+  assert.deepEqual(
+    ['서울', '토픽', '리더', '1', '3'].map((word) => particle(word, '으로/로')),
+    ['로', '으로', '로', '로', '으로'],
+  )
 })

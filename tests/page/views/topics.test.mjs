@@ -90,7 +90,7 @@ test(
     await page.fill('[name=configs]', 'retention.ms=a while')
     await page.click('text=Create topic')
     await until('the broker refuses the value', async () =>
-      /INVALID_CONFIG.*retention\.ms/.test(
+      /retention\.ms.*INVALID_CONFIG/.test(
         (await page.locator('[data-field=configs] .error').allTextContents()).join(),
       ),
     )

@@ -19,6 +19,8 @@ export type Place = { topic: string; partition: number; offset: number }
 
 /** One thing that happened. lab/src/fact.rs has the fields of each kind. */
 export interface Fact {
+  /** Why a command was refused, or why an event happened. */
+  coded?: import('../../sdk/index.js').Coded
   id: number
   at: number
   kind: string

@@ -15,6 +15,10 @@ export default {
   'error.UNKNOWN_TOPIC_ID': 'The topic was deleted. Choose another one.',
   'error.LEADER_NOT_AVAILABLE': 'The partition has no leader. Start a broker that has one of its replicas.',
   'error.NOT_LEADER_OR_FOLLOWER': 'This broker no longer leads the partition. Try again in a moment.',
+  'error.NETWORK_EXCEPTION': 'The connection was lost before the answer came. Check whether it has taken effect.',
+  'error.FENCED_LEADER_EPOCH': 'The partition has a newer leader. Try again.',
+  'error.UNKNOWN_LEADER_EPOCH': 'The broker does not know of the new leader yet. Try again in a moment.',
+  'error.REPLICA_NOT_AVAILABLE': 'The replica is not available. Try again in a moment.',
   'error.OFFSET_NOT_AVAILABLE': "The new leader does not know the partition's end yet. Try again in a moment.",
   'error.REQUEST_TIMED_OUT':
     'The brokers did not finish in time. Check that most of them run, and whether it has taken effect.',

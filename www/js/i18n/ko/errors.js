@@ -15,6 +15,10 @@ export default {
   'error.UNKNOWN_TOPIC_ID': '토픽이 삭제되었습니다. 다른 토픽을 고르세요.',
   'error.LEADER_NOT_AVAILABLE': '파티션에 리더가 없습니다. 이 파티션의 레플리카가 있는 브로커를 시작하세요.',
   'error.NOT_LEADER_OR_FOLLOWER': '이 브로커는 이제 파티션의 리더가 아닙니다. 잠시 뒤에 다시 시도하세요.',
+  'error.NETWORK_EXCEPTION': '응답이 오기 전에 연결이 끊겼습니다. 요청이 반영되었는지 확인하세요.',
+  'error.FENCED_LEADER_EPOCH': '파티션의 리더가 바뀌었습니다. 다시 시도하세요.',
+  'error.UNKNOWN_LEADER_EPOCH': '브로커가 아직 새 리더를 모릅니다. 잠시 뒤에 다시 시도하세요.',
+  'error.REPLICA_NOT_AVAILABLE': '레플리카를 쓸 수 없습니다. 잠시 뒤에 다시 시도하세요.',
   'error.OFFSET_NOT_AVAILABLE': '새 리더가 아직 파티션의 끝을 모릅니다. 잠시 뒤에 다시 시도하세요.',
   'error.REQUEST_TIMED_OUT':
     '브로커가 제때 처리하지 못했습니다. 브로커가 과반수 실행 중인지, 요청이 이미 반영되지는 않았는지 확인하세요.',
