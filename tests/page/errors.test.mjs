@@ -78,7 +78,9 @@ test("each of Kafka's errors that an action can meet has a text", async () => {
   const wireName = (/** @type {string} */ name) => name.replace(/\B[A-Z]/g, '_$&').toUpperCase()
   const table = await readFile(fromRoot('src/protocol/error.rs'), 'utf8')
   const all = [...table.matchAll(/^ {4}-?\d+ (\w+)/gm)].map(([, name]) => wireName(name))
-  const source = await sourceOf(...'broker controller coordinator replica share client'.split(' ').map((n) => `src/${n}`))
+  const source = await sourceOf(
+    ...'broker controller coordinator replica share client'.split(' ').map((n) => `src/${n}`),
+  )
   const given = new Set([...source.matchAll(/ErrorCode::(\w+)/g)].map(([, name]) => wireName(name)))
   assert.deepEqual(all.filter((name) => given.has(name) && !textOf(name)).sort(), INTERNAL.toSorted())
   assert.deepEqual(
@@ -154,7 +156,10 @@ testMore('the Korean page says mistakes and reasons in Korean, also in a second 
     [],
   )
   assert.deepEqual(await mistakes(page), MISTAKES)
-  for (const [topic, words] of Object.entries({ 주문: /^“주문”은 토픽 이름으로/, small: /같은 이름의 토픽이 이미 있습니다/ })) {
+  for (const [topic, words] of Object.entries({
+    주문: /^“주문”은 토픽 이름으로/,
+    small: /같은 이름의 토픽이 이미 있습니다/,
+  })) {
     await page.fill('[name=topic]', topic)
     await page.press('[name=topic]', 'Enter')
     await says(page, '[data-field=topic] .error', words)
@@ -166,9 +171,17 @@ testMore('the Korean page says mistakes and reasons in Korean, also in a second 
     const { explain, reasonOf } = await import(`${location.origin}/js/i18n/index.js`)
     const { admin, kafka, cluster } = Object(globalThis).tabmq
     const replicaAssignment = [{ partition: 0, replicas: [3] }]
-    await admin.createTopics({ topics: [{ topic: 'alone', replicaAssignment }, { topic: 'wide', replicationFactor: 3 }] })
+    await admin.createTopics({
+      topics: [
+        { topic: 'alone', replicaAssignment },
+        { topic: 'wide', replicationFactor: 3 },
+      ],
+    })
     const joined = new Promise((resolve) =>
-      cluster.on('event', (/** @type {any} */ event) => event.state === 'PreparingRebalance' && resolve(reasonOf(event))),
+      cluster.on(
+        'event',
+        (/** @type {any} */ event) => event.state === 'PreparingRebalance' && resolve(reasonOf(event)),
+      ),
     )
     const consumer = cluster.kafka({ clientId: 'till' }).consumer({ groupId: 'billing' })
     await consumer.subscribe({ topic: 'wide' })

@@ -42,7 +42,7 @@ test('Korean is Korean: no text was left in English', () => {
 test('each key that the page uses is there, and each one there is used', async () => {
   const root = fromRoot('www/js')
   const files = (await readdir(root, { recursive: true })).filter(
-    (name) => name.endsWith('.js') && !/i18n.(en|ko)\.js$/.test(name),
+    (name) => name.endsWith('.js') && !/i18n.(en|ko)\b/.test(name),
   )
   /** @type {Map<string, string>} */
   const used = new Map()
@@ -51,8 +51,9 @@ test('each key that the page uses is there, and each one there is used', async (
   for (const file of files) {
     const source = await readFile(join(root, file), 'utf8')
     for (const [, key] of source.matchAll(/\b(?:t|rich)\('([\w.]+)'/g)) used.set(key, file)
-    // Keys in a conditional expression, and those of the timeline.
-    for (const [, first, second] of source.matchAll(/\bt\([^'`]+\? '([\w.]+)' : '([\w.]+)'/g))
+    // Keys in a conditional expression or a table, and those of the timeline.
+    for (const [, key] of source.matchAll(/'([a-z]\w*\.[\w.]+)'/g)) if (Object.hasOwn(en, key)) used.set(key, file)
+    for (const [, first, second] of source.matchAll(/\bt\([^`\n,]+\? '([\w.]+)' : '([\w.]+)'/g))
       used.set(first, file).set(second, file)
     for (const [, key] of source.matchAll(/\bwords\('([\w.]+)'/g)) used.set(`event.${key}`, file)
     for (const [, key] of source.matchAll(/\['[^']+', '(keys\.\w+)'\]/g)) used.set(key, file)

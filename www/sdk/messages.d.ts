@@ -88,4 +88,4 @@ export type FromLender =
   /** A group has begun to rebalance. */
   | { type: 'rebalancing'; group: string }
   /** The cluster was closed in the page's tab. */
-  | { type: 'over'; reason: string; coded?: import('./events.js').Coded }
+  | { type: 'over'; reason?: string; coded?: import('./events.js').Coded }

@@ -328,12 +328,12 @@ mod tests {
             (long_from(-1), "", "Not a number of type LONG"),
             (int_from(0), "5000000000", "Not a number of type INT"),
             (Kind::Ratio, "1.5", "Value must be no more than 1"),
-            (Kind::Bool, "yes", coded!("notBoolean", "Expected value to be either true or false")),
-            (Kind::GzipLevel, "0", coded!("notGzipLevel", "Value must be between 1 and 9 or equal to -1")),
+            (Kind::Bool, "yes", "Expected value to be either true or false"),
+            (Kind::GzipLevel, "0", "Value must be between 1 and 9 or equal to -1"),
             (Kind::Word(&["CreateTime"]), "createtime", "String must be one of: CreateTime"),
             (Kind::Int { min: 1, max: 17 }, "18", "Value must be no more than 17"),
         ] {
-            assert_eq!(refused(kind, value), (value, want));
+            assert_eq!(refused(kind, value), invalid(value, want));
         }
         assert_eq!(refused(policy, "delete,keep"), invalid("keep", "String must be one of: compact, delete"));
         for wrong in ["x", "0:", ":1", "0:1,*", "0:-1"] {

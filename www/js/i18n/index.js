@@ -68,6 +68,7 @@ function parts(key, params) {
   /** @type {Record<string, string>} */
   const forms = typeof entry === 'string' ? { other: entry } : entry
   const text = forms[plural.select(params.count)] ?? forms.other
+  /** @type {unknown[]} */
   const all = []
   for (const [index, part] of text.split(/\{(\w+|[가-힣]*\/[가-힣]*)\}/).entries())
     all.push(index % 2 === 0 ? part : part.includes('/') ? particle(textOf(all), part) : shown(params[part]))

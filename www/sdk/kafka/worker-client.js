@@ -89,7 +89,7 @@ export async function clientOf(port) {
           for (const listener of [...rebalances]) listener(message.group)
           return
         case 'over':
-          return closing.abort(new KafkaJSNonRetriableError(message.coded ?? message.reason))
+          return closing.abort(new KafkaJSNonRetriableError(message.coded ?? String(message.reason)))
       }
     }
   })
