@@ -11,6 +11,9 @@ import { testMore } from '../support/tiers.mjs'
 
 /** The shapes of versions that no release has written. With a release, its files take their place. */
 const UNRELEASED = {
+  'lesson.json 2': (known) => withLayers(known.get('lesson.json 1')),
+  'lesson.link 2': (known) => withLayers(known.get('lesson.link 1')),
+  'tabmq.draft 1.2': (known) => withLayers(known.get('tabmq.draft 1.1')),
   'scenario.link 2': (known) => [...known.get('scenario.link 1'), '.shown:string'],
   'snapshot 3': (known) => [
     ...known.get('snapshot 2'),
@@ -19,6 +22,12 @@ const UNRELEASED = {
     '.topics[].partitions[].records:number',
   ],
 }
+
+/** The shape of the lesson acks-1, which has layers, and neither goals nor a panel. @param {string[]} shape */
+const withLayers = (shape) => [
+  ...shape.filter((part) => !/^\.(goals|steps\[\]\.show)/.test(part)),
+  ...['', '.steps[]'].flatMap((place) => [`${place}.layers:list`, `${place}.layers[]:string`]),
+]
 
 /** The place and type of each part of a JSON value. @returns {string[]} */
 function partsOf(value, place = '') {
@@ -98,7 +107,7 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
   await visit(page, '#/lessons/edit')
   await becomes(() => page.inputValue('[name=title]'), 'Mine')
 
-  const future = JSON.stringify({ version: 2, predictions: [0], goals: [0], verdicts: [], more: true })
+  const future = JSON.stringify({ version: 3, predictions: [0], goals: [0], verdicts: [], more: true })
   for (const [newer, language] of /** @type {[object, string][]} */ ([
     [{ 'tabmq.lesson.acks-1': future, 'tabmq.draft': future }, 'ko'],
     [{ 'tabmq.version': '2' }, 'en'],
