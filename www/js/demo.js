@@ -2,6 +2,7 @@
 // new cluster.
 import { app, atRewind } from './app.js'
 import { explain } from './i18n/index.js'
+import { isInternalTopic } from './state/internal-topics.js'
 import * as members from './work/members.js'
 import { Sender, senders } from './work/sender.js'
 
@@ -56,7 +57,7 @@ export class Demo {
   /** Starts the demo in a cluster without topics. */
   begin() {
     const begun = app.admin.listTopics().then(async (topics) => {
-      if (topics.every((name) => name.startsWith('__'))) await this.start()
+      if (topics.every(isInternalTopic)) await this.start()
       else if (topics.includes(TOPIC) && this.state === 'none') this.#is('stopped')
     })
     this.begun = begun.catch(() => {})

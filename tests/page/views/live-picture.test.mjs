@@ -98,11 +98,14 @@ testMore('a message is seen in its order: chip, cell, copies, chip, arrival', as
     assert.equal((await page.inputValue('[name=message]')).length, 1_100_000)
   })
 
-  await t.test('a send that waits says what for, and goes on after the repair', async () => {
+  await t.test('a send that waits says what for, can be cancelled, and goes on after the repair', async () => {
     for (const id of [1, 2]) await page.click(`[data-do=kill-${id}]`)
     await says(page, SENTENCE, /needs a majority\. Start a broker/)
     await send(page, 'patient')
     await says(page, '.play-form [data-waiting] [role=status]', /broker/i)
+    await page.click('.play-form [data-do=give-up]')
+    await becomes(() => page.inputValue('[name=message]'), 'patient')
+    await page.press('[name=message]', 'Enter')
     for (const id of [1, 2]) await page.click(`[data-do=start-${id}]`)
     await until('it arrives', async () => (await texts(page, '.pic-received li')).includes('patient'), LONG)
   })
@@ -242,6 +245,31 @@ testMore('Play shows the topic that the user made or sent to elsewhere', async (
   await arrives(page, 'still')
   await page.evaluate(() => globalThis.tabmq.admin.deleteTopics({ topics: ['refunds'] }))
   await shows('payments')
+})
+
+testMore('with all links cut Play says why a message waits, and a cluster with own topics gets no demo', async (t) => {
+  const page = await open(t)
+  const cutAll = (cut) =>
+    page.evaluate((cut) => {
+      for (const from of [1, 2, 3])
+        for (const to of [1, 2, 3]) if (from !== to) globalThis.tabmq.source.setLink(from, to, { cut })
+    }, cut)
+  await send(page, 'before')
+  await arrives(page, 'before')
+  await cutAll(true)
+  await says(page, SENTENCE, /^Too few brokers reach each other/)
+  await send(page, 'meanwhile')
+  await says(page, '.play-form [data-waiting] [role=status]', /cut/)
+  await cutAll(false)
+  await until('it arrives', async () => (await texts(page, '.pic-received li')).includes('meanwhile'), LONG)
+
+  await page.goto(page.url().replace('demo=off&', ''))
+  await ready(page)
+  await page.evaluate(() => globalThis.tabmq.demo.begun)
+  assert.deepEqual(
+    await page.evaluate(() => globalThis.tabmq.admin.listTopics().then((all) => all.filter((one) => one[0] !== '_'))),
+    ['messages'],
+  )
 })
 
 testMore('Play stays usable with large things, also on a phone', { timeout: 280_000 }, async (t) => {

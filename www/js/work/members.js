@@ -110,14 +110,17 @@ export function start(given, again = undefined) {
  * @param {string} topic @param {string} group @param {string} base of its name
  */
 export function add(topic, group, base) {
-  const { members = [], kind = 'classic' } = app.store.model.groups.get(group) ?? {}
-  const taken = new Set([...members, ...list().map(({ spec }) => spec)].map(({ clientId }) => clientId))
+  const { groups } = app.store.model
+  const specs = list().map(({ spec }) => spec)
+  const all = [...specs, ...[...groups.values()].flatMap(({ members }) => members)]
+  const taken = new Set(all.map(({ clientId }) => clientId))
   let number = 1
   while (taken.has(`${base}-${number}`)) number++
   const clientId = `${base}-${number}`
-  // An empty group takes the kind of its first member.
-  const joins = members.length || kind === 'share' ? kind : 'classic'
-  start({ group, topics: [topic], clientId, kind: joins, sessionTimeout: SESSION_MS })
+  // A group's members must agree on these.
+  const { kind = groups.get(group)?.kind ?? 'classic', assignor = 'range' } =
+    specs.find((spec) => spec.group === group) ?? {}
+  start({ group, topics: [topic], clientId, kind, assignor, sessionTimeout: SESSION_MS })
   return clientId
 }
 

@@ -37,7 +37,7 @@ export default {
   'play.say.kept': '“{text}” is stored in partition {partition}.',
   'play.say.copied': { one: 'Broker {ids} copied it.', other: 'Brokers {ids} copied it.' },
   'play.say.received': '{names} received it.',
-  'play.say.unread': 'It waits there until a consumer reads it.',
+  'play.say.unread': 'It stays there: add or start a consumer to read it.',
   'play.say.unplaced': 'Your message is stored. It had to be sent again, so its place is not known.',
   'play.say.down.killed': 'Broker {id} was killed.',
   'play.say.down.crashed': 'Broker {id} is down.',

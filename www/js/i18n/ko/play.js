@@ -35,7 +35,7 @@ export default {
   'play.say.kept': '“{text}” 메시지가 파티션 {partition}에 저장되었습니다.',
   'play.say.copied': '브로커 {ids}{이/가} 복사했습니다.',
   'play.say.received': '{names}{이/가} 받았습니다.',
-  'play.say.unread': '컨슈머가 읽을 때까지 그 자리에서 기다립니다.',
+  'play.say.unread': '메시지는 그대로 남아 있습니다. 컨슈머를 추가하거나 시작해서 읽어 보세요.',
   'play.say.unplaced': '메시지가 저장되었습니다. 다시 보내야 했기 때문에 저장된 위치는 알 수 없습니다.',
   'play.say.down.killed': '브로커 {id}{이/가} 강제 종료되었습니다.',
   'play.say.down.crashed': '브로커 {id}{이/가} 중단되었습니다.',

@@ -1,5 +1,6 @@
 // The ledger of the live cluster: the receipts of this page's clients beside the brokers' reports. It goes on during a
 // pause, begins anew with each load of the page, and forgets a topic that is deleted.
+import { isInternalTopic } from '../internal-topics.js'
 import { audit } from './audit.js'
 import { Book } from './book.js'
 import { Journal } from './journal.js'
@@ -97,7 +98,7 @@ export class LiveLedger {
   #take() {
     const { topics, brokers } = this.#source.snapshot()
     for (const [topic, partitions] of topics) {
-      if (topic.startsWith('__')) continue
+      if (isInternalTopic(topic)) continue
       partitions.forEach(({ progress }, partition) => {
         for (const [id, { state }] of brokers) {
           if (!progress[id] || hasEnded(state)) continue
@@ -111,7 +112,7 @@ export class LiveLedger {
   /** @param {any} event */
   #heard(event) {
     const { type, broker, topic, partition, at } = event
-    if (topic?.startsWith('__')) return
+    if (isInternalTopic(topic)) return
     const book = () => this.#book(topic, partition)
     switch (type) {
       case 'partitionProgress':

@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { explain, rich, t } from '../../i18n/index.js'
-import { GivenUp, Waiting } from '../../kit/waiting.js'
+import { Waiting } from '../../kit/waiting.js'
 import { delayInWords, hindranceOfChanges } from '../../state/hindrances.js'
 import * as messages from './messages.js'
 import { OWN } from './scene.js'
@@ -21,6 +21,8 @@ export class Composer {
   /** @type {() => string} */ #error = () => ''
   /** Ends the note on the wait, when no message is left. */ #endWait = () => {}
   #abort = new AbortController()
+  /** Rejects at Cancel. @type {Promise<never>} */ #cancelled = new Promise(() => {})
+  /** Keeps the order of messages that wait for their topic. */ #prepared = Promise.resolve('')
 
   /**
    * @param {HTMLElement & { requestUpdate: () => void, prepare: (signal: AbortSignal) => Promise<string>,
@@ -59,8 +61,8 @@ export class Composer {
     // A paused page would not show it.
     app.store.pause(false)
     try {
-      const topic = await this.#host.prepare(signal)
-      signal.throwIfAborted()
+      const prepare = () => this.#host.prepare(signal)
+      const topic = await (this.#prepared = Promise.race([this.#prepared.then(prepare, prepare), this.#cancelled]))
       this.#host.sent(await messages.send(topic, draft.key, draft.value))
     } catch (error) {
       this.#error = () => (signal.aborted ? t('waiting.givenUp') : `${t('play.notSent')} ${explain(error)}`)
@@ -73,17 +75,15 @@ export class Composer {
     this.#host.requestUpdate()
   }
 
-  async #showWait() {
-    const promise = new Promise((resolve) => (this.#endWait = () => resolve(null)))
+  #showWait() {
+    const abort = (this.#abort = new AbortController())
     const why = () => delayInWords(messages.waiting()) || hindranceOfChanges()
-    await this.#waiting
-      .run(() => promise, { why })
-      .catch((error) => {
-        if (!(error instanceof GivenUp)) throw error
-        this.#abort.abort()
-        this.#abort = new AbortController()
-        messages.cancel()
-      })
+    const waiting = this.#waiting.run(() => new Promise((resolve) => (this.#endWait = () => resolve(null))), { why })
+    this.#cancelled = new Promise((_, reject) => waiting.catch(reject))
+    this.#cancelled.catch(() => {
+      abort.abort()
+      messages.cancel()
+    })
   }
 
   #retry() {

@@ -8,6 +8,7 @@ import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { isEmbedded } from '../../shell/embedded.js'
 import { isDown } from '../../state/brokers.js'
+import { isInternalTopic } from '../../state/internal-topics.js'
 import { endOf } from '../../state/lag.js'
 import { clientsOf } from '../../work/clients.js'
 import { onGenerators } from '../../work/generators.js'
@@ -49,10 +50,10 @@ class Play extends View {
   #chooser = new TopicChooser(this)
   #playback = this.#newPlayback('')
   /** @type {import('./sentence.js').Subject | null} */ #subject = null
-  /** The partitions that each running broker leads. @type {Map<number, number[]>} */ #leading = new Map()
+  /** The partitions that each broker leads; null while it is down. @type {Map<number, number[] | null>} */ #leading =
+    new Map()
   /** The topics that have had a consumer. One that the user has removed is not put back. @type {Set<string>} */
   #consumed = new Set()
-  /** @type {Promise<void> | null} */ #creating = null
   #timer = { id: 0, due: Infinity }
   /** A record must not move away between the two halves of a click. */ #isPressed = false
 
@@ -79,7 +80,7 @@ class Play extends View {
 
   connectedCallback() {
     super.connectedCallback()
-    const changed = () => this.#changed()
+    const changed = () => void (app.store.paused || this.#changed())
     const shown = () => this.#show(this.topic)
     document.addEventListener('visibilitychange', shown)
     this.own(() => document.removeEventListener('visibilitychange', shown))
@@ -93,6 +94,7 @@ class Play extends View {
       members.onDelivery.delete(changed)
       this.#chooser.leave()
     })
+    this.#subject = null
     this.#show(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
     // On a touch screen the keyboard would hide the picture. The frame focuses the view first.
     if (!isEmbedded && matchMedia('(pointer: fine)').matches)
@@ -279,11 +281,13 @@ class Play extends View {
 
   /** Sees to it that a message has a topic and someone to receive it. Resolves with the topic. @param {AbortSignal} signal */
   async prepare(signal) {
-    await app.demo.begun
+    if (!this.topic || app.demo.state === 'starting') await app.demo.begun
     if (!this.topic) {
-      const first = app.demo.state === 'running' ? app.demo.topic : this.#chooser.preferred() || FIRST_TOPIC
-      await (this.#creating ??= this.create(first, signal).finally(() => (this.#creating = null)))
+      // After a reload there may be topics that no broker has reported yet.
+      const topics = (await app.admin.listTopics()).filter((name) => !isInternalTopic(name))
+      await this.create(topics.includes(this.param) ? this.param : (topics[0] ?? FIRST_TOPIC), signal)
     }
+    signal.throwIfAborted()
     const { topic } = this
     // A real cluster may have far more records than a tab can read.
     if (!this.#consumed.has(topic) && !app.source.isKafka && !clientsOf(topic).some(({ member }) => member))
@@ -320,7 +324,7 @@ class Play extends View {
   #note(partitions) {
     for (const broker of app.store.brokers()) {
       const led = partitions.flatMap(({ ledBy }, index) => (ledBy === broker.id ? [index] : []))
-      if (!isDown(broker)) this.#leading.set(broker.id, led)
+      if (broker.state === 'running' || isDown(broker)) this.#leading.set(broker.id, isDown(broker) ? null : led)
     }
     for (const { joinedAt } of members.list())
       if (Date.now() - joinedAt < REBALANCE_MS) this.#changed(joinedAt + REBALANCE_MS + 1 - Date.now())
@@ -331,10 +335,10 @@ class Play extends View {
     if (event.type !== 'workerState' || event.broker === null) return
     const { broker: id, facts } = event
     const led = this.#leading.get(id)
-    if (facts.state === 'crashed' || facts.state === 'stopped') {
-      this.#subject = { kind: 'broker', id, led: led ?? [] }
-      this.#leading.delete(id)
-    } else if (facts.state === 'starting' && !led) this.#subject = { kind: 'broker', id, led: [] }
+    const goesDown = (facts.state === 'crashed' || facts.state === 'stopped') && led !== null
+    if (!goesDown && !(facts.state === 'starting' && led === null)) return
+    this.#subject = { kind: 'broker', id, led: led ?? [] }
+    this.#leading.set(id, goesDown ? null : [])
   }
 
   /** Draws within this time. @param {number} ms */
