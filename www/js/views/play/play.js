@@ -213,7 +213,8 @@ class Play extends View {
   #demo() {
     const { demo, source, store } = app
     // The cluster of a program must not get the demo's topic by a slip.
-    if (demo.state === 'none' && (source.isFar || store.userTopics().length)) return ''
+    const isInUse = source.isFar || store.userTopics().length > 0
+    if (demo.state === 'none' && isInUse && this.topic !== demo.topic) return ''
     const runs = demo.state === 'running' || demo.state === 'starting'
     const toggle = async () => {
       this.#subject = null
