@@ -1,6 +1,6 @@
 export default {
   'lab.figure.reachedLog': 'reached the log',
-  'lab.figure.offsetsInLog': 'in the log, by offsets',
+  'lab.figure.offsetsInLog': "in the log (end − start)",
   'lab.figure.unchecked': 'not checked',
   'lab.loading': "Loading the Lab's brokers…",
   'lab.building': 'The Lab is still being built. It starts here as soon as it is ready.',

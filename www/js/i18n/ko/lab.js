@@ -1,6 +1,6 @@
 export default {
   'lab.figure.reachedLog': '로그에 기록됨',
-  'lab.figure.offsetsInLog': '로그에 있는 오프셋',
+  'lab.figure.offsetsInLog': "로그에 있음(끝 − 시작)",
   'lab.figure.unchecked': '확인 못 함',
   'lab.loading': '자유 실험의 브로커를 불러오는 중…',
   'lab.building': '자유 실험을 아직 빌드하는 중입니다. 준비되는 대로 여기서 시작합니다.',

@@ -81,6 +81,7 @@ export function askCommand({ command, others, inLesson = false, submit }) {
         autocomplete="off"
         autocapitalize="off"
         list=${offered.length ? `offered-${name}` : nothing}
+        ?autofocus=${name === fields()[0][0]}
         ?required=${fallback === undefined}
         placeholder=${fallback ?? ''}
         .value=${live(texts[name] ?? '')}
