@@ -97,7 +97,7 @@ export class LessonView extends Part {
     const { id, link, lesson, run, step, isShort } = place
     const current = lesson.steps[step]
     const time = () => (session.isPlaying || session.now >= session.end ? '' : `&t=${session.now}`)
-    return html`<div class="lesson" data-step=${step} data-run=${run}>
+    return html`<div class="lesson" data-step=${step} data-run=${run} aria-busy=${id !== this.name}>
       <header>
         <p>
           ${all} ${isShort ? t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length }) : ''}

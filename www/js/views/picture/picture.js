@@ -64,7 +64,12 @@ export class Picture extends View {
     const drawing = { scene, parts, selection, has, picks: (detail) => () => this.#emit('pick', detail) }
     const groups = [...new Set(scene.clients.flatMap(({ group }) => group ?? []))]
     const hasGroups = groups.length > 0 || parts.groups
-    const kinds = { live: scene.isLive, counted: has('acks'), wide: has('keys') && has('offsets'), unconsumed: !hasGroups }
+    const kinds = {
+      live: scene.isLive,
+      counted: has('acks'),
+      wide: has('keys') && has('offsets'),
+      unconsumed: !hasGroups,
+    }
     return html`<div
       class="pic ${Object.entries(kinds)
         .flatMap(([name, is]) => (is ? name : []))
