@@ -39,7 +39,7 @@ export const verdictOf = (lesson, { figures }, run) =>
     return sign ? figures[name].offsets || '–' : number(figures[name].value)
   })
 
-/** The counted messages as the picture names them: "#5 to #7, #9". @param {import('./lesson-types.js').Counted} count */
+/** The counted messages as the picture names them: "#5 to #7, #9". @param {import('./types.js').Count} count */
 export function messageNames({ numbers = [] }) {
   const names = numbers.map(([first, last], index) => {
     if (index === RANGES_MAX) return '…'

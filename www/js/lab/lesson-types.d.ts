@@ -1,5 +1,5 @@
 // A lesson's file (docs/LAB.md), and what the engine answers when it has played one (lab/src/lesson.rs).
-import type { Command, Script } from './types.js'
+import type { Command, Count, Script } from './types.js'
 
 /** By language. */
 export type Text = Record<string, string>
@@ -34,14 +34,11 @@ export interface Step {
   commands?: Command[]
 }
 
-/** A figure's value, with the offsets and the numbers of the records that it counts. */
-export type Counted = { value: number; offsets: string; numbers?: [first: number, last: number][] }
-
 /** What one run of a lesson has shown. */
 export type Outcome = {
   script: Script
   digest: string
   answers: number[]
   goals: number[][]
-  figures: Record<string, Counted>
+  figures: Record<string, Count>
 }
