@@ -212,7 +212,7 @@ testMore(
     await alter('retention.ms', '3600000')
     await becomes(changed, ['retention.ms=3600000', 'segment.ms=60000'])
     await page.click('.pause')
-    await page.waitForSelector('.pause.on')
+    await page.waitForSelector('.pause[aria-pressed=true]')
     await alter('retention.ms', null)
     await says(page, '.paused', /1 event is waiting/)
     assert.deepEqual(await changed(), ['retention.ms=3600000', 'segment.ms=60000'])
@@ -515,7 +515,7 @@ testMore(
     })
     await goTo(page, 'topics')
     await page.click('a.topic-link:text-is("prices")')
-    await says(page, 'tabmq-topic .head', /at most 24,000 records \(it is compacted\)/)
+    await says(page, 'tabmq-topic .head', /at most 24,000 records \(compacted\)/)
     await says(page, '[data-not-compacted]', /is not compacted now, because its min.cleanable.dirty.ratio is 1/)
 
     /** Presses Cancel as soon as a progress bar has moved. On a fast machine a click from the test would come too late. */

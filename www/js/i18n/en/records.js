@@ -23,10 +23,7 @@ export default {
   'records.elsewhere': 'This partition has no records, but other partitions have some.',
   'records.showAll': 'Show all partitions',
   'records.noneAt': 'There is no record at offset {offset} of partition {partition}: it was compacted or deleted.',
-  'records.unreadable': {
-    one: 'Partition {partitions} has no leader now, so its records are missing.',
-    other: '{count} partitions have no leader now, so their records are missing: {partitions}.',
-  },
+  'records.unreadable': 'The records of partitions without a leader are missing: {partitions}.',
   'records.noPartition': 'Topic {topic} has no partition {partition}.',
   'records.oneRecord': 'The record',
   'records.record': 'Partition {partition}, offset {offset}',

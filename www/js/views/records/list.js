@@ -6,7 +6,7 @@ import { View } from '../../kit/view.js'
 import { Job } from '../../kit/job.js'
 import { emptyState } from '../../kit/parts.js'
 import { app } from '../../app.js'
-import { explain, t } from '../../i18n/index.js'
+import { explain, number, t } from '../../i18n/index.js'
 import { isCompacted, leading } from '../topics/facts.js'
 import { lastKnown } from '../last-known.js'
 import { Listing } from './listing.js'
@@ -220,8 +220,9 @@ export class RecordList extends View {
   /** The sentence about the partitions without a leader. */
   #missing() {
     const missing = partitionsOf(this.selection).flatMap(({ leader, index }) => (leader === null ? [index] : []))
-    const partitions = missing.slice(0, NAMED_MAX).join(', ') + (missing.length > NAMED_MAX ? ', …' : '')
-    return missing.length ? t('records.unreadable', { partitions, count: missing.length }) : ''
+    const partitions =
+      missing.slice(0, NAMED_MAX).join(', ') + (missing.length > NAMED_MAX ? `, … (${number(missing.length)})` : '')
+    return missing.length ? t('records.unreadable', { partitions }) : ''
   }
 
   #save() {

@@ -99,6 +99,7 @@ export class Reader {
       if (piece.bytes > ROWS_BYTES_MAX) break
       piece.from = Math.min(piece.from, batch.baseOffset)
       piece.to = Math.max(offset, batch.lastOffset) + 1
+      piece.bytes += batch.size
       const raw = bytes.subarray(batch.at, batch.at + batch.size)
       for (const { offset, timestamp, key, value, headers } of batch.messages) {
         if (Number(offset) < logStart) continue
