@@ -497,6 +497,28 @@ testMore(
   },
 )
 
+testMore('the store asks for a frame only when a watcher of a changed slice is due', { timeout: 60_000 }, async (t) => {
+  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/pages/blank.html`)
+  const counts = await page.evaluate(async () => {
+    const { Store } = await import(/** @type {any} */ ('/js/state/store.js'))
+    const snapshot = () => ({ brokers: new Map(), controller: null, topics: new Map(), groups: [], transactions: [] })
+    const ask = requestAnimationFrame
+    let frames = 0
+    globalThis.requestAnimationFrame = (run) => (frames++, ask(run))
+    const store = new Store({ role: 'owner', snapshot, subscribe: () => () => {} })
+    let drawn = () => {}
+    store.watch(['groups'], () => drawn(), { everyMs: 300 })
+    store.changed('progress')
+    const counts = [frames]
+    for (const _ of ['at once', 'after its pause']) {
+      store.changed('groups')
+      await new Promise((resolve) => (drawn = () => resolve(counts.push(frames))))
+    }
+    return counts
+  })
+  assert.deepEqual(counts, [0, 1, 2])
+})
+
 testMore(
   'the timeline is one stop for the Tab key, with arrow keys within it, and its links are large enough to be hit',
   { timeout: 60_000 },

@@ -290,7 +290,7 @@ testMore(
       )
     await until('seconds pass', async () => (await drawn()) > 0)
     await page.click('.pause')
-    await page.waitForSelector('.pause.on')
+    await page.waitForSelector('.pause[aria-pressed=true]')
     const held = await drawn()
     const now = () => page.evaluate(() => Math.floor(Date.now() / 1000))
     const begun = await now()

@@ -1,7 +1,10 @@
 // One value per second for the last ten minutes, in ring buffers. Events are added to the sums of the current second.
 // Past seconds are written to the rings on the next event or read, so an idle cluster costs nothing.
 import { Growth } from './growth.js'
-import { inWords } from './timeline.js'
+import { isInternalTopic } from './internal-topics.js'
+import { inWords, isInternal } from './timeline.js'
+
+/** @typedef {import('../source/cluster-source.js').ClusterEvent} ClusterEvent */
 
 export const SECONDS = 600
 const MARKS_MAX = 200
@@ -45,7 +48,7 @@ export class History {
   #growth = new Growth()
   /**
    * Events that are marked on the charts, oldest first. at: ms since the epoch.
-   * @type {{ at: number, event: any, more: number }[]}
+   * @type {{ at: number, event: ClusterEvent, more: number }[]}
    */
   marks = []
 
@@ -106,7 +109,7 @@ export class History {
     return known
   }
 
-  /** @param {any} event */
+  /** @param {ClusterEvent} event */
   #add(event) {
     this.#roll()
     this.#growth.apply(event)
@@ -116,7 +119,8 @@ export class History {
       case 'offsetsCommitted':
         return
       case 'workerState':
-        if (DOWN.includes(event.facts.state)) this.#down.add(event.broker)
+        if (event.broker === null) break
+        if (DOWN.includes(event.facts.state ?? '')) this.#down.add(event.broker)
         else this.#down.delete(event.broker)
         break
       case 'partitionChanged': {
@@ -135,16 +139,16 @@ export class History {
     this.#mark(event)
   }
 
-  /** @param {any} event */
+  /** @param {import('../source/cluster-source.js').EventOf<'partitionProgress'>} event */
   #progressed(event) {
     const { broker, topic, partition } = event
     const known = this.#at(topic, partition)
     const { committed, bytes } = this.#growth.progressed(event)
-    if (!topic.startsWith('__')) this.#sums.records += committed
+    if (!isInternalTopic(topic)) this.#sums.records += committed
     this.#sums[known.leader === broker || known.leader === null ? 'bytesIn' : 'replicated'] += bytes
   }
 
-  /** Events that explain what the charts show. @param {any} event */
+  /** Events that explain what the charts show. @param {ClusterEvent} event */
   #mark(event) {
     const words = inWords(event)
     const told =
@@ -152,7 +156,7 @@ export class History {
       event.type === 'controllerActive' ||
       (words !== null && words.tone === 'bad') ||
       (event.type === 'partitionChanged' && event.elected)
-    if (!words || !told || event.topic?.startsWith('__')) return
+    if (!words || !told || isInternal(event)) return
     const last = this.marks.at(-1)
     // A crash causes many elections. They share one mark.
     if (last && last.event.type === event.type && event.at - last.at < 1000) {

@@ -21,6 +21,7 @@
 import { ClusterModel } from '../../sdk/model.js'
 import { Growth } from './growth.js'
 import { History } from './history.js'
+import { isInternalTopic } from './internal-topics.js'
 import { Meter } from './meter.js'
 import { Sources } from './sources.js'
 import { concerns, isInternal } from './timeline.js'
@@ -198,7 +199,7 @@ export class Store {
 
   /** The topics except internal ones, by name. */
   userTopics() {
-    return [...this.model.topics.keys()].filter((name) => !name.startsWith('__')).sort()
+    return [...this.model.topics.keys()].filter((name) => !isInternalTopic(name)).sort()
   }
 
   /**
@@ -357,7 +358,7 @@ export class Store {
     if (bytes) this.#meter(leader === broker ? `written/${broker}` : `replicated/${leader}>${broker}`).add(now, bytes)
     if (committed) {
       this.#meter(`records/${topic}`).add(now, committed)
-      if (!topic.startsWith('__')) this.#meter('total/records').add(now, committed)
+      if (!isInternalTopic(topic)) this.#meter('total/records').add(now, committed)
     }
     this.#tick()
   }

@@ -1,6 +1,7 @@
 // Chooses the sentence of the catalogue for an event, and the broker, link, topic or group that it concerns.
 import { reasonOf, t } from '../i18n/index.js'
 import { brokerState } from './brokers.js'
+import { isInternalTopic } from './internal-topics.js'
 
 /**
  * @typedef {import('../../sdk/index.js').ClusterEventFacts} Facts
@@ -11,32 +12,28 @@ import { brokerState } from './brokers.js'
 
 /**
  * The brokers, links, topics and groups that an event concerns. The page shows it there.
- * @param {any} event @returns {Concern[]}
+ * @param {ClusterEvent} event @returns {Concern[]}
  */
 export function concerns(event) {
   /** @type {Concern[]} */
   const found = []
   if (!inWords(event)) return found
-  if (event.broker !== null) found.push({ kind: 'broker', id: subject(event) })
+  if (event.broker !== null) found.push({ kind: 'broker', id: subject(event) ?? event.broker })
   if (event.type === 'linkChanged')
-    found.push({ kind: 'link', id: [event.broker, event.to].sort((a, b) => a - b).join('-') })
-  if (event.topic !== undefined) found.push({ kind: 'topic', id: event.topic })
-  if (event.group !== undefined) found.push({ kind: 'group', id: event.group })
+    found.push({ kind: 'link', id: [Number(event.broker), event.to].sort((a, b) => a - b).join('-') })
+  if ('topic' in event) found.push({ kind: 'topic', id: event.topic })
+  if ('group' in event) found.push({ kind: 'group', id: event.group })
   return found
 }
 
-/**
- * The broker that an event concerns. The controller reports many events about other brokers.
- * @param {any} event @returns {number}
- */
+/** The other broker of which the controller reports, if there is one. @param {ClusterEvent} event */
 function subject(event) {
-  if (event.type === 'partitionChanged' && event.elected && event.leader !== null && event.leader !== undefined)
-    return event.leader
-  return event.type.startsWith('broker') ? (event.id ?? event.broker) : event.broker
+  if (event.type === 'partitionChanged') return event.elected ? event.leader : null
+  return 'id' in event && typeof event.id === 'number' ? event.id : null
 }
 
 /** True for an event of one of Kafka's own topics. @param {ClusterEvent} event */
-export const isInternal = (event) => 'topic' in event && event.topic.startsWith('__')
+export const isInternal = (event) => 'topic' in event && isInternalTopic(event.topic)
 
 /** The address of the view for a concern. @param {Concern} concern */
 export function hrefOf({ kind, id }) {

@@ -13,7 +13,8 @@ useStyles('./timeline.css', import.meta.url)
 const MERGED_MIN = 4
 const MERGED_WITHIN_MS = 2000
 
-/** @typedef {{ event: any, words: import('../state/timeline.js').Words }} Line */
+/** @typedef {import('../source/cluster-source.js').ClusterEvent} ClusterEvent */
+/** @typedef {{ event: ClusterEvent, words: import('../state/timeline.js').Words }} Line */
 
 /** The number of links by which each key moves the focus. @type {Record<string, number>} */
 const STEPS = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1, Home: -Infinity, End: Infinity }
@@ -27,7 +28,7 @@ class Timeline extends View {
     super()
     /** The maximum number of events. */
     this.shown = 200
-    /** @type {(event: any) => boolean} */ this.filter = () => true
+    /** @type {(event: ClusterEvent) => boolean} */ this.filter = () => true
   }
 
   render() {
@@ -79,7 +80,7 @@ customElements.define('tabmq-timeline', Timeline)
 /**
  * True if two changes of ISRs share a line. Lines are built from the newest event on, so `event` happened just before
  * the last one of the run.
- * @param {Line[]} run @param {any} event @param {Line['words']} words
+ * @param {Line[]} run @param {ClusterEvent} event @param {Line['words']} words
  */
 function goesWith(run, event, words) {
   const { event: last, words: before } = run[run.length - 1]
@@ -97,14 +98,14 @@ const what = ({ event, words }) =>
 
 /** @param {Line[]} run */
 function merged(run) {
-  const topics = [...new Set(run.map(({ event }) => event.topic))].sort().join(', ')
+  const topics = [...new Set(run.map(({ event }) => ('topic' in event ? event.topic : '')))].sort().join(', ')
   return html`<details class="what">
     <summary tabindex="-1">${t('event.isrs', { count: run.length, topics })}</summary>
     ${run.map((line) => html`<div>${what(line)}</div>`)}
   </details>`
 }
 
-/** @param {any} event */
+/** @param {ClusterEvent} event */
 function who({ broker }) {
   if (broker === null)
     return html`<span class="who">${app.source.isKafka ? app.source.name : t('timeline.tabs')}</span>`
@@ -113,7 +114,7 @@ function who({ broker }) {
   >`
 }
 
-/** Turns the names in a sentence into links. @param {any} event @param {Record<string, any>} params */
+/** Turns the names in a sentence into links. @param {ClusterEvent} event @param {Record<string, any>} params */
 function linked(event, params) {
   /** @type {Record<string, any>} */
   const links = { ...params }

@@ -182,8 +182,6 @@ export default {
   'groups.makeTopic': 'Create a topic',
   'groups.andMore': '{listed} and {count} more',
   'groups.ofTopic': '{listed} of {topic}',
-  'groups.largestLags':
-    "These are the {shown} of {count} partitions with the largest lag. A topic's page has each of its partitions.",
   'tasks.title': 'A worker is killed in the middle of a task. Who finishes it?',
   'tasks.lead':
     'Three workers of a share group take tasks from one partition. The brokers give an unfinished task to another worker.',

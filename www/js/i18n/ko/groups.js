@@ -170,7 +170,6 @@ export default {
   'groups.makeTopic': '토픽 만들기',
   'groups.andMore': '{listed} 외 {count}개',
   'groups.ofTopic': '{topic}의 {listed}',
-  'groups.largestLags': '파티션 {count}개 중 랙이 가장 큰 {shown}개입니다. 모든 파티션은 토픽 화면에서 볼 수 있습니다.',
   'tasks.title': '워커가 작업 도중에 강제 종료되면 누가 끝낼까요?',
   'tasks.lead':
     '공유 그룹의 워커 셋이 한 파티션에서 작업을 가져갑니다. 끝나지 않은 작업은 브로커가 다른 워커에게 넘깁니다.',

@@ -54,11 +54,11 @@ export function addressOf(filter) {
   return query.size ? `#/charts?${query}` : '#/charts'
 }
 
-/** @param {Filter} filter @returns {(event: any) => boolean} */
+/** @param {Filter} filter @returns {(event: import('../../source/cluster-source.js').ClusterEvent) => boolean} */
 export function passes({ kind, broker, topic }) {
   return (event) =>
     (!kind || KINDS[kind].includes(event.type)) &&
-    (!topic || event.topic === topic) &&
+    (!topic || ('topic' in event && event.topic === topic)) &&
     (!broker ||
       String(event.broker) === broker ||
       (event.type === 'linkChanged' && String(event.to) === broker) ||

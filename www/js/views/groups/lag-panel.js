@@ -16,8 +16,6 @@ import '../../kit/table.js'
 
 /** The chart has a line for each of the partitions with the largest lag, and at most this many: nobody can tell more apart. */
 const PARTITIONS_SHOWN = 7
-/** The table has at most this many partitions: those with the largest lag. */
-const ROWS_MAX = 50
 const MARKS_SHOWN = 8
 const HELD_SHOWN = 3
 /** Events from this many seconds before the first sample are shown, too. */
@@ -52,8 +50,6 @@ class LagPanel extends View {
       .slice(0, PARTITIONS_SHOWN)
       .map(({ name }) => name)
       .sort()
-    const isCapped = places.length > ROWS_MAX
-    const rows = isCapped ? places.toSorted((a, b) => (b.lag ?? -1) - (a.lag ?? -1)).slice(0, ROWS_MAX) : places
     const series = [{ label: t('groups.total') }, ...names.map((label) => ({ label }))]
     const data = [history.at, history.total, ...names.map((name) => history.places.get(name))]
     return html`${silence ? html`<p>${lastKnown(silence)}</p>` : ''}${
@@ -69,7 +65,7 @@ class LagPanel extends View {
       }
       <tabmq-table
         .label=${t('groups.lagPerPartition')}
-        .rows=${rows}
+        .rows=${places}
         .key=${(/** @type {Place} */ { topic, partition }) => `${topic}-${partition}`}
         .columns=${
           /** @type {import('../../kit/table.js').Column<Place>[]} */ ([
@@ -107,7 +103,7 @@ class LagPanel extends View {
           ])
         }
       ></tabmq-table
-      >${isCapped ? html`<p class="hint" data-capped>${t('groups.largestLags', { shown: ROWS_MAX, count: places.length })}</p>` : ''}${held}`
+      >${held}`
   }
 
   /** The group's partitions in which an open transaction hides records. @param {Place[]} places */
