@@ -24,7 +24,7 @@ import { History } from './history.js'
 import { isInternalTopic } from './internal-topics.js'
 import { Meter } from './meter.js'
 import { Sources } from './sources.js'
-import { concerns, isInternal } from './timeline.js'
+import { concerns, isInternal, withClientIds } from './timeline.js'
 
 /**
  * @typedef
@@ -88,6 +88,11 @@ export class Store {
   #detach
   /** @type {Map<string, Meter>} */ #meters = new Map()
   #growth = new Growth()
+  /**
+   * The members of each group in its latest event of the timeline. The model may be further.
+   * @type {Map<string, import('../source/cluster-source.js').Group['members']>}
+   */
+  #members = new Map()
 
   /** @param {ClusterSource} source */
   constructor(source) {
@@ -243,6 +248,12 @@ export class Store {
    * @param {ClusterEvent} event
    */
   #tell(event) {
+    if (event.type === 'groupState') {
+      const { group, members } = event
+      event = withClientIds(event, this.#members.get(group) ?? [])
+      if (members.length) this.#members.set(group, members)
+      else this.#members.delete(group)
+    }
     let place = this.timeline.length
     while (place > 0 && this.timeline[place - 1].at > event.at) place--
     this.timeline.splice(place, 0, event)
@@ -263,7 +274,7 @@ export class Store {
   #forget() {
     this.model.forget()
     this.timeline = []
-    for (const known of [this.recent, this.refusing, this.#meters]) known.clear()
+    for (const known of [this.recent, this.refusing, this.#meters, this.#members]) known.clear()
     this.sources = new Sources(this)
     this.#take()
     this.history.end()

@@ -32,6 +32,19 @@ function subject(event) {
   return 'id' in event && typeof event.id === 'number' ? event.id : null
 }
 
+/**
+ * A group's event whose reason names members by their client ids. A member's id may be just a UUID.
+ * @param {import('../source/cluster-source.js').EventOf<'groupState'>} event
+ * @param {Facts['groupState']['members']} earlier the members before the event, among them those that have left
+ */
+export function withClientIds(event, earlier) {
+  const { coded, members } = event
+  if (!coded?.values.id) return event
+  const names = new Map([...earlier, ...members].map(({ id, clientId }) => [id, clientId]))
+  const named = coded.values.id.split(', ').map((id) => names.get(id) || id)
+  return { ...event, coded: { ...coded, values: { ...coded.values, id: named.join(', ') } } }
+}
+
 /** True for an event of one of Kafka's own topics. @param {ClusterEvent} event */
 export const isInternal = (event) => 'topic' in event && isInternalTopic(event.topic)
 
