@@ -35,6 +35,7 @@ test("the README's code sends and reads, and the guides go on from there", { tim
   const code = [...readme, ...samplesOf('docs/API.md'), ...samplesOf('docs/EXPORT.md').slice(0, 1)].join('')
   const { page, printed } = await run(t, `${code}\nglobalThis.result = { records, offsetsKept }`)
   await until('the record is printed', () => printed.includes('two apples'))
+  await until('the codes are printed', () => printed.includes('invalidConfig retention.ms notWhole'))
   await until('the event is printed', () => printed.includes('copy has 1 partitions'))
   assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).result), { records: 1, offsetsKept: true })
 })

@@ -58,7 +58,7 @@ test('each key that the page uses is there, and each one there is used', async (
     for (const [, key] of source.matchAll(/\bwords\('([\w.]+)'/g)) used.set(`event.${key}`, file)
     for (const [, key] of source.matchAll(/\['[^']+', '(keys\.\w+)'\]/g)) used.set(key, file)
     for (const [, key] of source.matchAll(/\bkey: '([a-z]\w*\.[\w.]+)'/g)) used.set(key, file)
-    for (const [, key] of source.matchAll(/\b(?:t|rich)\(`([^`]+)`/g)) {
+    for (const [, key] of source.matchAll(/\b(?:t|rich)\((?:[^`\n,]+[?:] )?`([a-z]\w*\.[^`]*)`/g)) {
       patterns.push(new RegExp(`^${key.replace(/\./g, '\\.').replace(/\$\{(?:[^{}]|\{[^}]*\})+\}/g, '\\w+')}$`))
     }
   }
@@ -86,4 +86,62 @@ test('a Korean particle fits the word before it', async () => {
     ['서울', '토픽', '리더', '1', '3'].map((word) => particle(word, '으로/로')),
     ['로', '으로', '로', '로', '으로'],
   )
+})
+
+/** One word for one thing: what must not occur, and what to write instead. @type {Record<string, [RegExp, string][]>} */
+const OTHER_WORDS = {
+  en: [
+    [/^Crash\b|\bShut down\b|\bKill silently\b/, 'Kill, Stop, Freeze'],
+    [/\bStory\b|^What happened$/, 'Timeline'],
+    [/\bP(\d|\{)|#\{partition\}/, 'partition 0'],
+    [/^(Keep|Watch|Settle)$|\bGet stuck\b|^The way of\b/, 'Share, Charts, or a plain verb'],
+  ],
+  ko: [
+    [/을\(를\)|를\(을\)|이\(가\)|가\(이\)|은\(는\)|는\(은\)|과\(와\)|와\(과\)|\(으\)로/, '{을/를}'],
+    [/\{\w+\}[”’']?(을|를|이|가|은|는|과|와|으로|로)(?![가-힣])/, '{을/를}: the value decides'],
+    [
+      /\{(?!이\/가|을\/를|은\/는|과\/와|으로\/로|이\/|이나\/나|이라\/라)[가-힣]*\/[가-힣]*\}/,
+      'the form after a consonant first',
+    ],
+    [/복제본/, '레플리카'],
+    [/\bP(\d|\{)|#\{partition\}/, '파티션 0'],
+    [/(컨슈머|그룹) 지연/, '랙'],
+    [/크래시|셧다운|조용히 (강제 )?종료/, '강제 종료, 중지, 응답 멈춤'],
+    [/스토리(?!지)|^무슨 일이 있었나$/, '타임라인'],
+    [/\{\w+\} (보냄|받음|랙)(?![가-힣])/, '보냄 {count}'],
+  ],
+}
+/** The lessons' shop sends tickets, so that "order" has one meaning. @type {Record<string, [RegExp, string][]>} */
+const OTHER_WORDS_IN_LESSONS = { en: [[/\borders\b/i, 'tickets']], ko: [[/주문/, '티켓']] }
+
+/** The texts in a value, with their paths. @param {unknown} value @param {string} path @returns {string[][]} */
+const leaves = (value, path) =>
+  typeof value === 'string'
+    ? [[path, value]]
+    : Object.entries(value ?? {}).flatMap(([name, inner]) => leaves(inner, `${path}/${name}`))
+
+test('catalogues, glossary and lessons use one word for one thing', async () => {
+  const lessons = []
+  for (const name of await readdir(fromRoot('www/lessons')))
+    lessons.push(...leaves(JSON.parse(await readFile(fromRoot(`www/lessons/${name}`), 'utf8')), name))
+  const faults = []
+  for (const language of ['en', 'ko']) {
+    const { default: catalogue, glossary } = await import(`../../www/js/i18n/${language}.js`)
+    // `forms` are what the glossary finds in texts that others wrote.
+    const own = [...leaves(catalogue, language), ...leaves(glossary, language)].filter(
+      ([path]) => !path.includes('/forms/'),
+    )
+    const taught = lessons.filter(([path]) => path.endsWith(`/${language}`))
+    const check = (/** @type {string[][]} */ texts, /** @type {[RegExp, string][]} */ words) =>
+      texts.flatMap(([path, text]) =>
+        words.flatMap(([word, instead]) =>
+          word.test(text) ? `${path}: “${word.exec(text)?.[0]}”; write ${instead}` : [],
+        ),
+      )
+    faults.push(
+      ...check([...own, ...taught], OTHER_WORDS[language]),
+      ...check(taught, OTHER_WORDS_IN_LESSONS[language]),
+    )
+  }
+  assert.deepEqual(faults, [])
 })
