@@ -94,7 +94,7 @@ const OTHER_WORDS = {
     [/^Crash\b|\bShut down\b|\bKill silently\b/, 'Kill, Stop, Freeze'],
     [/\bStory\b|^What happened$/, 'Timeline'],
     [/\bP(\d|\{)|#\{partition\}/, 'partition 0'],
-    [/^(Keep|Watch|Settle)$|\bGet stuck\b|^The way of\b/, 'Share, Charts, or a plain verb'],
+    [/^(Keep|Settle)$|\b(in|to|under) (Keep|Watch)\b|\bGet stuck\b|^The way of\b/, 'Share, Charts, or a plain verb'],
   ],
   ko: [
     [/을\(를\)|를\(을\)|이\(가\)|가\(이\)|은\(는\)|는\(은\)|과\(와\)|와\(과\)|\(으\)로/, '{을/를}'],

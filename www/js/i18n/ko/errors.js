@@ -151,7 +151,7 @@ export default {
   'error.txnNoId': '프로듀서에 트랜잭션 ID가 없습니다. ID를 지정하세요.',
 
   // 그룹의 상태가 바뀐 까닭
-  'error.membersJoined': '멤버 {count}개 참여',
+  'error.membersJoined': '멤버 {count}개가 참여함',
   'error.someJoined': '멤버 {count}개 참여, {late}개는 제때 돌아오지 않음',
   'error.joined': '{id} 참여',
   'error.joinedAsClassic': '{id}{이/가} 클래식 프로토콜로 참여함',
