@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
-import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
+import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
@@ -63,96 +63,61 @@ test('a first visitor sends a message with one Enter, and gets to a killed leade
   assert.deepEqual(seen, [4, '#/play/greetings', true])
 })
 
-testMore('the first visit can be gone as it is written', { timeout: 360_000 }, async (t) => {
-  const site = await startSite(t)
-  const browser = await openChromium(t)
-  const page = await browser.open(`${site.url}/?lang=en`)
+testMore('the first visit can be gone as it is written', { timeout: 280_000 }, async (t) => {
+  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en`)
   await ready(page)
-  const press = (name) => page.getByRole('button', { name, exact: true }).click()
+  const press = (name) => page.locator('button, summary').getByText(name).first().click()
   const go = async (name) => {
     await page.getByRole('navigation').getByRole('link', { name, exact: true }).click()
-    await page.waitForSelector(`nav a[aria-current=page]:has-text("${name}")`)
+    await page.waitForSelector(`nav a[aria-current]:has-text("${name}")`)
   }
+  const send = async (text) => {
+    await page.getByLabel('Message', { exact: true }).fill(text)
+    await page.keyboard.press('Enter')
+    await page.locator('.pic-received .own', { hasText: text }).first().waitFor()
+  }
+  const tells = (words) => says(page, '[data-sentence]', words)
 
-  await until(
-    'orders are read',
-    async () => Number(await page.textContent('[data-demo-count=read]').catch(() => '0')) > 0,
-  )
-  await page.waitForSelector('[data-flow]', { state: 'attached' })
-  await page.getByRole('button', { name: /^Kill the leader of coffee-orders-0 \(broker \d\)$/ }).click()
-  await says(
-    page,
-    '[data-election]',
-    /the controller elected broker \d as leader of coffee-orders-0, in epoch \d+.*No acknowledged order is lost/,
-  )
-  await page.getByRole('button', { name: /^Start broker \d again$/ }).click()
-  await until(
-    'all are in sync again',
-    () =>
-      page.evaluate(() =>
-        /** @type {any} */ (globalThis).tabmq.store.model.topics
-          .get('coffee-orders')
-          .every(({ isr }) => isr.length === 3),
-      ),
-    { timeoutMs: 60_000 },
-  )
-
-  await go('Topics')
-  await page.getByRole('link', { name: 'coffee-orders', exact: true }).click()
-  await page.waitForSelector('[data-partition="0"] .pin.committed')
-  await page.getByRole('link', { name: 'Browse records' }).click()
-  await page.click('.virtual-row >> nth=1')
-  await page.click('summary:has-text("The batch\'s bytes")')
-  // The view forgets the pointer when the batch's fields arrive.
-  await until('the byte under the pointer is explained', async () => {
-    await page.hover('.hex-bytes [data-at="16"]')
-    return /magic/.test(await page.textContent('[data-hex-field]'))
-  })
-
-  await go('Produce')
-  await press('50,000 per second')
-  await press('Start generator')
-  await until(
-    'records are acked',
-    async () => Number((await page.textContent('[data-figure=acked]').catch(() => '0')).replace(/,/g, '')) > 1000,
-    { timeoutMs: 60_000 },
-  )
-  await go('Watch')
-  await says(page, '[data-chart=records]', /highest [\d,.]{3,}\/s/)
-  await go('Produce')
-  await press('Stop')
-  await page.waitForSelector('[data-generator].stopped', { timeout: 60_000 })
-
-  await go('Groups')
-  await press('Start')
-  await page.waitForSelector('tabmq-group')
-  await until(
-    'both members have partitions',
-    async () =>
-      (await page.locator('[data-assignment]').allTextContents()).filter((one) => /\d/.test(one)).length === 2,
-    { timeoutMs: 60_000 },
-  )
-  await page.getByRole('button', { name: 'Crash', exact: true }).first().click()
-  await says(page, '.marks', /crashes/, { timeoutMs: 60_000 })
-
-  await go('Groups')
-  await press('Start the workers')
-  await says(page, '[data-loss]', /later worker-\d got it/, { timeoutMs: 90_000 })
+  await send('hello')
   await press('Stop the demo')
+  await press('New topic')
+  await page.getByLabel('Name of the new topic').fill('greetings')
+  await page.keyboard.press('Enter')
+  await tells(/3 partitions and a consumer/)
+  await press('+ Consumer')
+  await tells(/shared out/)
+  await press('+ Group')
+  await tells(/Every group gets every message/)
+  await press('Kill')
+  await tells(/took over/)
+  await send('again')
+  await press(/^\s*Start\s*$/)
+  await tells(/is back/)
 
-  await go('Transactions')
-  await press('Write and leave open')
-  await page.click('tabmq-table a[href*="?partition="]')
-  await says(page, '[data-hidden]', /do not see offsets? .* page-1/)
-  await go('Transactions')
-  await press('Commit')
-  await says(page, 'tabmq-toasts', /Transaction page-1 is committed/)
+  await page.click('.pic-cell.own')
+  await page.waitForSelector('[data-step=delivered]')
+  await page.keyboard.press('Escape')
+  await press('More detail')
+  await press('Replicas')
+  await page.waitForSelector('.pic-lane.follower')
+  await press('Ledger')
+  await says(page, '.ledger-verdict.good', /one acknowledged record of this tab/)
 
+  await go('Inspect')
+  await go('Records')
+  await says(page, 'tabmq-records', /again/)
+  for (const tab of ['Topics', 'Groups', 'Transactions', 'Charts', 'Network']) await go(tab)
   await go('Code')
-  await press('Run')
+  await page.getByRole('button', { name: 'Run', exact: true }).click()
   await says(page, '.output', /Done\./, { timeoutMs: 60_000 })
-  await go('Keep')
-  await press('Copy a link to this setup')
-  assert.match(await page.inputValue('#scenario-link'), /#\/share\?scenario=/)
-  await Promise.all([page.waitForEvent('download'), press('Export')])
+  await go('Share')
+  await press('Copy link')
+  assert.match(await page.inputValue('#scenario-link'), /scenario=/)
+  await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Export', exact: true }).click()])
+
+  await page.goto(page.url().replace(/#.*/, '#/play/greetings'))
+  await page.reload()
+  await says(page, '.pic-cell', /again/)
+  await press('Start the demo')
+  await page.waitForSelector('[data-arrived]')
 })

@@ -259,7 +259,7 @@ testMore('with all links cut Play says why a message waits, and a cluster with o
   await cutAll(true)
   await says(page, SENTENCE, /^Too few brokers reach each other/)
   await send(page, 'meanwhile')
-  await says(page, '.play-form [data-waiting] [role=status]', /cut/)
+  await says(page, '.play-form [data-waiting] [role=status]', /can't reach/)
   await cutAll(false)
   await until('it arrives', async () => (await texts(page, '.pic-received li')).includes('meanwhile'), LONG)
 

@@ -38,6 +38,11 @@ export class LiveLedger {
     return [...this.topics].flatMap(([name, { books }]) => (name === (topic ?? name) ? [...books.values()] : []))
   }
 
+  /** @param {string} topic @param {number} partition */
+  find(topic, partition) {
+    return this.topics.get(topic)?.books.get(partition)
+  }
+
   /** By producer. @param {string} topic @returns {Map<string, Account>} */
   accounts(topic) {
     return this.topics.get(topic)?.accounts ?? new Map()

@@ -6,7 +6,6 @@ import { t } from '../../i18n/index.js'
 import { navigate, route } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
-import { isEmbedded } from '../../shell/embedded.js'
 import { isDown } from '../../state/brokers.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
 import { endOf } from '../../state/lag.js'
@@ -96,8 +95,8 @@ class Play extends View {
     })
     this.#subject = null
     this.#show(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
-    // On a touch screen the keyboard would hide the picture. The frame focuses the view first.
-    if (!isEmbedded && matchMedia('(pointer: fine)').matches)
+    // An iframe must not take the focus, and a touch screen's keyboard would hide the picture. The shell focuses first.
+    if (window === top && matchMedia('(pointer: fine)').matches)
       setTimeout(
         () =>
           document.activeElement?.matches('body, main') &&

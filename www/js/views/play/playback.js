@@ -191,7 +191,7 @@ export class Playback {
 
   /** Known only for this page's producers. @param {number} partition @param {number} offset */
   #producerOf(partition, offset) {
-    const producers = app.ledger?.topics.get(this.topic)?.books.get(partition)?.producers ?? []
+    const producers = app.ledger?.find(this.topic, partition)?.producers ?? []
     for (const [name, { acked }] of producers)
       if (acked.list.some(({ from, to }) => from <= offset && offset < to)) return clientId({ name })
   }

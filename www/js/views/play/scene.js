@@ -102,7 +102,7 @@ function partitionOf({ topic, lanes }, partition, known, room) {
 
 /** @param {string} topic @param {number} partition @returns {Cell[]} */
 function lostIn(topic, partition) {
-  const producers = app.ledger?.topics.get(topic)?.books.get(partition)?.producers.values() ?? []
+  const producers = app.ledger?.find(topic, partition)?.producers.values() ?? []
   return [...producers]
     .flatMap(({ lost }) => lost.list.slice(-1))
     .flatMap(({ from, to }) => Array.from({ length: Math.min(LOST_MAX, to - from) }, (_, at) => to - 1 - at).reverse())
@@ -138,14 +138,12 @@ function ownClients(playback) {
     const remark = isSlow && state === 'running' ? t('live.slowed') : ''
     const client = { ...blank(topic, name, group), state: /** @type {Client['state']} */ (state), remark }
     if (member) {
-      const received = playback
-        .received(member)
-        .map(({ partition, offset, label, isOwn }) => ({
-          id: recordId(partition, offset),
-          lane: partition,
-          label,
-          isOwn,
-        }))
+      const received = playback.received(member).map(({ partition, offset, label, isOwn }) => ({
+        id: recordId(partition, offset),
+        lane: partition,
+        label,
+        isOwn,
+      }))
       return { ...client, done: member.figures?.read ?? 0, partitions: partitionsOf(member, topic), received }
     }
     const { sent = 0, acked = 0, failed = 0 } = app.ledger?.accounts(topic).get(name) ?? {}

@@ -34,7 +34,7 @@ class Trace extends View {
     if (!app.ledger) return
     if (changed.size) [this.#steps, this.#seen] = [[], 0]
     const { journal } = app.ledger
-    const own = app.ledger.books(this.topic).find(({ partition }) => partition === this.partition)
+    const own = app.ledger.find(this.topic, this.partition)
     const news = journal.since(
       this.#seen,
       ({ book, from, to }) => book === own && from <= this.offset && this.offset < to,
