@@ -52,7 +52,7 @@ export async function showRecords(count) {
     await producer.send({ topic: 'scroll', messages })
   }
   await producer.disconnect()
-  location.hash = '#/records?topic=scroll&partition=0'
+  location.hash = '#/records?topic=scroll&partition=0&order=oldest'
   await until(() => document.querySelector('.virtual-row')?.textContent?.includes('record 0'))
 }
 

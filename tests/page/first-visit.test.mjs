@@ -112,7 +112,8 @@ testMore('the first visit can be gone as it is written', { timeout: 280_000 }, a
   await says(page, '.output', /Done\./, { timeoutMs: 60_000 })
   await go('Share')
   await press('Copy link')
-  assert.match(await page.inputValue('#scenario-link'), /scenario=/)
+  assert.match(await page.inputValue('dialog [name=link]'), /scenario=/)
+  await page.keyboard.press('Escape')
   await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Export', exact: true }).click()])
 
   await page.goto(page.url().replace(/#.*/, '#/play/greetings'))

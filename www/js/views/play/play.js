@@ -83,8 +83,10 @@ class Play extends View {
     const shown = () => this.#show(this.topic)
     document.addEventListener('visibilitychange', shown)
     this.own(() => document.removeEventListener('visibilitychange', shown))
-    this.own(app.store.watch(['brokers', 'topics', 'progress', 'groups', 'commits', 'links', 'page'], changed))
-    this.own(app.store.watch(['lags'], () => (this.showsLedger || this.layers.includes('commits')) && changed()))
+    this.own(app.store.watch(['brokers', 'topics', 'progress', 'groups', 'links', 'page'], changed))
+    // Commits and fetches are frequent, so they are drawn once a second, and only where they show.
+    const needsCommits = () => this.showsLedger || this.layers.includes('commits') || hasForeignMembers()
+    this.own(app.store.watch(['lags'], () => needsCommits() && changed()))
     for (const listen of [members.onMembers, onGenerators]) this.own(listen(changed))
     this.own(app.demo.onChange(() => this.requestUpdate()))
     this.own(app.source.subscribe((event) => this.#heard(event)))
@@ -412,3 +414,7 @@ class Play extends View {
   }
 }
 customElements.define('tabmq-play', Play)
+
+const hasForeignMembers = () =>
+  [...app.store.model.groups.values()].reduce((sum, group) => sum + group.members.length, 0) >
+  members.list().filter(members.isActive).length
