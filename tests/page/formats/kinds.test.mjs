@@ -22,6 +22,8 @@ const KINDS = [
   ['pandas.csv', ',name\n0,a\n', ['{"column1":"0","name":"a"}']],
   ['title.csv', 'People\n\nid,name\n1,a\n2,b\n', PEOPLE, { above: [1], blank: [2] }],
   ['title of a sheet.csv', 'People;;\n;;\nid;name;\n1;a;\n2;b;\n', PEOPLE, { above: [1], blank: [2] }],
+  ['merged cells.csv', 'Who,,What,\na,b,c,d\n1,2,3,4\n', ['{"a":"1","b":"2","c":"3","d":"4"}'], { above: [1] }],
+  ['indented.txt', 'Error\n\tat a\nError\n\tat b\n', ['Error', '\tat a', 'Error', '\tat b']],
   ['comments.csv', '# a, b, c\n# d\nid;name\n1;a\n2;b\n', PEOPLE, { above: [1, 2] }],
   ['title and no header.csv', 'People\n1,a\n2,b\n', numbered('1|a', '2|b'), { above: [1] }],
   ['footer.csv', 'id,name\n1,a\n2,b\n\nSource: us,\n2 rows\n', PEOPLE, { blank: [4], below: [5, 6] }],

@@ -49,11 +49,12 @@ export default {
     kcat: ({ kind, group, topics, assignor, sessionTimeout, maxPollInterval, commit, fromBeginning }) => {
       if (kind === 'share') return []
       const isNew = kind === 'consumer'
+      // kcat takes enable.auto.commit for an old property of topics. An offset that is not stored is not committed.
       return [
         lines(
           `kcat -b ${SERVER} -G ${sh(group)}`,
           `${isNew ? '-X group.protocol=consumer' : `-X session.timeout.ms=${sessionTimeout}`} -X max.poll.interval.ms=${maxPollInterval}`,
-          `-X ${isNew ? 'group.remote.assignor' : 'partition.assignment.strategy'}=${assignor} -X enable.auto.commit=${commit === 'auto'} -X auto.offset.reset=${fromBeginning ? 'earliest' : 'latest'}`,
+          `-X ${isNew ? 'group.remote.assignor' : 'partition.assignment.strategy'}=${assignor} -X enable.auto.offset.store=${commit === 'auto'} -X auto.offset.reset=${fromBeginning ? 'earliest' : 'latest'}`,
           `-- ${topics.map(sh).join(' ')}`,
         ),
       ]

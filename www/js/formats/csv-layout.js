@@ -13,6 +13,7 @@ const DELIMITERS = ['\t', ';', ',', '|']
  * @property {number} width the number of columns
  * @property {boolean} isPadded the spaces around a cell are not part of it
  * @property {boolean} hasHeader
+ * @property {boolean} isRegular nearly all rows have as many cells, and more than one
  */
 
 /** @param {string} sample @param {boolean} isCut the file is longer @returns {Layout} */
@@ -36,7 +37,10 @@ export function layoutOf(sample, isCut) {
     )
   // A title is narrower than the table, or fills only its first cells. Without a header, such a row may be data.
   let table = from((cells) => usedOf(cells) >= widest || (cells.length === length && usedOf(cells) > widest / 2))
-  const hasHeader = isHeader(table.map(({ cells }) => cells.map((cell) => cell.trim())))
+  // Merged cells above a header leave gaps.
+  const gaps = table.slice(0, 2).map(({ cells }) => cells.slice(0, widest).filter((cell) => !cell.trim()).length)
+  if (gaps[0] > 1 && gaps[1] === 0 && table.length > 2 && isHeader(table.slice(1))) table = table.slice(1)
+  const hasHeader = isHeader(table)
   if (!hasHeader) table = from((cells) => cells.length >= widest)
   const later = table.map(({ text }) =>
     text
@@ -53,6 +57,7 @@ export function layoutOf(sample, isCut) {
     width: hasHeader ? widest : length,
     isPadded: arePadded(later[0] ?? []) || arePadded(later.flat()),
     hasHeader,
+    isRegular: best.fit > 0.7 * table.length,
   }
 }
 
@@ -73,8 +78,9 @@ function rowsOf(sample, isCut, delimiter) {
   return rows
 }
 
-/** True unless the first row looks like the rows below it. @param {string[][]} rows */
-function isHeader([first = [], ...below]) {
+/** True unless the first row looks like the rows below it. @param {{ cells: string[] }[]} rows */
+function isHeader(rows) {
+  const [first = [], ...below] = rows.map(({ cells }) => cells.map((cell) => cell.trim()))
   const isYear = (/** @type {string} */ cell) => /^(19|20)\d\d$/.test(cell)
   let isData = false
   for (const [at, cell] of first.entries()) {

@@ -142,5 +142,6 @@ function formatOf(ending, sample, isCut) {
   if (/^(.*json|jsonl)$/.test(ending) || /^\s*(\[\s*)?\{\s*["}]/.test(sample)) return 'json'
   if (/^[ct]sv$/.test(ending)) return 'table'
   // Spreadsheets save tables with tabs as .txt. Commas are common in any text.
-  return layoutOf(sample, isCut).delimiter === '\t' ? 'table' : 'lines'
+  const { delimiter, isRegular } = layoutOf(sample, isCut)
+  return delimiter === '\t' && isRegular ? 'table' : 'lines'
 }
