@@ -4,7 +4,7 @@ import { useStyles } from '../../kit/styles.js'
 import { withTerms } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { t } from '../../i18n/index.js'
-import { ROUTES } from '../../shell/routes.js'
+import { home } from '../../kit/router.js'
 import './by-hand.js'
 import './generators.js'
 import './from-file.js'
@@ -29,7 +29,7 @@ class Produce extends View {
     return html`<div class="head">
         <h1>${t('produce.title')}</h1>
         <p class="lead">${withTerms(t('produce.lead'))}</p>
-        ${ROUTES.has('play') ? html`<a href="#/play">${t('produce.back')}</a>` : ''}
+        ${home() === 'play' ? html`<a href="#/play">${t('produce.back')}</a>` : ''}
       </div>
       <div class="produce-layout">
         <tabmq-by-hand .chosen=${topic}></tabmq-by-hand>
