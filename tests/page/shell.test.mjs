@@ -59,7 +59,8 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         faults.push(...found.map((fault) => `${address}: ${fault.slice(0, 300)}`))
         await picture(page, `${address.replace(/\W/g, '-')}-${colorScheme}-${width}.png`)
       }
-      assert.deepEqual(faults, [])
+      for (const fault of faults) t.diagnostic(fault)
+      assert.equal(faults.length, 0)
     },
   )
 
