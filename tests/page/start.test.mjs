@@ -238,12 +238,12 @@ testMore(
 )
 
 testMore(
-  'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, and the Lab 75 kB more',
+  'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, and the Lab 55 kB more',
   async (t) => {
     const { page, libraries, editor, lab, ...rest } = await weigh(fromRoot('dist'))
     t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, package ${rest.package}`)
     assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
     assert.ok(page + libraries < 330_000, `${page + libraries}`)
-    assert.ok(lab > 20_000 && lab < 75_000, `${lab}`)
+    assert.ok(lab > 20_000 && lab < 55_000, `${lab}`)
   },
 )

@@ -28,7 +28,6 @@ const TABS = ['topics', 'records', 'groups', 'transactions', 'charts', 'network'
 
 /** Goes to a view as a person would: by its entry, and in Inspect by its tab. @param {Page} page @param {string} view */
 export async function goTo(page, view) {
-  view = { cluster: 'network', watch: 'charts', lessons: 'learn' }[view] ?? view
   if (TABS.includes(view)) {
     if (!(await page.isVisible('.inspect-tabs'))) await page.click('[data-entry=inspect]')
     await page.click(`.inspect-tabs a[href="#/${view}"]`)
