@@ -268,6 +268,15 @@ testMore('an address without a view says so, and is forgotten with the next one'
   await says(page, '[data-note=unknown]', /There is no page “topic”/)
 })
 
+testMore('a view whose file does not arrive says so, and the others still open', async (t) => {
+  const site = await startSite(t)
+  const page = await openPage(await openChromium(t), site)
+  await page.route('**/views/code/code.js', (route) => route.abort())
+  await page.click('[data-entry=code]')
+  await says(page, '.toast.bad', /could not be loaded/)
+  await goTo(page, 'share')
+})
+
 testMore('a view that is not shown is not drawn', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)

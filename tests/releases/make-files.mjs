@@ -95,7 +95,7 @@ async function ofLab(page) {
     'script.json': await readFile(await saved(page, 'tabmq-lab [data-do=export]')),
   }
   await visit(page, '#/lessons/acks-1')
-  await page.locator('.lesson fieldset input').nth(1).check()
+  await page.locator('[name=prediction]').nth(1).check()
   await visit(page, '#/lessons/acks-1?step=4')
   await page.waitForSelector('.lesson-verdict')
   await visit(page, '#/lessons/edit?from=acks-1')

@@ -102,7 +102,7 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
     await page.waitForSelector('html.light[lang=ko]')
   }
   await visit(page, '#/lessons')
-  await says(page, '.course [href="#/lessons/acks-1"] small', /2/)
+  await page.waitForSelector('a.done[href="#/lessons/acks-1"]')
   await page.selectOption('[name=lang]', 'en')
   await visit(page, '#/lessons/edit')
   await becomes(() => page.inputValue('[name=title]'), 'Mine')
@@ -114,7 +114,8 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
   ])) {
     await openWith({ ...values, ...newer }, '#/lessons/acks-1?step=4')
     await says(page, '.toast.bad', wording(language, 'settings.newer'))
-    await page.waitForSelector('.lesson-goals .met')
+    await page.waitForSelector('.lesson-verdict')
+    await page.click('[data-do=next]')
     await visit(page, '#/lessons/edit')
     await page.fill('[name=title]', 'Another')
     assert.deepEqual({ 'tabmq.version': '1', ...(await storage()) }, { 'tabmq.version': '1', ...values, ...newer })

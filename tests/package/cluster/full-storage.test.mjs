@@ -205,12 +205,12 @@ testMore(
     await fillUp(own)
     const again = await browser.open(`${site.url}/?demo=off&lang=en&name=${name}`)
     await again.waitForSelector('body[data-ready]', { timeout: 60_000 })
-    for (const view of ['cluster', 'topics', 'produce', 'groups', 'records', 'watch', 'share', 'code']) {
+    for (const view of ['network', 'topics', 'produce', 'groups', 'records', 'charts', 'share', 'code']) {
       await again.goto(`${site.url}/?demo=off&lang=en&name=${name}#/${view}`)
       await again.waitForSelector('[data-full]', { timeout: 30_000 })
     }
     for (const lang of ['en', 'ko']) {
-      for (const view of ['cluster', 'produce']) {
+      for (const view of ['network', 'produce']) {
         await again.goto(`${site.url}/?demo=off&lang=${lang}&name=${name}#/${view}`)
         await again.reload()
         await again.waitForSelector('[data-full]', { timeout: 60_000 })

@@ -155,7 +155,7 @@ testMore(
     await says(page, '.virtual-row', /73314510714175488/)
 
     // The lag of that group has a chart of its own.
-    await goTo(page, 'watch')
+    await goTo(page, 'charts')
     await says(page, '[data-chart=lag]', /g{400}/)
     for (const width of [1280, 360]) {
       await page.setViewportSize({ width, height: 800 })

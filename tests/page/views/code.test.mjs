@@ -58,7 +58,7 @@ testMore('each snippet runs on a new cluster and does what its name says', { tim
     await says(page, '.output', words, { timeoutMs: 60_000 })
   await picture(page, 'code-group.png')
   // It keeps running while another view is shown, and appears there.
-  await goTo(page, 'watch')
+  await goTo(page, 'charts')
   await says(page, '[data-chart=lag]', /shop-readers/)
   await goTo(page, 'code')
   await page.click('[data-do=stop]')
@@ -147,7 +147,7 @@ testMore(
     await page.click(EDITOR)
     await page.keyboard.type('1')
     assert.equal(new URL(page.url()).hash, '#/code')
-    await goTo(page, 'cluster')
+    await goTo(page, 'network')
     await page.waitForSelector('.broker.running')
     await goTo(page, 'code')
     await page.click('[data-do=stop]')

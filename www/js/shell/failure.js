@@ -43,7 +43,7 @@ class Failure extends View {
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
-      ${kind === 'frame' || kind === 'older' ? '' : html`<p class="mono said">${explain(this.error)}</p>`}
+      ${kind === 'frame' || kind === 'older' ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
         ${this.#choices(kind)}

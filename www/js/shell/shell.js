@@ -4,7 +4,7 @@ import { app, atRewind, option } from '../app.js'
 import { t } from '../i18n/index.js'
 import { home, ownHash, route } from '../kit/router.js'
 import { stylesReady } from '../kit/styles.js'
-import { leaveErrors } from '../kit/toasts.js'
+import { leaveErrors, toast } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
 import '../views/condition.js'
 import './elsewhere.js'
@@ -43,7 +43,10 @@ export class Shell extends View {
     super.connectedCallback()
     const changed = () => {
       leaveErrors()
-      this.#show(true)
+      this.#show(true).catch((error) => {
+        console.warn(error)
+        toast(t('start.files'), 'bad')
+      })
     }
     addEventListener('hashchange', changed)
     this.own(() => removeEventListener('hashchange', changed))
