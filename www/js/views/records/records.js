@@ -168,12 +168,11 @@ class Records extends View {
     const head = html`<h1 class="hidden">${t('records.title')}</h1>`
     if (!topic && !app.store.model.topics.size)
       return html`${head}${emptyState(t('topics.empty'), html`<a href="#/topics">${t('topics.new')}</a>`)}`
-    const count = app.store.model.topics.get(topic)?.length
-    const lack =
-      count === undefined
-        ? t(topic ? 'topics.none' : 'topics.empty', { topic })
-        : (partition ?? -1) >= count && t('records.noPartition', { topic, partition: String(partition) })
-    return html`${head}${this.#tools(count ?? 0)}
+    const { length: count } = app.store.sources.partitions(topic)
+    const lack = !app.store.model.topics.has(topic)
+      ? t(topic ? 'topics.none' : 'topics.empty', { topic })
+      : (partition ?? -1) >= count && t('records.noPartition', { topic, partition: String(partition) })
+    return html`${head}${this.#tools(count)}
     ${
       lack
         ? emptyState(lack)
