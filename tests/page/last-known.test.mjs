@@ -199,8 +199,8 @@ testMore(
     await kill(page, [2])
     for (const lang of /** @type {const} */ (['en', 'ko'])) {
       await page.selectOption('select[name=lang]', lang)
-      // The Lab and the lessons have brokers of their own.
-      for (const name of 'play produce topics records groups transactions charts network code share'.split(' ')) {
+      // Play has its own sentence for it, and the Lab and the lessons have brokers of their own.
+      for (const name of 'produce topics records groups transactions charts network code share'.split(' ')) {
         const view = `#/${name}`
         await show(page, view)
         await says(page, '[data-condition]', sentence(lang, 'condition.majority', { up: 1, count: 3, majority: 2 }))
@@ -301,12 +301,12 @@ testMore(
       localStorage.setItem('tabmq.clusters', JSON.stringify({ of5: { brokers: 5, profile: 'lab' } })),
     )
     await page.close()
-    const five = await browser.open(`${site.url}/?demo=off&lang=en&name=of5`)
+    const five = await browser.open(`${site.url}/?demo=off&lang=en&name=of5#/network`)
     await ready(five)
     await says(five, '.head .lead', sentence('en', 'network.quorum', { up: 5, count: 5, spare: 2 }))
     await kill(five, [4, 5])
     await says(five, '.head .lead', sentence('en', 'network.quorum.last', { up: 3, count: 5 }))
-    const guest = await browser.open(`${site.url}/?demo=off&lang=en&name=of5`)
+    const guest = await browser.open(`${site.url}/?demo=off&lang=en&name=of5#/network`)
     await ready(guest)
     await says(guest, '.timeline', /is frozen/)
     await says(guest, '.head .lead', sentence('en', 'network.quorum.last', { up: 3, count: 5 }))
