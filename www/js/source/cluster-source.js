@@ -24,7 +24,6 @@
  *
  * @typedef {object} ClusterSource
  * @property {string} name
- * @property {number[]} voters the brokers of the quorum
  * @property {import('../../sdk/index.js').Cluster} cluster the SDK's cluster, for functions that only the live source
  *   has (export, import,
  *   sockets)

@@ -41,7 +41,6 @@ export class KafkaSource {
   /** Why it has failed. */
   trouble = ''
   /** @type {import('./survey.js').Survey | null} */ latest = null
-  /** @type {number[]} */ voters = []
   latency = new Latency()
 
   /** @param {import('../../sdk/index.js').RemoteKafka} remote */

@@ -43,12 +43,6 @@ class LiveSource {
     this.latency = new Latency()
   }
 
-  get voters() {
-    return [...this.cluster.model.brokers.values()]
-      .filter(({ roles }) => roles.includes('controller'))
-      .map(({ id }) => id)
-  }
-
   can() {
     return true
   }

@@ -236,7 +236,7 @@ export class Store {
 
   /**
    * The current rate per second of: `replicated/1>2` (bytes that broker 2 fetched from broker 1), `written/1` (bytes
-   * written to logs that broker 1 leads), `records/orders` (committed records), `total/records`.
+   * written to logs that broker 1 leads), `records/orders` (committed records).
    * @param {string} what
    */
   rate(what) {
@@ -367,22 +367,15 @@ export class Store {
     const now = this.#meterTime()
     const leader = known?.leader ?? broker
     if (bytes) this.#meter(leader === broker ? `written/${broker}` : `replicated/${leader}>${broker}`).add(now, bytes)
-    if (committed) {
-      this.#meter(`records/${topic}`).add(now, committed)
-      if (!isInternalTopic(topic)) this.#meter('total/records').add(now, committed)
-    }
+    if (committed) this.#meter(`records/${topic}`).add(now, committed)
     this.#tick()
   }
 
   /** Sets all rates of a broker that has ended to zero. @param {number} broker */
   #silence(broker) {
-    for (const name of [...this.#meters.keys()]) {
-      if (
-        name === `written/${broker}` ||
-        name.startsWith(`replicated/${broker}>`) ||
-        (name.startsWith('replicated/') && name.endsWith(`>${broker}`))
-      )
-        this.#meters.delete(name)
+    for (const name of this.#meters.keys()) {
+      const [kind, ...ids] = name.split(/[/>]/)
+      if (kind !== 'records' && ids.includes(String(broker))) this.#meters.delete(name)
     }
     this.#dirty.add('traffic')
   }

@@ -13,10 +13,22 @@ const SECOND_MS = 1000
 const MINUTE_MS = 60_000
 
 /** @param {import('../state/sources.js').Silence | null} silence */
-export const lastKnown = (silence) => (silence ? html`<tabmq-last-known .silence=${silence}></tabmq-last-known>` : '')
+export const lastKnown = (silence) =>
+  silence
+    ? aging(() => {
+        const why = silenceInWords(silence)
+        return html`<span class="last-known" title=${why}
+          >${t('silent.ago', { ago: age(silence.since) })}<span class="hidden">. ${why}</span></span
+        >`
+      })
+    : ''
 
 /** @param {number} since ms since the epoch */
-export const lasting = (since) => html`<tabmq-lasting .since=${since}></tabmq-lasting>`
+export const lasting = (since) =>
+  aging(() => html`<span class="lasting">${t('silent.lasting', { took: age(since) })}</span>`)
+
+/** @param {() => unknown} draw */
+const aging = (draw) => html`<tabmq-aging .draw=${draw}></tabmq-aging>`
 
 /** The time since a moment, in whole seconds or minutes. @param {number} since ms since the epoch */
 function age(since) {
@@ -25,44 +37,23 @@ function age(since) {
   return duration(Math.floor(ms / unit) * unit)
 }
 
-/** Updates itself every second. */
+/** Draws itself again every second. */
 class Aging extends View {
   static slices = ['page']
+  static properties = { draw: { attribute: false } }
+
+  constructor() {
+    super()
+    /** @type {() => unknown} */ this.draw = () => ''
+  }
 
   connectedCallback() {
     super.connectedCallback()
     this.own(app.store.every(SECOND_MS, () => this.requestUpdate()))
   }
-}
-
-class LastKnown extends Aging {
-  static properties = { silence: { attribute: false } }
-
-  constructor() {
-    super()
-    /** @type {import('../state/sources.js').Silence | null} */ this.silence = null
-  }
 
   render() {
-    if (!this.silence) return ''
-    const why = silenceInWords(this.silence)
-    return html`<span class="last-known" title=${why}
-      >${t('silent.ago', { ago: age(this.silence.since) })}<span class="hidden">. ${why}</span></span
-    >`
+    return this.draw()
   }
 }
-customElements.define('tabmq-last-known', LastKnown)
-
-class Lasting extends Aging {
-  static properties = { since: { attribute: false } }
-
-  constructor() {
-    super()
-    this.since = clusterTime()
-  }
-
-  render() {
-    return html`<span class="lasting">${t('silent.lasting', { took: age(this.since) })}</span>`
-  }
-}
-customElements.define('tabmq-lasting', Lasting)
+customElements.define('tabmq-aging', Aging)

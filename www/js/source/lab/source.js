@@ -85,10 +85,6 @@ export class LabSource {
     return t('nav.lab')
   }
 
-  get voters() {
-    return this.#run?.sight.scene.brokers.filter(({ isVoter }) => isVoter).map(({ id }) => id) ?? []
-  }
-
   get cluster() {
     const { exportTopic, importTopic } = this.#own
     return /** @type {any} */ ({ exportTopic, importTopic, brokers: () => [...this.snapshot().brokers.values()] })

@@ -2,6 +2,7 @@
 import { html } from 'lit'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
+import { chooser } from '../../kit/chooser.js'
 import { stamp } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { navigate, route } from '../../kit/router.js'
@@ -15,8 +16,6 @@ import '../../kit/chart.js'
 import '../timeline.js'
 
 useStyles('./charts.css', import.meta.url)
-
-/** @typedef {import('../../kit/field.js').Entered} Entered */
 
 const EVERY_MS = 1000
 const WINDOWS = [60, 300, SECONDS]
@@ -54,29 +53,16 @@ class Charts extends View {
   }
 
   render() {
-    const {
-      flow,
-      bytes: moved,
-      latency,
-      lag,
-      isr,
-      stored,
-      frames,
-      groups,
-      marks,
-    } = this.#shown ?? figuresOf(this.window, this.#frames)
+    const { data, groups, marks } = this.#shown ?? figuresOf(this.window, this.#frames)
     const drawn = marks.map(({ at, event, more }) => ({ at: at / 1000, label: said(event, more) }))
-    const chart = (
-      /** @type {string} */ name,
-      /** @type {unknown} */ data,
-      /** @type {import('../../kit/chart.js').Series[]} */ series,
-    ) =>
+    /** @param {keyof typeof data} name @param {import('../../kit/chart.js').Series[]} series */
+    const chart = (name, series) =>
       app.source.isLab && BY_WALL_CLOCK.includes(name)
         ? ''
         : html`<section class="panel" data-chart=${name}>
             <tabmq-chart
               .title=${t(`charts.${name}`)}
-              .data=${data}
+              .data=${data[name]}
               .series=${series}
               .marks=${drawn}
               .listed=${false}
@@ -85,47 +71,37 @@ class Charts extends View {
     return html`<div class="head">
         <h1>${t('charts.title')}</h1>
         <p class="lead">${t('charts.lead')}</p>
-        <label
-          >${t('charts.window')}
-          <select
-            name="window"
-            @change=${(/** @type {Entered} */ event) => {
-              this.window = Number(event.target.value)
-            }}
-          >
-            ${WINDOWS.map(
-              (seconds) =>
-                html`<option value=${seconds} .selected=${seconds === this.window}>
-                  ${duration(seconds * 1000)}
-                </option>`,
-            )}
-          </select></label
-        >
+        ${chooser({
+          name: 'window',
+          label: t('charts.window'),
+          options: WINDOWS.map(String),
+          value: String(this.window),
+          textOf: (seconds) => duration(Number(seconds) * 1000),
+          choose: (seconds) => (this.window = Number(seconds)),
+        })}
       </div>
       <div class="charts-layout">
         <div class="charts">
-          ${chart('records', flow, [{ label: t('charts.records.committed'), show: rate }])}
-          ${chart('bytes', moved, [
+          ${chart('records', [{ label: t('charts.records.committed'), show: rate }])}
+          ${chart('bytes', [
             { label: t('charts.bytes.in'), show: byteRate },
             { label: t('charts.bytes.replicated'), show: byteRate },
             ...(app.source.metrics ? [{ label: t('charts.bytes.out'), show: byteRate }] : []),
           ])}
           ${chart(
             'latency',
-            latency,
             ['p50', 'p95', 'p99'].map((label) => ({
               label,
-              show: (/** @type {number} */ ms) => duration(Number(ms.toPrecision(2))),
+              show: (ms) => duration(Number(ms.toPrecision(2))),
             })),
           )}
           ${
             groups.length
               ? chart(
                   'lag',
-                  lag,
                   groups.map((label) => ({
                     label,
-                    show: (/** @type {number} */ value) => t('charts.lag.records', { count: Math.round(value) }),
+                    show: (value) => t('charts.lag.records', { count: Math.round(value) }),
                   })),
                 )
               : html`<section class="panel" data-chart="lag">
@@ -133,11 +109,11 @@ class Charts extends View {
                   <p class="note">${t('charts.lag.none')}</p>
                 </section>`
           }
-          ${chart('isr', isr, [{ label: t('charts.isr.under') }, { label: t('charts.isr.changes'), show: rate }, { label: t('charts.isr.elections'), show: rate }])}
-          ${chart('stored', stored, [{ label: t('charts.stored.all'), show: bytes }])}
-          ${chart('frames', frames, [
-            { label: t('charts.frames.fps'), show: (/** @type {number} */ value) => number(value) },
-            { label: t('charts.frames.longest'), show: (/** @type {number} */ ms) => duration(ms) },
+          ${chart('isr', [{ label: t('charts.isr.under') }, { label: t('charts.isr.changes'), show: rate }, { label: t('charts.isr.elections'), show: rate }])}
+          ${chart('stored', [{ label: t('charts.stored.all'), show: bytes }])}
+          ${chart('frames', [
+            { label: t('charts.frames.fps'), show: number },
+            { label: t('charts.frames.longest'), show: duration },
           ])}
         </div>
         <div class="charts-side">
@@ -167,47 +143,22 @@ class Charts extends View {
 
   #filters() {
     const filter = filterOf(this.query)
-    // Reads the current address, because the latest choice may not be drawn yet.
-    const choose = (/** @type {string} */ name) => (/** @type {Entered} */ event) =>
-      navigate(addressOf({ ...filterOf(route().query), [name]: event.target.value }))
-    // The selected broker or topic may no longer exist. It stays in the list while it is selected.
-    const of = (/** @type {string[]} */ list, /** @type {string} */ value) =>
-      value && !list.includes(value) ? [...list, value] : list
-    const select = (
-      /** @type {keyof import('./filter.js').Filter} */ name,
-      /** @type {string} */ label,
-      /** @type {string[][]} */ options,
-    ) =>
-      html`<label
-        >${label}
-        <select name=${name} @change=${choose(name)}>
-          <option value="">${t('charts.all')}</option>
-          ${options.map(
-            ([value, text]) => html`<option value=${value} .selected=${value === filter[name]}>${text}</option>`,
-          )}
-        </select></label
-      >`
-    const brokers = of(
-      app.store.brokers().map(({ id }) => String(id)),
-      filter.broker,
-    )
-    const topics = of([...app.store.model.topics.keys()].sort(), filter.topic)
+    /** @param {keyof typeof filter} name @param {string[]} options @param {(value: string) => string} textOf */
+    const choice = (name, options, textOf) =>
+      chooser({
+        name,
+        label: t(`charts.${name}`),
+        options: ['', ...options],
+        value: filter[name],
+        textOf: (value) => (value ? textOf(value) : t('charts.all')),
+        // Reads the current address, because the latest choice may not be drawn yet.
+        choose: (value) => navigate(addressOf({ ...filterOf(route().query), [name]: value })),
+      })
+    const brokers = app.store.brokers().map(({ id }) => String(id))
     return html`<div class="row" data-filter>
-      ${select(
-        'kind',
-        t('charts.kind'),
-        Object.keys(KINDS).map((kind) => [kind, t(`charts.kind.${kind}`)]),
-      )}
-      ${select(
-        'broker',
-        t('charts.broker'),
-        brokers.map((id) => [id, t('broker.name', { id })]),
-      )}
-      ${select(
-        'topic',
-        t('charts.topic'),
-        topics.map((topic) => [topic, topic]),
-      )}
+      ${choice('kind', Object.keys(KINDS), (kind) => t(`charts.kind.${kind}`))}
+      ${choice('broker', brokers, (id) => t('broker.name', { id }))}
+      ${choice('topic', [...app.store.model.topics.keys()].sort(), String)}
     </div>`
   }
 }
@@ -229,14 +180,20 @@ function figuresOf(seconds, counted) {
   )
   return {
     groups: groups.map(({ group }) => group),
-    flow: read('records'),
-    bytes: app.source.metrics ? read('bytesIn', 'replicated', 'bytesOut') : read('bytesIn', 'replicated'),
-    latency: read('p50', 'p95', 'p99'),
-    lag: [lags.at, ...groups.map(({ total }) => total)],
-    isr: read('underReplicated', 'isrChanges', 'elections'),
-    stored: read('stored'),
-    frames: [times, times.map((at) => frames.get(at)?.fps ?? null), times.map((at) => frames.get(at)?.longest ?? null)],
-    marks: history.marks.filter(({ at }) => at / 1000 >= (times[0] ?? Infinity)).slice(),
+    data: {
+      records: read('records'),
+      bytes: app.source.metrics ? read('bytesIn', 'replicated', 'bytesOut') : read('bytesIn', 'replicated'),
+      latency: read('p50', 'p95', 'p99'),
+      lag: [lags.at, ...groups.map(({ total }) => total)],
+      isr: read('underReplicated', 'isrChanges', 'elections'),
+      stored: read('stored'),
+      frames: [
+        times,
+        times.map((at) => frames.get(at)?.fps ?? null),
+        times.map((at) => frames.get(at)?.longest ?? null),
+      ],
+    },
+    marks: history.marks.filter(({ at }) => at / 1000 >= (times[0] ?? Infinity)),
   }
 }
 

@@ -8,6 +8,7 @@ import { explain, number, t } from '../../i18n/index.js'
 import { mark, lagOf } from '../../state/lag.js'
 import { list } from '../../work/members.js'
 import { commandsOf } from '../../commands/index.js'
+import '../../kit/table.js'
 
 /** @typedef {import('../../kit/field.js').Entered} Entered */
 
@@ -56,9 +57,6 @@ class Reset extends View {
     const topics = own.length ? own.filter((topic) => app.store.model.topics.has(topic)) : app.store.userTopics()
     if (!topics.includes(form.values.topic)) form.values.topic = topics[0] ?? ''
     const { to } = form.values
-    const changed = () => {
-      this.plan = null
-    }
     return html`<p class="hint" data-members>
         ${members ? t('groups.resetBusy', { count: members }) : t('groups.resetHint')}
       </p>
@@ -66,8 +64,8 @@ class Reset extends View {
         novalidate
         class="stacked"
         data-form="reset"
-        @input=${changed}
-        @change=${changed}
+        @input=${this.#discard}
+        @change=${this.#discard}
         @submit=${(/** @type {SubmitEvent} */ event) =>
           form.submit(event, (/** @type {any} */ values) => this.#preview(values))}
       >
@@ -83,51 +81,31 @@ class Reset extends View {
           >${copyAs(commandsOf([{ what: 'resetTo', given: [{ group, ...form.values }] }]))}
         </div>
       </form>
-      ${
-        plan
-          ? html`<div class="scroll" tabindex="0" role="region" aria-label=${t('groups.plan')}>
-                <table data-plan>
-                  <caption>
-                    ${t('groups.plan')}
-                  </caption>
-                  <thead>
-                    <tr>
-                      <th>${t('topics.partition')}</th>
-                      <th class="number">${t('groups.from')}</th>
-                      <th class="number">${t('groups.to')}</th>
-                    </tr>
-                  </thead>
-                  <tbody>
-                    ${plan.changes.map(
-                      ({ partition, from, to, clamped }) =>
-                        html`<tr>
-                          <td>${plan.topic}-${partition}</td>
-                          <td class="number">${from === null ? '–' : number(from)}</td>
-                          <td class="number">
-                            <b>${number(to)}</b
-                            >${clamped ? html` <span class="warn">${t('groups.clamped')}</span>` : ''}
-                          </td>
-                        </tr>`,
-                    )}
-                  </tbody>
-                </table>
-              </div>
-              <div class="row">
-                <button type="button" class="primary" data-do="reset" @click=${() => this.#apply()}>
-                  ${t('groups.apply')}
-                </button>
-                <button
-                  type="button"
-                  @click=${() => {
-                    this.plan = null
-                  }}
-                >
-                  ${t('dialog.cancel')}
-                </button>
-              </div>`
-          : ''
-      }
-      ${form.note('reset')}`
+      ${plan ? this.#changes(plan) : ''} ${form.note('reset')}`
+  }
+
+  /** @param {Plan} plan */
+  #changes({ topic, changes }) {
+    /** @type {import('../../kit/table.js').Column<Plan['changes'][number]>[]} */
+    const columns = [
+      { id: 'partition', label: t('topics.partition'), value: ({ partition }) => `${topic}-${partition}` },
+      { id: 'from', label: t('groups.from'), value: ({ from }) => from ?? '–' },
+      {
+        id: 'to',
+        label: t('groups.to'),
+        value: ({ to }) => to,
+        cell: ({ to, clamped }) => html`<b>${to}</b> <span class="warn">${clamped ? t('groups.clamped') : ''}</span>`,
+      },
+    ]
+    return html`<tabmq-table data-plan .label=${t('groups.plan')} .rows=${changes} .columns=${columns}></tabmq-table>
+      <div class="row">
+        <button type="button" class="primary" data-do="reset" @click=${this.#apply}>${t('groups.apply')}</button>
+        <button type="button" @click=${this.#discard}>${t('dialog.cancel')}</button>
+      </div>`
+  }
+
+  #discard() {
+    this.plan = null
   }
 
   #time() {

@@ -51,7 +51,7 @@ class Tasks extends View {
       group: html`<a href="#/groups/${group}">${group}</a>`,
     }
     return html`<p class="lead">${rich('tasks.sentence', params)}</p>
-      <ul class="tasks">
+      <ul class="workers">
         ${tasksDemo.workers().map(lane)}
       </ul>
       <p data-loss role="status">${lossInWords()}</p>
@@ -66,7 +66,7 @@ customElements.define('tabmq-tasks', Tasks)
 /** @param {Worker} worker */
 function lane({ id, name, state, task }) {
   const down = state !== 'starting' && state !== 'running'
-  return html`<li class="task ${state} ${task && task.deliveries > 1 ? 'again' : ''}" data-worker=${name}>
+  return html`<li class="worker task ${state} ${task && task.deliveries > 1 ? 'again' : ''}" data-worker=${name}>
     <b>${name}</b>
     <span data-task
       >${
