@@ -46,12 +46,16 @@ testMore(
       '[data-group]',
       /^consumer Stable epoch \d+, 2 members · assigned in epoch \d+ · assignor: uniform/,
     )
-    await says(page, '[data-consumer=consumers-1]', /Partitions: \d of orders.*Target: \d of orders\. .*epoch \d+/)
+    await says(
+      page,
+      '[data-consumer=consumers-1]',
+      /Has partition \d of orders.*Target: partition \d of orders\. .*epoch \d+/,
+    )
 
     // More members than partitions, all with records.
     await startMembers(page, 'share', 3, '1')
     await says(page, '[data-group]', /^share Stable epoch \d+, 3 members · assignor: simple/)
-    await says(page, '[data-consumer=shares-3]', /Shared partitions: \d.* of orders/)
+    await says(page, '[data-consumer=shares-3]', /Shares partitions? \d.* of orders/)
     assert.equal(await page.locator('tabmq-reset').count(), 0, 'a share group has no offsets to reset')
     await until('each member has a record', async () => {
       const holders = await page.locator('[data-holder]').allTextContents()

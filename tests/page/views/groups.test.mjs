@@ -71,13 +71,13 @@ test(
     await until(
       'both have two partitions',
       async () =>
-        /^\d, \d of orders$/.test(await share(page, 'shop-1')) &&
-        /^\d, \d of orders$/.test(await share(page, 'shop-2')),
+        /^partitions \d, \d of orders$/.test(await share(page, 'shop-1')) &&
+        /^partitions \d, \d of orders$/.test(await share(page, 'shop-2')),
     )
     // The assignment of four partitions by round robin.
     await becomes(
       async () => [await share(page, 'shop-1'), await share(page, 'shop-2')].sort(),
-      ['0, 2 of orders', '1, 3 of orders'],
+      ['partitions 0, 2 of orders', 'partitions 1, 3 of orders'],
     )
     await until('all is read', async () => (await read(page)) >= 200)
     await until(
@@ -128,8 +128,8 @@ testMore(
     await until(
       'both have partitions',
       async () =>
-        /^\d, \d of orders$/.test(await share(page, 'shop-1')) &&
-        /^\d, \d of orders$/.test(await share(page, 'shop-2')),
+        /^partitions \d, \d of orders$/.test(await share(page, 'shop-1')) &&
+        /^partitions \d, \d of orders$/.test(await share(page, 'shop-2')),
       { timeoutMs: 60_000 },
     )
     const began = Date.now()
@@ -139,23 +139,29 @@ testMore(
     assert.match(await group(page), /2 members/, 'nobody has noticed')
     await says(page, '[data-consumer=shop-1]', /killed, still a member/)
     assert.equal(await page.locator('.worker').count(), 2, 'each member has one card')
-    await until('the other one has all', async () => (await share(page, 'shop-2')) === '0–3 of orders', {
+    await until('the other one has all', async () => (await share(page, 'shop-2')) === 'partitions 0–3 of orders', {
       timeoutMs: 60_000,
     })
     // The session began with the last heartbeat, at most about three seconds ago.
     assert.ok(Date.now() - began > 2000, 'not before its session was over')
     await says(page, '.marks', /shop-1 is killed/)
     await page.click('[data-consumer=shop-1] [data-do=again]')
-    await until('it is back', async () => /^\d, \d of orders$/.test(await share(page, 'shop-1')), { timeoutMs: 60_000 })
+    await until('it is back', async () => /^partitions \d, \d of orders$/.test(await share(page, 'shop-1')), {
+      timeoutMs: 60_000,
+    })
 
     await page.click('[data-consumer=shop-1] [data-do=stick]')
     await fill(page, 'orders', 40)
     await page.waitForSelector('[data-consumer=shop-1].stuck')
     await says(page, '[data-consumer=shop-1]', /Its heartbeats continue/)
     await page.waitForSelector('[data-consumer=shop-1].out', { timeout: 60_000 })
-    await until('the other one reads what it had', async () => (await share(page, 'shop-2')) === '0–3 of orders', {
-      timeoutMs: 60_000,
-    })
+    await until(
+      'the other one reads what it had',
+      async () => (await share(page, 'shop-2')) === 'partitions 0–3 of orders',
+      {
+        timeoutMs: 60_000,
+      },
+    )
     await until(
       'lag is gone',
       async () => (await page.locator('[data-lag]').allTextContents()).join(' ') === '0 0 0 0',
@@ -165,7 +171,7 @@ testMore(
     await says(page, '.marks', /shop-1 exceeded max\.poll\.interval\.ms/)
     await picture(page, 'group-out.png')
     await page.click('[data-consumer=shop-1] [data-do=resume]')
-    await until('it joins again', async () => /^\d, \d of orders$/.test(await share(page, 'shop-1')), {
+    await until('it joins again', async () => /^partitions \d, \d of orders$/.test(await share(page, 'shop-1')), {
       timeoutMs: 60_000,
     })
   },
@@ -294,7 +300,7 @@ testMore('a group of another client is shown with its members and what they have
   await says(page, 'tr[data-key=theirs]', /orders/)
   await page.click('tr[data-key=theirs] a')
   await page.waitForSelector('.worker.other')
-  await says(page, '.worker.other', /elsewhere 다른 클라이언트[^]*orders의 0–3/)
+  await says(page, '.worker.other', /elsewhere 다른 클라이언트[^]*orders의 파티션 0–3/)
   await page.evaluate(() => {
     location.hash = '#/groups/nowhere'
   })
@@ -311,10 +317,13 @@ testMore('a group with 1,000 partitions has short lists', { timeout: 240_000 }, 
     await kafka.producer().send({ topic: 'wide', messages: [{ partition: 999, value: 'a' }] })
   })
   for (const [assignor, wanted] of [
-    ['range', ['0–499 of wide', '500–999 of wide']],
+    ['range', ['partitions 0–499 of wide', 'partitions 500–999 of wide']],
     [
       'roundrobin',
-      ['0, 2, 4, 6, 8, 10, 12, 14 and 492 more of wide', '1, 3, 5, 7, 9, 11, 13, 15 and 492 more of wide'],
+      [
+        'partitions 0, 2, 4, 6, 8, 10, 12, 14 and 492 more of wide',
+        'partitions 1, 3, 5, 7, 9, 11, 13, 15 and 492 more of wide',
+      ],
     ],
   ]) {
     await goTo(page, 'groups')

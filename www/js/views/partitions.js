@@ -20,9 +20,9 @@ function ranges(partitions) {
   return at < sorted.length ? t('groups.andMore', { listed, count: sorted.length - at }) : listed
 }
 
-/** `0–2 of orders; 1 of payments`; '' without partitions. @param {Record<string, number[]>} topics */
+/** `partitions 0–2 of orders; partition 1 of payments`; '' without partitions. @param {Record<string, number[]>} topics */
 export const partitionsInWords = (topics) =>
   Object.entries(topics)
     .filter(([, partitions]) => partitions.length)
-    .map(([topic, partitions]) => t('groups.ofTopic', { listed: ranges(partitions), topic }))
+    .map(([topic, partitions]) => t('groups.ofTopic', { listed: ranges(partitions), topic, count: partitions.length }))
     .join('; ')

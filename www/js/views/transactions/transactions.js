@@ -163,7 +163,7 @@ const columns = () => [
   { id: 'actions', label: '', cell: actions },
 ]
 
-/** Links to the partitions of a transaction: `0, 2 of orders`. @param {Row['partitions']} partitions */
+/** Links to the partitions of a transaction. @param {Row['partitions']} partitions */
 function places(partitions) {
   /** @type {Map<string, number[]>} */
   const topics = new Map()
