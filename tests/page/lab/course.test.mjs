@@ -80,7 +80,6 @@ testMore('the short path takes at most 45 clicks and 15 minutes, with text and p
   for (const id of SHORT_PATH) {
     const { steps, runs } = await lessonOf(id)
     await opens(page, id)
-    await read('.lesson h1 + p')
     for (let step = 0; step <= steps.length; step++) {
       await shows(page, step)
       await read('.lesson-text')
@@ -92,7 +91,6 @@ testMore('the short path takes at most 45 clicks and 15 minutes, with text and p
         await click('[name=prediction]')
       }
       if (steps[step]) playedMs += steps[step].ms
-      else await read('.lesson-settings')
       await click('[data-do=next]')
     }
   }
@@ -106,7 +104,7 @@ for (const lang of ['en', 'ko']) {
   testMore(`each lesson leads by Next to its verdict and to the next lesson (${lang})`, async (t) => {
     const page = await open(t, `#/lessons/${LESSONS[0]}`, { lang })
     for (const id of LESSONS) {
-      const { steps, runs, answers } = await lessonOf(id)
+      const { steps, runs } = await lessonOf(id)
       await opens(page, id, lang)
       for (const step of steps.keys()) {
         await shows(page, step)
@@ -114,7 +112,6 @@ for (const lang of ['en', 'ko']) {
         await page.keyboard.press('ArrowRight')
       }
       await says(page, '.lesson-settings', /^[^{}]+$/)
-      assert.equal(await page.innerText('.lesson-answer'), answers[runs[0].answer].text[lang])
       assert.deepEqual(
         await page.locator('.lesson-settings h3').allTextContents(),
         runs.map(({ label }) => label[lang]),

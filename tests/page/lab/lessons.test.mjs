@@ -101,7 +101,7 @@ for (const lang of ['en', 'ko']) {
         assert.ok((await page.innerText('.lesson-prediction')).includes(lesson.answers[0].text[lang]))
         await page.keyboard.press('ArrowRight')
       }
-      await says(page, '.lesson-prediction.warn', words('lessons.predicted'))
+      await says(page, '.lesson-prediction.warn', words('lessons.wrong'))
       await says(page, '.lesson-verdict', /#5.*#7/)
       await page.click('.lesson-text summary')
       await says(page, '.lesson-text tr:last-child', /3 ?0$/)
@@ -123,7 +123,7 @@ for (const lang of ['en', 'ko']) {
       const { steps, runs } = await lessonOf('unclean-election')
       await visit(
         page,
-        `#/lessons/unclean-election?step=${steps.length}&run=${runs.findIndex(({ verdict }) => verdict.en.includes('{@lost'))}`,
+        `#/lessons/unclean-election?step=${steps.length}&run=${runs.findIndex(({ verdict }) => verdict.en.includes('{#lost'))}`,
       )
       await page.locator('.clock-scrubber .violation').last().click()
       await says(page, '.bench-details', words('lab.invariant.history', 'lab.fact.violation'))

@@ -3,8 +3,6 @@ import { t } from '../i18n/index.js'
 import { VERSIONS, store, stored } from '../kit/settings.js'
 import { Mistake } from './engine.js'
 
-export { said } from './lesson-format.js'
-
 /**
  * The table of contents: chapters, their statements, and for each statement the lesson that shows it and those that go
  * deeper. The texts are `learn.<statement>.title` and `.text`.

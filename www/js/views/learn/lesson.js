@@ -36,7 +36,7 @@ import { sideBySide, verdict } from './verdict.js'
  * @property {boolean} isShort true on the short path
  */
 
-/** Below this width the picture is under the text (learn.css). */
+/** Below this width the text is one column (learn.css). */
 const NARROW_PX = 900
 
 /** The time at which a step ends, in ms. @param {Lesson} lesson @param {number} step */
@@ -99,41 +99,35 @@ export class LessonView extends Part {
     const time = () => (session.isPlaying || session.now >= session.end ? '' : `&t=${session.now}`)
     return html`<div class="lesson" data-step=${step} data-run=${run} aria-busy=${id !== this.name}>
       <header>
-        <p>
-          ${all} ${isShort ? t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length }) : ''}
-        </p>
+        ${all}
         <h1 dir="auto">${said(lesson.title)}</h1>
-        <p dir="auto">${said(lesson.summary)}</p>
+        <div class="lesson-tools">
+          ${this.#setting(place)}
+          <button type="button" class="quiet" data-do="free" @click=${() => this.#playFreely(place)}>
+            ${t('lessons.free')}
+          </button>
+          <a href="#/lessons/edit?${link ? `lesson=${link}` : `from=${id}`}">${t('lessons.edit')}</a>
+          <tabmq-present .hash=${() => addressOf(place, time())}></tabmq-present>
+        </div>
       </header>
       <section class="lesson-text" aria-labelledby="lesson-step">
-        <h2 id="lesson-step" tabindex="-1">
-          ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict', { label: said(lesson.runs[run].label) })}
-        </h2>
-        ${
-          current
-            ? html`<p dir="auto">${withTerms(said(current.text))}</p>
-                ${this.#prediction(place)}`
-            : verdict(place)
-        }
+        <div>
+          <h2 id="lesson-step" tabindex="-1">
+            ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict', { label: said(lesson.runs[run].label) })}
+            ${step ? '' : html`· <bdi>${said(lesson.summary)}</bdi>`}
+          </h2>
+          ${current ? html`<p dir="auto">${withTerms(said(current.text))}</p>` : verdict(place)}
+        </div>
+        ${current ? this.#prediction(place) : sideBySide(place, (run) => addressOf({ ...place, run }, '&watch=1'))}
         <div class="lesson-buttons">
-          ${step ? html`<button type="button" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
           <button type="button" class="primary" data-do="next" @click=${() => this.#next()}>
             <bdi>${onward(place).label}</bdi> →
           </button>
+          ${step ? html`<button type="button" class="quiet" data-do="previous" @click=${() => this.#back()}>${t('lessons.back')}</button>` : ''}
+          ${isShort ? html`<small>${t('lessons.onPath', { number: SHORT_PATH.indexOf(id) + 1, count: SHORT_PATH.length })}</small>` : ''}
         </div>
       </section>
-      <div class="lesson-stage">
-        ${current ? '' : sideBySide(place, (run) => addressOf({ ...place, run }, '&watch=1'))}
-        <tabmq-bench .session=${session} .layers=${layersAt(lesson, step)} .isPlain=${!current?.show}></tabmq-bench>
-      </div>
-      <div class="lesson-tools">
-        ${this.#setting(place)}
-        <button type="button" class="quiet" data-do="free" @click=${() => this.#playFreely(place)}>
-          ${t('lessons.free')}
-        </button>
-        <a href="#/lessons/edit?${link ? `lesson=${link}` : `from=${id}`}">${t('lessons.edit')}</a>
-        <tabmq-present .hash=${() => addressOf(place, time())}></tabmq-present>
-      </div>
+      <tabmq-bench .session=${session} .layers=${layersAt(lesson, step)} .isPlain=${!current?.show}></tabmq-bench>
     </div>`
   }
 

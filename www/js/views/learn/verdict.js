@@ -2,7 +2,7 @@
 import { html, nothing } from 'lit'
 import { number, t } from '../../i18n/index.js'
 import { withTerms } from '../../kit/terms.js'
-import { questionOf, said, verdictOf } from '../../lab/lesson-format.js'
+import { said, verdictOf } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
 /** @typedef {import('./lesson.js').Place} Place */
@@ -10,14 +10,9 @@ import { figureName } from '../lab/words.js'
 /** @param {Place} place */
 export function verdict({ lesson, outcomes, run, progress }) {
   const [predicted, found] = [lesson.answers[progress.predictions[run] ?? -1], lesson.answers[outcomes[run].answers[0]]]
-  const mark =
-    predicted === found
-      ? html`<p class="lesson-prediction good">${t('lessons.right')}</p>`
-      : predicted &&
-        html`<p class="lesson-prediction warn">${t('lessons.predicted', { answer: said(predicted.text) })}</p>`
-  return html`<p dir="auto">${questionOf(lesson, run)}</p>
-    <p class="lesson-answer" dir="auto">${said(found.text)}</p>
-    ${mark}
+  const words = predicted && { answer: said(predicted.text), found: said(found.text) }
+  const isRight = predicted === found
+  return html`${words ? html`<p class="lesson-prediction ${isRight ? 'good' : 'warn'}">${t(isRight ? 'lessons.right' : 'lessons.wrong', words)}</p>` : ''}
     <p dir="auto">${withTerms(said(lesson.reason))}</p>
     ${lesson.figures?.length ? figureTable(lesson, outcomes) : ''}`
 }
