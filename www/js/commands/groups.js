@@ -87,45 +87,24 @@ await consumer.run({
     needs: 'admin',
     scripts: ({ group, topic, partition, to, time, offset }) => {
       const value = to === 'time' ? ` ${sh(utc(time))}` : to === 'offset' ? ` ${offset || 0}` : ''
-      const where = `--to-${to === 'time' ? 'datetime' : to}${value}`
-      return [
-        lines(
-          `${groups(group)} ${option('topic', partition === '' ? topic : `${topic}:${partition}`)}`,
-          `--reset-offsets ${where} --execute`,
-        ),
-      ]
+      const where = `${to === 'time' ? 'datetime' : to}${value}`
+      return [reset(group, partition === '' ? topic : `${topic}:${partition}`, where)]
     },
     kafkajs: ({ group, topic, partition, to, time, offset }) => {
-      const of = { groupId: group, topic }
-      if (to === 'time') {
-        return `const found = await admin.fetchTopicOffsetsByTimestamp(${js(topic)}, ${Date.parse(time) || 0})
-await admin.setOffsets({ groupId: ${js(group)}, topic: ${js(topic)}, partitions: ${partition === '' ? 'found' : `found.filter(({ partition }) => partition === ${partition})`} })`
-      }
-      if (partition === '' && to !== 'offset')
-        return `await admin.resetOffsets(${js({ ...of, earliest: to === 'earliest' })})`
-      if (partition !== '' && to === 'offset')
-        return `await admin.setOffsets(${js({ ...of, partitions: [{ partition: Number(partition), offset: String(offset || 0) }] })})`
-      const at = to === 'earliest' ? 'low' : to === 'latest' ? 'high' : undefined
-      return `const found = await admin.fetchTopicOffsets(${js(topic)})
-await admin.setOffsets({ groupId: ${js(group)}, topic: ${js(topic)}, partitions: found${partition === '' ? '' : `.filter(({ partition }) => partition === ${partition})`}.map(({ partition${at ? `, ${at}` : ''} }) => ({ partition, offset: ${at ?? js(String(offset || 0))} })) })`
+      const wanted = { earliest: 'one.low', latest: 'one.high', time: 'one.offset', offset: js(String(offset || 0)) }[
+        to
+      ]
+      return `const found = await admin.${to === 'time' ? `fetchTopicOffsetsByTimestamp(${js(topic)}, ${Date.parse(time) || 0})` : `fetchTopicOffsets(${js(topic)})`}
+const partitions = found${partition === '' ? '' : `.filter((one) => one.partition === ${partition})`}.map((one) => ({ partition: one.partition, offset: ${wanted} }))
+await admin.setOffsets({ groupId: ${js(group)}, topic: ${js(topic)}, partitions })`
     },
   }),
   setOffsets: /** @type {Words<Parameters<Admin['setOffsets']>>} */ ({
     scripts: ({ groupId, topic, partitions }) =>
-      partitions.map(({ partition, offset }) =>
-        lines(
-          `${groups(groupId)} ${option('topic', `${topic}:${partition}`)}`,
-          `--reset-offsets --to-offset ${offset} --execute`,
-        ),
-      ),
+      partitions.map(({ partition, offset }) => reset(groupId, `${topic}:${partition}`, `offset ${offset}`)),
   }),
   resetOffsets: /** @type {Words<Parameters<Admin['resetOffsets']>>} */ ({
-    scripts: ({ groupId, topic, earliest }) => [
-      lines(
-        `${groups(groupId)} ${option('topic', topic)}`,
-        `--reset-offsets ${earliest ? '--to-earliest' : '--to-latest'} --execute`,
-      ),
-    ],
+    scripts: ({ groupId, topic, earliest }) => [reset(groupId, topic, earliest ? 'earliest' : 'latest')],
   }),
   deleteGroups: /** @type {Words<Parameters<Admin['deleteGroups']>>} */ ({
     scripts: (ids) => ids.map((group) => `${groups(group)} --delete`),
@@ -135,6 +114,10 @@ await admin.setOffsets({ groupId: ${js(group)}, topic: ${js(topic)}, partitions:
     kafkajs: (ids) => `await admin.deleteGroups(${js(ids)})`,
   }),
 }
+
+/** @param {string} group @param {string} place a topic, or `topic:partition` @param {string} to */
+const reset = (group, place, to) =>
+  lines(`${groups(group)} ${option('topic', place)}`, `--reset-offsets --to-${to} --execute`)
 
 /** Converts a local time to UTC, which Kafka's tool expects. @param {string} local */
 function utc(local) {

@@ -1,6 +1,6 @@
 // A generator in its worker: producers that send records at a given rate.
 import { Latencies, plain } from './figures.js'
-import { Keys } from './keys.js'
+import { keysOf } from './keys.js'
 import { note } from './outgoing.js'
 import { withReceipts } from '../source/receipts.js'
 import { Meter } from '../state/meter.js'
@@ -29,7 +29,7 @@ const FILLER = 'the quick brown fox jumps over the lazy dog; '
 export class Generator {
   #spec
   #tell
-  #keys
+  #nextKey
   #utf8 = new TextEncoder()
   #filler
   /** @type {any[]} */ #producers
@@ -58,7 +58,7 @@ export class Generator {
   constructor(client, spec, tell, sizes) {
     this.#spec = spec
     this.#tell = tell
-    this.#keys = new Keys(spec.distribution, spec.keys)
+    this.#nextKey = keysOf(spec.distribution, spec.keys)
     this.#filler = FILLER.repeat(Math.ceil(spec.size / FILLER.length))
     const { idempotent, linger, batchSize } = spec
     this.#producers = Array.from({ length: spec.producers }, (_, index) =>
@@ -141,12 +141,11 @@ export class Generator {
 
   /** @param {number} n */
   #record(n) {
-    const key = this.#keys.next()
     const { size } = this.#spec
     const head = `{"n":${n},"at":${Date.now()},"text":"`
     const room = size - head.length - 2
     return {
-      key: key?.bytes ?? null,
+      key: this.#nextKey(),
       value: this.#utf8.encode(room > 0 ? `${head}${this.#filler.slice(0, room)}"}` : `${head}"}`),
     }
   }

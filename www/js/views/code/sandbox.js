@@ -114,7 +114,7 @@ self.addEventListener('unhandledrejection', (event) => {
 
 // Open timers and clients keep the code running after its last line.
 const timers = { set: self.setTimeout.bind(self), clear: self.clearTimeout.bind(self) }
-const every = { set: self.setInterval.bind(self), clear: self.clearInterval.bind(self) }
+const repeat = self.setInterval.bind(self)
 /** @type {Set<number>} */
 const waiting = new Set()
 /** @type {Map<any, string>} Clients that are connected, and what they are. */
@@ -139,13 +139,12 @@ scope.setTimeout = (/** @type {Callback} */ run, /** @type {number} */ ms, /** @
   return id
 }
 scope.setInterval = (/** @type {Callback} */ run, /** @type {number} */ ms, /** @type {any[]} */ ...given) => {
-  const id = every.set(run, ms, ...given)
+  const id = repeat(run, ms, ...given)
   waiting.add(id)
   return id
 }
 scope.clearTimeout = scope.clearInterval = (/** @type {number} */ id) => {
   timers.clear(id)
-  every.clear(id)
   waiting.delete(id)
   settled()
 }
@@ -179,10 +178,8 @@ const call =
 async function end() {
   lastLine = false
   stop.abort()
-  for (const id of waiting) {
-    timers.clear(id)
-    every.clear(id)
-  }
+  // This also clears intervals.
+  for (const id of waiting) timers.clear(id)
   waiting.clear()
   await Promise.allSettled([...open.keys()].map((client) => client.disconnect()))
   flush()

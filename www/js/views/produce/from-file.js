@@ -68,8 +68,8 @@ class FromFile extends View {
       ${dropZone({ label: t('produce.drop'), disabled: job.running, take: (file) => this.#open(file) })}
       ${app.source.isFar ? '' : this.#samples()}
       ${checked?.reading.format ? html`${this.#choices(checked)} ${skipped(checked.reading)}` : ''}
-      ${checked?.count ? this.#fileForm(checked) : ''}${archive ? this.#archiveForm(archive) : ''} ${job.view('file')}
-      ${checked?.error instanceof EncodingError ? this.#encodingForm(checked, checked.error) : ''}
+      ${checked?.count ? this.#fileForm(checked) : ''}${archive ? this.#topicForm('import', t('produce.import'), () => this.#import(archive)) : ''}
+      ${job.view('file')} ${checked?.error instanceof EncodingError ? this.#encodingForm(checked, checked.error) : ''}
       ${this.filled ? html`<p>${recordsLink({ topic: this.filled }, t('produce.showRecords'))}</p>` : ''}
     </section>`
   }
@@ -118,33 +118,33 @@ class FromFile extends View {
   #fileForm(checked) {
     const { file, columns, reading, options, first, count } = checked
     const { topic, key } = this.form.values
-    const { running } = this.job
     // jq reads only JSON in UTF-8.
     const isJson = reading.format === 'json' && !options.encoding
+    const keys = [{ value: '', label: t('produce.noKey') }, ...columns]
     return html`${preview(first, key, count)}
-      <form
-        novalidate
-        data-form="file"
-        @submit=${(/** @type {SubmitEvent} */ event) => this.form.submit(event, () => this.#produce(checked))}
-      >
-        ${field(this.form, 'topic', { label: t('topics.topic'), width: 16, list: app.store.userTopics(), disabled: running })}
-        ${columns.size ? field(this.form, 'key', { label: t('produce.keyColumn'), type: 'select', disabled: running, options: [{ value: '', label: t('produce.noKey') }, ...columns] }) : ''}
-        <button class="primary" ?disabled=${running}>${t('produce.produce', { count })}</button>
-        ${isJson ? copyAs(commandsOf([{ what: 'produceFile', given: [file.name, topic, key, reading.list ?? ''] }])) : ''}
-      </form>`
+    ${this.#topicForm('file', t('produce.produce', { count }), () => this.#produce(checked), [
+      columns.size
+        ? field(this.form, 'key', {
+            label: t('produce.keyColumn'),
+            type: 'select',
+            disabled: this.job.running,
+            options: keys,
+          })
+        : '',
+      isJson ? copyAs(commandsOf([{ what: 'produceFile', given: [file.name, topic, key, reading.list ?? ''] }])) : '',
+    ])}`
   }
 
-  /** @param {Archive} archive */
-  #archiveForm(archive) {
+  /** @param {string} name @param {string} action @param {() => void} start @param {unknown[]} around what stands before and after the button */
+  #topicForm(name, action, start, [before, after] = []) {
     const { running } = this.job
     return html`<form
       novalidate
-      data-form="import"
-      @submit=${(/** @type {SubmitEvent} */ event) =>
-        this.form.submit(event, ({ topic }) => this.#import(archive, topic))}
+      data-form=${name}
+      @submit=${(/** @type {Event} */ event) => this.form.submit(event, start)}
     >
-      ${field(this.form, 'topic', { label: t('topics.new'), width: 16, disabled: running })}
-      <button class="primary" ?disabled=${running}>${t('produce.import')}</button>
+      ${field(this.form, 'topic', { label: t('topics.topic'), width: 16, list: name === 'file' ? app.store.userTopics() : [], disabled: running })}
+      ${before}<button class="primary" ?disabled=${running}>${action}</button>${after}
     </form>`
   }
 
@@ -216,9 +216,7 @@ class FromFile extends View {
     const started = performance.now()
     let acked = 0
     this.job.run(
-      key
-        ? t('produce.producing', { name: file.name, topic, key })
-        : t('produce.producingKeyless', { name: file.name, topic }),
+      t('produce.producing', { name: file.name, topic }),
       async ({ signal, progress }) => {
         await ensureTopic(topic)
         app.store.selectedTopic = topic
@@ -238,8 +236,9 @@ class FromFile extends View {
     )
   }
 
-  /** @param {Archive} archive @param {string} topic */
-  #import({ name, files }, topic) {
+  /** @param {Archive} archive */
+  #import({ name, files }) {
+    const { topic } = this.form.values
     this.job.run(t('produce.importing', { name, topic }), async ({ signal, progress }) => {
       try {
         const { partitions, records, offsetsKept } = await app.source.cluster.importTopic(topic, files, {

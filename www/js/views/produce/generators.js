@@ -168,7 +168,9 @@ class Generators extends View {
   #inWords({ rate, distribution, keys, size, producers, acks, linger, compression, idempotent }) {
     const parts = [
       t('produce.spec.rate', { rate, size: { bytes: size } }),
-      t(`produce.spec.${distribution}`, { count: keys }),
+      distribution === 'none'
+        ? t('produce.noKey')
+        : `${t('produce.spec.keys', { count: keys })}, ${t(`produce.distribution.${distribution}`)}`,
       t('produce.spec.producers', { count: producers }),
       `acks=${acks === -1 ? 'all' : acks}`,
       `linger.ms=${linger}`,
