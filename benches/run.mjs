@@ -23,7 +23,7 @@ const BENCHMARKS = {
   'take-over': { what: "from the end of the owner's tab to the next ack", seconds: 35 },
   large: { what: 'writing, reading and opening a large log', seconds: 35 },
   flushes: { what: 'calls of fsync for each ack (needs strace)', seconds: 8 },
-  page: { what: 'frames and long tasks of the page under load', seconds: 35 },
+  page: { what: "the first screen's CPU time; frames and long tasks under load", seconds: 80 },
   lab: { what: "the Lab's replay, seeks and memory", seconds: 12 },
   log: { what: 'the log as native code', seconds: 15, prepares: true, native: true },
   simulator: { what: 'events per second of the simulator', seconds: 8, prepares: true, native: true },

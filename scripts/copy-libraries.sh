@@ -19,8 +19,8 @@ cp node_modules/uplot/dist/uPlot.min.css "$out/vendor/uplot/"
 # The package has its ES module only unminified.
 node_modules/.bin/esbuild node_modules/uplot/dist/uPlot.esm.js --minify --log-level=warning --outfile="$out/vendor/uplot/uplot.js"
 node_modules/.bin/esbuild uqr --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/uqr.js"
-# The page only deflates; the package has its own copy of the rest.
-echo "export { deflateSync } from 'fflate'" |
+# What the page and the package's archive.js import.
+echo "export { Inflate, deflateSync, inflateSync } from 'fflate'" |
   node_modules/.bin/esbuild --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/fflate.js"
 cp node_modules/vega-datasets/data/{flights-20k.json,weather.csv,stocks.csv,penguins.json} "$out/data/"
 # Bundles the editor's dozen packages, which import each other by name. Only the view with the editor loads this file.
