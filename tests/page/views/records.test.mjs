@@ -72,7 +72,7 @@ const visit = (page, hash) => page.evaluate((hash) => void (location.hash = hash
 async function jump(page, name, text) {
   if (!(await page.$('dialog'))) await page.click('[data-do=go-to]')
   await page.fill(`dialog [name=${name}]`, text)
-  await page.click('[data-do=jump]')
+  await page.click('dialog button.primary')
 }
 /** @param {Page} page @param {string} format */
 async function saved(page, format) {

@@ -106,7 +106,6 @@ export default {
   'topics.role.outOfSync': 'follower, out of sync',
   'topics.down': 'down',
   'topics.behind': 'Behind',
-  'topics.notHeard': 'no data yet',
   'topics.configs': 'Configs',
   'topics.config': 'Config',
   'topics.value': 'Value',

@@ -91,7 +91,6 @@ export default {
   'topics.role.outOfSync': '팔로워, 동기화 안 됨',
   'topics.down': '중단됨',
   'topics.behind': '뒤처짐',
-  'topics.notHeard': '아직 정보 없음',
   'topics.configs': '설정(config)',
   'topics.config': '설정',
   'topics.value': '값',

@@ -1,7 +1,7 @@
 // The dialog that finds a record by its offset or by a time.
 import { html } from 'lit'
-import { Form, field } from '../../kit/field.js'
-import { openDialog } from '../../kit/dialog.js'
+import { field } from '../../kit/field.js'
+import { openForm } from '../../kit/form-dialog.js'
 import { app, clusterTime } from '../../app.js'
 import { readTime } from '../../formats/time.js'
 import { dateTime, t } from '../../i18n/index.js'
@@ -15,10 +15,11 @@ import { Reader } from './reader.js'
 export function goTo(selection) {
   // Each partition has its own offsets.
   const isSingle = selection.partition !== null || app.store.sources.partitions(selection.topic).length === 1
-  const form = new Form(
-    { requestUpdate: () => dialog.update() },
-    { time: '', offset: '' },
-    {
+  return openForm({
+    title: () => t('records.goToTitle'),
+    action: () => t('records.go'),
+    values: { time: '', offset: '' },
+    rules: {
       time: (text) => (text.trim() === '' || readTime(text, clusterTime()) !== null ? '' : t('records.timeWrong')),
       offset(text) {
         if (text.trim() === '') return ''
@@ -27,28 +28,17 @@ export function goTo(selection) {
         return text >= from && text < to ? '' : t('records.offsetOutside', { from, to: Math.max(from, to - 1) })
       },
     },
-  )
-  /** @param {{ time: string, offset: string }} values @param {AbortSignal} signal */
-  async function find({ time, offset }, signal) {
-    const at = readTime(time, clusterTime())
-    if (at !== null) return dialog.close(await firstSince(selection, at, signal))
-    if (offset.trim() === '') throw Object.assign(new Error(t('form.needed')), { field: isSingle ? 'offset' : 'time' })
-    dialog.close({ partition: selection.partition ?? 0, offset: Number(offset) })
-  }
-  const dialog = openDialog({
-    title: () => t('records.goToTitle'),
-    body: () =>
-      html`<form novalidate class="stacked" @submit=${(/** @type {SubmitEvent} */ event) => form.submit(event, find)}>
-        ${field(form, 'time', { label: t('records.time'), width: 24, placeholder: '2026-11-25 14:05, -5m', hint: t('records.timeHint') })}
-        ${field(form, 'offset', { label: t('records.orOffset'), type: 'number', width: 12, disabled: !isSingle, hint: isSingle ? undefined : t('records.choosePartition') })}
-        ${form.note('jump')}
-        <div class="row end">
-          <button class="primary" data-do="jump" ?disabled=${form.busy}>${t('records.go')}</button>
-        </div>
-      </form>`,
-  })
-  dialog.element.querySelector('input')?.focus()
-  return /** @type {Promise<Place | undefined>} */ (dialog.closed)
+    async work({ time, offset }, signal) {
+      const at = readTime(time, clusterTime())
+      if (at !== null) return firstSince(selection, at, signal)
+      if (offset.trim() === '')
+        throw Object.assign(new Error(t('form.needed')), { field: isSingle ? 'offset' : 'time' })
+      return { partition: selection.partition ?? 0, offset: Number(offset) }
+    },
+    fields: (form) =>
+      html`${field(form, 'time', { label: t('records.time'), width: 24, placeholder: '2026-11-25 14:05, -5m', hint: t('records.timeHint') })}
+      ${field(form, 'offset', { label: t('records.orOffset'), type: 'number', width: 12, disabled: !isSingle, hint: isSingle ? undefined : t('records.choosePartition') })}`,
+  }).closed
 }
 
 /** @param {import('./list.js').Selection} selection @param {number} time @param {AbortSignal} signal */

@@ -4,7 +4,7 @@ import { html } from 'lit'
 import { css } from '../../kit/css.js'
 import { View } from '../../kit/view.js'
 import { bytes, dateTime, number, t } from '../../i18n/index.js'
-import { asText, isDate, preview } from './bytes.js'
+import { asHex, asText, isDate, preview } from './bytes.js'
 import { HEADER_BYTES, bits, headerFields, recordFields } from './batch-fields.js'
 import { controlField } from './control.js'
 
@@ -146,29 +146,20 @@ class Hex extends View {
     const lines = []
     for (let line = first; line < last; line++) lines.push(this.#line(line, shown, field))
     const own = this.fields.filter(({ record }) => record === null || record === this.record)
+    const button = (/** @type {boolean} */ opened, /** @type {string} */ text) =>
+      html`<button
+        type="button"
+        aria-pressed=${this.opened === opened ? 'true' : 'false'}
+        data-do=${opened ? 'opened' : 'stored'}
+        @click=${() => (this.opened = opened)}
+      >
+        ${text}
+      </button>`
     return html` ${
         this.#compressed
           ? html`<div class="row hex-forms" role="group" aria-label=${t('records.hexForm')}>
-              <button
-                type="button"
-                aria-pressed=${this.opened ? 'false' : 'true'}
-                data-do="stored"
-                @click=${() => {
-                  this.opened = false
-                }}
-              >
-                ${t('records.asStored', { size: { bytes: this.batch.length } })}
-              </button>
-              <button
-                type="button"
-                aria-pressed=${this.opened ? 'true' : 'false'}
-                data-do="opened"
-                @click=${() => {
-                  this.opened = true
-                }}
-              >
-                ${t('records.decompressed', { size: { bytes: this.inspected?.body.length ?? 0 } })}
-              </button>
+              ${button(false, t('records.asStored', { size: { bytes: this.batch.length } }))}
+              ${button(true, t('records.decompressed', { size: { bytes: this.inspected?.body.length ?? 0 } }))}
             </div>`
           : ''
       }
@@ -252,7 +243,7 @@ class Hex extends View {
       </p>
       <p class="hex-value"><bdi>${this.#valueOf(field)}</bdi></p>
       <p class="rate">
-        ${where}${size <= 12 ? html` · <code>${Array.from(this.#bytes.subarray(field.from, field.to), (byte) => byte.toString(16).padStart(2, '0')).join(' ')}</code>` : ''}
+        ${where}${size <= 12 ? html` · <code>${asHex(this.#bytes.subarray(field.from, field.to))}</code>` : ''}
       </p>
       <p>
         ${

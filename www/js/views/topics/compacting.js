@@ -5,7 +5,7 @@ import { app, atRewind } from '../../app.js'
 import { number, t } from '../../i18n/index.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { TOPIC, configsOf, isOwn } from './configs.js'
-import { LISTED_MAX } from './facts.js'
+import { progressPanel } from './progress.js'
 
 const RATIO = 'min.cleanable.dirty.ratio'
 /** The dirty ratio of a log never exceeds 1. */
@@ -18,46 +18,20 @@ atRewind.add(() => before.clear())
 /** @param {string} topic @param {import('../../../sdk/model.js').Partition[]} partitions */
 export function compaction(topic, partitions) {
   const under = partitions.flatMap(({ progress }, index) => {
-    const brokers = Object.entries(progress).flatMap(([id, { compacting }]) =>
-      compacting === null ? [] : [{ id, compacting }],
+    const bars = Object.entries(progress).flatMap(([id, { compacting: done }]) =>
+      done === null ? [] : [{ done, of: 1000, text: t('topics.compactingAt', { id, percent: number(done / 10, 0) }) }],
     )
-    return brokers.length ? [{ index, brokers }] : []
+    return bars.length ? [{ index, bars }] : []
   })
   const entries = configsOf(topic)?.entries ?? []
   const entry = (/** @type {string} */ name) => entries.find(({ configName }) => configName === name)
   const off =
     !!entry('cleanup.policy')?.configValue?.includes('compact') && Number(entry(RATIO)?.configValue) === Number(NEVER)
-  return html` ${
-    under.length
-      ? html`<section class="panel" data-compacting>
-          <div class="row spread">
-            <h2>${t('topics.compacting', { count: under.length })}</h2>
-            <button
-              type="button"
-              class="danger"
-              data-do="cancel-compaction"
-              ?disabled=${off}
-              @click=${() => cancel(topic, entry(RATIO))}
-            >
-              ${t('topics.cancelCompaction')}
-            </button>
-          </div>
-          <ul class="moves">
-            ${under.slice(0, LISTED_MAX).map(
-              ({ index, brokers }) =>
-                html`<li>
-                  <b>${t('topics.partitionNumber', { partition: index })}</b> ${brokers.map(({ id, compacting }) => {
-                    const said = t('topics.compactingAt', { id, percent: number(compacting / 10, 0) })
-                    return html`<span class="copying"
-                      ><progress aria-label=${said} max="1000" .value=${compacting}></progress> ${said}</span
-                    >`
-                  })}
-                </li>`,
-            )}
-          </ul>
-        </section>`
-      : ''
-  }
+  const stop = () => cancel(topic, entry(RATIO))
+  const button = html`<button type="button" class="danger" data-do="cancel-compaction" ?disabled=${off} @click=${stop}>
+    ${t('topics.cancelCompaction')}
+  </button>`
+  return html`${progressPanel('compacting', t('topics.compacting', { count: under.length }), button, under)}
   ${
     off
       ? html`<p class="note" data-not-compacted>

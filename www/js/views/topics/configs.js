@@ -2,16 +2,13 @@
 // topic. Events bring later changes by any client.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
-import { Form, field } from '../../kit/field.js'
-import { openDialog } from '../../kit/dialog.js'
-import { copyAs } from '../../kit/parts.js'
+import { field } from '../../kit/field.js'
+import { openForm } from '../../kit/form-dialog.js'
 import { app, atRewind } from '../../app.js'
 import { bytes, duration, explain, t } from '../../i18n/index.js'
 import { toast } from '../../kit/toasts.js'
 import { commandsOf } from '../../commands/index.js'
 import '../../kit/table.js'
-
-/** @typedef {import('../../kit/field.js').Entered} Entered */
 
 export const TOPIC = 2
 const BROKER = 4
@@ -226,10 +223,17 @@ class TopicConfigs extends View {
       return html`<code>${value}</code>${means ? html` <span class="rate">${means}</span>` : ''}`
     }
     const name = (/** @type {Entry} */ entry) =>
-      html` <code class=${isOwn(entry) ? 'changed' : ''} title=${entry.configDocumentation ?? ''}
+      html`<code class=${isOwn(entry) ? 'changed' : ''} title=${entry.configDocumentation ?? ''}
           >${entry.configName}</code
         >
         ${isOwn(entry) ? html`<span class="tag">${t('topics.changed')}</span>` : ''}`
+    /** @param {string} id @param {string} label @param {(entry: Entry) => string | null} value */
+    const column = (id, label, value) => ({
+      id,
+      label,
+      value,
+      cell: (/** @type {Entry} */ entry) => shown(entry.configName, value(entry)),
+    })
     const edit = (/** @type {Entry} */ entry) =>
       html` <button
         type="button"
@@ -242,14 +246,7 @@ class TopicConfigs extends View {
     return html` <div class="row spread">
         <h2>${t('topics.configs')}</h2>
         <label class="check"
-          ><input
-            type="checkbox"
-            name="all-configs"
-            .checked=${this.all}
-            @change=${(/** @type {Entered} */ event) => {
-              this.all = event.target.checked
-            }}
-          />
+          ><input type="checkbox" name="all-configs" .checked=${this.all} @change=${() => (this.all = !this.all)} />
           ${t('topics.allConfigs', { count: found.entries.length })}</label
         >
       </div>
@@ -259,29 +256,12 @@ class TopicConfigs extends View {
         .label=${t('topics.configs')}
         .rows=${rows}
         .key=${(/** @type {Entry} */ entry) => entry.configName}
-        .columns=${
-          /** @type {import('../../kit/table.js').Column<Entry>[]} */ ([
-            {
-              id: 'name',
-              label: t('topics.config'),
-              value: (entry) => entry.configName,
-              cell: name,
-            },
-            {
-              id: 'value',
-              label: t('topics.value'),
-              value: (entry) => entry.configValue,
-              cell: (entry) => shown(entry.configName, entry.configValue),
-            },
-            {
-              id: 'default',
-              label: t('topics.default'),
-              value: defaultOf,
-              cell: (entry) => shown(entry.configName, defaultOf(entry)),
-            },
-            { id: 'actions', label: '', cell: edit },
-          ])
-        }
+        .columns=${[
+          { ...column('name', t('topics.config'), (entry) => entry.configName), cell: name },
+          column('value', t('topics.value'), (entry) => entry.configValue),
+          column('default', t('topics.default'), defaultOf),
+          { id: 'actions', label: '', cell: edit },
+        ]}
         .empty=${html`<p class="note">${t('topics.nothingChanged')}</p>`}
       ></tabmq-table>`
   }
@@ -307,52 +287,27 @@ function defaultOf(entry) {
 /** @param {string} topic @param {Entry} entry */
 function editConfig(topic, entry) {
   const { configName: name, configValue } = entry
-  /** @type {any} */ let dialog = null
-  const form = new Form({ requestUpdate: () => dialog?.update() }, { value: configValue ?? '' })
   /** @param {string | null} value */
   const call = (value) => ({ resources: [{ type: TOPIC, name: topic, configEntries: [{ name, value }] }] })
   /** @param {string | null} value */
-  const alter = async (value) => {
-    try {
-      await app.admin.alterConfigs(call(value))
-    } catch (error) {
-      error.field = 'value'
-
-      throw error
-    }
-    const done =
-      value === null ? t('topics.configReset', { name, topic }) : t('topics.configSet', { name, topic, value })
-    toast(done, 'good')
-    dialog.close()
+  async function alter(value) {
+    await app.admin.alterConfigs(call(value))
+    toast(t(value === null ? 'topics.configReset' : 'topics.configSet', { name, topic, value: value ?? '' }), 'good')
   }
-  const reset = () =>
-    html`<button
-      type="button"
-      data-do="reset"
-      @click=${(/** @type {MouseEvent} */ event) => form.submit(event, () => alter(null))}
-    >
-      ${t('topics.reset')}
-    </button>`
-  dialog = openDialog({
+  const reset = (/** @type {Event} */ event) => void submit(event, () => alter(null))
+  const { submit } = openForm({
     title: () => t('topics.editConfig', { name }),
-    body: ({ close }) => {
-      const value = String(form.values.value).trim()
-      const byDefault = t('topics.defaultIs', { value: defaultOf(entry) })
-      return html`<form
-        novalidate
-        class="stacked"
-        @submit=${(/** @type {SubmitEvent} */ event) => form.submit(event, () => alter(value))}
-      >
-        ${entry.configDocumentation ? html`<p class="note" lang="en" data-doc>${entry.configDocumentation}</p>` : ''}
-        ${field(form, 'value', { label: name, hint: meaning(name, value), width: 28, mono: true })}
-        <p class="note">${byDefault} ${meaning(name, defaultOf(entry))}</p>
-        ${form.note('config')}
-        <div class="row end">
-          ${copyAs(commandsOf([{ what: 'alterConfigs', given: [call(value)] }]))} ${isOwn(entry) ? reset() : ''}
-          <button type="button" @click=${() => close()}>${t('dialog.cancel')}</button>
-          <button class="primary" ?disabled=${form.busy}>${t('topics.save')}</button>
-        </div>
-      </form>`
-    },
+    action: () => t('topics.save'),
+    values: { value: configValue ?? '' },
+    errorsAt: 'value',
+    work: ({ value }) => alter(value.trim()),
+    commands: ({ value }) => commandsOf([{ what: 'alterConfigs', given: [call(value.trim())] }]),
+    fields: (form) =>
+      html`${entry.configDocumentation ? html`<p class="note" lang="en" data-doc>${entry.configDocumentation}</p>` : ''}
+        ${field(form, 'value', { label: name, hint: meaning(name, form.values.value.trim()), width: 28, mono: true })}
+        <p class="note">
+          ${t('topics.defaultIs', { value: defaultOf(entry) })} ${meaning(name, defaultOf(entry))}
+          ${isOwn(entry) ? html`<button type="button" class="small" data-do="reset" @click=${reset}>${t('topics.reset')}</button>` : ''}
+        </p>`,
   })
 }

@@ -105,11 +105,11 @@ export function readersOf(topic, index, { readers }) {
 }
 
 /**
- * The readers of some partitions, each with the number of its colour.
- * @param {string} topic @param {import('./partition.js').Numbered[]} partitions @returns {Map<string, number>}
+ * The readers of some partitions, each with its colour.
+ * @param {string} topic @param {import('./partition.js').Numbered[]} partitions @returns {Map<string, string>}
  */
 export function coloursOf(topic, partitions) {
   const readers = partitions.flatMap(({ index, partition }) => readersOf(topic, index, partition))
   const names = new Set(readers.map(({ name }) => name))
-  return new Map([...names].sort().map((name, place) => [name, (place % 8) + 1]))
+  return new Map([...names].sort().map((name, place) => [name, `var(--series-${(place % 8) + 1})`]))
 }

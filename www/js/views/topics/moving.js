@@ -1,14 +1,14 @@
 // Adds partitions, moves them to other brokers (KIP-455), and gives leadership back to the preferred replicas.
 import { html } from 'lit'
-import { Form, field, wholeNumber } from '../../kit/field.js'
+import { field, wholeNumber } from '../../kit/field.js'
 import { chooser } from '../../kit/chooser.js'
-import { openDialog } from '../../kit/dialog.js'
-import { copyAs } from '../../kit/parts.js'
+import { openForm } from '../../kit/form-dialog.js'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { attempt, toast } from '../../kit/toasts.js'
 import { commandsOf } from '../../commands/index.js'
-import { LISTED_MAX, leading } from './facts.js'
+import { leading } from './facts.js'
+import { progressPanel } from './progress.js'
 
 /** @typedef {import('../../state/sources.js').Known} Known */
 
@@ -68,18 +68,15 @@ export function openMove(topic) {
       replicas.filter((id) => !removing.includes(id)).join(', '),
     ]),
   )
-  /** @type {any} */ let dialog = null
-  const form = new Form(
-    { requestUpdate: () => dialog?.update() },
-    values,
-    Object.fromEntries(Object.keys(values).map((name) => [name, judge])),
-  )
-  const changed = () =>
-    Object.keys(values).flatMap((name, partition) => {
-      const replicas = ids(form.values[name])
+  /** @param {Record<string, string>} entered */
+  const changed = (entered) =>
+    names.flatMap((name, partition) => {
+      const replicas = ids(entered[name])
       return replicas && replicas.join(', ') !== values[name] ? [{ partition, replicas }] : []
     })
-  const call = () => ({ topics: [{ topic, partitionAssignment: changed() }] })
+  const call = (/** @type {Record<string, string>} */ entered) => ({
+    topics: [{ topic, partitionAssignment: changed(entered) }],
+  })
   const names = Object.keys(values)
   let first = 0
   const turn = (/** @type {number} */ index) => {
@@ -95,128 +92,73 @@ export function openMove(topic) {
       textOf: (from) => `${from}–${Math.min(Number(from) + PAGE, names.length) - 1}`,
       choose: (from) => turn(Number(from)),
     })
-  /** @param {SubmitEvent} event */
-  const submit = (event) => {
-    const wrong = names.findIndex((name) => judge(form.values[name]))
-    if (wrong >= 0) turn(wrong)
-    return form.submit(event, async () => {
-      const { length: count } = changed()
-      if (count === 0) throw new Error(t('topics.nothingMoves'))
-      await app.admin.alterPartitionReassignments(call())
-      toast(t('topics.moveBegun', { count }), 'good')
-      dialog.close()
-    })
-  }
-  dialog = openDialog({
+  const brokers = app.store.brokers().map(({ id }) => id)
+  const dialog = openForm({
     title: () => t('topics.moveTitle', { topic }),
-    body: ({ close }) =>
-      html`<form novalidate class="stacked" @submit=${submit}>
-        <p>
-          ${t('topics.moveText', {
-            brokers: app.store
-              .brokers()
-              .map(({ id }) => id)
-              .join(', '),
-          })}
-        </p>
+    action: () => t('topics.moveNow'),
+    values,
+    rules: Object.fromEntries(names.map((name) => [name, judge])),
+    before() {
+      const wrong = names.findIndex((name) => judge(dialog.form.values[name]))
+      if (wrong >= 0) turn(wrong)
+    },
+    async work(entered) {
+      const { length: count } = changed(entered)
+      if (count === 0) throw new Error(t('topics.nothingMoves'))
+      await app.admin.alterPartitionReassignments(call(entered))
+      toast(t('topics.moveBegun', { count }), 'good')
+    },
+    commands: (entered) =>
+      changed(entered).length ? commandsOf([{ what: 'alterPartitionReassignments', given: [call(entered)] }]) : [],
+    fields: (form) =>
+      html`<p>${t('topics.moveText', { brokers: brokers.join(', ') })}</p>
         ${names.length > PAGE ? pages() : ''}
         <div class="move-fields">
           ${names.slice(first, first + PAGE).map((name, index) => field(form, name, { label: t('topics.partitionNumber', { partition: String(first + index) }), width: 12, mono: true }))}
-        </div>
-        ${form.note('move')}
-        <div class="row end">
-          ${copyAs(changed().length ? commandsOf([{ what: 'alterPartitionReassignments', given: [call()] }]) : [])}
-          <button type="button" @click=${() => close()}>${t('dialog.cancel')}</button
-          ><button class="primary" ?disabled=${form.busy}>${t('topics.moveNow')}</button>
-        </div>
-      </form>`,
+        </div>`,
   })
 }
 
-/**
- * The reassignments in progress, as the controller's events report them.
- * @param {string} topic @param {Known[]} partitions
- */
+/** The reassignments in progress. @param {string} topic @param {Known[]} partitions */
 export function moving(topic, partitions) {
-  const under = partitions.flatMap((/** @type {Known} */ partition, /** @type {number} */ index) =>
-    partition.adding.length || partition.removing.length ? [{ index, partition }] : [],
-  )
-  if (under.length === 0) return ''
-  return html`<section class="panel" data-moving>
-    <div class="row spread">
-      <h2>${t('topics.moving', { count: under.length })}</h2>
-      <button
-        type="button"
-        class="danger"
-        data-do="cancel-move"
-        @click=${() =>
-          cancelMove(
-            topic,
-            under.map(({ index }) => index),
-          )}
-      >
-        ${t('topics.cancelMove')}
-      </button>
-    </div>
-    <ul class="moves">
-      ${under.slice(0, LISTED_MAX).map(({ index, partition }) => {
-        const { logStart, logEnd } = leading(partition)
-        return html`<li>
-          <b>${t('topics.partitionNumber', { partition: index })}</b>
-          ${t('topics.movingText', { adding: partition.adding.join(', ') || '–', removing: partition.removing.join(', ') || '–' })}
-          ${partition.adding.map((/** @type {number} */ id) => {
-            if (app.source.isKafka) return ''
-            const there = partition.progress[id]
-            const done = there ? Math.max(0, there.logEnd - logStart) : 0
-            return html`<span class="copying"
-              ><progress
-                aria-label=${t('topics.copying', { id, done, of: logEnd - logStart })}
-                max=${Math.max(1, logEnd - logStart)}
-                .value=${Math.min(done, Math.max(1, logEnd - logStart))}
-              ></progress>
-              ${t('topics.copying', { id, done, of: logEnd - logStart })}</span
-            >`
-          })}
-        </li>`
-      })}
-    </ul>
-  </section>`
+  const under = partitions.flatMap((partition, index) => {
+    const { adding, removing, progress } = partition
+    if (!adding.length && !removing.length) return []
+    const { logStart, logEnd } = leading(partition)
+    const bars = (app.source.isKafka ? [] : adding).map((id) => {
+      const [done, of] = [Math.max(0, (progress[id]?.logEnd ?? 0) - logStart), logEnd - logStart]
+      return { done, of, text: t('topics.copying', { id, done, of }) }
+    })
+    const text = t('topics.movingText', { adding: adding.join(', ') || '–', removing: removing.join(', ') || '–' })
+    return [{ index, text, bars }]
+  })
+  const cancel = () =>
+    cancelMove(
+      topic,
+      under.map(({ index }) => index),
+    )
+  const button = html`<button type="button" class="danger" data-do="cancel-move" @click=${cancel}>
+    ${t('topics.cancelMove')}
+  </button>`
+  return progressPanel('moving', t('topics.moving', { count: under.length }), button, under)
 }
 
 /** @param {string} topic @param {number} now */
 export function morePartitions(topic, now) {
-  /** @type {any} */ let dialog = null
-  const form = new Form(
-    { requestUpdate: () => dialog?.update() },
-    { count: String(now + 1) },
-    { count: wholeNumber(now + 1, 10000) },
-  )
-  const call = () => ({ topicPartitions: [{ topic, count: Number(form.values.count) || now + 1 }] })
-  dialog = openDialog({
+  const call = (/** @type {string} */ count) => ({ topicPartitions: [{ topic, count: Number(count) || now + 1 }] })
+  openForm({
     title: () => t('topics.morePartitions'),
-    body: ({ close }) =>
-      html`<form
-        novalidate
-        class="stacked"
-        @submit=${(/** @type {SubmitEvent} */ event) =>
-          form.submit(event, async ({ count }) => {
-            try {
-              await app.admin.createPartitions(call())
-            } catch (error) {
-              error.field = 'count'
-              throw error
-            }
-            toast(t('topics.partitionsAdded', { topic, count: Number(count) }), 'good')
-            close()
-          })}
-      >
-        <p>${t('topics.morePartitionsText', { count: now })}</p>
-        ${field(form, 'count', { label: t('topics.partitions'), type: 'number', width: 6 })}
-        <div class="row end">
-          ${copyAs(commandsOf([{ what: 'createPartitions', given: [call()] }]))}
-          <button type="button" @click=${() => close()}>${t('dialog.cancel')}</button
-          ><button class="primary" ?disabled=${form.busy}>${t('topics.add')}</button>
-        </div>
-      </form>`,
+    action: () => t('topics.add'),
+    values: { count: String(now + 1) },
+    rules: { count: wholeNumber(now + 1, 10000) },
+    errorsAt: 'count',
+    async work({ count }) {
+      await app.admin.createPartitions(call(count))
+      toast(t('topics.partitionsAdded', { topic, count: Number(count) }), 'good')
+    },
+    commands: ({ count }) => commandsOf([{ what: 'createPartitions', given: [call(count)] }]),
+    fields: (form) =>
+      html`<p>${t('topics.morePartitionsText', { count: now })}</p>
+        ${field(form, 'count', { label: t('topics.partitions'), type: 'number', width: 6 })}`,
   })
 }

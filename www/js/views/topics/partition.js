@@ -1,5 +1,6 @@
 // A partition's card: its log drawn to scale, its offsets, its readers and its replicas. Also its row in a table.
 import { html, nothing } from 'lit'
+import { css } from '../../kit/css.js'
 import { term } from '../../kit/terms.js'
 import { app } from '../../app.js'
 import { bytes, number, t } from '../../i18n/index.js'
@@ -14,7 +15,7 @@ import { lastKnown } from '../last-known.js'
 
 /**
  * @param {string} topic @param {Numbered} numbered
- * @param {{ colours: Map<string, number>, isPointed: boolean, open: boolean, toggle: (open: boolean) => void }} look
+ * @param {{ colours: Map<string, string>, isPointed: boolean, open: boolean, toggle: (open: boolean) => void }} look
  *   open: its table of replicas is shown
  */
 export function card(topic, { index, partition }, { colours, isPointed, open, toggle }) {
@@ -140,10 +141,10 @@ const chip = (/** @type {number} */ id, /** @type {Known} */ partition) =>
     >${id}<span class="hidden"> ${t(`replica.${roleOf(id, partition)}`, { id })}</span></span
   >`
 
-/** @param {ReturnType<typeof readersOf>[number]} reader @param {Map<string, number>} colours */
+/** @param {ReturnType<typeof readersOf>[number]} reader @param {Map<string, string>} colours */
 function readerLine({ name, group, shares, committed, position, lag }, colours) {
   return html`<li data-reader=${name}>
-    <i class="dot series-${colours.get(name) ?? 1}" aria-hidden="true"></i>
+    <i class="dot" ${css({ '--reader': colours.get(name) ?? '' })} aria-hidden="true"></i>
     ${group ? html`<a href=${`#/groups/${encodeURIComponent(name)}`}><bdi>${name}</bdi></a>` : html`<span><bdi>${name}</bdi> <span class="rate">${t('topics.noGroup')}</span></span>`}
     <span
       >${committed === null ? (group ? t('topics.nothingCommitted') : '') : t(shares ? 'topics.finishedTo' : 'topics.committedAt', { offset: committed })}</span
@@ -156,54 +157,42 @@ function readerLine({ name, group, shares, committed, position, lag }, colours) 
 
 /** @param {Known} partition @param {number} index @param {number} logEnd */
 function replicasTable(partition, index, logEnd) {
-  const { replicas, isr, leader, progress, leaderEpoch } = partition
-  return html`<div
-    class="scroll"
-    tabindex="0"
-    role="region"
-    aria-label=${t('topics.replicasOfPartition', { partition: String(index) })}
-  >
+  const { replicas, progress, leaderEpoch } = partition
+  /** @typedef {[string, (replica: import('../../../sdk/model.js').Replica) => unknown]} Figure */
+  /** @type {Figure[]} */
+  const all = [
+    [t('topics.epoch'), (own) => number(own.leaderEpoch >= 0 ? own.leaderEpoch : leaderEpoch)],
+    [t('topics.logStart'), (own) => number(own.logStart)],
+    [t('topics.highWatermark'), (own) => number(own.highWatermark)],
+    [t('topics.logEnd'), (own) => number(own.logEnd)],
+    [t('topics.behind'), (own) => (own.logEnd < logEnd ? html`<b class="warn">${number(logEnd - own.logEnd)}</b>` : 0)],
+    [t('topics.segments'), (own) => number(own.segments.length)],
+    [t('topics.bytes'), (own) => bytes(own.bytes)],
+  ]
+  const figures = app.source.isKafka ? all.slice(-1) : all
+  const row = (/** @type {number} */ id) => {
+    const [role, down] = [roleOf(id, partition), !app.store.sources.isUp(id)]
+    const own = down && app.source.isKafka ? undefined : progress[id]
+    return html`<tr data-replica=${id}>
+      <td><a href=${`#/network/broker-${id}`}>${t('broker.name', { id })}</a></td>
+      <td class=${role === 'outOfSync' ? 'warn' : ''}>
+        ${t(`topics.role.${role}`)}${down ? html` <b class="bad">${t('topics.down')}</b>` : ''}
+      </td>
+      ${figures.map(([, of]) => html`<td class="number">${own ? of(own) : '–'}</td>`)}
+    </tr>`
+  }
+  const label = t('topics.replicasOfPartition', { partition: String(index) })
+  return html`<div class="scroll" tabindex="0" role="region" aria-label=${label}>
     <table class="replica-table">
       <thead>
         <tr>
           <th>${t('topics.broker')}</th>
           <th>${t('topics.role')}</th>
-          ${unlessKafka(
-            html`<th class="number">${t('topics.epoch')}</th>
-              <th class="number">${t('topics.logStart')}</th>
-              <th class="number">${t('topics.highWatermark')}</th>
-              <th class="number">${t('topics.logEnd')}</th>
-              <th class="number">${t('topics.behind')}</th>
-              <th class="number">${t('topics.segments')}</th>`,
-          )}
-          <th class="number">${t('topics.bytes')}</th>
+          ${figures.map(([name]) => html`<th class="number">${name}</th>`)}
         </tr>
       </thead>
       <tbody>
-        ${replicas.map((/** @type {number} */ id) => {
-          const there = progress[id]
-          const down = !app.store.sources.isUp(id)
-          const behind = there ? Math.max(0, logEnd - there.logEnd) : 0
-          return html`<tr data-replica=${id}>
-            <td><a href=${`#/network/broker-${id}`}>${t('broker.name', { id })}</a></td>
-            <td>
-              ${id === leader ? t('topics.role.leader') : isr.includes(id) ? t('topics.role.inSync') : html`<b class="warn">${t('topics.role.outOfSync')}</b>`}${down ? html` <b class="bad">${t('topics.down')}</b>` : ''}
-            </td>
-            ${unlessKafka(html`<td class="number">${number(there?.leaderEpoch >= 0 ? there.leaderEpoch : leaderEpoch)}</td>`)}
-            ${
-              app.source.isKafka
-                ? html`<td class="number">${there && !down ? bytes(there.bytes) : '–'}</td>`
-                : there
-                  ? html`<td class="number">${number(there.logStart)}</td>
-                      <td class="number">${number(there.highWatermark)}</td>
-                      <td class="number">${number(there.logEnd)}</td>
-                      <td class="number">${behind ? html`<b class="warn">${number(behind)}</b>` : number(0)}</td>
-                      <td class="number">${number(there.segments.length)}</td>
-                      <td class="number">${bytes(there.bytes)}</td>`
-                  : html`<td class="number" colspan="6">${t('topics.notHeard')}</td>`
-            }
-          </tr>`
-        })}
+        ${replicas.map(row)}
       </tbody>
     </table>
   </div>`
@@ -216,6 +205,6 @@ export function legend() {
   return html`<ul class="legend" aria-label=${t('topics.legend')}>
     ${unlessKafka(one('segment', t('topics.legend.segments')))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
     ${one('watermark', t('topics.highWatermark'))}${unlessKafka(one('uncommitted', t('topics.legend.uncommitted')))}
-    ${one('pin committed series-1', t('topics.legend.committed'))}${unlessKafka(one('pin position series-1', t('topics.legend.position')))}
+    ${one('pin committed', t('topics.legend.committed'))}${unlessKafka(one('pin position', t('topics.legend.position')))}
   </ul>`
 }

@@ -10,7 +10,7 @@ const BLOCKS_MAX = 160
 /**
  * @param {import('../../../sdk/model.js').Replica} replica
  * @param {{ name: string, shares: boolean, committed: number | null, position: number | null }[]} readers
- * @param {Map<string, number>} colours
+ * @param {Map<string, string>} colours
  */
 export function strip(replica, readers, colours) {
   const { logStart, lastStable, highWatermark, logEnd } = replica
@@ -27,9 +27,9 @@ export function strip(replica, readers, colours) {
     offset === null
       ? ''
       : html`<i
-          class="pin ${kind} series-${colours.get(name) ?? 1}"
+          class="pin ${kind}"
           title="${name}: ${kind === 'position' ? t('topics.readsAt', { offset }) : t(shares ? 'topics.finishedTo' : 'topics.committedAt', { offset })}"
-          ${css({ left: at(offset) })}
+          ${css({ left: at(offset), '--reader': colours.get(name) ?? '' })}
         ></i>`
   return html`<div class="offset-strip" aria-hidden="true">
     <div class="track">

@@ -64,6 +64,13 @@ class Topic extends View {
     const unsafe = safety(replication, minIsr)
     const internal = isInternalTopic(topic)
     const records = t(facts.compacted ? 'records.countAtMost' : 'records.count', { count: facts.records })
+    const toElect = partitions.flatMap((partition, index) => (notPreferred(partition) ? [index] : []))
+    const configEntries = changedConfigs(topic)
+    const creation = { topic, numPartitions: partitions.length, replicationFactor: replication, configEntries }
+    const commands = commandsOf([
+      { what: 'createTopics', given: [{ topics: [creation] }] },
+      { what: 'consume', given: [{ topic, partition: 0, offset: 0 }] },
+    ])
     return html`${back}
       <div class="head">
         <h1>${topic}</h1>
@@ -86,21 +93,7 @@ class Topic extends View {
           ${t('topics.morePartitions')}
         </button>
         <button type="button" data-do="move" @click=${() => openMove(topic)}>${t('topics.move')}</button>
-        ${
-          partitions.some(notPreferred)
-            ? html`<button
-                type="button"
-                data-do="elect"
-                @click=${() =>
-                  electPreferred(
-                    topic,
-                    partitions.flatMap((partition, index) => (notPreferred(partition) ? [index] : [])),
-                  )}
-              >
-                ${t('topics.elect')}
-              </button>`
-            : ''
-        }
+        ${toElect.length ? html`<button type="button" data-do="elect" @click=${() => electPreferred(topic, toElect)}>${t('topics.elect')}</button>` : ''}
         <button
           type="button"
           data-do="export"
@@ -110,26 +103,7 @@ class Topic extends View {
         >
           ${t('topics.export')}
         </button>
-        ${copyAs(
-          commandsOf([
-            {
-              what: 'createTopics',
-              given: [
-                {
-                  topics: [
-                    {
-                      topic,
-                      numPartitions: partitions.length,
-                      replicationFactor: replication,
-                      configEntries: changedConfigs(topic),
-                    },
-                  ],
-                },
-              ],
-            },
-            { what: 'consume', given: [{ topic, partition: 0, offset: 0 }] },
-          ]),
-        )}
+        ${copyAs(commands)}
         <button
           type="button"
           class="danger end"
