@@ -123,7 +123,7 @@ export class Listing {
     await this.#inTurn(async () => {
       const index = this.#wanted
       this.#wanted = -1
-      if (index >= 0) await this.#fill(this.#blocks, index)
+      while (index >= 0 && !(await this.#fill(this.#blocks, index)));
       await this.#catchUp()
     }).catch((error) => (this.failure = error))
     this.#isBusy = false
@@ -150,7 +150,8 @@ export class Listing {
         return this.#spliced(0, this.count, rowsIn(blocks))
       }
     }
-    const blocks = this.#newestFirst ? await this.#withTop(added) : this.#blocksOf(added)
+    const isSeen = this.#newestFirst && this.#viewer.isFollowing()
+    const blocks = isSeen ? await this.#withTop(added) : this.#blocksOf(added)
     this.#listed = due
     if (!blocks.length) return
     this.#blocks = this.#newestFirst ? blocks.concat(this.#blocks) : this.#blocks.concat(blocks)
