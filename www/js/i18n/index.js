@@ -5,7 +5,7 @@
 import { particle, textOf } from './particles.js'
 
 /**
- * @typedef {Record<string, { name: string, text: string, forms: string[] }>} Glossary
+ * @typedef {Record<string, { name: string, text: string, forms?: string[] }>} Glossary
  * @typedef {{ default: Record<string, string | { one?: string, other: string }>, glossary: Glossary }} Catalogue
  */
 

@@ -43,9 +43,11 @@ const finders = {}
 
 function finder() {
   if (finders[lang()]) return finders[lang()]
-  const ids = new Map(
-    Object.entries(glossary()).flatMap(([id, { forms }]) => forms.map((form) => [form.toLowerCase(), id])),
-  )
+  const ids = new Map()
+  for (const [id, { name, forms }] of Object.entries(glossary())) {
+    const word = name.split('(')[0].trim()
+    for (const form of forms ?? [word, `${word}s`]) ids.set(form.toLowerCase(), id)
+  }
   const longestFirst = [...ids.keys()].sort((a, b) => b.length - a.length).map((form) => form.replace(/[.()]/g, '\\$&'))
   // Not within a word or the name of a config. A Korean term may have a particle behind it.
   const pattern = new RegExp(`(?<![\\w.가-힣-])(${longestFirst.join('|')})(?![.-]?\\w)`, 'i')

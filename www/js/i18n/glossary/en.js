@@ -1,29 +1,25 @@
 // The glossary: two sentences a term. The page finds a term in a text by its `forms`, as whole words in any case.
+// Without `forms`, they are the name up to its parenthesis, and its plural.
 export default {
   broker: {
     name: 'Broker',
     text: 'A server that stores messages and serves them to clients. Several brokers form a cluster.',
-    forms: ['broker', 'brokers'],
   },
   producer: {
     name: 'Producer',
     text: 'A program that sends messages to a topic. It does not know who will read them.',
-    forms: ['producer', 'producers'],
   },
   consumer: {
     name: 'Consumer',
     text: 'A program that fetches messages at its own pace. Reading a message does not delete it.',
-    forms: ['consumer', 'consumers'],
   },
   record: {
     name: 'Record',
     text: 'A message as a partition stores it: a value, a timestamp and perhaps a key. A record never changes.',
-    forms: ['record', 'records'],
   },
   topic: {
     name: 'Topic',
     text: 'A name for messages of one kind, such as tickets. Producers write to a topic, and any number of consumers read it.',
-    forms: ['topic', 'topics'],
   },
   bootstrap: {
     name: 'Bootstrap servers',
@@ -33,22 +29,18 @@ export default {
   metadata: {
     name: 'Metadata',
     text: "The cluster's list of brokers, topics and leaders. A client can ask any broker for it.",
-    forms: ['metadata'],
   },
   partition: {
     name: 'Partition',
     text: 'One of the parts into which a topic is divided. Messages have an order within a partition, but not across partitions.',
-    forms: ['partition', 'partitions'],
   },
   partitioner: {
     name: 'Partitioner',
     text: "The part of a producer that chooses each record's partition. By default it hashes the key, or stays with one partition for a while if there is no key.",
-    forms: ['partitioner', 'partitioners'],
   },
   offset: {
     name: 'Offset',
     text: "A record's position in its partition, counted from 0. Deleting other records does not change it.",
-    forms: ['offset', 'offsets'],
   },
   key: {
     name: 'Key',
@@ -58,17 +50,14 @@ export default {
   log: {
     name: 'Log',
     text: 'The records of a partition, in the order of their arrival. New records are only added at the end.',
-    forms: ['log', 'logs'],
   },
   leader: {
     name: 'Leader',
     text: "The replica that takes a partition's writes. If its broker fails, the controller elects another replica.",
-    forms: ['leader', 'leaders'],
   },
   follower: {
     name: 'Follower',
     text: 'A replica that copies records by fetching them from the leader. A follower that is in sync can become the leader.',
-    forms: ['follower', 'followers'],
   },
   replica: {
     name: 'Replica',
@@ -98,12 +87,10 @@ export default {
   highWatermark: {
     name: 'High watermark',
     text: 'The offset below which all in-sync replicas have every record. Consumers can read only below it.',
-    forms: ['high watermark', 'high watermarks'],
   },
   leaderEpoch: {
     name: 'Leader epoch',
     text: 'A number that grows with each new leader. Brokers use it to recognize an outdated leader, and to find where two logs differ.',
-    forms: ['leader epoch', 'leader epochs'],
   },
   acks: {
     name: 'Acknowledgement (acks)',
@@ -113,7 +100,6 @@ export default {
   controller: {
     name: 'Controller',
     text: "The node that elects partitions' leaders and decides all other changes of metadata. The voters elect it from among themselves.",
-    forms: ['controller', 'controllers'],
   },
   quorum: {
     name: 'Quorum (KRaft)',
@@ -123,12 +109,10 @@ export default {
   voter: {
     name: 'Voter',
     text: 'A member of the quorum. A decision counts once more than half of the voters have stored it.',
-    forms: ['voter', 'voters'],
   },
   heartbeat: {
     name: 'Heartbeat',
     text: 'A regular request that says that its sender is alive. Brokers send heartbeats to the controller, and consumers to their coordinator.',
-    forms: ['heartbeat', 'heartbeats'],
   },
   fencing: {
     name: 'Fencing',
@@ -143,12 +127,10 @@ export default {
   group: {
     name: 'Consumer group',
     text: "Consumers that divide a topic's partitions among themselves. Each group keeps its own position in every partition.",
-    forms: ['consumer group', 'consumer groups'],
   },
   assignment: {
     name: 'Assignment',
     text: 'The partitions that a member of a group reads. In a consumer group, a partition has one reader at a time.',
-    forms: ['assignment', 'assignments'],
   },
   commit: {
     name: 'Offset commit',
@@ -158,7 +140,6 @@ export default {
   seek: {
     name: 'Seek',
     text: 'A consumer moves its position to an offset of its choice. Moving back makes the consumer read records again.',
-    forms: ['seek', 'seeks'],
   },
   poll: {
     name: 'Poll',
@@ -178,22 +159,18 @@ export default {
   generation: {
     name: 'Generation',
     text: "A group's number that grows with each rebalance. The coordinator refuses commits from an older generation.",
-    forms: ['generation', 'generations'],
   },
   coordinator: {
     name: 'Coordinator',
     text: "The broker that keeps a group's members and committed offsets. Each transactional producer has a coordinator, too.",
-    forms: ['coordinator', 'coordinators'],
   },
   segment: {
     name: 'Segment',
     text: 'One of the files of a log. New records go into the active segment, which the broker closes when it is large or old enough.',
-    forms: ['segment', 'segments'],
   },
   retention: {
     name: 'Retention',
     text: "The limit on a log's age or size. The broker deletes whole segments beyond the limit, whether anybody has read them or not.",
-    forms: ['retention'],
   },
   compaction: {
     name: 'Compaction',
@@ -203,12 +180,10 @@ export default {
   tombstone: {
     name: 'Tombstone',
     text: "A record with a key and no value, which marks the key as deleted. Compaction removes the key's older records, and later the tombstone.",
-    forms: ['tombstone', 'tombstones'],
   },
   transaction: {
     name: 'Transaction',
     text: 'Writes and offset commits that count together or not at all. Consumers with read_committed skip the records of an aborted transaction.',
-    forms: ['transaction', 'transactions'],
   },
   lastStableOffset: {
     name: 'Last stable offset (LSO)',
@@ -223,7 +198,6 @@ export default {
   shareGroup: {
     name: 'Share group',
     text: 'Consumers that take single records from the same partitions, as from a queue. The broker delivers a record again if its consumer releases it or does not answer in time.',
-    forms: ['share group', 'share groups'],
   },
   deadLetter: {
     name: 'Dead-letter topic',
@@ -248,6 +222,5 @@ export default {
   purgatory: {
     name: 'Purgatory',
     text: 'The place where a broker parks requests that it cannot answer yet. A write waits there for the followers, and a fetch for new records.',
-    forms: ['purgatory'],
   },
 }

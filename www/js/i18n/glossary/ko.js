@@ -1,29 +1,25 @@
 // 용어집. 키는 en.js와 같다. `forms`는 부분 문자열로 찾으므로, 다른 낱말에도 들어가는 표기(키, 로그, 배치)는 넣지 않는다.
+// `forms`가 없으면 이름에서 괄호 앞부분으로 찾는다.
 export default {
   broker: {
     name: '브로커(broker)',
     text: '메시지를 저장하고 클라이언트에 내주는 서버입니다. 브로커 여러 개가 모여 클러스터를 이룹니다.',
-    forms: ['브로커'],
   },
   producer: {
     name: '프로듀서(producer)',
     text: '토픽에 메시지를 보내는 프로그램입니다. 누가 읽을지는 알지 못합니다.',
-    forms: ['프로듀서'],
   },
   consumer: {
     name: '컨슈머(consumer)',
     text: '자기 속도에 맞춰 메시지를 가져오는 프로그램입니다. 읽어도 메시지는 지워지지 않습니다.',
-    forms: ['컨슈머'],
   },
   record: {
     name: '레코드(record)',
     text: '파티션에 저장된 메시지 한 건으로, 값과 타임스탬프가 있고 키도 있을 수 있습니다. 한번 저장되면 바뀌지 않습니다.',
-    forms: ['레코드'],
   },
   topic: {
     name: '토픽(topic)',
     text: '티켓처럼 종류가 같은 메시지를 묶는 이름입니다. 프로듀서가 토픽에 쓰면 여러 컨슈머가 읽을 수 있습니다.',
-    forms: ['토픽'],
   },
   bootstrap: {
     name: '부트스트랩 서버(bootstrap servers)',
@@ -33,22 +29,18 @@ export default {
   metadata: {
     name: '메타데이터(metadata)',
     text: '클러스터의 브로커, 토픽, 리더 목록입니다. 클라이언트는 어느 브로커에나 물어볼 수 있습니다.',
-    forms: ['메타데이터'],
   },
   partition: {
     name: '파티션(partition)',
     text: '토픽을 나눈 조각 하나하나입니다. 메시지의 순서는 한 파티션 안에서만 보장됩니다.',
-    forms: ['파티션'],
   },
   partitioner: {
     name: '파티셔너(partitioner)',
     text: '프로듀서에서 레코드가 갈 파티션을 고르는 부분입니다. 기본적으로 키의 해시를 쓰고, 키가 없으면 한동안 한 파티션에 머뭅니다.',
-    forms: ['파티셔너'],
   },
   offset: {
     name: '오프셋(offset)',
     text: '파티션 안에서 레코드의 위치이며 0부터 셉니다. 다른 레코드가 지워져도 바뀌지 않습니다.',
-    forms: ['오프셋'],
   },
   key: {
     name: '키(key)',
@@ -63,12 +55,10 @@ export default {
   leader: {
     name: '리더(leader)',
     text: '파티션의 쓰기를 받는 레플리카입니다. 그 브로커에 장애가 나면 컨트롤러가 다른 레플리카를 선출합니다.',
-    forms: ['리더'],
   },
   follower: {
     name: '팔로워(follower)',
     text: '리더에게서 레코드를 가져와 복사하는 레플리카입니다. 동기화된 팔로워는 리더가 될 수 있습니다.',
-    forms: ['팔로워'],
   },
   replica: {
     name: '레플리카(replica)',
@@ -98,12 +88,10 @@ export default {
   highWatermark: {
     name: '하이 워터마크(high watermark)',
     text: '모든 동기화 레플리카가 복사를 마친 경계의 오프셋입니다. 컨슈머는 그 앞까지만 읽을 수 있습니다.',
-    forms: ['하이 워터마크'],
   },
   leaderEpoch: {
     name: '리더 에포크(leader epoch)',
     text: '리더가 바뀔 때마다 커지는 번호입니다. 브로커는 이 번호로 옛 리더를 가려내고 두 로그가 달라진 지점을 찾습니다.',
-    forms: ['리더 에포크'],
   },
   acks: {
     name: '확인 응답(acks)',
@@ -113,7 +101,6 @@ export default {
   controller: {
     name: '컨트롤러(controller)',
     text: '파티션의 리더 선출을 비롯해 메타데이터의 모든 변경을 결정하는 노드입니다. 투표자들이 자기들 중에서 뽑습니다.',
-    forms: ['컨트롤러'],
   },
   quorum: {
     name: '쿼럼(quorum, KRaft)',
@@ -123,12 +110,10 @@ export default {
   voter: {
     name: '투표자(voter)',
     text: '쿼럼의 구성원입니다. 투표자의 과반수가 저장해야 결정이 확정됩니다.',
-    forms: ['투표자'],
   },
   heartbeat: {
     name: '하트비트(heartbeat)',
     text: '살아 있음을 알리려고 주기적으로 보내는 요청입니다. 브로커는 컨트롤러에, 컨슈머는 코디네이터에 보냅니다.',
-    forms: ['하트비트'],
   },
   fencing: {
     name: '격리(fence)',
@@ -143,7 +128,6 @@ export default {
   group: {
     name: '컨슈머 그룹(consumer group)',
     text: '토픽의 파티션을 나눠 맡는 컨슈머들입니다. 그룹마다 각 파티션에서 읽은 위치를 따로 기억합니다.',
-    forms: ['컨슈머 그룹'],
   },
   assignment: {
     name: '할당(assignment)',
@@ -168,7 +152,6 @@ export default {
   lag: {
     name: '랙(lag)',
     text: '그룹이 커밋한 오프셋 뒤로 밀려 있는 레코드의 수입니다. 처리하는 속도보다 들어오는 속도가 빠르면 늘어납니다.',
-    forms: ['랙'],
   },
   rebalance: {
     name: '리밸런스(rebalance)',
@@ -178,17 +161,14 @@ export default {
   generation: {
     name: '세대(generation)',
     text: '리밸런스마다 커지는 그룹의 번호입니다. 코디네이터는 이전 세대의 커밋을 거부합니다.',
-    forms: ['세대'],
   },
   coordinator: {
     name: '코디네이터(coordinator)',
     text: '그룹의 멤버와 커밋된 오프셋을 관리하는 브로커입니다. 트랜잭션 프로듀서에도 담당 코디네이터가 있습니다.',
-    forms: ['코디네이터'],
   },
   segment: {
     name: '세그먼트(segment)',
     text: '로그를 이루는 파일 하나입니다. 새 레코드는 활성 세그먼트에 쓰이고, 충분히 커지거나 오래되면 브로커가 그 세그먼트를 닫습니다.',
-    forms: ['세그먼트'],
   },
   retention: {
     name: '보존(retention)',
@@ -198,17 +178,14 @@ export default {
   compaction: {
     name: '압축 정리(compaction)',
     text: '같은 키의 새 레코드가 있으면 브로커가 옛 레코드를 지우는 것입니다. 닫힌 세그먼트만 백그라운드에서 정리합니다.',
-    forms: ['압축 정리'],
   },
   tombstone: {
     name: '툼스톤(tombstone)',
     text: '키만 있고 값은 없는 레코드로, 그 키가 삭제되었다는 표시입니다. 압축 정리는 그 키의 옛 레코드를 지우고 나중에 툼스톤도 지웁니다.',
-    forms: ['툼스톤'],
   },
   transaction: {
     name: '트랜잭션(transaction)',
     text: '모두 함께 반영되거나 모두 취소되는 쓰기와 오프셋 커밋의 묶음입니다. read_committed 컨슈머는 중단된 트랜잭션의 레코드를 건너뜁니다.',
-    forms: ['트랜잭션'],
   },
   lastStableOffset: {
     name: '마지막 안정 오프셋(LSO)',
@@ -218,12 +195,10 @@ export default {
   exactlyOnce: {
     name: '정확히 한 번(exactly once)',
     text: '장애가 나도 입력 레코드가 커밋된 결과에 한 번만 반영된다는 보장입니다. 토픽과 오프셋에만 적용되고 클러스터 밖에는 미치지 않습니다.',
-    forms: ['정확히 한 번'],
   },
   shareGroup: {
     name: '공유 그룹(share group)',
     text: '큐처럼 같은 파티션에서 레코드를 한 건씩 나눠 받는 컨슈머들입니다. 컨슈머가 반납하거나 제때 응답하지 않은 레코드는 브로커가 다시 전달합니다.',
-    forms: ['공유 그룹'],
   },
   deadLetter: {
     name: '데드 레터 토픽(dead-letter topic)',
@@ -243,7 +218,6 @@ export default {
   linger: {
     name: 'linger.ms',
     text: '프로듀서가 배치를 보내기 전에 레코드를 더 기다리는 시간입니다. 가득 찬 배치는 바로 보냅니다.',
-    forms: ['linger.ms'],
   },
   purgatory: {
     name: '퍼거토리(purgatory)',

@@ -17,11 +17,8 @@ import { addTo, removeFrom } from './lists.js'
 
 const PANELS = [undefined, 'story', 'messages', 'ledger']
 
-/** @param {Lesson} draft @param {() => void} edited @param {string} wrong the place of the last mistake */
-export const draftFields = (draft, edited, wrong) => new Fields(draft, edited, wrong).all()
-
-class Fields {
-  /** @param {Lesson} draft @param {() => void} edited @param {string} wrong */
+export class Fields {
+  /** @param {Lesson} draft @param {() => void} edited @param {string} wrong the place of the last mistake */
   constructor(draft, edited, wrong) {
     this.draft = draft
     this.edited = edited
@@ -31,6 +28,7 @@ class Fields {
   all() {
     const { draft } = this
     const cluster = (draft.cluster ??= {})
+    const panels = PANELS.map((name) => t(name ? `lab.panel.${name}` : 'editor.noPanel'))
     const names = (/** @type {any[]} */ list) =>
       list.map((item, index) => `${index}: ${said(item.label ?? item.action ?? item.text).slice(0, 40)}`)
     return html`<section class="panel">
@@ -49,12 +47,7 @@ class Fields {
           html`${this.#text(step, 'text', 2)}
             <div class="lab-fields">
               ${this.#text(step, 'action')} ${this.#value(step, 'ms', 'number')}
-              ${this.#choice(
-                step,
-                'show',
-                PANELS.map((name) => t(name ? `lab.panel.${name}` : 'editor.noPanel')),
-                PANELS,
-              )}
+              ${this.#choice(step, 'show', panels, PANELS)}
             </div>
             ${this.#layers(step, draft.layers)} ${this.#commands(step)}`,
       )}
@@ -87,6 +80,10 @@ class Fields {
   /** @param {import('./lists.js').List} name @param {(item: any) => unknown} fields */
   #list(name, fields) {
     /** @type {unknown[]} */ const items = this.draft[name] ?? []
+    const change = (/** @type {typeof removeFrom} */ how, index = 0) => {
+      how(this.draft, name, index)
+      this.edited()
+    }
     const item = (/** @type {unknown} */ one, /** @type {number} */ index) =>
       html`<fieldset class=${this.wrong.startsWith(`${name}[${index}]`) ? 'wrong' : ''} data-place="${name}[${index}]">
         <legend>
@@ -95,10 +92,7 @@ class Fields {
             type="button"
             class="small"
             ?disabled=${name !== 'goals' && items.length === 1}
-            @click=${() => {
-              removeFrom(this.draft, name, index)
-              this.edited()
-            }}
+            @click=${() => change(removeFrom, index)}
           >
             ${t('lab.remove')}
           </button>
@@ -110,16 +104,7 @@ class Fields {
       <p class="hint">${t(`editor.hint.${name}`, { figure: '{lost}', names: '{#lost}', offsets: '{@lost}' })}</p>
       ${items.map(item)}
       <p>
-        <button
-          type="button"
-          data-add=${name}
-          @click=${() => {
-            addTo(this.draft, name)
-            this.edited()
-          }}
-        >
-          ${t('editor.add')}
-        </button>
+        <button type="button" data-add=${name} @click=${() => change(addTo)}>${t('editor.add')}</button>
       </p>
     </section>`
   }

@@ -13,7 +13,7 @@ import { Mistake } from '../../lab/engine.js'
 import { upgraded } from '../../lab/lesson-format.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
-import { draftFields } from './draft.js'
+import { Fields } from './draft.js'
 import { isEditable } from './lists.js'
 
 /** The lesson with which the first draft begins. */
@@ -68,7 +68,7 @@ class Editor extends Part {
         ${errorNote(this.#error)}
       </div>
       ${dropZone({ label: t('editor.open'), name: 'lesson', accept: '.json', disabled: false, take })}
-      ${this.#draft ? draftFields(this.#draft, edited, this.#wrong) : ''}`
+      ${this.#draft ? new Fields(this.#draft, edited, this.#wrong).all() : ''}`
   }
 
   /** @param {URLSearchParams} query */
