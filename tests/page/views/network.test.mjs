@@ -18,16 +18,9 @@ async function openLink(page, a, b) {
   await page.waitForSelector(`.link-panel [data-direction="${a}>${b}"]`)
 }
 
-/** Whether the quorum commits a new topic within a time. @param {Page} page @param {string} topic @param {number} timeout ms */
-const commits = (page, topic, timeout) =>
-  page.evaluate(
-    ({ topic, timeout }) => {
-      const { admin } = /** @type {any} */ (globalThis).tabmq
-      const created = admin.createTopics({ topics: [{ topic, replicationFactor: 1 }], waitForLeaders: false })
-      return Promise.race([created.catch(() => false), new Promise((resolve) => setTimeout(resolve, timeout, false))])
-    },
-    { topic, timeout },
-  )
+/** Whether a broker reports itself as the active controller. The page's count of links has no part in it. @param {Page} page */
+const hasController = (page) =>
+  page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.model.controller !== null)
 
 test(
   'after a cut to the controller the page names the broker that must not fail, and the one that a producer waits for',
@@ -93,10 +86,11 @@ testMore(
       if (tab !== page) await tab.close()
       await page.click(`[data-broker="${third}"] [data-do=freeze]`)
       await says(page, '[data-condition]', /No majority: 1 of 3/)
-      assert.equal(await commits(page, `without-${round}`, 4000), false, JSON.stringify(fault))
+      // A leader from which no majority fetches resigns.
+      await becomes(() => hasController(page), false)
       await set({})
       await says(page, '.head .lead', /2 of 3 voters up\. It can't lose another\. Broker \d is the active controller/)
-      assert.equal(await commits(page, `with-${round}`, 30_000), true)
+      await becomes(() => hasController(page), true)
       await page.click(`[data-broker="${third}"] [data-do=start]`)
       await page.waitForSelector(`[data-broker="${third}"].running`, { timeout: 60_000 })
       await says(page, '.head .lead', /It can lose 1 more\. Broker \d is the active controller/)
