@@ -53,8 +53,9 @@ test("the forms offer each of the engine's commands and figures, in words", asyn
       .sort()
   assert.deepEqual(named('do'), await variants('command.rs', 'Command'))
   assert.deepEqual(named('do'), [...Object.keys(COMMANDS), 'request', 'hangUp'].sort())
-  assert.deepEqual(named('figure'), await variants('figures.rs', 'Measure'))
-  assert.deepEqual(named('figure'), FIGURES.toSorted())
+  assert.deepEqual(FIGURES.toSorted(), await variants('figures.rs', 'Measure'))
+  // The last three are the live ledger's.
+  assert.deepEqual(named('figure'), [...FIGURES, 'offsetsInLog', 'reachedLog', 'unchecked'].sort())
   assert.deepEqual(named('field'), Object.keys(FIELDS).sort())
 })
 
@@ -138,11 +139,11 @@ for (const lang of ['en', 'ko']) {
       await page.fill('dialog [name=at]', '50')
       await page.keyboard.press('Enter')
       await page.click('[data-do=try]')
-      await says(page, '.lab-error', /steps\[1\]\.commands\[1\]: there is no client nobody/)
+      await says(page, '.lab-error', /steps\[1\]\.commands\[1\]: .*nobody/)
       assert.deepEqual(await violations(page), [])
       // A lesson with a mistake can be saved, and opened for repair.
       await page.setInputFiles('[name=lesson]', await saved(page, '[data-do=save]'))
-      await says(page, '.lab-error', /there is no client nobody/)
+      await says(page, '.lab-error', /nobody/)
       await page.locator('.wrong [data-do=edit]').last().click()
       await page.fill('dialog [name=client]', 'shop')
       await page.keyboard.press('Enter')

@@ -245,7 +245,7 @@ export class LessonView extends Part {
     if (!before || before.step === this.#place?.step) return
     this.querySelector('h2')?.focus({ preventScroll: true })
     // On a phone the step plays below its text.
-    if (innerWidth < NARROW_PX) this.querySelector('.lesson-text')?.scrollIntoView()
+    if (innerWidth < NARROW_PX && this.#place?.step) this.querySelector('.lesson-text')?.scrollIntoView()
     else scrollTo({ top: 0 })
   }
 
