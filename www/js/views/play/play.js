@@ -39,18 +39,15 @@ const PARTITIONS_MAX = 6
 const FIRST_TOPIC = 'messages'
 
 class Play extends View {
-  static properties = {
-    param: {},
-    ...Object.fromEntries(
-      ['topic', 'from', 'room', 'selection', 'layers', 'showsLedger'].map((name) => [name, { state: true }]),
-    ),
-  }
+  static properties = Object.fromEntries(
+    ['param', 'topic', 'from', 'room', 'selection', 'layers', 'showsLedger'].map((name) => [name, { state: true }]),
+  )
   #composer = new Composer(this)
   #chooser = new TopicChooser(this)
   #playback = this.#newPlayback('')
   /** @type {import('./sentence.js').Subject | null} */ #subject = null
-  /** The partitions that each broker leads; null while it is down. @type {Map<number, number[] | null>} */ #leading =
-    new Map()
+  /** The partitions that each broker leads; null while it is down. @type {Map<number, number[] | null>} */
+  #leading = new Map()
   /** The topics that have had a consumer. One that the user has removed is not put back. @type {Set<string>} */
   #consumed = new Set()
   #timer = { id: 0, due: Infinity }
@@ -198,7 +195,7 @@ class Play extends View {
         const isOpen = selection?.kind === 'client' && selection.name === id
         return html`<button
             type="button"
-            class="quiet play-menu"
+            class="quiet"
             data-menu=${id}
             aria-label=${t('play.actions', { name })}
             aria-expanded=${isOpen}
