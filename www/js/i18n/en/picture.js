@@ -22,7 +22,6 @@ export default {
   'picture.voter': 'voter',
   'picture.copies': 'copies of',
   'picture.copy': 'A copy of {name}, up to offset {end}',
-  'picture.unread': 'no reader',
   'picture.idle': 'no partition',
   'picture.reads': 'Reads partition',
   'picture.received': 'What {name} has received',
@@ -66,6 +65,8 @@ export default {
   'picture.cell.twice': 'processed more than once',
   'picture.legend.offset': 'upper number: offset',
   'picture.legend.watermark': 'high watermark',
-  'picture.legend.commit': "group's committed offset",
+  'picture.legend.commit': "group's committed position",
   'picture.legend.segment': 'new segment',
+  'picture.role.unread': 'no reader',
+  'picture.role.unavailable': 'unavailable',
 }

@@ -19,7 +19,6 @@ export default {
   'picture.voter': '투표자',
   'picture.copies': '복사해 둠',
   'picture.copy': '{name}의 레플리카, 오프셋 {end}까지',
-  'picture.unread': '안 읽는 중',
   'picture.idle': '맡은 파티션 없음',
   'picture.reads': '읽는 파티션',
   'picture.received': '{name}의 받은 메시지',
@@ -60,6 +59,8 @@ export default {
   'picture.cell.twice': '두 번 이상 처리됨',
   'picture.legend.offset': '위쪽 숫자: 오프셋',
   'picture.legend.watermark': '하이 워터마크',
-  'picture.legend.commit': '그룹이 커밋한 오프셋',
+  'picture.legend.commit': '그룹이 커밋한 위치',
   'picture.legend.segment': '새 세그먼트',
+  'picture.role.unread': '안 읽는 중',
+  'picture.role.unavailable': '사용 불가',
 }

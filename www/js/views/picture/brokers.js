@@ -118,6 +118,9 @@ function lane(drawing, known, { broker, start, end, cells, segments }) {
     leader === broker ? 'leader' : leader === null ? 'leaderless' : isr.includes(broker) ? 'follower' : 'behind'
   const isHome = homeOf(scene, known) === broker
   const unread = isHome && isUnread(scene, known)
+  const isDown = scene.brokers.find(({ id }) => id === broker)?.state === 'crashed'
+  const plain = leader === null ? 'unavailable' : unread ? 'unread' : ''
+  const remark = has('replicas') ? (role === 'behind' && isDown ? '' : role) : plain
   const earlier = scene.isLive ? 0 : Math.min(first, end) - start
   const commit = (/** @type {[string, number]} */ [group, offset]) =>
     html`<i class="pic-commit ${offset < first ? 'earlier' : ''}" title="${group}: ${offset}" ${at(known, offset)}></i>`
@@ -129,7 +132,7 @@ function lane(drawing, known, { broker, start, end, cells, segments }) {
     <button type="button" class="pic-head" tabindex="-1" @click=${picks({ kind: 'partition', topic, partition })}>
       <b>${titleOf(scene, known)}</b>
       <small
-        >${has('replicas') || leader === null ? t(`picture.role.${role}`) : unread ? t('picture.unread') : ''}
+        >${remark && t(`picture.role.${remark}`)}
         ${earlier > 0 ? html`<span title=${t('picture.earlier', { count: earlier })}>◂${earlier}</span>` : ''}</small
       >
     </button>
