@@ -125,7 +125,7 @@ test(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site)
+    const page = await openPage(browser, site, { view: 'share' })
     await page.keyboard.press('Tab')
     assert.equal(await page.evaluate(() => document.activeElement.className), 'skip')
     await page.keyboard.press('Enter')
@@ -227,7 +227,7 @@ testMore(
     await page.fill('[name=topic]', '')
     await page.fill('[name=partitions]', '12')
     await page.click('text=Create topic')
-    await becomes(() => page.textContent('[data-field=topic] .error'), en['form.needed'])
+    await says(page, '[data-field=topic] .error', /up to 249 letters/)
     await becomes(() => page.evaluate(() => document.activeElement.getAttribute('name')), 'topic')
     assert.equal(await page.getAttribute('[name=topic]', 'aria-invalid'), 'true')
     await goTo(page, 'produce')

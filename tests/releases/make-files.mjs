@@ -67,6 +67,14 @@ async function fill() {
 }
 
 /** @param {Page} page */
+async function copiedLink(page) {
+  await page.click('[data-do=link]')
+  const { hash } = new URL(await page.inputValue('dialog [name=link]'))
+  await page.keyboard.press('Escape')
+  return hash
+}
+
+/** @param {Page} page */
 async function ofCluster(page) {
   await page.evaluate(fill)
   const snapshot = await readFile(await saved(page, '[data-do=export]'))
@@ -76,9 +84,7 @@ async function ofCluster(page) {
   await page.click('[data-do=apply]')
   await page.waitForSelector('dialog', { state: 'detached' })
   await goTo(page, 'share')
-  await page.click('[data-do=link]')
-  const { hash } = new URL(await page.inputValue('dialog [name=link]'))
-  await page.keyboard.press('Escape')
+  const hash = await copiedLink(page)
   await visit(page, hash)
   await Promise.all([page.waitForURL(/name=scenario-2/), page.click('[data-do=apply-new]')])
   await ready(page)
@@ -89,9 +95,8 @@ async function ofCluster(page) {
 async function ofLab(page) {
   await visit(page, '#/lab?t=2000')
   await page.waitForSelector('[data-now="2000"]')
-  await page.click('[data-do=link]')
   const files = {
-    'script.link': new URL(page.url()).hash,
+    'script.link': await copiedLink(page),
     'script.json': await readFile(await saved(page, 'tabmq-lab [data-do=export]')),
   }
   await visit(page, '#/lessons/acks-1')

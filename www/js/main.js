@@ -1,6 +1,7 @@
 // Opens the cluster, and shows the page.
 import { app, atRewind, option } from './app.js'
 import { Demo } from './demo.js'
+import { withOption } from './kit/router.js'
 import { applySettings } from './kit/settings.js'
 import { explainWaits } from './kit/waiting.js'
 import { joinLive, openLive } from './source/live.js'
@@ -39,7 +40,8 @@ try {
               takeOver: option('takeOver') === 'yes',
             }),
   )
-  if (option('takeOver')) history.replaceState(null, '', withoutTakeOver())
+  // A reload must not take the cluster over again.
+  if (option('takeOver')) history.replaceState(null, '', withOption('takeOver', null))
   app.store = new Store(app.source)
   measureLags()
   explainWaits(hindranceOfChanges)
@@ -66,11 +68,4 @@ function makeClients() {
   app.admin = app.kafka.admin()
   // For the browser's console, and for tests.
   Object.assign(globalThis, { tabmq: { ...app, cluster: app.source.cluster } })
-}
-
-/** Removes `takeOver` from the address, so that a reload does not take the cluster over again. */
-function withoutTakeOver() {
-  const address = new URL(location.href)
-  address.searchParams.delete('takeOver')
-  return address
 }

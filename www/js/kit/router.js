@@ -35,6 +35,14 @@ export function route() {
   return { name, param, query: new URLSearchParams(query) }
 }
 
+/** The page's address with an option; null removes it. @param {string} name @param {string | null} value */
+export function withOption(name, value) {
+  const address = new URL(location.href)
+  if (value === null) address.searchParams.delete(name)
+  else address.searchParams.set(name, value)
+  return address
+}
+
 /** @param {string} hash `#/topics/orders` */
 export function navigate(hash) {
   location.hash = hash

@@ -1,64 +1,54 @@
-// A notice if the brokers run in another tab or nowhere, or if this tab has lost the cluster. It offers to run the
-// brokers here.
+// A notice if the brokers run in another tab, in another program or nowhere. It offers to run them here.
 import { html } from 'lit'
 import { app } from '../app.js'
-import { explain, t } from '../i18n/index.js'
+import { t } from '../i18n/index.js'
+import { withOption } from '../kit/router.js'
+import { attempt } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
 import { lasting } from '../views/last-known.js'
-import { kafkaNote } from './kafka-note.js'
+
+/** @param {string} name @param {string} label @param {() => unknown} run */
+const button = (name, label, run) => html`<button type="button" data-do=${name} @click=${run}>${label}</button>`
 
 class Elsewhere extends View {
   static slices = ['page', 'brokers']
-  #takingOver = false
-  #takeOverFailure = ''
+  #isTakingOver = false
 
   render() {
-    const role = app.source.role
-    if (app.source.isKafka) return kafkaNote()
-    if (app.source.isFar)
-      return role === 'closed'
-        ? html`<p class="elsewhere" role="status" data-note="ended">
-            <span>${t('shell.ended')}</span>
-            <button type="button" data-do="again" @click=${() => location.reload()}>${t('shell.again')}</button>
-          </p>`
-        : ''
-    if (role === 'closed')
-      return html`<p class="elsewhere" role="status">
-        <span>${t('shell.closed')}</span>
-        <button type="button" data-do="open-here" @click=${openHere}>${t('shell.openHere')}</button>
+    const { source, store } = app
+    const silence = store.sources.owner()
+    /** @param {string} name @param {string} text @param {unknown} [offer] */
+    const notice = (name, text, offer = '') =>
+      html`<p class="elsewhere" role="status" data-note=${name}>
+        <span>${text}</span> ${silence && source.role !== 'closed' ? lasting(silence.since) : ''} ${offer}
       </p>`
-    const silence = app.store.sources.owner()
-    if (role === 'owner')
-      return silence
-        ? html`<p class="elsewhere" role="status"><span>${t('shell.startingHere')}</span> ${lasting(silence.since)}</p>`
+    if (source.isKafka) {
+      const { trouble: reason } = /** @type {import('../source/kafka.js').KafkaSource} */ (source)
+      return notice('kafka', silence ? t('kafka.trouble', { reason }) : t('kafka.real'))
+    }
+    const [reload, openHere] = [() => location.reload(), () => location.assign(withOption('takeOver', 'yes'))]
+    if (source.isFar)
+      return source.role === 'closed'
+        ? notice('ended', t('shell.ended'), button('again', t('shell.again'), reload))
         : ''
-    if (role !== 'joined' && role !== 'waiting') return ''
-    const joined = () => (silence ? t('shell.startingThere') : t('shell.joined'))
-    return html`<p class="elsewhere" role="status">
-      <span>${role === 'waiting' ? t('shell.waiting') : joined()}</span> ${silence ? lasting(silence.since) : ''}
-      <button type="button" data-do="take-over" ?disabled=${this.#takingOver} @click=${() => this.#takeOver()}>
-        ${t('shell.takeOver')}
-      </button>
-      ${this.#takeOverFailure ? html`<span class="bad" role="alert">${this.#takeOverFailure}</span>` : ''}
-    </p>`
+    const takeOver = button('take-over', t('shell.takeOver'), () => this.#takeOver())
+    switch (source.role) {
+      case 'closed':
+        return notice('closed', t('shell.closed'), button('open-here', t('shell.openHere'), openHere))
+      case 'waiting':
+        return notice('waiting', t('shell.waiting'), takeOver)
+      case 'joined':
+        return notice('joined', t(silence ? 'shell.startingThere' : 'shell.joined'), takeOver)
+      default:
+        return silence ? notice('starting', t('shell.startingHere')) : ''
+    }
   }
 
   async #takeOver() {
-    this.#takingOver = true
-    this.#takeOverFailure = ''
-    this.requestUpdate()
-    await app.source.takeOver().catch((error) => {
-      this.#takeOverFailure = explain(error)
-    })
-    this.#takingOver = false
-    this.requestUpdate()
+    if (this.#isTakingOver) return
+    this.#isTakingOver = true
+    await attempt(t('shell.startingHere'), () => app.source.takeOver())
+    this.#isTakingOver = false
   }
 }
 customElements.define('tabmq-elsewhere', Elsewhere)
-
-/** Opens the cluster again, because it was closed in this page. */
-function openHere() {
-  const address = new URL(location.href)
-  address.searchParams.set('takeOver', 'yes')
-  location.assign(address)
-}

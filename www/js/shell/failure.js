@@ -1,10 +1,10 @@
 // Shown if the cluster did not start: the reason, and what the user can do.
 import { html } from 'lit'
 import { View } from '../kit/view.js'
-import { confirm } from '../kit/dialog.js'
+import { withOption } from '../kit/router.js'
 import { option } from '../app.js'
 import { explain, hasCode, t } from '../i18n/index.js'
-import { addressOf, allowUpgrade, destroy, freeName, known, InUseError } from '../state/clusters.js'
+import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clusters.js'
 
 /**
  * `far`: the page can't join a cluster in Node.
@@ -26,6 +26,43 @@ export function kindOf(error) {
   return lacksFile || error instanceof WebAssembly.CompileError ? 'files' : 'brokers'
 }
 
+/**
+ * What each kind offers, the best first. The key of a text is advice, `tab` is a link, and the others are buttons.
+ * @type {Record<Kind, string[]>}
+ */
+const CHOICES = {
+  far: ['again'],
+  inUse: ['takeOver', 'again', 'another'],
+  otherTab: ['reloaded', 'takeOver', 'another'],
+  newer: ['update', 'another'],
+  older: ['upgrade', 'another'],
+  full: ['start.full.1', 'again', 'memory', 'destroy'],
+  frame: ['memory', 'tab'],
+  storage: ['start.storage.1', 'start.storage.2', 'again', 'memory'],
+  address: ['first'],
+  locks: ['start.locks.1', 'memory'],
+  files: ['start.files.1', 'again'],
+  brokers: ['again', 'another', 'destroy'],
+}
+
+/** What the buttons do. All others reload the page. @type {Record<string, (cluster: string) => unknown>} */
+const ACTIONS = {
+  memory: () => location.assign(withOption('storage', 'memory')),
+  takeOver: () => location.assign(withOption('takeOver', 'yes')),
+  first: () => location.assign(location.pathname),
+  another: async (cluster) => location.assign(addressOf(freeName(cluster, await known()))),
+  upgrade(cluster) {
+    allowUpgrade(cluster)
+    location.reload()
+  },
+  async destroy(cluster) {
+    const { mayDestroy } = await import('../views/share/clusters.js')
+    if (!(await mayDestroy(cluster))) return
+    await destroy(cluster)
+    location.reload()
+  },
+}
+
 class Failure extends View {
   static properties = { error: { attribute: false }, cluster: {}, note: { state: true }, busy: { state: true } }
 
@@ -39,125 +76,50 @@ class Failure extends View {
 
   render() {
     const kind = option('join') || option('pipe') ? 'far' : kindOf(this.error)
-    const cluster = this.cluster
+    const { cluster } = this
+    const best = CHOICES[kind].find((name) => !name.includes('.'))
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
       ${kind === 'frame' || kind === 'older' ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
-        ${this.#choices(kind)}
+        ${CHOICES[kind].map((name) => html`<li>${this.#choice(name, name === best)}</li>`)}
       </ul>
       <p class="note bad" role="status">${this.note}</p>
     </section>`
   }
 
-  /** @param {Kind} kind */
-  #choices(kind) {
-    const again = this.#choice('again', () => location.reload(), true)
-    const memory = this.#choice('memory', () => this.#open({ storage: 'memory' }), kind === 'locks' || kind === 'frame')
-    const another = this.#choice('another', () => this.#another())
-    switch (kind) {
-      case 'far':
-        return [again]
-      case 'inUse':
-        return [
-          this.#choice('takeOver', () => this.#open({ takeOver: 'yes' }), true),
-          this.#choice('again', () => location.reload()),
-          another,
-        ]
-      case 'otherTab':
-        return [
-          this.#choice('reloaded', () => location.reload(), true),
-          this.#choice('takeOver', () => this.#open({ takeOver: 'yes' })),
-          another,
-        ]
-      case 'newer':
-        return [this.#choice('update', () => location.reload(), true), another]
-      case 'older':
-        return [this.#choice('upgrade', () => this.#upgrade(), true), another]
-      case 'full':
-        return [
-          html`<li>${t('start.full.1')}</li>`,
-          again,
-          memory,
-          this.#choice('destroy', () => this.#destroy(), false, true),
-        ]
-      case 'frame':
-        return [
-          memory,
-          html`<li>
-            <p>${t('start.tab.text')}</p>
-            <a class="button" data-do="tab" href=${location.href} target="_blank" rel="noopener"
-              >${t('start.tab.do')}</a
+  /** @param {string} name @param {boolean} isBest */
+  #choice(name, isBest) {
+    if (name.includes('.')) return t(name)
+    const [label, look] = [t(`start.${name}.do`), name === 'destroy' ? 'danger' : isBest ? 'primary' : '']
+    return html`<p>${t(`start.${name}.text`, { cluster: this.cluster })}</p>
+      ${
+        name === 'tab'
+          ? html`<a class="button" data-do="tab" href=${location.href} target="_blank" rel="noopener">${label}</a>`
+          : html`<button
+              type="button"
+              class=${look}
+              data-do=${name}
+              ?disabled=${this.busy}
+              @click=${() => this.#run(name)}
             >
-          </li>`,
-        ]
-      case 'storage':
-        return [html`<li>${t('start.storage.1')}</li>`, html`<li>${t('start.storage.2')}</li>`, again, memory]
-      case 'address':
-        return [this.#choice('first', () => location.assign(location.pathname), true)]
-      case 'locks':
-        return [html`<li>${t('start.locks.1')}</li>`, memory]
-      case 'files':
-        return [html`<li>${t('start.files.1')}</li>`, again]
-      default:
-        return [again, another, this.#choice('destroy', () => this.#destroy(), false, true)]
-    }
+              ${label}
+            </button>`
+      }`
   }
 
-  /** @param {string} name @param {() => unknown} run */
-  #choice(name, run, first = false, danger = false) {
-    return html`<li>
-      <p>${t(`start.${name}.text`, { cluster: this.cluster })}</p>
-      <button
-        type="button"
-        class=${danger ? 'danger' : first ? 'primary' : ''}
-        data-do=${name}
-        ?disabled=${this.busy}
-        @click=${run}
-      >
-        ${t(`start.${name}.do`)}
-      </button>
-    </li>`
-  }
-
-  /** @param {Record<string, string>} options of the address */
-  #open(options) {
-    const address = new URL(location.href)
-    for (const [name, value] of Object.entries(options)) address.searchParams.set(name, value)
-    location.assign(address)
-  }
-
-  #upgrade() {
-    allowUpgrade(this.cluster)
-    location.reload()
-  }
-
-  async #another() {
-    location.assign(addressOf(freeName(this.cluster, await known())))
-  }
-
-  async #destroy() {
-    const { cluster } = this
-    if (
-      !(await confirm({
-        title: t('share.destroyTitle', { cluster }),
-        text: t('share.destroyText'),
-        action: t('share.destroy'),
-        danger: true,
-      }))
-    )
-      return
-    this.busy = true
-    this.note = ''
+  /** @param {string} name */
+  async #run(name) {
+    if (!ACTIONS[name]) return location.reload()
+    Object.assign(this, { busy: true, note: '' })
     try {
-      await destroy(cluster)
-      location.reload()
+      await ACTIONS[name](this.cluster)
     } catch (error) {
-      this.note = error instanceof InUseError ? t('share.destroyInUse', { cluster }) : explain(error)
-      this.busy = false
+      this.note = explain(error)
     }
+    this.busy = false
   }
 }
 customElements.define('tabmq-failure', Failure)

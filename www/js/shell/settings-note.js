@@ -1,6 +1,7 @@
 // A notice above every view of a cluster that has no stored settings, and therefore deletes nothing.
 import { html } from 'lit'
 import { confirm } from '../kit/dialog.js'
+import { withOption } from '../kit/router.js'
 import { app } from '../app.js'
 import { t } from '../i18n/index.js'
 import { adopt, isOwn } from '../state/clusters.js'
@@ -20,7 +21,5 @@ async function useOurs() {
   if (!(await confirm({ title: action, text: t('shell.adoptText'), action, danger: true }))) return
   adopt(app.source.name)
   // Another tab of this page may inherit the brokers, and would go on without the settings.
-  const address = new URL(location.href)
-  address.searchParams.set('takeOver', 'yes')
-  location.replace(address)
+  location.replace(withOption('takeOver', 'yes'))
 }

@@ -1,5 +1,6 @@
 // The clusters in this browser: lists, opens and deletes them. Their data is in IndexedDB; those that this page has
 // made are listed in localStorage.
+import { t } from '../i18n/index.js'
 import { DATABASE_VERSION, released } from '../../sdk/model.js'
 import { store, stored } from '../kit/settings.js'
 
@@ -134,16 +135,17 @@ export function freeName(like, taken) {
   }
 }
 
-export class InUseError extends Error {}
+/** @param {string} cluster */
+const inUse = (cluster) => new Error(t('share.destroyInUse', { cluster }))
 
 /** Deletes all data of a cluster that no tab has open. @param {string} name */
 export async function destroy(name) {
   await navigator.locks.request(`tabmq/${name}`, { ifAvailable: true }, async (lock) => {
-    if (!lock) throw new InUseError()
+    if (!lock) throw inUse(name)
     const databases = (await indexedDB.databases()).map((one) => one.name ?? '')
     // The catalog is deleted last, so that a half-deleted cluster is still listed and can be deleted again.
     const own = databases.filter((database) => DATABASE.exec(database)?.[1] === name)
-    for (const database of own.sort((a, b) => b.length - a.length)) await deleteDatabase(database)
+    for (const database of own.sort((a, b) => b.length - a.length)) await deleteDatabase(database, name)
     await released(name)
   })
   forget(name)
@@ -155,12 +157,12 @@ export async function destroyOpen(cluster) {
   forget(cluster.name)
 }
 
-/** @param {string} name */
-function deleteDatabase(name) {
+/** @param {string} name @param {string} cluster */
+function deleteDatabase(name, cluster) {
   return new Promise((resolve, reject) => {
     const request = indexedDB.deleteDatabase(name)
     request.onsuccess = () => resolve(undefined)
     request.onerror = () => reject(request.error)
-    request.onblocked = () => reject(new InUseError())
+    request.onblocked = () => reject(inUse(cluster))
   })
 }

@@ -9,7 +9,6 @@ import { explain, t } from '../../i18n/index.js'
 import {
   BROKERS_MAX,
   FIRST,
-  InUseError,
   NAME,
   PROFILES,
   addressOf,
@@ -111,15 +110,7 @@ class Clusters extends View {
 
   /** @param {string} name @param {boolean} open */
   async #destroy(name, open) {
-    if (
-      !(await confirm({
-        title: t('share.destroyTitle', { cluster: name }),
-        text: t('share.destroyText'),
-        action: t('share.destroy'),
-        danger: true,
-      }))
-    )
-      return
+    if (!(await mayDestroy(name))) return
     this.busy = name
     this.note = ''
     try {
@@ -132,7 +123,7 @@ class Clusters extends View {
       }
       await destroy(name)
     } catch (error) {
-      this.note = error instanceof InUseError ? t('share.destroyInUse', { cluster: name }) : explain(error)
+      this.note = explain(error)
     }
     this.busy = ''
     await this.#ask()
@@ -144,3 +135,12 @@ export async function showClusters() {
   await stylesReady()
   openDialog({ title: () => t('share.clusters'), wide: true, body: () => html`<tabmq-clusters></tabmq-clusters>` })
 }
+
+/** Asks the user. @param {string} cluster */
+export const mayDestroy = (cluster) =>
+  confirm({
+    title: t('share.destroyTitle', { cluster }),
+    text: t('share.destroyText'),
+    action: t('share.destroy'),
+    danger: true,
+  })
