@@ -157,7 +157,7 @@ testMore('the Korean page says mistakes and reasons in Korean, also in a second 
   )
   assert.deepEqual(await mistakes(page), MISTAKES)
   for (const [topic, words] of Object.entries({
-    주문: /^“주문”은 토픽 이름으로/,
+    주문: /토픽 이름.*영문자, 숫자/,
     small: /같은 이름의 토픽이 이미 있습니다/,
   })) {
     await page.fill('[name=topic]', topic)
