@@ -176,6 +176,21 @@ test('a partition that is reported late is merged, not put on top', async () => 
   }
 })
 
+test('partitions that grow one by one, out of sight, are merged when the reader gets there', async () => {
+  for (const newestFirst of [true, false]) {
+    const topic = new Topic(3)
+    topic.append(0, 0)
+    const listing = listingOf(topic, { newestFirst, ...{ isFollowing: () => false } })
+    await rowAt(listing, 0)
+    for (const partition of [1, 2, 0]) {
+      for (let time = 1 + partition; time < 300; time += 3) topic.append(partition, time)
+      listing.update(topic.ranges())
+      await settled(listing)
+    }
+    check(await rowsOf(listing), { topic, newestFirst, isSortable: true, what: '' })
+  }
+})
+
 test('a screen of rows takes few requests, however many partitions, records and gaps there are', async () => {
   for (const [partitions, records, together, gap] of [
     [3, 60_000, 1, 0],

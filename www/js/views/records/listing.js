@@ -150,12 +150,28 @@ export class Listing {
         return this.#spliced(0, this.count, rowsIn(blocks))
       }
     }
+    const newest = this.#blocks.at(this.#newestFirst ? 0 : -1)
+    if (newest && !newest.rows) {
+      // Its order is still open, so the new records are merged with it.
+      const starts = new Map([
+        ...ends,
+        ...newest.ranges.map(({ partition, from }) => /** @type {const} */ ([partition, from])),
+      ])
+      newest.ranges = from(due, ({ partition }) => starts.get(partition) ?? 0)
+      newest.size += sizeOf(added)
+      this.#listed = due
+      return this.#added(sizeOf(added))
+    }
     const isSeen = this.#newestFirst && this.#viewer.isFollowing()
     const blocks = isSeen ? await this.#withTop(added) : this.#blocksOf(added)
     this.#listed = due
-    if (!blocks.length) return
     this.#blocks = this.#newestFirst ? blocks.concat(this.#blocks) : this.#blocks.concat(blocks)
-    this.#spliced(this.#newestFirst ? 0 : this.count, 0, rowsIn(blocks))
+    this.#added(rowsIn(blocks))
+  }
+
+  /** @param {number} rows */
+  #added(rows) {
+    if (rows) this.#spliced(this.#newestFirst ? 0 : this.count, 0, rows)
   }
 
   /** @param {Range[]} ranges */
