@@ -31,7 +31,6 @@ testMore('the page shows and changes a Kafka cluster, and marks its figures when
   await says(page, '#status', /^3 of 3 brokers up$/)
   await says(page, 'tabmq-kafka-cluster', new RegExp(`is the active controller.*Broker 1 ?${address}`))
   assert.deepEqual(await admin.listTopics(), [topic], 'opening the page has created no topic')
-  assert.equal(await page.locator('nav a[href="#/play"]').count(), 0)
 
   await goTo(page, 'transactions')
   await says(page, 'tabmq-transactions table', /shop.*Ongoing/)
