@@ -129,7 +129,7 @@ testMore(
       field,
       words,
     ] of /** @type {[string, number, number, string, RegExp][]} */ ([
-      ['not a name', 1, 3, 'topic', /not a name.*INVALID_TOPIC_EXCEPTION/],
+      ['not a name', 1, 3, 'topic', /up to 249 letters/],
       ['orders', 1, 3, 'topic', /TOPIC_ALREADY_EXISTS/],
       ['none', 0, 3, 'partitions', /INVALID_PARTITIONS/],
       ['four', 1, 4, 'replicas', /INVALID_REPLICATION_FACTOR/],
