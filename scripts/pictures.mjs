@@ -27,8 +27,7 @@ await ready(page)
 await until('the demo has filled the lanes', async () => (await page.locator('.pic-cell').count()) > 9)
 await page.fill('[name=message]', 'Hello, Kafka')
 await page.keyboard.press('Enter')
-await says(page, '[data-sentence]', /Hello, Kafka/)
-await page.waitForSelector('[data-arrived]:has-text("Hello, Kafka")')
+await says(page, '[data-sentence]', /^(?=.*Hello, Kafka).*barista/)
 await take('screenshot')
 
 await page.evaluate(async () => {
@@ -113,9 +112,6 @@ await until(
 await take('charts')
 
 await go('#/lessons/acks-1?step=2&t=7000')
-await page.click('.clock-scrubber .lost')
-await page.waitForSelector('[data-list=causes]')
-await page.fill('tabmq-clock input', '7000')
 await page.waitForSelector('[data-now="7000"]')
 await take('lab')
 await context.close()

@@ -101,9 +101,9 @@ async function ofLab(page) {
   }
   await visit(page, '#/lessons/acks-1')
   await page.locator('[name=prediction]').nth(1).check()
-  await visit(page, '#/lessons/acks-1?step=4')
-  await page.waitForSelector('.lesson-verdict')
+  await visit(page, '#/lessons/acks-1?step=3')
   await page.click('[data-do=next]')
+  await page.waitForSelector('.lesson-verdict')
   await visit(page, '#/lessons/edit?from=acks-1')
   await page.fill('[name=title]', 'Mine')
   const lesson = await readFile(await saved(page, '[data-do=save]'))

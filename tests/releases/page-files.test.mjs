@@ -114,10 +114,10 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
     [{ 'tabmq.lesson.acks-1': future, 'tabmq.draft': future }, 'ko'],
     [{ 'tabmq.version': '2' }, 'en'],
   ])) {
-    await openWith({ ...values, ...newer }, '#/lessons/acks-1?step=4')
+    await openWith({ ...values, ...newer }, '#/lessons/acks-1?step=3')
     await says(page, '.toast.bad', wording(language, 'settings.newer'))
-    await page.waitForSelector('.lesson-verdict')
     await page.click('[data-do=next]')
+    await page.waitForSelector('.lesson-verdict')
     await visit(page, '#/lessons/edit')
     await page.fill('[name=title]', 'Another')
     assert.deepEqual({ 'tabmq.version': '1', ...(await storage()) }, { 'tabmq.version': '1', ...values, ...newer })
