@@ -239,7 +239,9 @@ testMore(
     await drop('people.zip', zip)
     await until('the files are counted', async () => /people\.zip: 24 files of a topic\./.test(await note()))
     await page.click('[data-form=import] button.primary')
-    await until('a name that is taken is refused', async () => /Not imported\..*TOPIC_ALREADY_EXISTS/.test(await note()))
+    await until('a name that is taken is refused', async () =>
+      /Not imported\..*TOPIC_ALREADY_EXISTS/.test(await note()),
+    )
     await page.fill('[data-form=import] [name=topic]', 'again')
     await page.click('[data-form=import] button.primary')
     await says(page, '[data-note=file].good', /Imported again: 2 records in 6 partitions; their offsets are the same\./)

@@ -16,7 +16,8 @@ const UNRELEASED = {
   'tabmq.draft 1.2': (known) => withLayers(known.get('tabmq.draft 1.1')),
   'scenario.link 2': (known) => [...known.get('scenario.link 1'), '.shown:string'],
   // The same version: lessons have no goals, so the list stays empty.
-  'tabmq.lesson.acks-1 1.1': (known) => known.get('tabmq.lesson.acks-1 1.1').filter((part) => part !== '.goals[]:number'),
+  'tabmq.lesson.acks-1 1.1': (known) =>
+    known.get('tabmq.lesson.acks-1 1.1').filter((part) => part !== '.goals[]:number'),
   'snapshot 3': (known) => [
     ...known.get('snapshot 2'),
     '.groups[].metadata:object',
