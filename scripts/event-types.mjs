@@ -18,7 +18,7 @@ const GENERATED = '// Generated from src/base/event.rs by scripts/event-types.mj
 const END = '// End of the generated part.'
 
 /** The fields that the host adds to each event. */
-const ADDED = ['type', 'at', 'broker', 'frequent']
+const ADDED = ['type', 'at', 'broker', 'frequent', 'coded']
 const NUMBER = /^([iu](8|16|32|64|size)|BrokerId|Generation|Offset|PartitionIndex|ProducerId|\w+Epoch)$/
 /** @type {Record<string, string>} */
 const OTHERS = {
@@ -39,6 +39,10 @@ export async function generate(source) {
     const taken = fields.find((field) => ADDED.includes(field.name))
     if (taken) throw new Error(`Rename the field \`${taken.name}\` of ${name}: the host adds one of that name`)
   }
+  const withCodes = /fn coded_reason\([^]*?=> Some/.exec(source)?.[0] ?? ''
+  for (const { name, fields } of events)
+    if (withCodes.includes(`Self::${name} `))
+      fields.push({ name: 'coded', type: 'Coded', doc: ['`reason` as a code with values.'], fields: [] })
   const types = await readFile(TYPES, 'utf8')
   const [from, to] = [types.indexOf(GENERATED), types.indexOf(END)]
   if (from < 0 || to < from) throw new Error(`${TYPES} must have the lines "${GENERATED}" and "${END}"`)

@@ -89,6 +89,7 @@ pub enum What {
     },
     Event {
         event: Box<ClusterEvent>,
+        coded: Option<Box<Coded>>,
     },
     /// A broker's or a client's process has a new state.
     Process {
@@ -185,7 +186,7 @@ impl Fact {
     }
 
     pub fn event(&self) -> Option<&ClusterEvent> {
-        if let What::Event { event } = &self.what { Some(event) } else { None }
+        if let What::Event { event, .. } = &self.what { Some(event) } else { None }
     }
 
     /// True if the quorum, the controller, a coordinator or a log has decided something that a learner can see.

@@ -98,7 +98,10 @@ impl Recorder {
                 return Some(self.note(
                     Node::Broker(broker),
                     Vec::new(),
-                    What::Event { event: Box::new(event) },
+                    What::Event {
+                        coded: world.code_of(&event).cloned().map(Box::new),
+                        event: Box::new(event),
+                    },
                 ));
             }
             Tapped::Submitted(ticket, broker, op) => {

@@ -119,7 +119,7 @@ impl<'a> Past<'a> {
     fn reason(self) -> Option<Steps<'a>> {
         let node = &self.fact.node;
         let special = match &self.fact.what {
-            What::Event { event } => self.of_event(event),
+            What::Event { event, .. } => self.of_event(event),
             // A fetch or a heartbeat follows the one before it, for ever.
             What::Frame(frame) if frame.about == About::Routine && frame.answers.is_none() => return None,
             What::Frame(frame) => self.of_frame(frame),

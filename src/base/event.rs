@@ -3,7 +3,6 @@
 
 use serde::Serialize;
 
-use crate::coded::Coded;
 use crate::types::{
     BrokerId, Generation, LeaderEpoch, Offset, PartitionEpoch, PartitionIndex, ProducerEpoch, ProducerId,
     TopicName, TopicPartition,
@@ -276,8 +275,6 @@ pub enum ClusterEvent {
         bytes_cut: u64,
         /// The damage, in words.
         reason: String,
-        /// `reason` as a code with values.
-        coded: Coded,
     },
     /// A closed segment in this broker's storage is damaged. If other replicas are in sync, one of them becomes leader,
     /// and this broker fetches the records again. Otherwise reads of the damaged records are refused, and later records
@@ -307,8 +304,6 @@ pub enum ClusterEvent {
         members: Vec<GroupMember>,
         /// The reason for the change, in words.
         reason: String,
-        /// `reason` as a code with values.
-        coded: Coded,
     },
     /// A group has committed an offset, or a new coordinator has loaded it. Frequent.
     OffsetsCommitted {
@@ -333,8 +328,6 @@ pub enum ClusterEvent {
         count: i64,
         /// The reason, in words, or Kafka's name of the error.
         reason: String,
-        /// `reason` as a code with values.
-        coded: Coded,
     },
     /// The records of a partition that a share group has begun to read and not finished, from the partition's leader.
     /// Frequent.
@@ -383,8 +376,6 @@ pub enum ClusterEvent {
     StorageFailed {
         /// The storage's error message.
         reason: String,
-        /// `reason` as a code with values.
-        coded: Coded,
     },
     /// The browser's quota is reached: this broker refuses records of clients until there is room.
     StorageFull,
@@ -434,6 +425,17 @@ pub struct HeldRecords {
 pub struct StateKey(&'static str, String, PartitionIndex, String);
 
 impl ClusterEvent {
+    /// The reason of an event for which its broker has a code.
+    pub fn coded_reason(&self) -> Option<&str> {
+        match self {
+            Self::LogRecovered { reason, .. }
+            | Self::GroupState { reason, .. }
+            | Self::DeadLettersLost { reason, .. }
+            | Self::StorageFailed { reason } => Some(reason),
+            _ => None,
+        }
+    }
+
     /// True if the event reports a current state, so that only the latest one of its kind matters.
     pub fn is_frequent(&self) -> bool {
         self.state_key().is_some()

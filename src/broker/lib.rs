@@ -36,6 +36,7 @@ use bytes::Bytes;
 pub use connections::{Conn, SEND_BUFFER_BYTES};
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 
+use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
@@ -336,9 +337,15 @@ impl Broker {
     /// The next instruction for the host. Call it until it returns `Wait`.
     pub fn poll_output(&mut self) -> Output {
         self.outputs.pop_front().unwrap_or_else(|| {
+            self.fx.forget_codes();
             self.wake_at = self.next_deadline();
             Output::Wait(self.wake_at)
         })
+    }
+
+    /// The reason of an event as a code with values. It is known until `poll_output` returns `Output::Wait`.
+    pub fn code_of(&self, event: &ClusterEvent) -> Option<Coded> {
+        self.fx.code_of(event).cloned()
     }
 
     /// The metadata this broker has replayed.

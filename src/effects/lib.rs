@@ -4,7 +4,9 @@
 
 use std::collections::VecDeque;
 
+use tabmq_base::coded::Coded;
 use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 use tabmq_log::io::{IoId, IoOp};
@@ -129,6 +131,8 @@ pub type PeerResult = Result<Response, PeerError>;
 pub struct Effects {
     next_io: u64,
     next_request: u64,
+    /// The codes of the events' reasons. They are no fields of the events, whose patterns programs have written out.
+    codes: SortedMap<String, Coded>,
     /// Requests to send to peers.
     pub requests: VecDeque<PeerRequest>,
     /// Replies to requests.
@@ -202,6 +206,22 @@ impl Effects {
     /// Emits an event for the page.
     pub fn event(&mut self, event: ClusterEvent) {
         self.events.push_back(event);
+    }
+
+    /// Emits an event that is made from the sentence of its reason, and keeps the code for [`Effects::code_of`].
+    pub fn event_because(&mut self, coded: Coded, event: impl FnOnce(String) -> ClusterEvent) {
+        self.events.push_back(event(coded.text.clone()));
+        self.codes.insert(coded.text.clone(), coded);
+    }
+
+    /// The code of an event's reason, until [`Effects::forget_codes`].
+    pub fn code_of(&self, event: &ClusterEvent) -> Option<&Coded> {
+        self.codes.get(event.coded_reason()?)
+    }
+
+    /// Drops the codes of the events so far.
+    pub fn forget_codes(&mut self) {
+        self.codes.clear();
     }
 }
 

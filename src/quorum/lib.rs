@@ -362,7 +362,7 @@ impl Quorum {
 
     /// Closes the connections whose responses were held back, and resigns. The node takes part again when storage works.
     fn storage_failed(&mut self, turn: &mut Turn<'_>, coded: Coded) {
-        turn.fx.event(ClusterEvent::StorageFailed { reason: coded.to_string(), coded });
+        turn.fx.event_because(coded, |reason| ClusterEvent::StorageFailed { reason });
         self.node.outbox.drop_held(turn);
         self.resign(turn);
         self.node.storage_retry_at.get_or_insert(turn.now + STORAGE_RETRY);

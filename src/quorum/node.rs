@@ -81,13 +81,12 @@ impl Node {
         };
         let (log, ops, reports) = PartitionLog::recover(LogId::METADATA, log_config, stored, turn.now);
         for report in reports {
-            turn.fx.event(ClusterEvent::LogRecovered {
+            turn.fx.event_because(report.reason.coded(), |reason| ClusterEvent::LogRecovered {
                 topic: TopicName::from(METADATA_TOPIC),
                 partition: PartitionIndex(0),
                 end: report.end,
                 bytes_cut: report.bytes_cut,
-                reason: report.reason.to_string(),
-                coded: report.reason.coded(),
+                reason,
             });
         }
         for op in ops {

@@ -78,8 +78,8 @@ impl StoredLogs {
         });
         for RecoveryReport { end, bytes_cut, reason, .. } in found.reports {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
-            let (reason, coded) = (reason.to_string(), reason.coded());
-            turn.fx.event(ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason, coded });
+            let event = |reason| ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
+            turn.fx.event_because(reason.coded(), event);
         }
         Partition::new(spec, found.incarnation, found.log, high_watermark)
     }
@@ -102,8 +102,7 @@ impl StoredLogs {
             let outcome = stray.log.io_done(result);
             replicas.ios.submit_queued(turn, &mut stray.log, incarnation);
             if let IoOutcome::Failed { error, .. } = outcome {
-                turn.fx
-                    .event(ClusterEvent::StorageFailed { reason: error.to_string(), coded: error.coded() });
+                turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
                 replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
             }
             return false;
@@ -127,8 +126,7 @@ impl StoredLogs {
         if let IoOutcome::Failed { error, .. } = outcome {
             // A full storage tells it itself, once.
             if !failed_before && error != IoError::QuotaExceeded {
-                turn.fx
-                    .event(ClusterEvent::StorageFailed { reason: error.to_string(), coded: error.coded() });
+                turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
             }
             if replicas.chores.deadline(&Chore::RetryStorage).is_none() {
                 replicas.chores.set(Chore::RetryStorage, turn.now + RETRY);
@@ -148,7 +146,7 @@ impl StoredLogs {
         result: &IoResult,
     ) {
         let IoResult::Failed(error) = result else { return };
-        turn.fx.event(ClusterEvent::StorageFailed { reason: error.to_string(), coded: error.coded() });
+        turn.fx.event_because(error.coded(), |reason| ClusterEvent::StorageFailed { reason });
         match replicas.partitions.get_mut(&log) {
             // A reassignment has brought the replica back meanwhile, so deleting the log again would delete the new one.
             // Nothing of the new one is in storage yet, because operations complete in order.

@@ -206,13 +206,12 @@ impl Shares {
         }
         self.buried(key, dead);
         let topic = cx.image.topic(key.log.topic_id).map(|topic| topic.name.clone());
-        cx.turn.fx.event(ClusterEvent::DeadLettersLost {
+        cx.turn.fx.event_because(reason, |reason| ClusterEvent::DeadLettersLost {
             group: key.group.clone(),
             topic: topic.unwrap_or_else(|| TopicName::from("")),
             partition: key.log.partition,
             count: dead.iter().map(|dead| dead.last - dead.first + 1).sum(),
-            reason: reason.to_string(),
-            coded: reason,
+            reason,
         });
     }
 

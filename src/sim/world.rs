@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
+use tabmq_base::coded::Coded;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
@@ -97,6 +98,8 @@ pub struct World {
     next_line: u64,
     inbox: VecDeque<ToClient>,
     events: Vec<(Instant, BrokerId, ClusterEvent)>,
+    /// The codes of the reasons of tapped events, by their sentences.
+    codes: BTreeMap<String, Coded>,
     keeps_frequent: bool,
     /// Brokers whose state may have changed since `next_touched` returned them.
     touched: Vec<BrokerId>,
@@ -127,6 +130,7 @@ impl World {
             next_line: 0,
             inbox: VecDeque::new(),
             events: Vec::new(),
+            codes: BTreeMap::new(),
             keeps_frequent: true,
             touched: Vec::new(),
             resuming: VecDeque::new(),
@@ -192,6 +196,11 @@ impl World {
     /// All events of brokers so far.
     pub fn events(&self) -> &[(Instant, BrokerId, ClusterEvent)] {
         &self.events
+    }
+
+    /// The reason of a tapped event as a code with values.
+    pub fn code_of(&self, event: &ClusterEvent) -> Option<&Coded> {
+        self.codes.get(event.coded_reason()?)
     }
 
     /// Leaves frequent events out of `events` from now on. They would take most of a long run's memory.
@@ -735,6 +744,11 @@ impl World {
     fn emit(&mut self, id: BrokerId, event: ClusterEvent) {
         // The invariants of share groups need these.
         let is_checked = matches!(event, ClusterEvent::SharedRecords { .. });
+        if self.tap.0.is_some()
+            && let Some(coded) = self.broker(id).and_then(|broker| broker.code_of(&event))
+        {
+            self.codes.insert(coded.text.clone(), coded);
+        }
         if let Some(reports) = &mut self.tap.0 {
             reports.push(Tapped::Event(id, event));
         } else if self.keeps_frequent || is_checked || event.state_key().is_none() {

@@ -730,7 +730,7 @@ fn error_object(error: &ClientError) -> JsValue {
     object.into()
 }
 
-pub(super) fn coded_object(coded: &Coded) -> JsValue {
+pub(crate) fn coded_object(coded: &Coded) -> JsValue {
     // Cannot fail: it has only strings.
     serde_wasm_bindgen::to_value(coded).unwrap_or_default()
 }

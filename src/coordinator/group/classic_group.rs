@@ -386,14 +386,13 @@ impl ClassicGroup {
             host: member.client_host.clone(),
             is_static: member.instance.is_some(),
         });
-        turn.fx.event(ClusterEvent::GroupState {
+        turn.fx.event_because(reason, |reason| ClusterEvent::GroupState {
             group: self.id.clone(),
             kind: "classic",
             state,
             generation: self.generation,
             members: members.collect(),
-            reason: reason.to_string(),
-            coded: reason,
+            reason,
         });
     }
 

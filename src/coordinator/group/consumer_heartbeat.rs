@@ -322,14 +322,13 @@ impl ConsumerGroup {
             host: member.client_host.clone(),
             is_static: member.instance.is_some(),
         });
-        turn.fx.event(ClusterEvent::GroupState {
+        turn.fx.event_because(reason, |reason| ClusterEvent::GroupState {
             group: name.to_owned(),
             kind: self.kind().name(),
             state,
             generation: Generation(self.epoch().epoch),
             members: members.collect(),
-            reason: reason.to_string(),
-            coded: reason,
+            reason,
         });
     }
 }

@@ -229,7 +229,10 @@ impl Inner {
                 Output::Close(Conn::Peer { .. }) => {}
                 Output::Submit { io, op } => self.io.push(io, op),
                 Output::Event(ClusterEvent::ReadyToStop) => self.stopping.set(true),
-                Output::Event(event) => self.page.push_event(now, event),
+                Output::Event(event) => {
+                    let coded = self.broker.borrow().code_of(&event);
+                    self.page.push_event(now, event, coded);
+                }
                 Output::Wait(deadline) => {
                     self.timer.schedule(deadline);
                     break;

@@ -6,6 +6,7 @@ use js_sys::{Array, Function, Object, Reflect};
 use serde::Serialize;
 use wasm_bindgen::JsValue;
 
+use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, StateKey};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
@@ -39,8 +40,8 @@ impl Page {
     }
 
     /// Keeps an event until the next `flush_events`.
-    pub fn push_event(&self, now: Instant, event: ClusterEvent) {
-        self.events.borrow_mut().push(now, event);
+    pub fn push_event(&self, now: Instant, event: ClusterEvent, coded: Option<Coded>) {
+        self.events.borrow_mut().push(now, event, coded);
     }
 
     /// True once for the events that are kept: the caller must then schedule `flush_events`.
@@ -52,12 +53,15 @@ impl Page {
     pub fn flush_events(&self) {
         let events = self.events.borrow_mut().take();
         let list = Array::new();
-        for (at, event) in events {
+        for (at, event, coded) in events {
             // Cannot fail: an event has only numbers, strings and lists.
             if let Ok(value) = serde_wasm_bindgen::to_value(&event) {
                 let _ = Reflect::set(&value, &"at".into(), &JsValue::from_f64(at.0 as f64));
                 if event.state_key().is_some() {
                     let _ = Reflect::set(&value, &"frequent".into(), &JsValue::TRUE);
+                }
+                if let Some(coded) = coded {
+                    let _ = Reflect::set(&value, &"coded".into(), &crate::client::coded_object(&coded));
                 }
                 list.push(&value);
             }
@@ -126,23 +130,23 @@ pub fn report_panics(post: Function) {
 #[derive(Default)]
 struct EventBuffer {
     /// `None` in place of an event that a later one with the same key has replaced.
-    events: Vec<Option<(Instant, ClusterEvent)>>,
+    events: Vec<Option<(Instant, ClusterEvent, Option<Coded>)>>,
     latest: SortedMap<StateKey, usize>,
     scheduled: bool,
 }
 
 impl EventBuffer {
-    fn push(&mut self, now: Instant, event: ClusterEvent) {
+    fn push(&mut self, now: Instant, event: ClusterEvent, coded: Option<Coded>) {
         if let Some(key) = event.state_key()
             && let Some(replaced) = self.latest.insert(key, self.events.len())
             && let Some(place) = self.events.get_mut(replaced)
         {
             *place = None;
         }
-        self.events.push(Some((now, event)));
+        self.events.push(Some((now, event, coded)));
     }
 
-    fn take(&mut self) -> impl Iterator<Item = (Instant, ClusterEvent)> + use<> {
+    fn take(&mut self) -> impl Iterator<Item = (Instant, ClusterEvent, Option<Coded>)> + use<> {
         self.scheduled = false;
         self.latest.clear();
         std::mem::take(&mut self.events).into_iter().flatten()

@@ -59,9 +59,9 @@ export class Replay {
   }
 
   /** @param {Fact} fact @param {Sight['scene']} scene */
-  #fact({ node: id, event, state }, scene) {
+  #fact({ node: id, event, coded, state }, scene) {
     if (typeof id !== 'number') return
-    if (event) return this.#tell(event.type, id, event)
+    if (event) return this.#tell(event.type, id, coded ? { ...event, coded } : event)
     const [known, frozen] = [this.model.brokers.get(id), this.#frozen.get(id)]
     const worker = (/** @type {object} */ facts) => this.#tell('workerState', id, { facts: { reason: '', ...facts } })
     this.#frozen.delete(id)

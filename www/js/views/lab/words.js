@@ -69,7 +69,7 @@ export function factWords(fact) {
     case 'command':
       return { text: commandWords(fact.command), tone: 'command' }
     case 'event':
-      return eventWords(fact.event)
+      return eventWords({ ...fact.event, coded: fact.coded })
     case 'frame':
       return frameWords(fact)
     case 'stored':
