@@ -88,7 +88,7 @@ impl Inner {
         let full = self.store.is_full();
         if self.io.told_full.replace(full) != full {
             let event = if full { ClusterEvent::StorageFull } else { ClusterEvent::StorageHasRoom };
-            self.page.push_event(clock::now(), event);
+            self.page.push_event(clock::now(), event, None);
             self.schedule_events();
             self.give(Input::StorageFull(full));
             if full {
