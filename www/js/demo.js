@@ -10,7 +10,7 @@ const TOPIC = 'coffee-orders'
 const GROUP = 'baristas'
 const MEMBERS = 2
 /** Slow enough for the eye to follow each message. */
-const EVERY_MS = 1200
+const EVERY_MS = 1500
 /** The demo may run for days, so old records are deleted. */
 const CONFIG = { 'retention.bytes': '2000000', 'segment.bytes': '500000' }
 const DRINKS = ['latte', 'mocha', 'tea', 'cocoa', 'chai']
