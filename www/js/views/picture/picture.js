@@ -140,10 +140,12 @@ export class Picture extends View {
     const { brokers, partitions, clients } = this.scene
     const [hasReplicas, hasCopies] = [this.layers.includes('replicas'), this.layers.includes('copies')]
     const lanes = hasReplicas ? partitions.flatMap(({ replicas }) => replicas).length : partitions.length
-    const middle = brokers.length * (hasCopies && !hasReplicas ? 5.6 : 3.7) + lanes * 2.8
+    const lost = partitions.some(({ lost }) => lost?.length) ? 3.1 : 0
+    const middle = brokers.length * (hasCopies && !hasReplicas ? 5.6 : 3.7) + lanes * 2.8 + lost
+    const legend = this.layers.some((layer) => !['copies', 'keys', 'acks', 'quorum'].includes(layer)) ? 2 : 0
     const right =
       groups * 3.4 + clients.filter(({ group }) => group !== null).length * 6.6 + (this.parts.groups ? 3 : 0)
-    return Math.max(middle, right) + 3
+    return Math.max(middle, right) + 3 + legend
   }
 
   #measure() {
