@@ -5,6 +5,7 @@ import { explain } from './i18n/index.js'
 import { isInternalTopic } from './state/internal-topics.js'
 import * as members from './work/members.js'
 import { Sender, senders } from './work/sender.js'
+import { Notifier } from './notifier.js'
 
 const TOPIC = 'coffee-orders'
 const GROUP = 'baristas'
@@ -27,8 +28,7 @@ export function createTopic(topic, { config = {}, signal } = {}) {
   return app.admin.createTopics({ topics: [{ topic, numPartitions: 3, replicationFactor, configEntries }], signal })
 }
 
-export class Demo {
-  /** @type {Set<() => void>} */ #listeners = new Set()
+export class Demo extends Notifier {
   #sender = new Sender(TOPIC)
   #timer = 0
   #sent = 0
@@ -41,17 +41,12 @@ export class Demo {
   begun = Promise.resolve()
 
   constructor() {
+    super()
     atRewind.add(() => this.state === 'running' && this.stop())
     app.source.subscribe((event) => {
       // The next send would create the topic again.
       if (event.type === 'topicDeleted' && event.topic === TOPIC && this.state === 'running') this.stop()
     })
-  }
-
-  /** @param {() => void} listener */
-  onChange(listener) {
-    this.#listeners.add(listener)
-    return () => void this.#listeners.delete(listener)
   }
 
   /** Starts the demo in a cluster without topics. */
@@ -104,7 +99,7 @@ export class Demo {
   /** @param {Demo['state']} state */
   #is(state) {
     this.state = state
-    for (const listener of this.#listeners) listener()
+    this.changed()
   }
 }
 

@@ -7,6 +7,7 @@ import { inFlight } from './state/shared.js'
 import { keepDeadLetters } from './work/dead-letters.js'
 import { crash, list, onMembers, remove, start, stop } from './work/members.js'
 import { Sender, senders } from './work/sender.js'
+import { Notifier } from './notifier.js'
 
 const TOPIC = 'photos'
 const GROUP = 'resizers'
@@ -26,8 +27,7 @@ const CONFIG = { 'retention.ms': '3600000', 'segment.bytes': '100000' }
  *   deliveries: number } | null }} Loss a worker crashed with a task. `next`: who got the task, and when
  */
 
-class TasksDemo {
-  /** @type {Set<() => void>} */ #listeners = new Set()
+class TasksDemo extends Notifier {
   #sender = new Sender(TOPIC)
   /** @type {(() => void)[]} */ #ends = []
   #busyTurns = 0
@@ -39,14 +39,6 @@ class TasksDemo {
   group = GROUP
   /** @type {Loss | null} The latest one. */
   loss = null
-
-  /** @param {() => void} listener */
-  onChange(listener) {
-    this.#listeners.add(listener)
-    return () => {
-      this.#listeners.delete(listener)
-    }
-  }
 
   async start() {
     this.failure = ''
@@ -65,7 +57,7 @@ class TasksDemo {
       this.#ends = [
         () => clearInterval(timer),
         app.source.subscribe((event) => this.#heard(event)),
-        onMembers(() => this.#changed()),
+        onMembers(() => this.changed()),
       ]
       this.#is('running')
       await this.#tick()
@@ -145,17 +137,13 @@ class TasksDemo {
     if (!worker) return
     const { deliveries } = found
     loss.next = { worker: worker.spec.clientId, afterMs: Math.max(0, at - loss.at), deliveries }
-    this.#changed()
+    this.changed()
   }
 
   /** @param {TasksDemo['state']} state */
   #is(state) {
     this.state = state
-    this.#changed()
-  }
-
-  #changed() {
-    for (const listener of this.#listeners) listener()
+    this.changed()
   }
 }
 

@@ -3,6 +3,7 @@
 // by the parameter `count`. In Korean, `{topic}{을/를}` gets the particle that fits. Only the chosen language is loaded, so
 // there are no texts until `setLanguage` has resolved.
 import { particle, textOf } from './particles.js'
+import { Notifier } from '../notifier.js'
 
 /**
  * @typedef {Record<string, { name: string, text: string, forms?: string[] }>} Glossary
@@ -21,19 +22,13 @@ let catalogue = { default: {}, glossary: {} }
 let plural = new Intl.PluralRules('en')
 /** @type {Map<string, any>} */
 const formats = new Map()
-/** @type {Set<() => void>} */
-const listeners = new Set()
+const notifier = new Notifier()
 
 export const lang = () => language
 export const glossary = () => catalogue.glossary
 
 /** Calls `listener` when the language changes. Returns a function that removes it. @param {() => void} listener */
-export function onLanguage(listener) {
-  listeners.add(listener)
-  return () => {
-    listeners.delete(listener)
-  }
-}
+export const onLanguage = (listener) => notifier.onChange(listener)
 
 /** Loads a language and changes to it. If it can't be loaded, rejects and changes nothing. @param {string} wanted */
 export async function setLanguage(wanted) {
@@ -45,7 +40,7 @@ export async function setLanguage(wanted) {
   plural = new Intl.PluralRules(language)
   formats.clear()
   globalThis.document?.documentElement.setAttribute('lang', language)
-  for (const listener of [...listeners]) listener()
+  notifier.changed()
 }
 
 /** @param {string} key @param {Record<string, any>} [params] */

@@ -6,6 +6,7 @@ import { repeat } from 'lit/directives/repeat.js'
 import { View } from './view.js'
 import { GivenUp, Waiting } from './waiting.js'
 import { explain, t } from '../i18n/index.js'
+import { Notifier } from '../notifier.js'
 
 const SHOWN_MS = 6000
 const TOASTS_MAX = 4
@@ -16,15 +17,14 @@ const UNREAD_MS = 2000
 /** @typedef {{ text: string, tone: string, at: number, waiting?: Waiting }} Toast */
 /** @type {Toast[]} */
 let toasts = []
-/** @type {Set<() => void>} */
-const listeners = new Set()
+const notifier = new Notifier()
 
 /** An error stays until it is closed. @param {string} text @param {''|'good'|'bad'} [tone] */
 export function toast(text, tone = '') {
   const one = { text, tone, at: performance.now() }
   toasts = [...toasts, one].slice(-TOASTS_MAX)
   if (tone !== 'bad') setTimeout(() => close(one), SHOWN_MS)
-  changed()
+  notifier.changed()
 }
 
 /**
@@ -32,7 +32,7 @@ export function toast(text, tone = '') {
  * @template T @param {string} text @param {(signal: AbortSignal) => Promise<T>} work @returns {Promise<T>}
  */
 export async function during(text, work) {
-  const waiting = new Waiting({ requestUpdate: changed })
+  const waiting = new Waiting({ requestUpdate: () => notifier.changed() })
   const one = { text, tone: '', at: performance.now(), waiting }
   toasts = [...toasts, one]
   try {
@@ -61,27 +61,19 @@ export async function attempt(text, work) {
 export function leaveErrors() {
   const now = performance.now()
   toasts = toasts.filter(({ tone, at }) => tone !== 'bad' || now - at < UNREAD_MS)
-  changed()
-}
-
-function changed() {
-  for (const listener of listeners) listener()
+  notifier.changed()
 }
 
 /** @param {Toast} one */
 function close(one) {
   toasts = toasts.filter((other) => other !== one)
-  changed()
+  notifier.changed()
 }
 
 class Toasts extends View {
   connectedCallback() {
     super.connectedCallback()
-    const update = () => this.requestUpdate()
-    listeners.add(update)
-    this.own(() => {
-      listeners.delete(update)
-    })
+    this.own(notifier.onChange(() => this.requestUpdate()))
   }
 
   render() {

@@ -17,6 +17,8 @@ export class View extends LitElement {
   static slices = []
   /** The minimum time between two updates, in ms. Frequent slices need not be drawn in each frame. */
   static everyMs = 0
+  /** If set, the view is also drawn this often, in ms, for what changes without events. */
+  static tickMs = 0
 
   /** @type {(() => void)[]} */
   #ends = []
@@ -27,8 +29,9 @@ export class View extends LitElement {
 
   connectedCallback() {
     super.connectedCallback()
-    const { slices, everyMs } = /** @type {typeof View} */ (this.constructor)
+    const { slices, everyMs, tickMs } = /** @type {typeof View} */ (this.constructor)
     if (slices.length && app.store) this.own(app.store.watch(slices, () => this.requestUpdate(), { everyMs }))
+    if (tickMs) this.own(app.store.every(tickMs, () => this.requestUpdate()))
     this.own(onLanguage(() => this.requestUpdate()))
     // Draws what has changed while the view was hidden.
     this.requestUpdate()

@@ -1,5 +1,6 @@
 // The user's latest actions on this page that other tools could repeat: calls of the page's admin and producers, and
 // actions on brokers and links. commands/ writes them as commands.
+import { Notifier } from '../notifier.js'
 
 const ACTIONS_MAX = 200
 /** Calls of an admin that change something. */
@@ -24,29 +25,20 @@ const MESSAGES_MAX = 3
 /** @typedef {import('../../sdk/index.js').Kafka} Kafka */
 /** @typedef {{ at: number, what: string, given: any[] }} Action */
 
-export class Actions {
+export class Actions extends Notifier {
   /** Oldest first. @type {Action[]} */
   list = []
-  /** @type {Set<() => void>} */ #listeners = new Set()
-
-  /** @param {() => void} listener */
-  onChange(listener) {
-    this.#listeners.add(listener)
-    return () => {
-      this.#listeners.delete(listener)
-    }
-  }
 
   /** @param {string} what @param {any[]} given */
   add(what, given) {
     this.list.push({ at: Date.now(), what, given })
     if (this.list.length > ACTIONS_MAX) this.list.shift()
-    for (const listener of this.#listeners) listener()
+    this.changed()
   }
 
   clear() {
     this.list = []
-    for (const listener of this.#listeners) listener()
+    this.changed()
   }
 
   /**

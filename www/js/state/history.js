@@ -1,5 +1,6 @@
 // One value per second for the last ten minutes, in ring buffers. Events are added to the sums of the current second.
 // Past seconds are written to the rings on the next event or read, so an idle cluster costs nothing.
+import { isDown } from './brokers.js'
 import { Growth } from './growth.js'
 import { isInternalTopic } from './internal-topics.js'
 import { inWords, isInternal } from './timeline.js'
@@ -8,7 +9,6 @@ import { inWords, isInternal } from './timeline.js'
 
 export const SECONDS = 600
 const MARKS_MAX = 200
-const DOWN = ['crashed', 'stopped']
 /** @type {[Series, number][]} */
 const PERCENTILES = [
   ['p50', 0.5],
@@ -92,7 +92,7 @@ export class History {
   #take() {
     const { topics, brokers } = this.source.snapshot()
     this.#partitions.clear()
-    this.#down = new Set([...brokers.values()].filter(({ state }) => DOWN.includes(state)).map(({ id }) => id))
+    this.#down = new Set([...brokers.values()].filter(isDown).map(({ id }) => id))
     this.#growth.take(topics)
     for (const [topic, partitions] of topics) {
       partitions.forEach(({ leader, replicas, isr }, partition) => {
@@ -120,7 +120,7 @@ export class History {
         return
       case 'workerState':
         if (event.broker === null) break
-        if (DOWN.includes(event.facts.state ?? '')) this.#down.add(event.broker)
+        if (isDown(event.facts)) this.#down.add(event.broker)
         else this.#down.delete(event.broker)
         break
       case 'partitionChanged': {

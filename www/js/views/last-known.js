@@ -5,7 +5,7 @@
 //   html`No majority ${lasting(silence.since)}`
 import { html } from 'lit'
 import { View } from '../kit/view.js'
-import { app, clusterTime } from '../app.js'
+import { clusterTime } from '../app.js'
 import { duration, t } from '../i18n/index.js'
 import { silenceInWords } from '../state/hindrances.js'
 
@@ -40,16 +40,12 @@ function age(since) {
 /** Draws itself again every second. */
 class Aging extends View {
   static slices = ['page']
+  static tickMs = SECOND_MS
   static properties = { draw: { attribute: false } }
 
   constructor() {
     super()
     /** @type {() => unknown} */ this.draw = () => ''
-  }
-
-  connectedCallback() {
-    super.connectedCallback()
-    this.own(app.store.every(SECOND_MS, () => this.requestUpdate()))
   }
 
   render() {

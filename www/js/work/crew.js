@@ -1,5 +1,6 @@
 // Runs workers and keeps their state, by id. Generators and group members both use it.
 import { app, atRewind } from '../app.js'
+import { Notifier } from '../notifier.js'
 
 /** The time in which a worker must stop before it is terminated, in ms. */
 const STOP_WAIT_MS = 8000
@@ -13,8 +14,7 @@ const FIGURES_EVERY_MS = 250
  */
 
 /** @template S */
-export class Crew {
-  /** @type {Set<() => void>} */ #listeners = new Set()
+export class Crew extends Notifier {
   /** @type {Map<string, any>} The public state and the worker of each entry, by id. */
   #entries = new Map()
   #role
@@ -24,21 +24,10 @@ export class Crew {
 
   /** @param {string} role @param {(entry: any, message: any) => void} heard handles the worker's other messages */
   constructor(role, heard = () => {}) {
+    super()
     atRewind.add(() => this.#dismiss())
     this.#role = role
     this.#heard = heard
-  }
-
-  /** @param {() => void} listener @returns {() => void} removes the listener */
-  onChange(listener) {
-    this.#listeners.add(listener)
-    return () => {
-      this.#listeners.delete(listener)
-    }
-  }
-
-  changed() {
-    for (const listener of this.#listeners) listener()
   }
 
   list() {

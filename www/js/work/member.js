@@ -46,7 +46,6 @@ export class Member {
         type: 'joined',
         memberId: payload.memberId,
         leads: payload.isLeader,
-        assignor: payload.groupProtocol,
         assignment: payload.memberAssignment,
       }),
     )

@@ -54,8 +54,8 @@ export const DEFAULTS = Object.freeze({
 const crew = new Crew('member', (entry, message) => {
   switch (message.type) {
     case 'joined': {
-      const { memberId, leads, assignor, assignment } = message
-      Object.assign(entry, { memberId, leads, usedAssignor: assignor, assignment, out: false, joinedAt: Date.now() })
+      const { memberId, leads, assignment } = message
+      Object.assign(entry, { memberId, leads, assignment, out: false, joinedAt: Date.now() })
       break
     }
     case 'receipts':
@@ -100,7 +100,7 @@ export function start(given, again = undefined) {
   app.actions.add('join', [spec])
   return crew.launch(
     spec,
-    { memberId: '', leads: false, usedAssignor: '', assignment: {}, out: false, stuck: '', joinedAt: 0, arrivals: [] },
+    { memberId: '', leads: false, assignment: {}, out: false, stuck: '', joinedAt: 0, arrivals: [] },
     again,
   )
 }

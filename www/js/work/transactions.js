@@ -1,6 +1,7 @@
 // Transactions of the page's own producers, for people who want to see an open one. Each has a producer with a transactional
 // id of its own.
 import { app, atRewind } from '../app.js'
+import { Notifier } from '../notifier.js'
 
 /** The coordinator aborts a transaction that is open for longer, in ms. */
 export const TIMEOUT_MS = 5 * 60_000
@@ -13,16 +14,10 @@ export const TIMEOUT_MS = 5 * 60_000
 /** By transactional id. @type {Map<string, Own>} */
 const own = new Map()
 atRewind.add(() => own.clear())
-/** @type {Set<() => void>} */
-const listeners = new Set()
+const notifier = new Notifier()
 
 /** @param {() => void} listener @returns {() => void} removes the listener */
-export function onOwn(listener) {
-  listeners.add(listener)
-  return () => {
-    listeners.delete(listener)
-  }
-}
+export const onOwn = (listener) => notifier.onChange(listener)
 
 /** True if this page's producer has the transaction open. @param {string} id */
 export const isOwn = (id) => own.has(id)
@@ -38,7 +33,7 @@ export async function begin(topic, records) {
     const messages = Array.from({ length: records }, (_, n) => ({ key: String(n), value: `${id}, record ${n + 1}` }))
     await transaction.send({ topic, messages })
     own.set(id, { producer, transaction })
-    changed()
+    notifier.changed()
     return id
   } catch (error) {
     await producer.disconnect({ force: true })
@@ -54,7 +49,7 @@ export async function end(id, isCommit) {
   } finally {
     // After an error, too: the coordinator has aborted it, or does so at its timeout.
     own.delete(id)
-    changed()
+    notifier.changed()
     await producer.disconnect({ force: true })
   }
 }
@@ -65,8 +60,4 @@ function freeId() {
     const id = `page-${number}`
     if (!own.has(id) && !app.store.model.transactions.has(id)) return id
   }
-}
-
-function changed() {
-  for (const listener of listeners) listener()
 }

@@ -1,5 +1,6 @@
 // The ledger of the live cluster: the receipts of this page's clients beside the brokers' reports. It goes on during a
 // pause, begins anew with each load of the page, and forgets a topic that is deleted.
+import { isDown } from '../brokers.js'
 import { isInternalTopic } from '../internal-topics.js'
 import { audit } from './audit.js'
 import { Book } from './book.js'
@@ -106,7 +107,7 @@ export class LiveLedger {
       if (isInternalTopic(topic)) continue
       partitions.forEach(({ progress }, partition) => {
         for (const [id, { state }] of brokers) {
-          if (!progress[id] || hasEnded(state)) continue
+          if (!progress[id] || isDown({ state })) continue
           this.#book(topic, partition).role(id, progress[id].role, progress[id].leaderEpoch)
           this.#book(topic, partition).reports.set(id, progress[id])
         }
@@ -133,7 +134,7 @@ export class LiveLedger {
       case 'topicDeleted':
         return void this.topics.delete(topic)
       case 'workerState':
-        if (hasEnded(event.facts.state)) for (const one of this.books()) one.ended(broker)
+        if (isDown(event.facts)) for (const one of this.books()) one.ended(broker)
         return
       case 'ownerGone':
         for (const one of this.books()) for (const id of one.reports.keys()) one.ended(id)
@@ -154,8 +155,6 @@ export class LiveLedger {
     this.#isAuditing = false
   }
 }
-
-const hasEnded = (/** @type {string} */ state) => state === 'crashed' || state === 'stopped'
 
 /** @template T @param {T[]} list @param {(entry: T) => number} of */
 const sum = (list, of) => list.reduce((total, entry) => total + of(entry), 0)

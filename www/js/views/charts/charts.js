@@ -29,6 +29,7 @@ const rate = (/** @type {number} */ value) => t('charts.aSecond', { value: numbe
 class Charts extends View {
   static slices = ['page', 'brokers', 'topics']
   static everyMs = EVERY_MS
+  static tickMs = EVERY_MS
   static properties = { param: {}, query: { attribute: false }, window: { state: true } }
   /** The figures that are drawn. A pause keeps them. @type {ReturnType<typeof figuresOf> | null} */ #shown = null
   #frames = new Frames(SECONDS)
@@ -44,7 +45,6 @@ class Charts extends View {
     super.connectedCallback()
     this.#frames.start()
     this.own(() => this.#frames.stop())
-    this.own(app.store.every(EVERY_MS, () => this.requestUpdate()))
   }
 
   /** @param {Map<string, unknown>} changed */

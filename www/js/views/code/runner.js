@@ -3,6 +3,7 @@
 import { app, atRewind } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import { SOURCE_CHANGES } from '../../state/actions.js'
+import { Notifier } from '../../notifier.js'
 
 const LINES_MAX = 500
 /** The time in which the code must disconnect its clients before its worker is terminated, in ms. */
@@ -15,11 +16,10 @@ const IMPORT = /^import\s*(\{[^}]*\})\s*from\s*['"]kafkajs['"]/m
  * @typedef {{ at: number, level: 'log'|'info'|'warn'|'error'|'debug'|'page', text: string, line?: number | null }} Line
  */
 
-export class Runner {
+export class Runner extends Notifier {
   /** @type {Worker | null} */ #worker = null
   #endLoan = () => {}
   #timer = 0
-  /** @type {Set<() => void>} */ #listeners = new Set()
   /**
    * `idle`: no code runs.
    * @type {'idle'|'starting'|'running'|'waiting'|'stopping'} waiting: the last line was reached, but clients or timers
@@ -31,14 +31,6 @@ export class Runner {
   /** The line that failed last. @type {number | null} */ failedAt = null
   /** The number of earlier lines that the page no longer keeps. */
   dropped = 0
-
-  /** @param {() => void} listener */
-  onChange(listener) {
-    this.#listeners.add(listener)
-    return () => {
-      this.#listeners.delete(listener)
-    }
-  }
 
   get busy() {
     return this.state !== 'idle'
@@ -54,7 +46,7 @@ export class Runner {
     this.lines = []
     this.dropped = 0
     this.failedAt = null
-    this.#changed()
+    this.changed()
   }
 
   /**
@@ -92,7 +84,7 @@ export class Runner {
       }
       this.#heard(worker, data)
     }
-    this.#changed()
+    this.changed()
   }
 
   /**
@@ -107,7 +99,7 @@ export class Runner {
       this.#say('page', t('code.byForce'))
       this.#over()
     }, STOP_WAIT_MS)
-    this.#changed()
+    this.changed()
   }
 
   /** @param {Worker} worker @param {any} message */
@@ -141,7 +133,7 @@ export class Runner {
         this.#say('page', stopping ? t('code.stopped') : t('code.done'))
         this.#over()
     }
-    this.#changed()
+    this.changed()
   }
 
   /** @param {Worker} worker @param {{ id: number, name: string, given: any[] }} call */
@@ -163,7 +155,7 @@ export class Runner {
     this.#endLoan()
     this.state = 'idle'
     this.open = []
-    this.#changed()
+    this.changed()
   }
 
   /** @param {Line['level']} level @param {string} text @param {number | null} [line] */
@@ -177,10 +169,6 @@ export class Runner {
     if (this.lines.length <= LINES_MAX) return
     this.lines.shift()
     this.dropped++
-  }
-
-  #changed() {
-    for (const listener of this.#listeners) listener()
   }
 }
 

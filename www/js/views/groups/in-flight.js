@@ -4,12 +4,11 @@ import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { css } from '../../kit/css.js'
 import { emptyState } from '../../kit/parts.js'
-import { app, clusterTime } from '../../app.js'
+import { clusterTime } from '../../app.js'
 import { duration, number, t } from '../../i18n/index.js'
 import { inFlight } from '../../state/shared.js'
 import { lastKnown } from '../last-known.js'
 
-const EVERY_MS = 500
 const ROWS_MAX = 50
 /** Kafka's default of `share.record.lock.duration.ms`: the width of a whole bar. */
 const LOCK_MS = 30_000
@@ -19,17 +18,13 @@ const LOCK_MS = 30_000
 class InFlightView extends View {
   static slices = ['commits', 'groups', 'page']
   static everyMs = 100
+  /** The time left falls without events. */
+  static tickMs = 500
   static properties = { group: {} }
 
   constructor() {
     super()
     this.group = ''
-  }
-
-  connectedCallback() {
-    super.connectedCallback()
-    // The time left falls without events.
-    this.own(app.store.every(EVERY_MS, () => this.requestUpdate()))
   }
 
   render() {

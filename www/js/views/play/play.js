@@ -334,7 +334,7 @@ class Play extends View {
     if (event.type !== 'workerState' || event.broker === null) return
     const { broker: id, facts } = event
     const led = this.#leading.get(id)
-    const goesDown = (facts.state === 'crashed' || facts.state === 'stopped') && led !== null
+    const goesDown = isDown(facts) && led !== null
     if (!goesDown && !(facts.state === 'starting' && led === null)) return
     this.#subject = { kind: 'broker', id, led: led ?? [] }
     this.#leading.set(id, goesDown ? null : [])

@@ -7,12 +7,12 @@ import { View } from '../../kit/view.js'
 
 useStyles('./play.css', import.meta.url)
 
-const EVERY_MS = 500
 const STEPS_MAX = 50
 /** The order of steps within one ms. */
 const ORDER = ['sent', 'truncated', 'appended', 'copied', 'watermark', 'acked', 'delivered', 'committed', 'lost']
 
 class Trace extends View {
+  static tickMs = 500
   static properties = { topic: {}, partition: {}, offset: {} }
   /** They stay when the journal forgets them. @type {import('../../state/ledger/journal.js').Step[]} */ #steps = []
   #seen = 0
@@ -22,11 +22,6 @@ class Trace extends View {
     this.topic = ''
     this.partition = 0
     this.offset = 0
-  }
-
-  connectedCallback() {
-    super.connectedCallback()
-    this.own(app.store.every(EVERY_MS, () => this.requestUpdate()))
   }
 
   /** @param {Map<string, unknown>} changed */

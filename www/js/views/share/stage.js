@@ -1,11 +1,11 @@
 // Describes the current cluster as a scenario, and starts other scenarios.
 import { app } from '../../app.js'
+import { isDown } from '../../state/brokers.js'
 import * as generators from '../../work/generators.js'
 import * as members from '../../work/members.js'
 import { ConfigResourceTypes, ConfigSource } from '../../../sdk/index.js'
 
 const RUNNING = ['starting', 'running']
-const isDown = (/** @type {string | undefined} */ state) => state === 'crashed' || state === 'stopped'
 
 /**
  * The scenario of the current cluster, with the producers and members of this page.
@@ -55,7 +55,7 @@ export function outline() {
       }),
     down: store
       .brokers()
-      .filter(({ state }) => isDown(state))
+      .filter(isDown)
       .map(({ id }) => id),
   }
 }
@@ -133,7 +133,7 @@ export async function putOn(
   }
   for (const id of down) {
     signal.throwIfAborted()
-    if (!isDown(store.model.brokers.get(id)?.state)) await source.kill(id)
+    if (!isDown(store.model.brokers.get(id) ?? {})) await source.kill(id)
     did('down', { id })
   }
 }
