@@ -85,7 +85,8 @@ export class Reading {
       this.hasHeader = this.#options.hasHeader ?? layout.hasHeader
       return new Table({ ...layout, hasHeader: this.hasHeader }, this)
     }
-    if (sample.trimStart().startsWith('[')) return new JsonValues((this.list = '.'), this)
+    const [isList, isNamedLines] = [sample.trimStart().startsWith('['), /^(jsonl|ndjson)$/.test(ending)]
+    if (isList && !isNamedLines) return new JsonValues((this.list = '.'), this)
     const survey = new JsonValues(null, this)
     try {
       for await (const _ of this.#feed(survey)) if (survey.second) break
@@ -94,9 +95,10 @@ export class Reading {
       if (!(error instanceof ParseError)) throw error
     }
     if (survey.second === 'nextLine') return this.#lines(jsonRow)
+    if (isList) return new JsonValues((this.list = '.'), this)
     if (!survey.second) this.lists = survey.lists
     const [longest] = this.lists.filter(({ hasObjects }) => hasObjects).sort((a, b) => b.count - a.count)
-    this.list = this.#options.list ?? (/^(jsonl|ndjson)$/.test(ending) ? '' : (longest?.path ?? ''))
+    this.list = this.#options.list ?? (isNamedLines ? '' : (longest?.path ?? ''))
     return new JsonValues(this.list, this)
   }
 
@@ -141,7 +143,7 @@ export class Reading {
 function formatOf(ending, sample, isCut) {
   if (/^(.*json|jsonl)$/.test(ending) || /^\s*(\[\s*)?\{\s*["}]/.test(sample)) return 'json'
   if (/^[ct]sv$/.test(ending)) return 'table'
-  // Spreadsheets save tables with tabs as .txt. Commas are common in any text.
+  // Spreadsheets save tables with tabs as .txt. Commas are common in any text, and so is indenting by tabs.
   const { delimiter, isRegular } = layoutOf(sample, isCut)
-  return delimiter === '\t' && isRegular ? 'table' : 'lines'
+  return delimiter === '\t' && isRegular && /[^\t\r\n]\t/.test(sample) ? 'table' : 'lines'
 }
