@@ -92,6 +92,7 @@ testMore(
     assert.deepEqual(await violations(page), [])
     await header.press('Space')
     await becomes(shown, ['{"5.0":"4.8","setosa":"setosa"}'])
+    await says(page, '[data-header]', /not sent as a record: 5\.0, setosa$/)
     await page.keyboard.press('Space')
     await says(page, '[data-form=file] button.primary', /^Send 2 records$/)
     await page.selectOption('[name=format]', 'lines')

@@ -122,6 +122,7 @@ export default {
   'produce.format.json': 'JSON',
   'produce.format.lines': 'lines of text',
   'produce.hasHeader': 'The first line is a header',
+  'produce.header': 'Read as the header, and not sent as a record:',
   'produce.list': 'Records from',
   'produce.wholeObject': 'the whole object',
   'produce.preview': 'The first {shown} of {count}',

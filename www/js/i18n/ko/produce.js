@@ -112,6 +112,7 @@ export default {
   'produce.format.json': 'JSON 데이터',
   'produce.format.lines': '한 줄씩',
   'produce.hasHeader': '첫 줄은 열 이름입니다',
+  'produce.header': '열 이름으로 읽어 레코드로 보내지 않는 줄:',
   'produce.list': '레코드로 보낼 목록',
   'produce.wholeObject': '객체 전체',
   'produce.preview': '전체 {count}개 중 처음 {shown}개',

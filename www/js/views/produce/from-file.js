@@ -14,7 +14,7 @@ import { Reading } from '../../formats/rows.js'
 import { checkSize, unpackInSteps } from '../../../sdk/archive.js'
 import { ensureTopic } from '../../work/generators.js'
 import { commandsOf } from '../../commands/index.js'
-import { PREVIEW_ROWS, preview, skipped } from './preview.js'
+import { PREVIEW_ROWS, header, preview, skipped } from './preview.js'
 import { recordsLink, topicOf } from './topic.js'
 
 /** The most rows of one send, and the characters after which it takes no more. */
@@ -121,7 +121,7 @@ class FromFile extends View {
     // jq reads only JSON in UTF-8.
     const isJson = reading.format === 'json' && !options.encoding
     const keys = [{ value: '', label: t('produce.noKey') }, ...columns]
-    return html`${preview(first, key, count)}
+    return html`${reading.hasHeader ? header(first[0].columns) : ''}${preview(first, key, count)}
     ${this.#topicForm('file', t('produce.produce', { count }), () => this.#produce(checked), [
       columns.size
         ? field(this.form, 'key', {

@@ -3,7 +3,7 @@ import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 
 export const PREVIEW_ROWS = 5
-const SHOWN_CHARS = 500
+const [SHOWN_CHARS, HEADER_CHARS] = [500, 80]
 
 /** @param {import('../../formats/rows.js').Row[]} rows @param {string} key the column; '' for none @param {number} count */
 export function preview(rows, key, count) {
@@ -34,6 +34,15 @@ export function preview(rows, key, count) {
       )}
     </tbody>
   </table>`
+}
+
+/** A first row of only words may be data, and nothing in the file tells. @param {string[]} columns */
+export function header(columns) {
+  const text = columns.join(', ')
+  const shown = text.length > HEADER_CHARS ? `${text.slice(0, HEADER_CHARS)}…` : text
+  return html`<div class="skipped-rows" data-header>
+    <p class="note">${t('produce.header')} <bdi class="mono">${shown}</bdi></p>
+  </div>`
 }
 
 /** @param {import('../../formats/rows.js').Reading} reading */
