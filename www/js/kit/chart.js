@@ -8,6 +8,7 @@
 // `listed` is false because the view lists them for several charts.
 import { html } from 'lit'
 import { ref, createRef } from 'lit/directives/ref.js'
+import { css } from './css.js'
 import { useStyles } from './styles.js'
 import { View } from './view.js'
 import { number, t, time } from '../i18n/index.js'
@@ -75,7 +76,7 @@ class Chart extends View {
           const values = this.data[index + 1] ?? []
           let max = 0
           for (let n = 0; n < values.length; n++) max = Math.max(max, values[n] ?? 0)
-          return html`<div class="figure series-${index + 1}">
+          return html`<div class="figure" ${css({ 'border-color': `var(--series-${index + 1}, var(--series-1))` })}>
             <dt>${label}</dt>
             <dd>
               <b>${values[last] === undefined || values[last] === null ? '–' : show(values[last])}</b>

@@ -50,7 +50,7 @@ export function copyAs(forms) {
         (Array.isArray(forms) ? forms : forms()).map(
           ({ name, text }) =>
             html`<section class="copy">
-              <div class="row">
+              <div class="row spread">
                 <h3>${name}</h3>
                 <button type="button" @click=${() => copy(text)}>${t('copy.copy')}</button>
               </div>

@@ -84,7 +84,7 @@ class Failure extends View {
       ${kind === 'frame' || kind === 'older' ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
-        ${CHOICES[kind].map((name) => html`<li>${this.#choice(name, name === best)}</li>`)}
+        ${CHOICES[kind].map((name) => html`<li class="inline">${this.#choice(name, name === best)}</li>`)}
       </ul>
       <p class="note bad" role="status">${this.note}</p>
     </section>`

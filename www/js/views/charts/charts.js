@@ -80,7 +80,7 @@ class Charts extends View {
           choose: (seconds) => (this.window = Number(seconds)),
         })}
       </div>
-      <div class="charts-layout">
+      <div class="layout charts-layout">
         <div class="charts">
           ${chart('records', [{ label: t('charts.records.committed'), show: rate }])}
           ${chart('bytes', [

@@ -60,7 +60,7 @@ class Code extends View {
         <h1>${t('code.title')}</h1>
         <p class="lead">${t('code.lead')}</p>
       </div>
-      <div class="code-layout">
+      <div class="layout code-layout">
         <section class="panel">
           <div class="row">
             <label

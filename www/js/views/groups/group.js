@@ -140,7 +140,7 @@ class Group extends View {
             </section>`
           : ''
       }
-      <div class="group-layout">
+      <div class="layout group-layout">
         <section class="panel">
           <h2>${t('groups.lag')}</h2>
           ${termLine('lag', 'commit', 'highWatermark')}

@@ -37,7 +37,7 @@ class Network extends View {
         ${app.source.can('addBroker') ? html`<button type="button" data-do="add-broker" ?disabled=${this.adding} @click=${() => this.#add()}>${this.adding ? t('network.adding') : t('network.add')}</button>` : ''}
       </div>
       ${voters.length % 2 === 0 ? html`<p class="hint-box" data-even-voters>${evenVoters(voters.length)}</p>` : ''}
-      <div class="network-layout">
+      <div class="layout network-layout">
         <tabmq-ring
           .pointed=${kind === 'broker' ? Number(ids[0]) : null}
           .link=${kind === 'link' ? ids.map(Number) : null}

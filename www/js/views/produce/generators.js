@@ -63,7 +63,7 @@ class Generators extends View {
     return html`<section class="panel">
       <h2>${t('produce.generators')}</h2>
       <p class="hint">${t('produce.generatorsHint')}</p>
-      <div class="row presets" role="group" aria-label=${t('produce.presets')}>
+      <div class="row middle presets" role="group" aria-label=${t('produce.presets')}>
         ${Object.keys(PRESETS).map((name) => html`<button type="button" class="small" data-preset=${name} @click=${() => this.#preset(name)}>${t(`produce.preset.${name}`)}</button>`)}
       </div>
       <form

@@ -31,7 +31,7 @@ class Produce extends View {
         <p class="lead">${withTerms(t('produce.lead'))}</p>
         ${home() === 'play' ? html`<a href="#/play">${t('produce.back')}</a>` : ''}
       </div>
-      <div class="produce-layout">
+      <div class="layout produce-layout">
         <tabmq-by-hand .chosen=${topic}></tabmq-by-hand>
         <tabmq-from-file></tabmq-from-file>
         <tabmq-generators .chosen=${topic}></tabmq-generators>

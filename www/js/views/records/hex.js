@@ -194,7 +194,7 @@ class Hex extends View {
         <ol>
           ${own.map(
             (one) =>
-              html`<li>
+              html`<li class="inline">
                 <button type="button" class="quiet small" @click=${() => this.#go(one.from)}>
                   <code>${one.name}</code>
                 </button>

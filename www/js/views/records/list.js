@@ -164,7 +164,7 @@ export class RecordList extends View {
         transaction === null ? null : this.#reader?.outcomeOf(found, transaction, ends.get(partition) ?? 0)
       return line(found, outcome ?? null)
     }
-    return html`<div class="row records-bar">
+    return html`<div class="row middle records-bar">
         <h2>${rows instanceof Matches ? rows.summary : count}</h2>
         <span class="rate" data-note="live">${waiting ? t('records.waiting', { count: waiting }) : ''}</span>
         <label class="check"

@@ -112,7 +112,7 @@ class RecordView extends View {
     )
     return html`<section class="record-part" data-part=${name}>
       ${head(
-        html`<div class="row forms">
+        html`<div class="row middle forms">
           <span class="rate">${bytes(data.length)}</span>
           ${possible.map(
             (one) =>

@@ -176,7 +176,7 @@ class Records extends View {
     ${
       lack
         ? emptyState(lack)
-        : html`<div class="records-layout ${this.picked ? 'with-record' : ''}">
+        : html`<div class="layout records-layout ${this.picked ? 'with-record' : ''}">
             <tabmq-record-list
               class="panel records-list"
               .selection=${this.selection}

@@ -27,7 +27,7 @@ class Clients extends View {
 
   #invitation() {
     return html`<p class="hint">${t('clients.hint')}</p>
-      <div class="row">
+      <div class="row middle">
         <code>${COMMAND}</code
         ><button type="button" class="quiet" @click=${() => copy(COMMAND)}>${t('copy.copy')}</button>
       </div>
@@ -48,7 +48,7 @@ class Clients extends View {
       <ul class="mono">
         ${addresses.map((address) => html`<li>${address}</li>`)}
       </ul>
-      <div class="row">
+      <div class="row middle">
         <button type="button" @click=${() => copy(addresses.join())}>${t('copy.copy')}</button>
         <button type="button" class="quiet" data-do="detach" @click=${() => app.source.cluster.detach()}>
           ${t('clients.disconnect')}

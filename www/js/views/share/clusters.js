@@ -68,7 +68,7 @@ class Clusters extends View {
 
   /** @param {string} name @param {number} brokers @param {boolean} open */
   #row(name, brokers, open) {
-    return html`<li class=${open ? 'open' : ''} data-cluster=${name}>
+    return html`<li class="inline ${open ? 'open' : ''}" data-cluster=${name}>
       ${open ? html`<b>${name}</b> <span class="badge">${t('share.openHere')}</span>` : html`<a href=${addressOf(name)}>${name}</a>`}
       <span class="note">${t('share.brokerCount', { count: brokers })}</span>
       <button

@@ -52,7 +52,7 @@ class Storage extends View {
         optimum="0"
         value=${this.#refused ? 1 : Math.min(share, 1)}
       ></meter>
-      <div class="row">
+      <div class="row middle">
         ${
           persisted
             ? html`<span data-persisted>${t('storage.persisted')}</span>`

@@ -30,7 +30,7 @@ export function card(topic, { index, partition }, { colours, isPointed, open, to
     data-partition=${index}
     aria-label=${t('topics.partitionNumber', { partition: String(index) })}
   >
-    <header>
+    <header class="inline">
       <h3>${t('topics.partitionNumber', { partition: String(index) })}</h3>
       <p class="leader" data-leader=${leader ?? nothing}>
         ${leader !== null ? t('topics.ledBy', { leader, epoch: leaderEpoch }) : html`<b class="bad">${ledBy === null ? t('topics.noLeader') : t('topics.leaderDown', { id: ledBy })}</b>`}
@@ -143,7 +143,7 @@ const chip = (/** @type {number} */ id, /** @type {Known} */ partition) =>
 
 /** @param {ReturnType<typeof readersOf>[number]} reader @param {Map<string, string>} colours */
 function readerLine({ name, group, shares, committed, position, lag }, colours) {
-  return html`<li data-reader=${name}>
+  return html`<li class="inline" data-reader=${name}>
     <i class="dot" ${css({ '--reader': colours.get(name) ?? '' })} aria-hidden="true"></i>
     ${group ? html`<a href=${`#/groups/${encodeURIComponent(name)}`}><bdi>${name}</bdi></a>` : html`<span><bdi>${name}</bdi> <span class="rate">${t('topics.noGroup')}</span></span>`}
     <span

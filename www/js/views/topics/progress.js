@@ -12,7 +12,9 @@ import { LISTED_MAX } from './facts.js'
 export function progressPanel(kind, title, button, partitions) {
   if (!partitions.length) return ''
   const bar = (/** @type {Bar} */ { done, of, text }) =>
-    html`<span class="copying"><progress aria-label=${text} max=${of || 1} .value=${done}></progress> ${text}</span>`
+    html`<span class="inline copying"
+      ><progress aria-label=${text} max=${of || 1} .value=${done}></progress> ${text}</span
+    >`
   return html`<section class="panel" ?data-moving=${kind === 'moving'} ?data-compacting=${kind === 'compacting'}>
     <div class="row spread">
       <h2>${title}</h2>

@@ -78,7 +78,7 @@ class Topics extends View {
       .map(factsOf)
     const total = rows.reduce((sum, { records }) => sum + records, 0)
     return html`<h1 class="hidden">${t('topics.title')}</h1>
-      <div class="topics-layout">
+      <div class="layout topics-layout">
         <section class="panel">
           <div class="row spread">
             <h2>${t('topics.lead', { count: rows.length, records: t('records.count', { count: total }) })}</h2>

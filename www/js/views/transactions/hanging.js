@@ -80,7 +80,7 @@ class HangingView extends View {
       <ul class="hanging">
         ${hanging.map(
           (one) =>
-            html`<li>
+            html`<li class="inline">
               <a href="#/topics/${encodeURIComponent(one.topic)}?partition=${one.partition}"
                 >${one.topic}-${one.partition}</a
               >
