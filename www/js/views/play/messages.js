@@ -1,4 +1,5 @@
 // The messages that the user has sent from Play, and which of this page's consumers have received them.
+import { Partitioners } from '../../../sdk/index.js'
 import { app, atRewind } from '../../app.js'
 import { labelOf } from '../../source/receipts.js'
 import { onDelivery } from '../../work/members.js'
@@ -69,9 +70,10 @@ export async function send(topic, key, value) {
   const sending = { at: performance.now() }
   open.add(sending)
   try {
+    // The default stays with one partition until a batch is full, so a second consumer would get nothing that is typed.
     producer ??= app.actions
       .kafka(app.source.kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS }))
-      .producer()
+      .producer({ createPartitioner: Partitioners.RoundRobinPartitioner })
     const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value }] })
     const offset = Number(baseOffset)
     if (!(offset >= 0)) return null
