@@ -60,6 +60,7 @@ testMore('a message is seen in its order: chip, cell, copies, chip, arrival', as
   // All three wait for the one topic that the first creates.
   for (const text of ['one', 'two', 'three']) await send(page, text)
   await becomes(async () => (await texts(page, '.pic-received .own')).sort(), ['one', 'three', 'two'])
+  assert.equal(await page.locator('.pic-lane:has(.own)').count(), 3, 'messages without a key take turns')
   assert.deepEqual(await page.evaluate(() => globalThis.tabmq.store.userTopics()), ['messages'])
   await page.evaluate(() => {
     const seen = (globalThis.seen = [])
@@ -99,8 +100,13 @@ testMore('a message is seen in its order: chip, cell, copies, chip, arrival', as
   })
 
   await t.test('a send that waits says what for, can be cancelled, and goes on after the repair', async () => {
-    for (const id of [1, 2]) await page.click(`[data-do=kill-${id}]`)
+    const homes = () => page.$$eval('.pic-lane', (lanes) => lanes.map(({ dataset }) => dataset.lane))
+    await page.click('[data-do=kill-1]')
+    await says(page, SENTENCE, /took over/)
+    const before = await homes()
+    await page.click('[data-do=kill-2]')
     await says(page, SENTENCE, /needs a majority\. Start a broker/)
+    assert.deepEqual(await homes(), before, 'a partition stays with its last leader')
     await send(page, 'patient')
     await says(page, '.play-form [data-waiting] [role=status]', /broker/i)
     await page.click('.play-form [data-do=give-up]')
@@ -135,6 +141,12 @@ testMore("the demo leaves the user's message in sight, and its clients can be co
   await page.goBack()
   await page.click('.play-record [aria-label=Close]')
 
+  await act(page, 'readers/reader-1', 'stop')
+  await says(page, SENTENCE, /group readers is empty/)
+  assert.equal(await page.locator('.pic-lane.unread').count(), 0, 'the other group reads on')
+  await act(page, 'readers/reader-1', 'remove')
+  await says(page, SENTENCE, /group readers is empty/)
+  await page.waitForSelector('[data-group=readers]', { state: 'detached' })
   await act(page, 'baristas/barista-1', 'slow')
   await says(page, SENTENCE, /barista-1 is slow/)
   await act(page, 'baristas/barista-1', 'crash')
@@ -142,9 +154,6 @@ testMore("the demo leaves the user's message in sight, and its clients can be co
   await says(page, SENTENCE, /barista-1 is gone. The rest of group baristas took over/)
   await act(page, 'baristas/barista-1', 'start')
   await says(page, SENTENCE, /barista-1 joined group baristas, and the partitions were shared out/)
-  await act(page, 'readers/reader-1', 'remove')
-  await says(page, SENTENCE, /group readers is empty/)
-  await page.waitForSelector('[data-group=readers]', { state: 'detached' })
 
   await page.click('[data-do=stop-demo]')
   await page.waitForSelector('[data-node="/demo"]', { state: 'detached' })

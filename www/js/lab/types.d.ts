@@ -67,6 +67,8 @@ export interface Partition {
   topic: string
   partition: number
   leader: number | null
+  /** The leader that the controller named last, also if it is down. */
+  ledBy?: number | null
   leaderEpoch: number
   isr: number[]
   elr: number[]

@@ -21,11 +21,12 @@ export default {
   'picture.controller': 'controller',
   'picture.voter': 'voter',
   'picture.copies': 'copies of',
-  'picture.copy': 'A copy of {name}, up to offset {end}',
+  'picture.copy': 'A copy of {name}, whose next offset is {end}',
   'picture.idle': 'no partition',
   'picture.reads': 'Reads partition',
   'picture.received': 'What {name} has received',
   'picture.lost': 'Lost',
+  'picture.more': '{count} more',
   'picture.earlier': {
     one: '{count} earlier record',
     other: '{count} earlier records',

@@ -34,9 +34,9 @@ const EXPLAINED = /** @type {const} */ ([
 const at = ({ first, pinned }, offset) => css({ '--at': String(Math.max(0, offset - first) + (pinned ? 1 : 0)) })
 
 /** The broker in which a partition is drawn as a whole: its leader, or else the one that it waits for. @param {Scene} scene @param {Partition} known */
-export function homeOf({ brokers }, { leader, replicas }) {
+export function homeOf({ brokers }, { leader, ledBy, replicas }) {
   const isDown = (/** @type {Replica} */ { broker }) => brokers.find(({ id }) => id === broker)?.state !== 'running'
-  return leader ?? (replicas.find(isDown) ?? replicas[0])?.broker
+  return leader ?? ledBy ?? (replicas.find(isDown) ?? replicas[0])?.broker
 }
 
 /** @param {Scene} scene @param {Partition} known */
@@ -45,13 +45,13 @@ const titleOf = ({ partitions }, known) =>
     ? t('picture.partition', { partition: String(known.partition) })
     : partitionName(known)
 
-/** True if a group of the topic has no running member for the partition. @param {Scene} scene @param {Partition} known */
+/** True if the topic has consumers, but no running one has the partition. @param {Scene} scene @param {Partition} known */
 function isUnread({ clients }, { topic, partition }) {
   const members = clients.filter((client) => client.group !== null && client.topic === topic)
-  const readers = members.filter(
-    (one) => one.isForeign || (one.state === 'running' && one.partitions.includes(partition)),
+  return (
+    members.length > 0 &&
+    !members.some((one) => one.isForeign || (one.state === 'running' && one.partitions.includes(partition)))
   )
-  return members.some(({ group }) => readers.every((reader) => reader.group !== group))
 }
 
 /** @param {Drawing} drawing @param {import('../../lab/types.js').Broker} broker */
@@ -133,7 +133,7 @@ function lane(drawing, known, { broker, start, end, cells, segments }) {
       <b>${titleOf(scene, known)}</b>
       <small
         >${remark && t(`picture.role.${remark}`)}
-        ${earlier > 0 ? html`<span title=${t('picture.earlier', { count: earlier })}>◂${earlier}</span>` : ''}</small
+        ${earlier > 0 ? html`<span title=${t('picture.earlier', { count: earlier })}>◂${remark ? earlier : t('picture.more', { count: earlier })}</span>` : ''}</small
       >
     </button>
     <div class="pic-cells">

@@ -58,7 +58,7 @@ export function sceneOf(playback, shown, room) {
  * @returns {import('../../lab/types.js').Partition}
  */
 function partitionOf({ topic, lanes }, partition, known, room) {
-  const { leader, leaderEpoch, isr, elr, progress } = known
+  const { leader, ledBy, leaderEpoch, isr, elr, progress } = known
   const { stored, copied, tail } = /** @type {import('./playback.js').Lane} */ (lanes.get(partition))
   const highWatermark = Math.min(endOf(known), copied)
   const own = messagesTo(topic).filter((message) => message.partition === partition && message.offset < stored)
@@ -93,7 +93,7 @@ function partitionOf({ topic, lanes }, partition, known, room) {
     return offset === undefined ? [] : [[group, Math.min(offset, copied)]]
   })
   return {
-    ...{ topic, partition, leader, leaderEpoch, isr, elr, highWatermark, first, replicas },
+    ...{ topic, partition, leader, ledBy, leaderEpoch, isr, elr, highWatermark, first, replicas },
     committed: Object.fromEntries(commits),
     pinned: pinned && cell(pinned.offset, 'committed'),
     lost: lostIn(topic, partition),
