@@ -155,9 +155,12 @@ export class LessonView extends Part {
   #prediction({ id, lesson, run, step, progress }) {
     const chosen = progress.predictions[run] ?? -1
     const answer = lesson.answers[chosen]
+    const [question, label] = [questionOf(lesson, run), said(lesson.runs[run].label)]
     if (step)
       return answer
-        ? html`<p class="lesson-prediction">${t('lessons.predicted', { answer: said(answer.text) })}</p>`
+        ? html`<p class="lesson-prediction" dir="auto">
+            ${question}<br /><b>${t('lessons.predicted', { answer: said(answer.text) })}</b>
+          </p>`
         : ''
     const choose = (/** @type {number} */ index) => {
       progress.predictions[run] = index
@@ -167,7 +170,6 @@ export class LessonView extends Part {
     // After a click the arrow keys go on in the lesson, and do not change the answer.
     const clicked = (/** @type {MouseEvent} */ { detail }) =>
       detail && setTimeout(() => /** @type {HTMLElement | null} */ (this.querySelector('[data-do=next]'))?.focus())
-    const [question, label] = [questionOf(lesson, run), said(lesson.runs[run].label)]
     return html`<fieldset @click=${clicked}>
       <legend dir="auto">${question.includes(label) ? question : t('lessons.question', { label, question })}</legend>
       ${lesson.answers.map(
