@@ -1,6 +1,6 @@
 export default {
   'lab.figure.reachedLog': 'reached the log',
-  'lab.figure.offsetsInLog': "in the log (end − start)",
+  'lab.figure.offsetsInLog': 'in the log (end − start)',
   'lab.figure.unchecked': 'not checked',
   'lab.loading': "Loading the Lab's brokers…",
   'lab.building': 'The Lab is still being built. It starts here as soon as it is ready.',
@@ -139,7 +139,7 @@ export default {
   'lab.fact.delivered': 'began to process {records}',
   'lab.fact.deliveredAgain': 'began to process {records} again (delivery {times})',
   'lab.fact.processed': 'finished {records}',
-  'lab.fact.assigned': { one: 'now reads partition {partitions}', other: 'now reads {count} partitions: {partitions}' },
+  'lab.fact.assigned': { one: 'now reads partition {partitions}', other: 'now reads partitions {partitions}' },
   'lab.fact.unassigned': 'now reads no partition',
   'lab.fact.learnt': 'learnt from the metadata log that the leader of {place} is {leader}; in sync: {isr}',
   'lab.fact.unclean': '{text} (unclean)',

@@ -57,7 +57,7 @@ export default {
   },
   'play.say.takenByMany': 'Brokers {ids} had copies of partitions {partitions} and took over.',
   'play.say.unaffected': 'It led no partition of this topic, so none had to move.',
-  'play.say.nothingLost': 'Nothing sent from here is lost.',
+  'play.say.nothingLost': 'No message of this tab is lost.',
   'play.say.lost': {
     one: 'One stored message of this tab is lost.',
     other: '{count} stored messages of this tab are lost.',
@@ -136,7 +136,7 @@ export default {
   'live.trace.noSend': 'Send and acknowledgement are known only for what this tab has sent lately.',
   'live.trace.reused': 'Leaders gave this offset to different records. The list has the steps of all of them.',
   'live.trace.limits':
-    'Brokers report about every 16 ms, so their steps may have been earlier than listed. Only the {lab} shows exact times, each request, the writes to storage, and causes.',
+    'Brokers report about every 16 ms, so their steps may have been earlier than listed. Only {lab} shows exact times, each request, the writes to storage, and causes.',
   'live.step.sent': 'Producer {who} sends the record.',
   'live.step.appended': 'Leader {who} has appended it.',
   'live.step.copied': 'Follower {who} has copied it.',

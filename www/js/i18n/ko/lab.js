@@ -1,6 +1,6 @@
 export default {
   'lab.figure.reachedLog': '로그에 기록됨',
-  'lab.figure.offsetsInLog': "로그에 있음(끝 − 시작)",
+  'lab.figure.offsetsInLog': '로그에 있음(끝 − 시작)',
   'lab.figure.unchecked': '확인 못 함',
   'lab.loading': '자유 실험의 브로커를 불러오는 중…',
   'lab.building': '자유 실험을 아직 빌드하는 중입니다. 준비되는 대로 여기서 시작합니다.',
@@ -139,7 +139,7 @@ export default {
   'lab.fact.delivered': '{records} 처리를 시작함',
   'lab.fact.deliveredAgain': '{records} 처리를 다시 시작함({times}번째 전달)',
   'lab.fact.processed': '{records} 처리를 마침',
-  'lab.fact.assigned': '이제 파티션 {count}개를 읽음: {partitions}',
+  'lab.fact.assigned': '이제 파티션 {partitions}{을/를} 읽음',
   'lab.fact.unassigned': '이제 읽는 파티션이 없음',
   'lab.fact.learnt': '메타데이터 로그에서 {place}의 리더가 {leader}임을 알게 됨, 동기화: {isr}',
   'lab.fact.unclean': '{text} (언클린)',

@@ -46,7 +46,7 @@ export default {
   'play.say.taken': '파티션 {partitions}{을/를} 복사해 둔 브로커 {ids}{이/가} 넘겨받았습니다.',
   'play.say.takenByMany': '파티션 {partitions}{을/를} 복사해 둔 브로커 {ids}{이/가} 넘겨받았습니다.',
   'play.say.unaffected': '이 토픽에서 맡고 있던 파티션이 없어서 옮길 것도 없습니다.',
-  'play.say.nothingLost': '여기서 보낸 메시지는 하나도 사라지지 않았습니다.',
+  'play.say.nothingLost': '이 탭에서 보낸 메시지는 하나도 사라지지 않았습니다.',
   'play.say.lost': '이 탭에서 보내 저장된 메시지 {count}개가 사라졌습니다.',
   'play.say.starting': '브로커 {id}{이/가} 다시 시작해 그동안 놓친 메시지를 복사하고 있습니다.',
   'play.say.back': '브로커 {id}{이/가} 돌아왔고, 놓친 메시지도 모두 복사했습니다.',

@@ -75,9 +75,13 @@ export function pictureControls(session, sight) {
     return short({ ...like, group, client: freeName(sight, 'client', 'consumer') }, label)
   }
   return {
+    producers: () =>
+      topic &&
+      html`<p>
+        ${asked({ do: 'producer', topic, client: freeName(sight, 'client', 'producer') }, t('lab.quick.producer'))}
+      </p>`,
     brokers: () =>
       html`${asked({ do: 'topic', topic: freeName(sight, 'topic', 'topic') }, t('lab.quick.topic'))}
-      ${topic ? asked({ do: 'producer', topic, client: freeName(sight, 'client', 'producer') }, t('lab.quick.producer')) : ''}
       ${links.length ? short({ do: 'heal' }, t('lab.do.heal')) : ''}`,
     broker: ({ id, state }) =>
       ['running', 'stopping'].includes(state)
