@@ -16,13 +16,14 @@ export function coded(code, template, { cause, ...given } = {}) {
   return { code, values, text, ...(inner && { cause: inner }) }
 }
 
-/** @param {any} value @returns {value is Coded} */
-export const isCoded = (value) => typeof value?.text === 'string' && typeof value.code === 'string'
+/** @param {unknown} value @returns {value is Coded} */
+export const isCoded = (value) => typeof Object(value).text === 'string' && typeof Object(value).code === 'string'
 
-/** @param {any} reason an error, a Coded or a sentence @returns {Coded} */
+/** @param {unknown} reason an error, a Coded or a sentence @returns {Coded} */
 export function codedOf(reason) {
   if (isCoded(reason)) return reason
-  return reason?.coded ?? { code: 'other', values: {}, text: String(reason?.message ?? reason) }
+  const error = /** @type {{ coded?: Coded, message?: string } | undefined} */ (reason)
+  return error?.coded ?? { code: 'other', values: {}, text: String(error?.message ?? reason) }
 }
 
 /** The two fields of an event that say why. Both are there, so that they replace earlier ones. @param {unknown} why */

@@ -59,7 +59,9 @@ export class ScenarioError extends Error {
   /** @param {'version'|'text'|'json'|'long'|'large'|'many'|'wrong'|'missing'} why @param {string} [place] @param {any} [detail] */
   constructor(why, place = '', detail = '') {
     super(`${why} ${place} ${detail}`)
-    Object.assign(this, { why, place, detail })
+    this.why = why
+    this.place = place
+    this.detail = detail
   }
 }
 

@@ -42,10 +42,10 @@ export function summary({ brokers, topics, demo, generators, members, links, dow
   </dl>`
 }
 
-/** @param {any} error */
+/** @param {unknown} error */
 export function inWords(error) {
   if (!(error instanceof ScenarioError)) return explain(error)
-  const { why, place, detail } = /** @type {any} */ (error)
+  const { why, place, detail } = error
   if (why === 'wrong' && detail) return t('share.scenario.range', { place, ...detail })
   return t(`share.scenario.${why}`, { place, detail, max: TEXT_MAX, size: { bytes: JSON_MAX } })
 }
