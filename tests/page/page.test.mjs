@@ -130,6 +130,8 @@ testMore(
       words,
     ] of /** @type {[string, number, number, string, RegExp][]} */ ([
       ['not a name', 1, 3, 'topic', /up to 249 letters/],
+      ['..', 1, 3, 'topic', /Kafka reserves this name/],
+      ['__transaction_state', 1, 1, 'topic', /Kafka reserves this name/],
       ['orders', 1, 3, 'topic', /TOPIC_ALREADY_EXISTS/],
       ['none', 0, 3, 'partitions', /INVALID_PARTITIONS/],
       ['four', 1, 4, 'replicas', /INVALID_REPLICATION_FACTOR/],

@@ -24,7 +24,7 @@ testMore('what is too large or damaged is refused in words', { timeout: 120_000 
   const damaged = zip([[Buffer.from('t-0/0.log'), Buffer.from('records')]])
   damaged[40] ^= 1
   await drop('input[type=file]', 'a.zip', damaged)
-  await says(page, '[data-note=file]', /a\.zip, byte 39: t-0\/0\.log is damaged: its checksum is wrong/)
+  await says(page, '[data-note=file]', /can’t be read.*a\.zip, byte 39: t-0\/0\.log is damaged: its checksum is wrong/)
 
   const large = pack(' '.repeat(5e6))
   for (const [hash, place, words] of /** @type {[string, string, RegExp][]} */ ([

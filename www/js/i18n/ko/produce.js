@@ -22,6 +22,7 @@ export default {
   'produce.headersLabel': '한 줄에 하나씩, 이름: 값',
   'produce.wrongHeader': '{line}번째 줄: 이름, 콜론(:), 값 순서로 쓰세요.',
   'produce.wrongPartition': '{topic} 토픽에는 파티션 0부터 {last}까지 있습니다.',
+  'produce.reservedTopic': 'Kafka가 예약한 이름입니다. 다른 이름을 쓰세요.',
   'produce.wrongTopic': '토픽 이름에는 영문자, 숫자, 점(.), 하이픈(-), 밑줄(_)만 249자까지 쓸 수 있습니다.',
   'produce.target.key': '키의 해시(murmur2)에 따라 파티션 {partition}에 저장됩니다(전체 {count}개).',
   'produce.target.chosen': '선택한 파티션 {partition}에 저장됩니다.',
@@ -130,6 +131,8 @@ export default {
   'produce.producing': '{name} 파일을 {topic} 토픽에 쓰는 중(acks=all)…',
   'produce.done': '완료: 레코드 {count}개를 {seconds}초 만에 보내고 확인 응답을 받았습니다.',
   'produce.ackedBefore': '그때까지 레코드 {count}개가 확인 응답을 받았습니다.',
+  'produce.unreadZip':
+    '이 .zip 파일을 읽을 수 없습니다. 토픽을 내보낸 파일을 고르거나, 압축을 먼저 푸세요. (원문: {why})',
   'produce.import': '가져오기',
   'produce.importing': '{name} 파일을 {topic} 토픽으로 가져오는 중…',
   'produce.import.checking': '{name} 검사 중: {done}/{of}…',

@@ -160,7 +160,7 @@ class FromFile extends View {
       this.archive = { name: given.name, files }
       this.job.say(t('produce.archive', { name: given.name, count: Object.keys(this.archive.files).length }))
     } catch (error) {
-      this.job.say(explain(error), 'bad')
+      this.job.say(t('produce.unreadZip', { why: error.message }), 'bad')
     }
   }
 
