@@ -266,6 +266,8 @@ testMore('an address without a view says so, and is forgotten with the next one'
     location.hash = '#/topic/orders'
   })
   await says(page, '[data-note=unknown]', /There is no page “topic”/)
+  await page.evaluate(() => void (location.hash = `#/${'z'.repeat(3000)}`))
+  await says(page, '[data-note=unknown]', /There is no page “z{30}… /)
 })
 
 testMore('a view whose file does not arrive says so, and the others still open', async (t) => {

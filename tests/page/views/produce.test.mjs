@@ -86,6 +86,9 @@ test(
       )
       await says(page, '[data-note=produce]', new RegExp(`Acked: orders, partition ${shown}, offset \\d+`))
     }
+    await page.fill('[data-form=produce] [name=key]', 'k'.repeat(5000))
+    await page.click('[data-form=produce] button.primary')
+    await says(page, '.sent bdi', /^k{120}…$/)
     await page.fill('[data-form=produce] [name=partition]', '4')
     await says(page, '[data-target]', /To partition 4, as you chose/)
     await page.click('tabmq-by-hand summary')

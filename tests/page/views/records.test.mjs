@@ -418,6 +418,8 @@ testMore(
       all.toReversed(),
     )
     await says(page, '[data-note=save]', /^Saved 20,000 records: spread\.jsonl/)
+    await visit(page, '#/records?topic=spread&q=why?not')
+    await becomes(() => page.inputValue('.find [name=text]'), 'why?not')
     await visit(page, '#/records?topic=spread&order=oldest&q=n1')
     await says(page, '.records-list h2', /The first 1,000 matches/)
     const [head, ...cells] = (await saved(page, 'csv')).trimEnd().split('\r\n')

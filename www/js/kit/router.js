@@ -24,7 +24,7 @@ export const ownHash = () => location.hash.replace(/^#?\/?([^?]*)/, (_, path) =>
 
 /** @returns {Route} */
 export function route() {
-  const [path, query = ''] = ownHash().slice(2).split('?')
+  const [path, ...query] = ownHash().slice(2).split('?')
   const [name, ...rest] = path.split('/')
   let param = rest.join('/')
   try {
@@ -32,7 +32,7 @@ export function route() {
   } catch {
     // An invalid % stays as it is. The view then reports that the name does not exist.
   }
-  return { name, param, query: new URLSearchParams(query) }
+  return { name, param, query: new URLSearchParams(query.join('?')) }
 }
 
 /** The page's address with an option; null removes it. @param {string} name @param {string | null} value */

@@ -2,6 +2,7 @@
 import { html, nothing } from 'lit'
 import { app, atRewind, option } from '../app.js'
 import { t } from '../i18n/index.js'
+import { clipped } from '../kit/parts.js'
 import { home, ownHash, route } from '../kit/router.js'
 import { stylesReady } from '../kit/styles.js'
 import { leaveErrors, toast } from '../kit/toasts.js'
@@ -116,7 +117,7 @@ export class Shell extends View {
     await stylesReady()
     const { param, query, ...now } = route()
     if (now.name !== asked) return
-    this.#unknown = name === asked ? '' : asked
+    this.#unknown = name === asked ? '' : clipped(asked, 30)
     const view = this.#views.get(tag) ?? document.createElement(tag)
     view.classList.add('view')
     this.#views.set(tag, view)
