@@ -53,5 +53,5 @@ testMore('what is too large or damaged is refused in words', { timeout: 120_000 
     dataTransfer.items.add(new File(Array(2001).fill(part), 'huge.zip'))
     document.querySelector('tabmq-keep .drop').dispatchEvent(new DragEvent('drop', { dataTransfer, cancelable: true }))
   })
-  await says(page, '[data-note=keep]', /Nothing was imported\. huge\.zip: more than 2 GB/)
+  await says(page, '[data-note=keep]', /Nothing was imported\. The file can’t be read.*huge\.zip: more than 2 GB/)
 })

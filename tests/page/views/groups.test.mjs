@@ -55,7 +55,10 @@ test(
     // The view begins with the form, which has its only bright button.
     await says(page, 'tabmq-groups h2', /^Start a consumer$/)
     assert.equal(await page.locator('tabmq-groups .primary').count(), 1)
-    await startMembers(page, { topics: 'nowhere' })
+    const proposed = await page.inputValue('[data-form=members] [name=group]')
+    await startMembers(page, { group: 'g'.repeat(250) })
+    await says(page, '[data-field=group] .error', /at most 249 characters/)
+    await startMembers(page, { group: proposed, topics: 'nowhere' })
     await says(page, '[data-field=topics] .error', /There is no topic nowhere/)
     await fill(page, 'orders', 200)
     // The session is longer than any wait here, so members must leave by LeaveGroup.

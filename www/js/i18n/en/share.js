@@ -53,6 +53,7 @@ export default {
   'share.importedTopic': 'Imported {topic}: {records} records.',
   'share.isTopic': { one: '{name}: {count} file of a topic.', other: '{name}: {count} files of a topic.' },
   'share.renumbered': 'The records of {topics} have new offsets. The committed offsets of groups were adjusted.',
+  'share.unreadZip': 'The file can’t be read as a .zip. Choose one that was exported. ({why})',
   'share.refused': 'Nothing was imported.',
   'share.nothingLeft': 'Everything created so far was deleted again.',
   'share.neither': '{name} has neither a {manifest} (a cluster) nor .log files (a topic).',

@@ -110,6 +110,7 @@ export default {
     'A newer version of this page has stored settings or lessons in this browser. This version leaves them as they are, and keeps your changes to them only until you leave. Reload the page to update it.',
   'toast.close': 'Close the message',
   'form.chooseFile': 'Choose a file',
+  'form.long': 'Use at most {max} characters.',
   'form.needed': 'This field is required.',
   'form.whole': 'Enter a whole number from {min} to {max}.',
   'job.cancel': 'Cancel',

@@ -50,6 +50,7 @@ export default {
   'share.importedTopic': '{topic} 토픽을 가져왔습니다: 레코드 {records}개.',
   'share.isTopic': '{name}: 토픽 파일 {count}개.',
   'share.renumbered': '{topics} 토픽의 레코드는 오프셋이 새로 매겨졌고, 그룹이 커밋한 오프셋도 함께 바꿨습니다.',
+  'share.unreadZip': '.zip 파일로 읽을 수 없습니다. 내보내기로 만든 파일을 고르세요. (원문: {why})',
   'share.refused': '아무것도 가져오지 않았습니다.',
   'share.nothingLeft': '그때까지 만든 것은 모두 다시 삭제했습니다.',
   'share.neither': '{name} 파일에는 {manifest}(클러스터)도 .log 파일(토픽)도 없습니다.',

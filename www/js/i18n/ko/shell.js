@@ -109,6 +109,7 @@ export default {
     '이 페이지의 더 새로운 버전이 브라우저에 설정이나 수업을 저장했습니다. 이 버전은 그 내용을 그대로 두며, 바꾼 내용은 페이지를 떠날 때까지만 유지됩니다. 페이지를 새로 고치세요.',
   'toast.close': '알림 닫기',
   'form.chooseFile': '파일 선택',
+  'form.long': '{max}자까지 쓸 수 있습니다.',
   'form.needed': '필수 항목입니다.',
   'form.whole': '{min}부터 {max}까지의 정수를 입력하세요.',
   'job.cancel': '취소',

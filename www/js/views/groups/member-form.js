@@ -11,6 +11,9 @@ import { DEFAULTS, list, nameFor, start } from '../../work/members.js'
 import { commandsOf } from '../../commands/index.js'
 
 const MEMBERS_MAX = 8
+/** The longest name of a new group, as of a topic. Kafka takes 32,767 bytes, which no view can show. */
+const NAME_MAX = 249
+
 /** @typedef {import('./words.js').Kind} Kind */
 /** The assignors of each kind; the coordinator of a share group has only one. @type {Record<Kind, string[]>} */
 const ASSIGNORS = { classic: ['range', 'roundrobin'], consumer: ['uniform', 'range'], share: [] }
@@ -49,7 +52,8 @@ class MemberForm extends View {
         ...numbers,
       },
       {
-        group: (text) => (this.group ? '' : needed()(text, {})),
+        group: (text) =>
+          this.group ? '' : text.length > NAME_MAX ? t('form.long', { max: NAME_MAX }) : needed()(text, {}),
         topics: (text) => this.#wrongTopics(text),
         members: wholeNumber(1, MEMBERS_MAX),
         perSecond: (text) => (String(text).trim() === '' ? '' : wholeNumber(1, 1_000_000)(text, {})),

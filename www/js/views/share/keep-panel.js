@@ -138,7 +138,7 @@ class Keep extends View {
       if (pathsIn(name, zip).some((path) => path.split('/').at(-1) === MANIFEST)) return this.#import(name, zip)
       files = await unpackInSteps(name, zip)
     } catch (error) {
-      return this.job.say(`${t('share.refused')} ${explain(error)}`, 'bad')
+      return this.job.say(`${t('share.refused')} ${t('share.unreadZip', { why: error.message })}`, 'bad')
     }
     if (!Object.keys(files).some((path) => path.endsWith('.log')))
       return this.job.say(`${t('share.refused')} ${t('share.neither', { name, manifest: MANIFEST })}`, 'bad')
