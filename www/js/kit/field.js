@@ -19,7 +19,6 @@ import { html, nothing } from 'lit'
 import { Directive, directive } from 'lit/directive.js'
 import { live } from 'lit/directives/live.js'
 import { explain, number, t } from '../i18n/index.js'
-import { isInternalTopic } from '../state/internal-topics.js'
 import { GivenUp, Waiting } from './waiting.js'
 
 /** @typedef {(value: any, values: Record<string, any>) => string} Rule '' if the value is valid, else the error */
@@ -269,11 +268,13 @@ export const wholeNumber = (min, max) => (text) => {
 /** A rule: some text. @returns {Rule} */
 export const needed = () => (text) => (String(text).trim() === '' ? t('form.needed') : '')
 
+const RESERVED = /^(\.\.?|__(cluster_metadata|consumer_offsets|transaction_state|share_group_state))$/
+
 /**
  * A rule: a name that Kafka accepts for a topic, and does not use itself. A broker would create `__consumer_offsets` as
  * it is asked to, and all groups would depend on it. @type {Rule}
  */
 export function topicName(text) {
   if (!/^[A-Za-z0-9._-]{1,249}$/.test(text)) return t('produce.wrongTopic')
-  return /^(\.\.?|__cluster_metadata)$/.test(text) || isInternalTopic(text) ? t('produce.reservedTopic') : ''
+  return RESERVED.test(text) ? t('produce.reservedTopic') : ''
 }
