@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { capped } from '../../support/capped.mjs'
 
 const FILES = { files: './tests/page/formats/files.mjs' }
-const LINKS = { packed: './www/js/formats/packed-text.js', zlib: 'node:zlib' }
+const LINKS = { packed: './www/js/formats/packed-text.js', zlib: 'node:zlib', i18n: './www/js/i18n/index.js' }
 
 test('a CSV file may have 100,000 columns, also of one name', () =>
   capped(FILES, async ({ files: { read, refusal } }) => {
@@ -72,7 +72,8 @@ test('a filter may have 65,536 characters and paths of 50 steps, and no record m
 test('a link is inflated up to its limit and no further, and is called too large', () =>
   capped(
     { ...LINKS, scenario: './www/js/views/share/scenario.js', lab: './www/js/lab/address.js' },
-    ({ packed: { pack }, scenario: { decode }, lab: { unpacked }, zlib }) => {
+    async ({ packed: { pack }, scenario: { decode }, lab: { unpacked }, zlib, i18n }) => {
+      await i18n.setLanguage('en')
       const Z_FULL_FLUSH = 3
       const megabyte = zlib.deflateRawSync(Buffer.alloc(1e6), { finishFlush: Z_FULL_FLUSH })
       const bomb = Buffer.concat(Array(1500).fill(megabyte)).toString('base64url')
@@ -112,20 +113,24 @@ test('a scenario has the limits of the forms, and no link is made that would be 
 })
 
 test('a script or a lesson that is too large to be drawn is refused with its place, from a file and from a link', () =>
-  capped({ ...LINKS, lab: './www/js/lab/address.js' }, async ({ packed: { pack }, lab: { textOf, unpacked } }) => {
-    const list = (count) => Array(count).fill('a')
-    for (const [make, max, message] of /** @type {[(size: number) => object, number, RegExp][]} */ ([
-      [(count) => ({ steps: list(count) }), 100, /^steps: must have at most 100 entries/],
-      [(count) => ({ title: { ...list(count) } }), 100, /^title: must have at most 100 entries/],
-      [(count) => ({ steps: [{ commands: list(1) }, { commands: list(count - 1) }] }), 5000, /^steps\[1\].* 5,000/],
-      [(count) => ({ keys: { byRun: [list(count - 1)] } }), 100_000, /^keys\.byRun\[0\]: .* 100,000 entries/],
-      [(chars) => ({ title: { en: 'x'.repeat(chars) } }), 20_000, /^title\.en: must have at most 20,000 characters/],
-      [(depth) => JSON.parse('['.repeat(depth) + ']'.repeat(depth)), 16, /nested more than 16 deep/],
-    ]))
-      for (const read of [(text) => textOf(new File([text], 'a.json')), async (text) => unpacked(pack(text))]) {
-        assert.equal(await read(JSON.stringify(make(max))), JSON.stringify(make(max)))
-        await assert.rejects(read(JSON.stringify(make(max + 1))), { message })
-      }
-    assert.equal((await textOf(new File(['{}'.padEnd(4e6)], 'a.json'))).length, 4e6)
-    await assert.rejects(textOf(new File(['{}'.padEnd(4e6 + 1)], 'a.json')), /larger than 4 MB/)
-  }))
+  capped(
+    { ...LINKS, lab: './www/js/lab/address.js' },
+    async ({ packed: { pack }, lab: { textOf, unpacked }, i18n }) => {
+      await i18n.setLanguage('en')
+      const list = (count) => Array(count).fill('a')
+      for (const [make, max, message] of /** @type {[(size: number) => object, number, RegExp][]} */ ([
+        [(count) => ({ steps: list(count) }), 100, /^steps: must have at most 100 entries/],
+        [(count) => ({ title: { ...list(count) } }), 100, /^title: must have at most 100 entries/],
+        [(count) => ({ steps: [{ commands: list(1) }, { commands: list(count - 1) }] }), 5000, /^steps\[1\].* 5,000/],
+        [(count) => ({ keys: { byRun: [list(count - 1)] } }), 100_000, /^keys\.byRun\[0\]: .* 100,000 entries/],
+        [(chars) => ({ title: { en: 'x'.repeat(chars) } }), 20_000, /^title\.en: must have at most 20,000 characters/],
+        [(depth) => JSON.parse('['.repeat(depth) + ']'.repeat(depth)), 16, /nested more than 16 deep/],
+      ]))
+        for (const read of [(text) => textOf(new File([text], 'a.json')), async (text) => unpacked(pack(text))]) {
+          assert.equal(await read(JSON.stringify(make(max))), JSON.stringify(make(max)))
+          await assert.rejects(read(JSON.stringify(make(max + 1))), { message })
+        }
+      assert.equal((await textOf(new File(['{}'.padEnd(4e6)], 'a.json'))).length, 4e6)
+      await assert.rejects(textOf(new File(['{}'.padEnd(4e6 + 1)], 'a.json')), /larger than 4 MB/)
+    },
+  ))
