@@ -268,6 +268,9 @@ testMore('an address without a view says so, and is forgotten with the next one'
   await says(page, '[data-note=unknown]', /There is no page “topic”/)
   await page.evaluate(() => void (location.hash = `#/${'z'.repeat(3000)}`))
   await says(page, '[data-note=unknown]', /There is no page “z{30}… /)
+  await page.evaluate(() => void (location.hash = `#/groups/${'z'.repeat(249)}`))
+  await says(page, '.empty', /There is no group z/)
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth))
 })
 
 testMore('a view whose file does not arrive says so, and the others still open', async (t) => {
