@@ -1,9 +1,10 @@
 // The picture: its layers, its lines, its size, and the commands on it in free play.
 import assert from 'node:assert/strict'
 import { pack } from '../../../www/js/formats/packed-text.js'
+import { inMotion } from '../../../www/js/views/lab/flights.js'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { overflows, reaches, scrub, visit } from './tools.mjs'
 
 const SHOP = [
@@ -131,4 +132,33 @@ testMore("the ledger's headline is the worst thing that happened, and names whos
     await says(page, `.ledger-verdict.${tone}`, words)
     assert.equal(await page.locator('[data-row=tickets]').count(), 0, "the topic's row repeats the producer's")
   }
+})
+
+test("while the clock runs, a record's legs are drawn in turn, and each place shows it after its chip", () => {
+  const frame = (node, to, api, answers) => ({
+    kind: 'frame',
+    node,
+    to,
+    api,
+    answers,
+    at: 0,
+    arrives: 1,
+    records: [7],
+    numbers: [1],
+  })
+  const flights = [frame('shop', 1, 'Produce', null), frame(1, 2, 'Fetch', 1), frame(1, 'ann', 'Fetch', 2)]
+  const scene = {
+    partitions: [{ replicas: [1, 2].map((broker) => ({ broker, cells: [{ record: 7 }] })) }],
+    clients: [{ name: 'ann', received: [{ record: 7 }] }],
+  }
+  const seen = (now, speed = 1) => {
+    const drawn = inMotion({ scene, flights, clock: { now } }, speed, true)
+    const places = [...drawn.scene.partitions[0].replicas.map(({ cells }) => cells), drawn.scene.clients[0].received]
+    return `${drawn.flights.map(({ to }) => to)} ${places.map(({ length }) => length).join('')}`
+  }
+  assert.deepEqual(
+    [100, 400, 700, 1000].map((now) => seen(now)),
+    ['1 000', '2 100', 'ann 110', ' 111'],
+  )
+  assert.equal(seen(100, 0), ' 111', 'a clock that stands shows the state as it is')
 })

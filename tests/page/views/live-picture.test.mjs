@@ -254,6 +254,10 @@ testMore('Play shows the topic that the user made or sent to elsewhere', async (
   await arrives(page, 'still')
   await page.evaluate(() => globalThis.tabmq.admin.deleteTopics({ topics: ['refunds'] }))
   await shows('payments')
+  await page.evaluate(() => (location.hash = '#/topics'))
+  await page.waitForSelector('tabmq-topics')
+  await page.evaluate(() => (location.hash = '#/play/nosuch'))
+  await says(page, SENTENCE, /^There is no topic “nosuch”. Your messages go to \S+\.$/)
 })
 
 testMore('with all links cut Play says why a message waits, and a cluster with own topics gets no demo', async (t) => {

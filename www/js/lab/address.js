@@ -15,7 +15,7 @@ export const packed = (json) => pack(JSON.stringify(json))
 
 /** The JSON text in a link. @param {string} link */
 export function unpacked(link) {
-  const { text, fault } = unpack(link, JSON_MAX)
+  const { text, fault } = link ? unpack(link, JSON_MAX) : { text: '', fault: 'damaged' }
   if (fault) throw new Mistake({ place: '', what: t(`lab.link.${fault}`, { size: { bytes: JSON_MAX } }) })
   return withinLimits(text)
 }

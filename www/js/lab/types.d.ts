@@ -125,7 +125,14 @@ export interface Client {
   hindrance: string | null
   acks?: number
   /** What a consumer got last, in the order in which it is drawn. */
-  received?: { id: number | string; label: string; lane: number | null; isOwn?: boolean; mark?: Mark }[]
+  received?: {
+    id: number | string
+    record?: number
+    label: string
+    lane: number | null
+    isOwn?: boolean
+    mark?: Mark
+  }[]
   fates?: Partial<Record<Fate, number>>
 }
 

@@ -146,4 +146,5 @@ export default {
   'live.step.committed': 'Group {who} has committed offset {to}.',
   'live.step.truncated': 'Broker {who} has cut it from its log.',
   'live.step.lost': "The acknowledged record of {who} is not in the new leader's log.",
+  'play.say.missing': 'There is no topic “{missing}”. Your messages go to {topic}.',
 }

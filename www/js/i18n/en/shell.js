@@ -8,7 +8,7 @@ export default {
   'shell.ready': 'Ready in {ms} ms',
   'shell.up': '{up} of {count} brokers up',
   'shell.notStarted': 'Not started',
-  'shell.takeOver': 'Run it in this tab',
+  'shell.takeOver': 'Run the brokers in this tab',
   'shell.joined': 'The brokers run in another tab. Everything works here, too.',
   'shell.closed': 'Another tab has taken over the cluster without sharing it, or has destroyed it.',
   'shell.ended':

@@ -111,4 +111,5 @@ export default {
   'live.step.committed': '그룹 {who}: 오프셋 {to} 커밋을 마쳤습니다.',
   'live.step.truncated': '브로커 {who}: 로그에서 잘라 냈습니다.',
   'live.step.lost': '{who}에서 확인 응답을 받은 레코드가 새 리더의 로그에 없습니다.',
+  'play.say.missing': '“{missing}” 토픽이 없습니다. 메시지는 {topic} 토픽으로 갑니다.',
 }

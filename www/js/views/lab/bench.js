@@ -6,7 +6,7 @@ import { comparison } from './compare.js'
 import { pictureControls } from './controls.js'
 import { diagram } from './diagram.js'
 import { factList } from './facts.js'
-import { flightsOf } from './flights.js'
+import { inMotion } from './flights.js'
 import { details } from './inspector.js'
 import { ledgerView } from './ledger.js'
 import { Part } from './part.js'
@@ -84,13 +84,15 @@ class Bench extends Part {
       if (run !== session.run) await session.choose(run)
       await session.select(detail)
     }
+    const showsCopies = this.layers.includes('copies') || this.layers.includes('replicas')
+    const { scene, flights } = inMotion(run.sight, session.isPlaying ? session.speed : 0, showsCopies)
     return html`<section aria-label="${t('lab.picture')} ${run.name}">
       ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
       <tabmq-picture
-        .scene=${run.sight.scene}
+        .scene=${scene}
         .layers=${this.layers}
         .parts=${this.isFree && run === session.run ? pictureControls(session, run.sight) : {}}
-        .flights=${flightsOf(run.sight, session.isPlaying ? session.speed : 0)}
+        .flights=${flights}
         .selection=${run === session.run ? session.focus.selection : null}
         @pick=${pick}
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}

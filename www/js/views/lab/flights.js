@@ -1,32 +1,55 @@
-// The frames of a run that carry records, as flights for the picture.
+// The frames of a run that carry records, as flights for the picture. A record's whole way takes a few ms. So while the
+// clock runs, its legs are drawn slowly and in turn, and a lane or a consumer shows the record once its chip is there.
 
-/** A frame takes a few ms. While the clock runs it is drawn for at least this long, in real ms, so that the eye sees it. */
-const SHOWN_MS = 350
+/**
+ * @typedef {import('../../lab/types.js').Scene} Scene
+ * @typedef {import('../picture/flights.js').Flying} Flying
+ */
+
+/** While the clock runs, a frame is drawn for at least this long, in real ms. */
+const SHOWN_MS = 280
 /** A lost frame has no time of arrival. It is drawn for as long as others take, in the run's ms. */
 const LOST_MS = 5
+/** Below this speed the legs can be told apart at their real times. */
+const SLOW = 0.1
 
-/** @param {import('../../lab/types.js').Sight} sight @param {number} speed 0 while the clock stands @returns {import('../picture/flights.js').Flying[]} */
-export function flightsOf({ flights, clock }, speed) {
-  if (speed === Infinity) return []
-  const carries = flights.filter(
-    ({ kind, api, answers, records }) => kind === 'frame' && records.length && (api === 'Produce' || answers !== null),
-  )
-  return carries.flatMap(({ node, to, at, arrives, api, answers, records, numbers, lane, error }) => {
+/**
+ * @param {import('../../lab/types.js').Sight} sight @param {number} speed 0 while the clock stands
+ * @param {boolean} showsCopies @returns {{ scene: Scene, flights: Flying[] }}
+ */
+export function inMotion({ scene, flights: frames, clock }, speed, showsCopies) {
+  /** @type {Flying[]} */ const flights = []
+  /** The records whose chips have not arrived, as `node record`. @type {Set<string>} */ const awaited = new Set()
+  const isReplayed = speed >= SLOW
+  for (const frame of speed === Infinity ? [] : frames) {
+    const { node: from, to, at, arrives, api, answers, records, numbers, lane, error } = frame
+    if (frame.kind !== 'frame' || !records.length || (api !== 'Produce' && answers === null)) continue
+    const leg = answers === null ? 0 : typeof to === 'number' || !showsCopies ? 1 : 2
     // The clock shows the end of a ms, and the frame has left within it.
-    const progress = (clock.now + 0.5 - at) / Math.max(arrives === null ? LOST_MS : arrives - at, SHOWN_MS * speed)
+    const flown = clock.now + 0.5 - at - (isReplayed ? leg * SHOWN_MS * speed : 0)
+    const progress = flown / Math.max(arrives === null ? LOST_MS : arrives - at, SHOWN_MS * speed)
+    if (progress >= 1) continue
     const kind = arrives === null || error ? 'lost' : api === 'Produce' && answers !== null ? 'ack' : 'record'
-    return progress < 1
-      ? [
-          {
-            from: node,
-            to,
-            record: records[records.length - 1],
-            label: numbers.length ? `#${numbers.at(-1)}` : '',
-            lane,
-            kind,
-            progress: arrives === null ? progress / 2 : progress,
-          },
-        ]
-      : []
-  })
+    if (isReplayed && kind === 'record') for (const record of records) awaited.add(`${to} ${record}`)
+    const [record, label] = [records[records.length - 1], numbers.length ? `#${numbers.at(-1)}` : '']
+    if (progress >= 0)
+      flights.push({ from, to, record, label, lane, kind, progress: arrives === null ? progress / 2 : progress })
+  }
+  return { scene: without(scene, (node, record) => awaited.has(`${node} ${record}`)), flights }
 }
+
+/** @param {Scene} scene @param {(node: number | string, record?: number) => boolean} isAwaited @returns {Scene} */
+const without = (scene, isAwaited) => ({
+  ...scene,
+  partitions: scene.partitions.map((known) => ({
+    ...known,
+    replicas: known.replicas.map((one) => ({
+      ...one,
+      cells: one.cells.filter(({ record }) => !isAwaited(one.broker, record)),
+    })),
+  })),
+  clients: scene.clients.map((one) => ({
+    ...one,
+    received: one.received?.filter(({ record }) => !isAwaited(one.name, record)),
+  })),
+})

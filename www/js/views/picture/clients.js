@@ -47,7 +47,7 @@ function clientCard(drawing, client) {
       <button type="button" class="pic-head" data-node=${id} @click=${drawing.picks({ kind: 'client', name: id })}>
         <b><bdi>${name}</bdi></b>
         ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`}
-        ${group === null ? ofProducer(drawing, client) : ofConsumer(client)}
+        ${group === null ? ofProducer(drawing, client) : ofConsumer(drawing, client)}
         ${remark ? html`<small class="warn">${remark}</small>` : ''}
       </button>
       ${drawing.parts.client?.(client)}
@@ -86,15 +86,19 @@ function ofProducer({ has }, { done, acks, fates = {}, hindrance }) {
     >`
 }
 
-/** @param {Client} consumer */
-function ofConsumer({ state, isForeign, partitions, working }) {
+/** @param {Drawing} drawing @param {Client} consumer */
+function ofConsumer({ scene }, { state, isForeign, partitions, working }) {
+  // Beside a single partition, its number would read as a count.
+  const shown = scene.partitions.length > 1 ? '' : 'hidden'
   const chips = partitions
     .slice(0, CHIPS_MAX)
     .map((index) => html`<i class="pic-chip ${laneClass(index)}">${index}</i> `)
   if (partitions.length > CHIPS_MAX) chips.push(html`<small>+${number(partitions.length - CHIPS_MAX)}</small>`)
   return html`${
     chips.length
-      ? html`<span title=${t('picture.reads')}><span class="hidden">${t('picture.reads')}</span> ${chips}</span>`
+      ? html`<span class=${shown} title=${t('picture.reads')}
+          ><span class="hidden">${t('picture.reads')}</span> ${chips}</span
+        >`
       : state === 'running' && !isForeign
         ? html`<small>${t('picture.idle')}</small>`
         : ''

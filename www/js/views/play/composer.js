@@ -44,8 +44,8 @@ export class Composer {
     const field = /** @type {HTMLInputElement} */ (this.field('message'))
     const draft = { key: this.field('key')?.value ?? '', value: field.value }
     if (!draft.value) return field.focus()
-    if (this.#unsent.size + this.#failed.length >= UNSENT_MAX)
-      this.#error = () => t('play.tooMany', { count: UNSENT_MAX })
+    const isFull = () => this.#unsent.size + this.#failed.length >= UNSENT_MAX
+    if (isFull()) this.#error = () => (isFull() ? t('play.tooMany', { count: UNSENT_MAX }) : '')
     else {
       field.value = ''
       this.#send(draft)

@@ -124,6 +124,7 @@ class Play extends View {
       this.#playback.advance(shown, room)
     const silence = sources.controller() ?? shown.find(([, one]) => one.silence)?.[1].silence ?? null
     const scene = { ...sceneOf(this.#playback, shown, room), silence: lastKnown(silence) }
+    const isMissing = topic && this.param && this.param !== topic && !app.store.model.topics.has(this.param)
     const isMoving = this.#subject?.kind === 'message' && this.#subject.message.stage !== 'copied'
     return html`<h1 class="hidden">${t('nav.play')}</h1>
       <tabmq-picture
@@ -136,7 +137,7 @@ class Play extends View {
         @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.#pick(detail)}
       ></tabmq-picture>
       <p class="play-sentence" role="status" aria-busy=${isMoving} data-sentence>
-        ${sentence(this.#subject, this.#playback)}
+        ${sentence(this.#subject ?? (isMissing ? { kind: 'missing', topic: this.param } : null), this.#playback)}
       </p>
       <div class="play-more">
         <details class="play-layers">

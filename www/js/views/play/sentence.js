@@ -14,6 +14,7 @@ import { partitionsOf } from './scene.js'
  * @typedef {{ kind: 'message', message: import('./messages.js').Message } |
  *   { kind: 'broker', id: number, led: number[] } |
  *   { kind: 'member', did: 'start' | 'stop' | 'crash' | 'slow' | 'fast', name: string, group: string } |
+ *   { kind: 'missing', topic: string } |
  *   { kind: 'topic' | 'unplaced' }} Subject `led`: the partitions that the broker led when it went down
  */
 
@@ -54,6 +55,8 @@ export function sentence(subject, playback) {
       return ofMember(subject, topic)
     case 'topic':
       return rich('play.say.topic', { topic: quoted(topic), count: app.store.sources.partitions(topic).length })
+    case 'missing':
+      return t('play.say.missing', { missing: subject.topic.slice(0, QUOTED_MAX), topic })
     case 'unplaced':
       return t('play.say.unplaced')
   }
