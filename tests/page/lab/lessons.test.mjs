@@ -221,6 +221,5 @@ test('a blog post shows a lesson and a cluster from another site, without storag
   await lesson.locator('[data-do=next]').click()
   await lesson.locator('.lesson-prediction').waitFor()
   await page.locator('tabmq-cluster iframe').scrollIntoViewIfNeeded()
-  const read = page.frameLocator('tabmq-cluster iframe').locator('[data-demo-count=read]')
-  await until('the demo reads orders', async () => Number(await read.textContent()) > 0)
+  await page.frameLocator('tabmq-cluster iframe').locator('.pic-received li').first().waitFor()
 })
