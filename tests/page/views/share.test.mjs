@@ -470,10 +470,7 @@ testMore('what the page did can be copied as commands, quoted for the shell', { 
     said,
     /kafka-topics\.sh --bootstrap-server localhost:9092 --create --topic orders \\\n {2}--partitions 6 --replication-factor 3 \\\n {2}--config retention\.ms=60000/,
   )
-  assert.match(
-    said,
-    /kcat -b localhost:9092 -P -t orders -X acks=all [^]*-k ann [^]*<\(printf %s 'it'\\''s \{"a": 1\}'\)/,
-  )
+  assert.match(said, /printf %s 'it'\\''s \{"a": 1\}' \|\s+kcat -b localhost:9092 -P -t orders -X acks=all [^]*-k ann/)
   assert.match(
     said,
     /await producer\.send\(\{ topic: 'orders', messages: \[\{ key: 'ann', value: 'it\\'s \{"a": 1\}' \}\] \}\)/,

@@ -55,7 +55,10 @@ export function restore(cluster, file, given) {
       const isDense = partitions[0].bytes === undefined && !configs['cleanup.policy']?.includes('compact')
       const facts = await checkFiles(files[topic], { signal, isDense }).catch((error) => {
         // A person can open the .zip, and find the file by this path.
-        if (error instanceof TabmqFileError) error.message = folderOf(topic) + error.message
+        if (error instanceof TabmqFileError && error.coded) {
+          error.message = error.coded.text = folderOf(topic) + error.message
+          error.coded.values.file = folderOf(topic) + error.file
+        }
         throw error
       })
       compare(entry, index, files[topic], facts)

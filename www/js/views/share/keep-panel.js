@@ -159,7 +159,8 @@ class Keep extends View {
         } catch (error) {
           if (error.why === 'leftOver') leftOver = inWords(error, name)
           if (tools.signal.aborted) throw error
-          throw new Error(leftOver ? error.detail : `${t('share.refused')} ${inWords(error, name)}`, { cause: error })
+          const why = inWords(error, name).replace(/\.?$/, '.')
+          throw new Error(leftOver ? error.detail : `${t('share.refused')} ${why}`, { cause: error })
         }
       },
       { partly: () => leftOver || t('share.nothingLeft') },
