@@ -220,7 +220,7 @@ testMore(
     await again.selectOption('select[name=lang]', 'en')
     await again.selectOption('[data-form=produce] [name=topic]', 'old')
     await again.click('[data-form=produce] button.primary')
-    const why = /old-0: KAFKA_STORAGE_ERROR\. Its leader, broker \d, can't write to its storage/
+    const why = /old-0: KAFKA_STORAGE_ERROR\. The leader, broker \d, can't write to its storage/
     await says(again, 'tabmq-by-hand [data-waiting]', why)
     await again.click('tabmq-by-hand [data-do=give-up]')
     await again.fill('[data-form=generator] [name=topic]', 'old')

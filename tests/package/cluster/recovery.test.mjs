@@ -187,7 +187,7 @@ testMore('the page says on its timeline what was damaged', { timeout: 120_000 },
     await cluster.close()
     await tools.damage(2, (store, rows) => tools.cut(store, rows.at(-1)))
   })
-  await page.goto(`${site.url}/?name=test`)
+  await page.goto(`${site.url}/?name=test#/network`)
   await until('the cut is on the timeline', async () =>
     /[Bb]roker 2\s*recovered orders-0: truncated at offset \d+ \([\d.]+ kB lost\), a batch is corrupt/.test(
       await page.textContent('tabmq-timeline'),

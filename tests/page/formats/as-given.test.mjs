@@ -133,6 +133,8 @@ testMore(
       return large.length
     })
     await page.selectOption('tabmq-records [name=topic]', 'numbers')
+    await page.selectOption('tabmq-records [name=order]', 'oldest')
+    await says(page, '.virtual-row', /73314510714175489/)
     await page.click('.virtual-row >> nth=0')
     await says(page, '[data-part=value] pre', /^\{\s+"id": 73314510714175489,\s+"e": 1e400\s+\}$/)
     await page.click('.virtual-row >> nth=2')
@@ -145,9 +147,10 @@ testMore(
     assert.match((await page.textContent('.virtual-row >> nth=3')) ?? '', /<img src="x"/)
     assert.equal(await page.locator('img[src=x]').count(), 0)
 
-    await page.fill('tabmq-records [name=time]', `${Date.parse('2024-10-29T04:34:22Z')}000000`)
-    await page.press('tabmq-records [name=time]', 'Enter')
-    await says(page, '[data-note=jump]', /Offset 0 is the first since Oct 29, 2024/)
+    await page.click('[data-do=go-to]')
+    await page.fill('dialog [name=time]', `${Date.parse('2024-10-29T04:34:22Z')}000000`)
+    await page.press('dialog [name=time]', 'Enter')
+    await says(page, '[data-part=value] pre', /73314510714175489/)
 
     await page.selectOption('tabmq-records [name=kind]', 'filter')
     await page.fill('tabmq-records [name=text]', 'value.id = 73314510714175488')
