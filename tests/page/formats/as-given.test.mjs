@@ -155,7 +155,7 @@ testMore(
     await page.selectOption('tabmq-records [name=kind]', 'filter')
     await page.fill('tabmq-records [name=text]', 'value.id = 73314510714175488')
     await page.click('[data-do=search]')
-    await says(page, 'tabmq-records', /1 record found among 4\./)
+    await says(page, 'tabmq-records', /1 record found among 4 /)
     await says(page, '.virtual-row', /73314510714175488/)
 
     // The lag of that group has a chart of its own.
