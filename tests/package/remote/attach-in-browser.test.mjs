@@ -85,7 +85,7 @@ testMore(
       first.replace(/.$/, (digit) => (digit === '0' ? '1' : '0')),
     )
     await joined.click('[data-form="attach"] > button')
-    await says(joined, '[data-note="attach"]', /^이미 사용했거나 오래된 주소입니다/)
+    await says(joined, '[data-note="attach"]', /마지막으로 출력된 주소를 썼는지.*has been used or is too old/)
     await joined.fill('[data-form="attach"] input[name="url"]', first)
     await joined.click('[data-form="attach"] > button')
     await says(joined, '[data-note="attached"]', /브로커 주소/)

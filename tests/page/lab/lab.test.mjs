@@ -130,7 +130,7 @@ for (const lang of ['en', 'ko']) {
       await page.click('[data-do=command]')
       await page.fill('dialog [name=client]', 'shop')
       await page.keyboard.press('Enter')
-      await says(page, 'dialog [role=alert]', /the name shop is taken/)
+      await says(page, 'dialog [role=alert]', { en: /the name shop is taken/, ko: /shop은 이미 쓰고 있는 이름/ }[lang])
       await page.keyboard.press('Escape')
       await visit(page, '#/lab?script=abc')
       await says(page, '.lab-error', words('lab.link.damaged'))
