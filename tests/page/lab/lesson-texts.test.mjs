@@ -54,7 +54,10 @@ test('a lesson uses a term only with its layer, and only the words that the page
       for (const words of wordsOf(texts)) {
         assert.doesNotMatch(words, AVOIDED, `${id}: ${words}`)
         for (const [layer, pattern] of Object.entries(WORDS_OF))
-          assert.ok(!pattern.test(words) || layersAt(lesson, step).includes(layer), `${id} lacks ${layer}: ${words}`)
+          assert.ok(
+            !pattern.test(words) || layersAt(lesson, step).some((one) => one === layer),
+            `${id} lacks ${layer}: ${words}`,
+          )
       }
   assert.deepEqual(layersAt(COURSE.decoupling, Infinity), [])
 })

@@ -115,6 +115,7 @@ testMore('the common commands are on the picture, and forms have switches and ch
 testMore("the ledger's headline is the worst thing that happened, and names whose records it counts", async (t) => {
   const [topic, shop, ann] = [{ ...SHOP[0], partitions: 1 }, SHOP[1], { ...SHOP[2], crashAfter: 2 }]
   const late = (commit) => [topic, shop, { ...ann, at: 3500, commit }, { at: 6000, do: 'startClient', client: 'ann' }]
+  /** @type {[object[], string, RegExp][]} */
   const cases = [
     [SHOP, 'good', /^Nothing that was acknowledged to shop is lost\.$/],
     [late('before'), 'bad', /^Group billing never processed \d records \(#\d.*\)\.$/],
@@ -152,7 +153,7 @@ test("while the clock runs, a record's legs are drawn in turn, and each place sh
     clients: [{ name: 'ann', received: [{ record: 7 }] }],
   }
   const seen = (now, speed = 1) => {
-    const drawn = inMotion({ scene, flights, clock: { now } }, speed, true)
+    const drawn = inMotion(/** @type {any} */ ({ scene, flights, clock: { now } }), speed, true)
     const places = [...drawn.scene.partitions[0].replicas.map(({ cells }) => cells), drawn.scene.clients[0].received]
     return `${drawn.flights.map(({ to }) => to)} ${places.map(({ length }) => length).join('')}`
   }

@@ -49,7 +49,9 @@ test("the ledger's headline is the worst of all that happened", () => {
   const order = ['lost', 'failed', 'inDoubt', 'unchecked', 'deliveredAgain', 'unconfirmed', 'acked', 'sent']
   for (let set = 0; set < 1 << order.length; set++) {
     const happened = order.filter((_, bit) => set & (1 << bit))
-    const { finding, tone } = headline(Object.fromEntries(order.map((name) => [name, Number(happened.includes(name))])))
+    const { finding, tone } = headline(
+      /** @type {any} */ (Object.fromEntries(order.map((name) => [name, Number(happened.includes(name))]))),
+    )
     assert.equal(finding, happened[0] ?? 'nothing')
     assert.equal(tone === 'good', finding === 'acked')
   }
@@ -303,8 +305,9 @@ testMore('Play stays usable with large things, also on a phone', { timeout: 280_
 
   await create(page, 'speed', 3)
   await page.selectOption('[name=play-topic]', 'speed')
-  await page.evaluate(async () =>
-    (await import('/js/work/generators.js')).start({ topic: 'speed', rate: 50_000, size: 100 }),
+  await page.evaluate(
+    async (path) => (await import(path)).start({ topic: 'speed', rate: 50_000, size: 100 }),
+    '/js/work/generators.js',
   )
   await until('there is a flood', async () => (await stored(page, 'speed')) > 20_000, LONG)
   await send(page, 'in the flood')
@@ -320,9 +323,9 @@ testMore('Play works on a run of the Lab, on a cluster in Node, and through a pi
   await lab.close()
 
   const [address] = await (await openInNode(t)).listen()
-  for (const [command, kills] of [
-    [['--port', '0', '--brokers', '3', '--ui'], 3],
-    [['pipe', '--to', address, '--ui'], 0],
+  for (const { command, kills } of [
+    { command: ['--port', '0', '--brokers', '3', '--ui'], kills: 3 },
+    { command: ['pipe', '--to', address, '--ui'], kills: 0 },
   ]) {
     const { printed } = tabmq(t, ...command)
     const url = () => /^the page is at (.*)$/m.exec(printed.out)?.[1]

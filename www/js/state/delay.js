@@ -26,7 +26,8 @@ export function causeOf(store, { topic, partition: index, error }) {
   const former = replicas.find(
     (id) => id !== ledBy && progress[id]?.role === 'leader' && sources.isUp(id) && isCutOff(id),
   )
-  if (leader === null) return ledBy === null ? because('noLeader', {}, true) : because('leaderDown', { id: ledBy }, true)
+  if (leader === null)
+    return ledBy === null ? because('noLeader', {}, true) : because('leaderDown', { id: ledBy }, true)
   if (error === 'NOT_ENOUGH_REPLICAS' || error === 'NOT_ENOUGH_REPLICAS_AFTER_APPEND')
     return because('replicas', { count: partition.isr.length, replicas: replicas.length }, true)
   if (store.refuses(leader)) return because('storage', { id: leader })
