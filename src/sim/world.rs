@@ -98,7 +98,6 @@ pub struct World {
     next_line: u64,
     inbox: VecDeque<ToClient>,
     events: Vec<(Instant, BrokerId, ClusterEvent)>,
-    /// The codes of the reasons of tapped events, by their sentences.
     codes: BTreeMap<String, Coded>,
     keeps_frequent: bool,
     /// Brokers whose state may have changed since `next_touched` returned them.
