@@ -1,15 +1,17 @@
 #!/usr/bin/env bash
-# Compiles the package's wasm or the Lab's, and copies it with its glue into a folder: scripts/build-wasm.sh sdk|lab release|quick FOLDER
-# The Lab has a wasm of its own, because the package's has no simulator.
+# Compiles a wasm file, and copies it with its glue into a folder: scripts/build-wasm.sh sdk|queues|lab release|quick FOLDER
+# The queue server and the Lab have files of their own, so that a user of Kafka alone loads neither.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
 
 case $#-${1-}-${2-} in
   3-sdk-release | 3-sdk-quick) what="the engine" crate=web name=tabmq profile=$2 options=(--omit-default-module-path) ;;
+  3-queues-release) what="the queue server" crate=queue-web name=queues profile=lab options=(--omit-default-module-path) ;;
+  3-queues-quick) what="the queue server" crate=queue-web name=queues profile=quick options=(--omit-default-module-path) ;;
   3-lab-release) what="the Lab" crate=lab name=lab profile=lab options=() ;;
   3-lab-quick) what="the Lab" crate=lab name=lab profile=quick options=() ;;
-  *) die "usage: scripts/build-wasm.sh sdk|lab release|quick FOLDER" ;;
+  *) die "usage: scripts/build-wasm.sh sdk|queues|lab release|quick FOLDER" ;;
 esac
 # Function names would take a third of the file, and only a stack trace uses them.
 if [ "$2" = release ]; then options+=(--remove-name-section --remove-producers-section); fi
@@ -28,7 +30,7 @@ scripts/setup.sh rust
   progress "compiling $what" cargo rustc --package "tabmq-$crate" --profile "$profile" --target "$WASM" --lib --crate-type cdylib \
     --config "target.$WASM.rustflags = '$flags'"
 
-compiled=${CARGO_TARGET_DIR:-target}/$WASM/$profile/tabmq_$crate.wasm
+compiled=${CARGO_TARGET_DIR:-target}/$WASM/$profile/tabmq_${crate//-/_}.wasm
 bound=${compiled%.wasm}-bound
 bind() {
   local input is_fresh=true

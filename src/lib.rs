@@ -6,8 +6,12 @@
 //! base <- protocol <- log <- effects <- replica, quorum <- controller, coordinator <- broker <- sim, web
 //!             \           \- storage <- sim, web
 //!              \- files <- client <- sim, web
+//!
+//! base <- queues <- amqp, management <- queue_server (a client) <- queue_sim, queue_web
 //! ```
 
+#[doc(inline)]
+pub use tabmq_amqp as amqp;
 pub use tabmq_base::{coded, config, event, mutation, rng, sorted, time, types};
 #[doc(inline)]
 pub use tabmq_broker as broker;
@@ -24,7 +28,15 @@ pub use tabmq_files as files;
 #[doc(inline)]
 pub use tabmq_log as log;
 #[doc(inline)]
+pub use tabmq_management as management;
+#[doc(inline)]
 pub use tabmq_protocol as protocol;
+#[doc(inline)]
+pub use tabmq_queue_server as queue_server;
+#[doc(inline)]
+pub use tabmq_queue_sim as queue_sim;
+#[doc(inline)]
+pub use tabmq_queues as queues;
 #[doc(inline)]
 pub use tabmq_quorum as quorum;
 #[doc(inline)]

@@ -15,7 +15,7 @@ mod coordinator;
 mod copier;
 mod fetcher;
 mod membership;
-mod net;
+pub mod net;
 mod partitioner;
 mod producer;
 mod share;

@@ -1,0 +1,3 @@
+//! The queue server for JavaScript.
+
+#![cfg(target_arch = "wasm32")]

@@ -1,0 +1,401 @@
+//! The calls on the queues and their types.
+#![allow(unused, missing_docs)]
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::Serialize;
+use tabmq_base::time::{Duration, Instant};
+
+use crate::{Error, Event, Message, Name, Table};
+
+/// A client's connection, numbered by the server. It owns exclusive queues.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct ConnectionId(pub u64);
+/// What holds consumers and unacknowledged messages, and gets outputs in order: a channel of AMQP. The protocol numbers it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct SessionId {
+    pub connection: ConnectionId,
+    pub number: u32,
+}
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct ConsumerId(pub u64);
+/// A message, in all queues that it was routed to. Below 2^53.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct MessageId(pub u64);
+/// One delivery that waits for its acknowledgement.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct DeliveryId(pub u64);
+
+/// Who a connection is.
+#[derive(Debug, Clone, Default)]
+pub struct Client {
+    pub vhost: Name,
+    pub user: Name,
+    /// `127.0.0.1:50000 -> 127.0.0.1:5672`.
+    pub name: String,
+    /// `AMQP 0-9-1`; `None` for a connection that the management API does not list.
+    pub protocol: Option<&'static str>,
+    pub properties: Table,
+    /// False for the server's own work, to which no permissions apply.
+    pub is_checked: bool,
+}
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ExchangeSpec {
+    pub kind: String,
+    pub durable: bool,
+    pub auto_delete: bool,
+    pub internal: bool,
+    pub arguments: Table,
+}
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct QueueSpec {
+    pub durable: bool,
+    pub exclusive: bool,
+    pub auto_delete: bool,
+    pub arguments: Table,
+}
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Declared {
+    pub name: Name,
+    pub ready: u64,
+    pub consumers: u32,
+}
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Destination {
+    Queue(Name),
+    Exchange(Name),
+}
+/// A binding, without its source.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Binding {
+    pub destination: Destination,
+    pub key: Bytes,
+    pub arguments: Table,
+}
+#[derive(Debug, Clone, Default)]
+pub struct ConsumerSpec {
+    pub tag: Bytes,
+    pub no_ack: bool,
+    pub exclusive: bool,
+    /** 0: no limit. */
+    pub prefetch: u32,
+    pub arguments: Table,
+}
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outcome {
+    Ack,
+    Requeue,
+    Reject,
+}
+
+/// A message for a session.
+#[derive(Debug, Clone)]
+pub struct Delivery {
+    /// `None` if it needs no acknowledgement.
+    pub id: Option<DeliveryId>,
+    /// `None` for a get or a browse.
+    pub consumer: Option<ConsumerId>,
+    pub message: Arc<Message>,
+    pub message_id: MessageId,
+    /// Headers of this delivery alone, such as `x-delivery-count` and `x-stream-offset`.
+    pub extra_headers: Table,
+    pub redelivered: bool,
+    /// The queue's ready messages after this one.
+    pub remaining: u64,
+}
+
+/// For a protocol. `Barrier`, `Delivery` and `Cancelled` keep their order within a session. `Confirm`s keep no order with them.
+#[derive(Debug, Clone)]
+pub enum Output {
+    /// See `Queues::barrier`.
+    Barrier(SessionId),
+    Delivery(SessionId, Delivery),
+    /// The consumer's queue was deleted.
+    Cancelled(SessionId, ConsumerId),
+    /// The publish with this ticket is committed in all its queues, or one has refused it.
+    Confirm {
+        session: SessionId,
+        ticket: u64,
+        accepted: bool,
+    },
+    /// The connection must close: an operator has asked, or its virtual host or user was deleted.
+    Evicted {
+        connection: ConnectionId,
+        reason: String,
+    },
+}
+
+/// A record of the journal. The latest value of each key is the state; `None` is a tombstone.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Record {
+    pub key: Bytes,
+    pub value: Option<Bytes>,
+}
+/// Why the journal can't be loaded: a newer format, or damage.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LoadError(pub String);
+
+/// Where a consumer of a stream starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StreamOffset {
+    First,
+    Last,
+    Next,
+    Offset(i64),
+    Time(Instant),
+}
+/// A consumer of a stream, or a queue with `x-kafka-topic`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ReaderId(pub u64);
+/// What the queues need of Kafka's topics, other than the journal.
+#[derive(Debug, Clone)]
+pub enum TopicRequest {
+    /// Create the topic of a stream unless it exists, then call `topic_done`.
+    Create {
+        id: u64,
+        topic: Name,
+        configs: Vec<(&'static str, String)>,
+    },
+    /// Delete a topic, then call `topic_done`.
+    Delete {
+        id: u64,
+        topic: Name,
+    },
+    /// Append a message, in order and once, then call `topic_done`.
+    Append {
+        id: u64,
+        topic: Name,
+        message: Arc<Message>,
+    },
+    /// Begin to read all partitions: those in `positions` at these offsets, the others at `from`.
+    Open {
+        reader: ReaderId,
+        topic: Name,
+        from: StreamOffset,
+        positions: Vec<(i32, i64)>,
+    },
+    /// The reader takes this many more records through `topic_record`.
+    Credit {
+        reader: ReaderId,
+        records: u32,
+    },
+    Close(ReaderId),
+}
+
+#[derive(Debug, Clone)]
+pub struct Options {
+    /// For generated names and salts.
+    pub seed: u64,
+    /// The most bytes of stored messages in memory.
+    pub cache_bytes: usize,
+}
+
+/// See the crate's head.
+#[derive(Debug, Clone)]
+pub struct Queues {}
+
+/// For protocols. Time is that of the last `tick`.
+impl Queues {
+    /// Checks a password. The error has RabbitMQ's text for a refused login, without the mechanism.
+    pub fn authenticate(&self, user: &str, password: &[u8]) -> bool {
+        todo!()
+    }
+    /// `NotAllowed` if the virtual host is missing or not the user's.
+    pub fn connect(&mut self, connection: ConnectionId, client: Client) -> Result<(), Error> {
+        todo!()
+    }
+    /// Closes its sessions and deletes its exclusive queues. An unknown connection is no error.
+    pub fn disconnect(&mut self, connection: ConnectionId) {
+        todo!()
+    }
+    /// While false, the connection's consumers are passed over, because its client does not read.
+    pub fn set_writable(&mut self, connection: ConnectionId, is_writable: bool) {
+        todo!()
+    }
+    pub fn open_session(&mut self, session: SessionId) {
+        todo!()
+    }
+    /// Cancels its consumers, requeues what it holds, and drops its outputs.
+    pub fn close_session(&mut self, session: SessionId) {
+        todo!()
+    }
+    /// Asks for one `Output::Barrier`. It comes after the session's earlier deliveries, when what the session has declared, bound,
+    /// purged or deleted is committed. With `all`, its publishes and acknowledgements must be committed too.
+    pub fn barrier(&mut self, session: SessionId, all: bool) {
+        todo!()
+    }
+    /// `prefix` and 22 random characters.
+    pub fn generate_name(&mut self, prefix: &str) -> Name {
+        todo!()
+    }
+    /// `None`: passive.
+    pub fn declare_exchange(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        spec: Option<ExchangeSpec>,
+    ) -> Result<(), Error> {
+        todo!()
+    }
+    pub fn delete_exchange(&mut self, session: SessionId, name: &str, if_unused: bool) -> Result<(), Error> {
+        todo!()
+    }
+    /// `None`: passive. The empty name asks for a generated one.
+    pub fn declare_queue(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        spec: Option<QueueSpec>,
+    ) -> Result<Declared, Error> {
+        todo!()
+    }
+    pub fn delete_queue(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        if_unused: bool,
+        if_empty: bool,
+    ) -> Result<u64, Error> {
+        todo!()
+    }
+    pub fn purge(&mut self, session: SessionId, queue: &str) -> Result<u64, Error> {
+        todo!()
+    }
+    pub fn bind(&mut self, session: SessionId, source: &str, binding: Binding) -> Result<(), Error> {
+        todo!()
+    }
+    pub fn unbind(&mut self, session: SessionId, source: &str, binding: Binding) -> Result<(), Error> {
+        todo!()
+    }
+    /// The checks of `publish` alone, for a transaction.
+    pub fn check_publish(&self, session: SessionId, message: &Message) -> Result<(), Error> {
+        todo!()
+    }
+    /// Returns the message if it has no route. With a ticket, one `Output::Confirm` follows. Handles CC, BCC, user_id and direct reply-to.
+    pub fn publish(
+        &mut self,
+        session: SessionId,
+        message: Message,
+        ticket: Option<u64>,
+    ) -> Result<Option<Message>, Error> {
+        todo!()
+    }
+    /// The consumer gets nothing until `start`, so that a barrier can precede its deliveries. Also for `amq.rabbitmq.reply-to`.
+    pub fn consume(
+        &mut self,
+        session: SessionId,
+        queue: &str,
+        spec: ConsumerSpec,
+    ) -> Result<ConsumerId, Error> {
+        todo!()
+    }
+    pub fn start(&mut self, consumer: ConsumerId) {
+        todo!()
+    }
+    /// Requeues nothing. Deliveries that are on their way still come out.
+    pub fn cancel(&mut self, consumer: ConsumerId) {
+        todo!()
+    }
+    /// The prefetch that the session's consumers share; 0: no limit.
+    pub fn set_session_prefetch(&mut self, session: SessionId, prefetch: u32) -> Result<(), Error> {
+        todo!()
+    }
+    /// True if an `Output::Delivery` without a consumer will follow.
+    pub fn get(&mut self, session: SessionId, queue: &str, no_ack: bool) -> Result<bool, Error> {
+        todo!()
+    }
+    /// Shows ready messages and changes nothing. Returns how many `Output::Delivery` without a consumer will follow.
+    pub fn browse(&mut self, session: SessionId, queue: &str, skip: u64, count: u32) -> Result<u32, Error> {
+        todo!()
+    }
+    /// Settles deliveries of this session, all before anything is dispatched. Those of a deleted queue are ignored.
+    pub fn settle(&mut self, session: SessionId, deliveries: &[DeliveryId], outcome: Outcome) {
+        todo!()
+    }
+    /// The records of all that `calls` does are committed together.
+    pub fn atomically<T>(&mut self, calls: impl FnOnce(&mut Self) -> T) -> T {
+        todo!()
+    }
+}
+
+/// For the server.
+impl Queues {
+    pub fn new(now: Instant, options: Options) -> Self {
+        todo!()
+    }
+    /// Takes the journal's records, in order, before any other call.
+    pub fn load(&mut self, offset: i64, record: Record) -> Result<(), LoadError> {
+        todo!()
+    }
+    /// Ends loading. After an empty journal it makes the virtual host `/` and the user guest.
+    pub fn loaded(&mut self, now: Instant) -> Result<(), LoadError> {
+        todo!()
+    }
+    /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each input.
+    pub fn tick(&mut self, now: Instant) {
+        todo!()
+    }
+    pub fn deadline(&self) -> Option<Instant> {
+        todo!()
+    }
+    /// Moves the deadlines back after the process was paused.
+    pub fn postpone(&mut self, by: Duration) {
+        todo!()
+    }
+    /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here.
+    pub fn pop_output(&mut self) -> Option<Output> {
+        todo!()
+    }
+    /// The next records, to be written as one batch of at most 900 KiB. It never ends within what must be committed together.
+    pub fn take_batch(&mut self) -> Option<Vec<Record>> {
+        todo!()
+    }
+    /// The oldest batch that was taken is committed, from this offset on.
+    pub fn committed(&mut self, base_offset: i64) {
+        todo!()
+    }
+    /// The bytes of records that are not committed, taken or not.
+    pub fn uncommitted_bytes(&self) -> usize {
+        todo!()
+    }
+    /// While the disk is full, deliveries of committed messages go on, and `trim_offset` counts uncommitted tombstones too.
+    pub fn set_disk_full(&mut self, is_full: bool) {
+        todo!()
+    }
+    /// Nothing before this offset is needed any more.
+    pub fn trim_offset(&self) -> i64 {
+        todo!()
+    }
+    /// The lowest offset of a record that is wanted and not in memory. The server fetches from there, and gives all to `read`.
+    pub fn wanted_offset(&self) -> Option<i64> {
+        todo!()
+    }
+    /// A record of the journal that was read again.
+    pub fn read(&mut self, offset: i64, record: Record) {
+        todo!()
+    }
+    /// The journal has no record in this range that `read` was not given.
+    pub fn read_range(&mut self, offsets: std::ops::Range<i64>) {
+        todo!()
+    }
+    pub fn pop_topic_request(&mut self) -> Option<TopicRequest> {
+        todo!()
+    }
+    pub fn topic_done(&mut self, id: u64, result: Result<(), String>) {
+        todo!()
+    }
+    pub fn topic_record(&mut self, reader: ReaderId, partition: i32, offset: i64, message: Message) {
+        todo!()
+    }
+    /// The topics that exist and are not internal, with their numbers of records. In the virtual host `/`, each is a stream.
+    pub fn set_topics(&mut self, topics: Vec<(Name, u64)>) {
+        todo!()
+    }
+    pub fn set_tracing(&mut self, is_on: bool) {
+        todo!()
+    }
+    pub fn pop_event(&mut self) -> Option<Event> {
+        todo!()
+    }
+}
