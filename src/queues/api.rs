@@ -399,3 +399,161 @@ impl Queues {
         todo!()
     }
 }
+
+use crate::view::*;
+#[derive(Debug, Clone)]
+pub struct User {}
+#[derive(Debug, Clone)]
+pub struct Permission {}
+#[derive(Debug, Clone)]
+pub struct Policy {}
+#[derive(Debug, Clone)]
+pub struct QueueSettings {}
+
+/// What an operator says about a virtual host.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct VhostSpec {
+    pub description: String,
+    pub tags: Vec<String>,
+    /// The type of a queue that is declared without `x-queue-type`; `None`: classic.
+    pub default_queue_type: Option<String>,
+}
+
+/// For operators. No permissions are checked. A put returns true if it has created the thing; a missing thing is `NotFound`.
+impl Queues {
+    /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
+    pub fn sync(&mut self, session: SessionId) {
+        todo!()
+    }
+    pub fn put_vhost(&mut self, name: &str, spec: VhostSpec) -> Result<bool, Error> {
+        todo!()
+    }
+    /// Deletes all that is in it, and evicts its connections.
+    pub fn delete_vhost(&mut self, name: &str) -> Result<(), Error> {
+        todo!()
+    }
+    pub fn put_user(&mut self, name: &str, user: User) -> Result<bool, Error> {
+        todo!()
+    }
+    /// Deletes the user's permissions, and evicts the user's connections.
+    pub fn delete_user(&mut self, name: &str) -> Result<(), Error> {
+        todo!()
+    }
+    pub fn put_permission(&mut self, vhost: &str, user: &str, permission: Permission) -> Result<bool, Error> {
+        todo!()
+    }
+    pub fn delete_permission(&mut self, vhost: &str, user: &str) -> Result<(), Error> {
+        todo!()
+    }
+    /// Applies to the existing queues and exchanges at once.
+    pub fn put_policy(&mut self, vhost: &str, name: &str, policy: Policy) -> Result<bool, Error> {
+        todo!()
+    }
+    pub fn delete_policy(&mut self, vhost: &str, name: &str) -> Result<(), Error> {
+        todo!()
+    }
+    /// Makes an `Output::Evicted`. False if there is no such connection.
+    pub fn evict(&mut self, connection: ConnectionId, reason: &str) -> bool {
+        todo!()
+    }
+    /// Puts a message into one queue, as it is and past all exchanges. False if the queue is full and has refused it.
+    pub fn publish_to_queue(
+        &mut self,
+        session: SessionId,
+        queue: &str,
+        message: Message,
+    ) -> Result<bool, Error> {
+        todo!()
+    }
+    /// Random bits, for a password's salt.
+    pub fn random(&mut self) -> u64 {
+        todo!()
+    }
+
+    pub fn vhosts(&self) -> impl Iterator<Item = (&Name, &VhostSpec)> {
+        std::iter::empty()
+    }
+    pub fn vhost(&self, name: &str) -> Option<&VhostSpec> {
+        todo!()
+    }
+    pub fn users(&self) -> impl Iterator<Item = (&Name, &User)> {
+        std::iter::empty()
+    }
+    pub fn user(&self, name: &str) -> Option<&User> {
+        todo!()
+    }
+    /// By user. Like all lists, empty for a missing virtual host.
+    pub fn permissions(&self, vhost: &str) -> impl Iterator<Item = (&Name, &Permission)> {
+        std::iter::empty()
+    }
+    pub fn permission(&self, vhost: &str, user: &str) -> Option<&Permission> {
+        todo!()
+    }
+    pub fn policies(&self, vhost: &str) -> impl Iterator<Item = (&Name, &Policy)> {
+        std::iter::empty()
+    }
+    pub fn policy(&self, vhost: &str, name: &str) -> Option<&Policy> {
+        todo!()
+    }
+    pub fn exchanges(&self, vhost: &str) -> impl Iterator<Item = ExchangeView<'_>> {
+        std::iter::empty()
+    }
+    pub fn exchange(&self, vhost: &str, name: &str) -> Option<ExchangeView<'_>> {
+        todo!()
+    }
+    /// With their sources; without the implicit ones of the default exchange.
+    pub fn bindings(&self, vhost: &str) -> impl Iterator<Item = (&Name, &Binding)> {
+        std::iter::empty()
+    }
+    pub fn bindings_from(&self, vhost: &str, source: &str) -> impl Iterator<Item = &Binding> {
+        std::iter::empty()
+    }
+    pub fn bindings_to(
+        &self,
+        vhost: &str,
+        destination: &Destination,
+    ) -> impl Iterator<Item = (&Name, &Binding)> {
+        std::iter::empty()
+    }
+    /// In `/` also the Kafka topics, with `is_declared: false`.
+    pub fn queues(&self, vhost: &str) -> impl Iterator<Item = QueueView<'_>> {
+        std::iter::empty()
+    }
+    pub fn queue(&self, vhost: &str, name: &str) -> Option<QueueView<'_>> {
+        todo!()
+    }
+    /// In the order of delivery.
+    pub fn ready_messages(&self, vhost: &str, queue: &str) -> impl Iterator<Item = MessageView<'_>> {
+        std::iter::empty()
+    }
+    pub fn consumers(&self, vhost: &str) -> impl Iterator<Item = ConsumerView<'_>> {
+        std::iter::empty()
+    }
+    pub fn consumers_of(&self, vhost: &str, queue: &str) -> impl Iterator<Item = ConsumerView<'_>> {
+        std::iter::empty()
+    }
+    /// What a consumer has not acknowledged, oldest first.
+    pub fn held_messages(&self, consumer: ConsumerId) -> impl Iterator<Item = MessageView<'_>> {
+        std::iter::empty()
+    }
+    /// All of them, also those with `protocol: None`.
+    pub fn connections(&self) -> impl Iterator<Item = ConnectionView<'_>> {
+        std::iter::empty()
+    }
+    pub fn connection(&self, connection: ConnectionId) -> Option<ConnectionView<'_>> {
+        todo!()
+    }
+    pub fn sessions(&self, connection: ConnectionId) -> impl Iterator<Item = SessionView> {
+        std::iter::empty()
+    }
+    pub fn counters(&self) -> Counters {
+        todo!()
+    }
+    pub fn now(&self) -> Instant {
+        todo!()
+    }
+    /// The bytes of messages that are not in the journal, and so can't leave memory.
+    pub fn transient_bytes(&self) -> usize {
+        todo!()
+    }
+}

@@ -13,12 +13,14 @@ mod event;
 mod message;
 pub mod mutation;
 mod value;
+mod view;
 
 pub use api::*;
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};
 pub use message::{Message, Properties};
 pub use value::{Table, Value};
+pub use view::*;
 
 /// The name of a virtual host, user, exchange, queue or policy.
 pub type Name = std::sync::Arc<str>;
