@@ -3,6 +3,9 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+pub mod frame;
+pub mod method;
+
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::{ConnectionId, Output, Queues};
