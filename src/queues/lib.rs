@@ -6,12 +6,20 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+pub mod access;
+mod age;
 mod api;
+mod arguments;
 pub mod codec;
+pub mod death;
 mod error;
 mod event;
 mod message;
 pub mod mutation;
+mod pattern;
+pub mod policy;
+pub mod routing;
+pub mod settings;
 mod value;
 mod view;
 

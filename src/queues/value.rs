@@ -68,11 +68,48 @@ impl Value {
         }
     }
 
+    /// The name of the type, as in refusals.
+    pub fn type_name(&self) -> &'static str {
+        match self {
+            Self::Void => "void",
+            Self::Bool(_) => "bool",
+            Self::I8(_) => "byte",
+            Self::U8(_) => "unsignedbyte",
+            Self::I16(_) => "short",
+            Self::U16(_) => "unsignedshort",
+            Self::I32(_) => "signedint",
+            Self::U32(_) => "unsignedint",
+            Self::I64(_) => "long",
+            Self::F32(_) => "float",
+            Self::F64(_) => "double",
+            Self::Decimal(..) => "decimal",
+            Self::Text(_) => "longstr",
+            Self::Binary(_) => "binary",
+            Self::Timestamp(_) => "timestamp",
+            Self::Array(_) => "array",
+            Self::Table(_) => "table",
+        }
+    }
+
     /// True if the values are equal but for the width of a number.
     pub fn is_equivalent(&self, other: &Self) -> bool {
         self == other
             || self.as_integer().is_some_and(|n| Some(n) == other.as_integer())
             || self.as_float().is_some_and(|n| Some(n) == other.as_float())
+    }
+}
+
+/// A string or a number itself; of anything else, its type.
+impl std::fmt::Display for Value {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match (self, self.as_integer(), self.as_float()) {
+            (_, Some(number), _) => write!(f, "{number}"),
+            (_, _, Some(number)) => write!(f, "{number}"),
+            (Self::Timestamp(seconds), ..) => write!(f, "{seconds}"),
+            (Self::Bool(is), ..) => write!(f, "{is}"),
+            (Self::Text(bytes) | Self::Binary(bytes), ..) => f.write_str(&String::from_utf8_lossy(bytes)),
+            _ => f.write_str(self.type_name()),
+        }
     }
 }
 

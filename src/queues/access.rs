@@ -1,0 +1,122 @@
+//! Users, and what each may do in a virtual host.
+
+use sha2::{Digest, Sha256, Sha512};
+
+use crate::pattern::Pattern;
+use crate::{Error, ErrorKind};
+
+/// How a password is hashed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Hashing {
+    /// `rabbit_password_hashing_sha256`.
+    #[default]
+    Sha256,
+    /// `rabbit_password_hashing_sha512`.
+    Sha512,
+}
+
+/// A user.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct User {
+    /// Four bytes of salt, then the hash of salt and password, as in a file of definitions. Empty: the user can't log in.
+    pub password_hash: Vec<u8>,
+    /// The hash function.
+    pub hashing: Hashing,
+    /// The user's roles in the management API, such as `administrator`.
+    pub tags: Vec<String>,
+}
+
+impl User {
+    /// A user with this password.
+    pub fn new(password: &[u8], salt: [u8; 4], tags: Vec<String>) -> Self {
+        Self { password_hash: Hashing::Sha256.hash(&salt, password), hashing: Hashing::Sha256, tags }
+    }
+
+    /// True if this is the user's password.
+    pub fn has_password(&self, password: &[u8]) -> bool {
+        self.password_hash
+            .get(..4)
+            .is_some_and(|salt| self.hashing.hash(salt, password) == self.password_hash)
+    }
+}
+
+impl Hashing {
+    fn hash(self, salt: &[u8], password: &[u8]) -> Vec<u8> {
+        let salted = [salt, password].concat();
+        match self {
+            Self::Sha256 => [salt, &Sha256::digest(salted)].concat(),
+            Self::Sha512 => [salt, &Sha512::digest(salted)].concat(),
+        }
+    }
+}
+
+/// A right on a queue or an exchange.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    /// To declare and delete it.
+    Configure,
+    /// To publish to it, or to make it the destination of a binding.
+    Write,
+    /// To consume or purge it, or to make it the source of a binding.
+    Read,
+}
+
+/// The names on which a user has each right, in one virtual host. The empty expression matches no name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Permission([Pattern; 3]);
+
+impl Permission {
+    /// Compiles the three expressions.
+    pub fn new(configure: &str, write: &str, read: &str) -> Result<Self, Error> {
+        let compile = |text| Pattern::new(text).map_err(|why| ErrorKind::PreconditionFailed.because(why));
+        Ok(Self([compile(configure)?, compile(write)?, compile(read)?]))
+    }
+
+    /// The expression for one right.
+    pub fn pattern(&self, access: Access) -> &str {
+        self.0[access as usize].as_str()
+    }
+
+    /// True if the user has this right on this name. The default exchange counts as `amq.default`.
+    pub fn allows(&self, access: Access, name: &str) -> bool {
+        match self.pattern(access) {
+            // Checked at each publish.
+            ".*" => true,
+            "" => false,
+            _ => self.0[access as usize].matches(if name.is_empty() { "amq.default" } else { name }),
+        }
+    }
+}
+
+impl Access {
+    /// The refusal of this right. `what`: `queue` or `exchange`.
+    pub fn refused(self, what: &str, name: &str, vhost: &str, user: &str) -> Error {
+        let right = ["configure", "write", "read"][self as usize];
+        let name = if name.is_empty() { "amq.default" } else { name };
+        ErrorKind::AccessRefused.because(format!(
+            "{right} access to {what} '{name}' in vhost '{vhost}' refused for user '{user}'"
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_password_is_hashed_as_in_rabbitmqs_manual() {
+        let user = User::new(b"test12", [0x90, 0x8d, 0xc6, 0x0a], Vec::new());
+        assert_eq!(user.password_hash[..8], [0x90, 0x8d, 0xc6, 0x0a, 0xa5, 0xb9, 0x24, 0xb3]);
+        assert!(user.has_password(b"test12") && !user.has_password(b"test13"));
+        assert!(!User::default().has_password(b""));
+    }
+
+    #[test]
+    fn each_right_has_its_own_names() {
+        let permission = Permission::new("", r"^amq\.default$", ".*").unwrap();
+        let rights =
+            |name| [Access::Configure, Access::Write, Access::Read].map(|it| permission.allows(it, name));
+        assert_eq!(rights(""), [false, true, true]);
+        assert_eq!(rights("orders"), [false, false, true]);
+    }
+}

@@ -1,0 +1,127 @@
+//! The headers that tell where and why a dead letter has died.
+
+use bytes::Bytes;
+use tabmq_base::time::Instant;
+
+use crate::{DeathReason, Message, Name, Table, Value};
+
+/// One death of a message.
+#[derive(Debug, Clone)]
+pub struct Death<'a> {
+    /// The queue in which it has died.
+    pub queue: &'a str,
+    /// Why.
+    pub reason: DeathReason,
+    /// When.
+    pub time: Instant,
+    /// The queue's dead-letter exchange.
+    pub exchange: Name,
+    /// The queue's dead-letter routing key. It replaces the message's keys, those of `CC` too.
+    pub key: Option<Bytes>,
+    /// False if the message is as a client has published it. Then an `x-death` in it is not counted on.
+    pub has_died_before: bool,
+}
+
+impl DeathReason {
+    /// The reason, as the headers name it.
+    pub fn as_str(self) -> &'static str {
+        ["rejected", "expired", "maxlen", "delivery_limit"][self as usize]
+    }
+}
+
+/// The dead letter that a message becomes.
+pub fn dead_letter(message: &Message, death: Death) -> Message {
+    let mut properties = message.properties.clone();
+    let expiration = properties.expiration.take();
+    let headers = properties.headers.get_or_insert_default();
+    let (queue, reason) = (Value::text(death.queue), Value::text(death.reason.as_str()));
+    let exchange = Value::text(&*message.exchange);
+    let mut deaths: Vec<Table> =
+        if death.has_died_before { deaths(headers).cloned().collect() } else { Vec::new() };
+    let same =
+        deaths.iter().position(|one| one.get("queue") == Some(&queue) && one.get("reason") == Some(&reason));
+    let mut latest = same.map(|at| deaths.remove(at)).unwrap_or_else(|| {
+        let mut keys = vec![Value::Text(message.routing_key.clone())];
+        if let Some(Value::Array(more)) = headers.get("CC") {
+            keys.extend(more.iter().filter(|key| matches!(key, Value::Text(_))).cloned());
+        }
+        let fields = [
+            ("count", Value::I64(0)),
+            ("reason", reason.clone()),
+            ("queue", queue.clone()),
+            ("time", Value::Timestamp(death.time.0 / 1000)),
+            ("exchange", exchange.clone()),
+            ("routing-keys", Value::Array(keys)),
+        ];
+        expiration.map(|ms| ("original-expiration", Value::Text(ms))).into_iter().chain(fields).collect()
+    });
+    let count = latest.get("count").and_then(Value::as_integer).unwrap_or(0);
+    latest.set("count", Value::I64(count.saturating_add(1)));
+    headers.set("x-death", Value::Array([latest].into_iter().chain(deaths).map(Value::Table).collect()));
+    for which in ["first", "last"].into_iter().skip(usize::from(death.has_died_before)) {
+        for (name, value) in [("exchange", &exchange), ("queue", &queue), ("reason", &reason)] {
+            headers.set(format!("x-{which}-death-{name}"), value.clone());
+        }
+    }
+    if death.key.is_some() {
+        headers.remove("CC");
+    }
+    let routing_key = death.key.unwrap_or_else(|| message.routing_key.clone());
+    Message { exchange: death.exchange, routing_key, properties, body: message.body.clone() }
+}
+
+/// True if a dead letter has died in this queue, and no consumer has rejected it then or since.
+pub fn is_cycle(dead_letter: &Message, queue: &str) -> bool {
+    let is = |death: &Table, name, text| death.get(name).and_then(Value::as_str) == Some(text);
+    let deaths = dead_letter.properties.headers.iter().flat_map(deaths);
+    deaths.take_while(|death| !is(death, "reason", "rejected")).any(|death| is(death, "queue", queue))
+}
+
+/// The newest first.
+fn deaths(headers: &Table) -> impl Iterator<Item = &Table> {
+    let all = match headers.get("x-death") {
+        Some(Value::Array(all)) => all.as_slice(),
+        _ => &[],
+    };
+    all.iter().filter_map(|death| if let Value::Table(death) = death { Some(death) } else { None })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::DeathReason::{Expired, Rejected};
+
+    fn after(path: &[(&str, DeathReason)], published: Message) -> Message {
+        path.iter().enumerate().fold(published, |message, (at, &(queue, reason))| {
+            let (time, exchange) = (Instant(0), "dead".into());
+            dead_letter(&message, Death { queue, reason, time, exchange, key: None, has_died_before: at > 0 })
+        })
+    }
+
+    fn counts(message: &Message) -> Vec<String> {
+        let line = |death: &Table| {
+            ["queue", "reason", "count"].map(|name| death.get(name).unwrap().to_string()).join(" ")
+        };
+        deaths(message.properties.headers.as_ref().unwrap()).map(line).collect()
+    }
+
+    #[test]
+    fn deaths_are_counted_by_queue_and_reason_until_a_client_publishes_the_message() {
+        let message = after(&[("work", Rejected), ("wait", Expired), ("work", Rejected)], Message::default());
+        assert_eq!(counts(&message), ["work rejected 2", "wait expired 1"]);
+        assert_eq!(counts(&after(&[("work", Rejected)], message)), ["work rejected 1"]);
+    }
+
+    #[test]
+    fn only_a_circle_without_a_rejection_is_a_cycle() {
+        for (path, expected) in [
+            (&[("a", Expired), ("b", Expired)][..], true),
+            (&[("a", Rejected), ("b", Expired)], false),
+            (&[("a", Expired), ("b", Rejected), ("c", Expired)], false),
+            (&[("b", Rejected), ("a", Expired)], true),
+            (&[("b", Expired)], false),
+        ] {
+            assert_eq!(is_cycle(&after(path, Message::default()), "a"), expected, "{path:?}");
+        }
+    }
+}

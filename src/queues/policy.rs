@@ -1,0 +1,118 @@
+//! Policies: settings for all queues or exchanges whose names match a pattern.
+
+use crate::pattern::Pattern;
+use crate::{Error, ErrorKind, Name, Table, Value};
+
+/// A policy. Of those that match, only the one with the highest priority applies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Policy {
+    pattern: Pattern,
+    /// `all`, `exchanges`, `queues`, `classic_queues`, `quorum_queues` or `streams`.
+    pub apply_to: String,
+    /// Higher ones win.
+    pub priority: i64,
+    /// Arguments without their `x-`.
+    pub definition: Table,
+}
+
+/// What a policy may apply to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Target {
+    /// An exchange.
+    Exchange,
+    /// A classic queue.
+    Classic,
+    /// A quorum queue.
+    Quorum,
+    /// A stream.
+    Stream,
+}
+
+const APPLY_TO: [&str; 6] = ["all", "exchanges", "queues", "classic_queues", "quorum_queues", "streams"];
+
+impl Policy {
+    /// Checks a policy.
+    pub fn new(pattern: &str, apply_to: &str, priority: i64, definition: Table) -> Result<Self, Error> {
+        let refuse =
+            |why: String| ErrorKind::PreconditionFailed.because(format!("Validation failed\n\n{why}\n"));
+        if !APPLY_TO.contains(&apply_to) {
+            return Err(refuse(format!(
+                "apply-to '{apply_to}' unrecognised; should be one of: {}",
+                APPLY_TO.join(", ")
+            )));
+        }
+        if definition.0.is_empty() {
+            return Err(refuse("no policy provided".into()));
+        }
+        for (key, value) in &definition.0 {
+            let key = String::from_utf8_lossy(key);
+            match is_valid(&key, value) {
+                Some(true) => {}
+                Some(false) => return Err(refuse(format!("{value} is not a valid value of {key}"))),
+                None => return Err(refuse(format!("{key} is not a recognised policy setting"))),
+            }
+        }
+        Ok(Self {
+            pattern: Pattern::new(pattern).map_err(refuse)?,
+            apply_to: apply_to.into(),
+            priority,
+            definition,
+        })
+    }
+
+    /// The regular expression for the names.
+    pub fn pattern(&self) -> &str {
+        self.pattern.as_str()
+    }
+
+    /// The policy that applies to a queue or exchange, of those of its virtual host.
+    pub fn choose<'a>(
+        policies: impl IntoIterator<Item = (&'a Name, &'a Policy)>,
+        target: Target,
+        name: &str,
+    ) -> Option<(&'a Name, &'a Policy)> {
+        let applies = |policy: &Policy| match policy.apply_to.as_str() {
+            "exchanges" => target == Target::Exchange,
+            "queues" => target != Target::Exchange,
+            "classic_queues" => target == Target::Classic,
+            "quorum_queues" => target == Target::Quorum,
+            "streams" => target == Target::Stream,
+            _ => true,
+        };
+        let matching =
+            policies.into_iter().filter(|(_, policy)| applies(policy) && policy.pattern.matches(name));
+        matching.max_by_key(|(_, policy)| policy.priority)
+    }
+}
+
+/// `None` for an unknown key.
+fn is_valid(key: &str, value: &Value) -> Option<bool> {
+    let at_least = |least| value.as_integer().is_some_and(|n| n >= least);
+    let one_of = |words: &[&str]| value.as_str().is_some_and(|word| words.contains(&word));
+    Some(match key {
+        "alternate-exchange" | "dead-letter-exchange" | "dead-letter-routing-key" => {
+            value.as_str().is_some_and(|name| name.len() <= 255)
+        }
+        "message-ttl" | "max-length" | "max-length-bytes" | "consumer-timeout" => at_least(0),
+        "expires" => at_least(1),
+        "delivery-limit" => value.as_integer().is_some(),
+        "overflow" => one_of(&["drop-head", "reject-publish", "reject-publish-dlx"]),
+        "dead-letter-strategy" => one_of(&["at-most-once", "at-least-once"]),
+        "max-age" => value.as_str().and_then(crate::age::parse).is_some(),
+        // These concern RabbitMQ's own storage and cluster. They are accepted, so that its files of definitions load.
+        "queue-mode"
+        | "queue-version"
+        | "queue-master-locator"
+        | "queue-leader-locator"
+        | "initial-cluster-size"
+        | "target-group-size"
+        | "max-in-memory-length"
+        | "max-in-memory-bytes"
+        | "stream-max-segment-size-bytes"
+        | "stream-filter-size-bytes"
+        | "federation-upstream"
+        | "federation-upstream-set" => true,
+        _ if key.starts_with("ha-") => true,
+        _ => return None,
+    })
+}

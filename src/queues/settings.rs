@@ -1,0 +1,242 @@
+//! What the arguments and the policy of a queue, an exchange or a consumer mean.
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant};
+
+use crate::arguments::{self, OF_CONSUMERS, OF_QUEUES, invalid, same, same_argument};
+pub use crate::arguments::{QueueType, Resource, expiration};
+use crate::policy::{Policy, Target};
+use crate::routing::ExchangeKind;
+use crate::{Error, ErrorKind, ExchangeSpec, Name, QueueSpec, StreamOffset, Table, Value, age};
+
+/// What a queue at its length limit does with a new message.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Overflow {
+    /// Its oldest messages die.
+    #[default]
+    DropHead,
+    /// It refuses the message.
+    RejectPublish,
+    /// It refuses the message, which becomes a dead letter.
+    RejectPublishDlx,
+}
+
+/// The settings of a queue. Of a limit in both the arguments and the policy the lower counts; of anything else, the argument.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct QueueSettings {
+    /// `x-queue-type`.
+    pub kind: QueueType,
+    /// `x-expires`: the queue is deleted after it was unused for so long.
+    pub expires: Option<Duration>,
+    /// `x-message-ttl`.
+    pub message_ttl: Option<Duration>,
+    /// `x-dead-letter-exchange`.
+    pub dead_letter_exchange: Option<Name>,
+    /// `x-dead-letter-routing-key`.
+    pub dead_letter_key: Option<Bytes>,
+    /// `x-max-length`: the most ready messages.
+    pub max_length: Option<u64>,
+    /// `x-max-length-bytes`: the most bytes of their bodies; of a stream, of its records.
+    pub max_bytes: Option<u64>,
+    /// `x-overflow`.
+    pub overflow: Overflow,
+    /// `x-max-priority`; 0 without priorities.
+    pub max_priority: u8,
+    /// `x-single-active-consumer`.
+    pub single_active: bool,
+    /// `x-delivery-limit` of a quorum queue: the most redeliveries of a message.
+    pub delivery_limit: Option<u64>,
+    /// `x-consumer-timeout`: the longest wait for an ack.
+    pub consumer_timeout: Option<Duration>,
+    /// `x-max-age`: a stream's retention.
+    pub max_age: Option<Duration>,
+    /// `x-stream-max-segment-size-bytes`.
+    pub segment_bytes: Option<u64>,
+    /// `x-kafka-topic`: the topic whose records the queue takes in.
+    pub source_topic: Option<Name>,
+}
+
+impl QueueType {
+    /// This type, for `Policy::choose`.
+    pub fn target(self) -> Target {
+        [Target::Classic, Target::Quorum, Target::Stream][self as usize]
+    }
+}
+
+impl QueueSettings {
+    /// Checks the arguments of any declaration, and returns the type.
+    pub fn check_arguments(queue: Resource, arguments: &Table) -> Result<QueueType, Error> {
+        let kind = QueueType::of(queue, arguments)?;
+        arguments::check(OF_QUEUES, queue, kind, arguments)?;
+        if arguments.get("x-dead-letter-routing-key").is_some()
+            && arguments.get("x-dead-letter-exchange").is_none()
+        {
+            return Err(invalid("x-dead-letter-routing-key", queue, "routing_key_but_no_dlx_defined"));
+        }
+        Ok(kind)
+    }
+
+    /// Checks the declaration of a new queue, with its arguments, and returns the type.
+    pub fn check(queue: Resource, spec: &QueueSpec) -> Result<QueueType, Error> {
+        let kind = Self::check_arguments(queue, &spec.arguments)?;
+        let properties = [
+            ("auto-delete", spec.auto_delete),
+            ("exclusive-owner", spec.exclusive),
+            ("non-durable", !spec.durable),
+        ];
+        match properties.iter().find(|(_, is_set)| *is_set && kind != QueueType::Classic) {
+            Some((name, _)) => {
+                Err(ErrorKind::PreconditionFailed.because(format!("invalid property '{name}' for {queue}")))
+            }
+            None => Ok(kind),
+        }
+    }
+
+    /// Refuses a second declaration that is wrong or differs from the first. The caller checks who owns an exclusive queue.
+    pub fn check_equivalent(queue: Resource, current: &QueueSpec, received: &QueueSpec) -> Result<(), Error> {
+        let kind = QueueType::of(queue, &current.arguments)?;
+        let asked = Self::check_arguments(queue, &received.arguments)?;
+        // An exclusive queue is never durable, whatever was asked.
+        if !current.exclusive {
+            same("durable", queue, current.durable, received.durable)?;
+        }
+        same("auto_delete", queue, current.auto_delete, received.auto_delete)?;
+        for (name, ..) in OF_QUEUES.iter().filter(|(_, types, _)| types[kind as usize]) {
+            same_argument(name, queue, &current.arguments, &received.arguments)?;
+        }
+        same("x-queue-type", queue, kind.as_str(), asked.as_str())
+    }
+
+    /// The settings of a queue whose arguments were checked.
+    pub fn new(kind: QueueType, arguments: &Table, policy: Option<&Policy>) -> Self {
+        let both = |key: &str| {
+            [arguments.get(format!("x-{key}")), policy.and_then(|policy| policy.definition.get(key))]
+                .into_iter()
+                .flatten()
+        };
+        let limit = |key| both(key).filter_map(|value| u64::try_from(value.as_integer()?).ok()).min();
+        let text = |key| both(key).find_map(Value::as_str);
+        let max_bytes = limit("max-length-bytes");
+        if kind == QueueType::Stream {
+            let max_age = both("max-age").filter_map(|value| age::parse(value.as_str()?)).min();
+            return Self {
+                kind,
+                max_bytes,
+                max_age,
+                segment_bytes: limit("stream-max-segment-size-bytes"),
+                ..Self::default()
+            };
+        }
+        // A negative limit is none.
+        let is_unlimited = both("delivery-limit").any(|value| value.as_integer().is_some());
+        Self {
+            kind,
+            expires: limit("expires").map(Duration::from_millis),
+            message_ttl: limit("message-ttl").map(Duration::from_millis),
+            dead_letter_exchange: text("dead-letter-exchange").map(Name::from),
+            dead_letter_key: text("dead-letter-routing-key").map(|key| key.to_owned().into()),
+            max_length: limit("max-length"),
+            max_bytes,
+            overflow: match text("overflow") {
+                Some("reject-publish") => Overflow::RejectPublish,
+                Some("reject-publish-dlx") if kind == QueueType::Classic => Overflow::RejectPublishDlx,
+                _ => Overflow::DropHead,
+            },
+            max_priority: limit("max-priority").map_or(0, |most| most.min(255) as u8),
+            single_active: arguments.get("x-single-active-consumer") == Some(&Value::Bool(true)),
+            delivery_limit: limit("delivery-limit")
+                .or((!is_unlimited).then_some(20))
+                .filter(|_| kind == QueueType::Quorum),
+            consumer_timeout: limit("consumer-timeout").map(Duration::from_millis),
+            max_age: None,
+            segment_bytes: None,
+            source_topic: text("kafka-topic").map(Name::from),
+        }
+    }
+}
+
+/// The settings of an exchange.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ExchangeSettings {
+    /// How it routes.
+    pub kind: ExchangeKind,
+    /// True for the type `x-delayed-message`, which holds a message back for the ms of its header `x-delay`.
+    pub is_delayed: bool,
+    /// `alternate-exchange`: it gets what matches no binding.
+    pub alternate: Option<Name>,
+}
+
+impl ExchangeSettings {
+    /// Checks a declaration. A policy makes none invalid.
+    pub fn new(exchange: Resource, spec: &ExchangeSpec, policy: Option<&Policy>) -> Result<Self, Error> {
+        let refuse = |text: String| ErrorKind::PreconditionFailed.because(text);
+        let is_delayed = spec.kind == "x-delayed-message";
+        let kind = if is_delayed {
+            let kind =
+                spec.arguments.get("x-delayed-type").and_then(Value::as_str).and_then(ExchangeKind::parse);
+            kind.ok_or_else(|| {
+                refuse("Invalid argument, 'x-delayed-type' must be an existing exchange type".into())
+            })?
+        } else {
+            ExchangeKind::parse(&spec.kind)
+                .ok_or_else(|| refuse(format!("unknown exchange type '{}'", spec.kind)))?
+        };
+        let alternate = match spec.arguments.get("alternate-exchange") {
+            Some(value) => Some(value.as_str().ok_or_else(|| {
+                refuse(format!(
+                    "invalid type '{}' for arg 'alternate-exchange' in {exchange}",
+                    value.type_name()
+                ))
+            })?),
+            None => policy.and_then(|policy| policy.definition.get("alternate-exchange")?.as_str()),
+        };
+        Ok(Self { kind, is_delayed, alternate: alternate.map(Name::from) })
+    }
+
+    /// Refuses a second declaration that is wrong or differs from the first.
+    pub fn check_equivalent(
+        exchange: Resource,
+        current: &ExchangeSpec,
+        received: &ExchangeSpec,
+    ) -> Result<(), Error> {
+        Self::new(exchange, received, None)?;
+        same("type", exchange, &current.kind, &received.kind)?;
+        same("durable", exchange, current.durable, received.durable)?;
+        same("auto_delete", exchange, current.auto_delete, received.auto_delete)?;
+        same("internal", exchange, current.internal, received.internal)?;
+        same_argument("alternate-exchange", exchange, &current.arguments, &received.arguments)
+    }
+}
+
+/// The settings of a consumer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ConsumerSettings {
+    /// `x-priority`: consumers with a higher one are served first.
+    pub priority: i64,
+    /// `x-stream-offset`.
+    pub offset: StreamOffset,
+}
+
+impl ConsumerSettings {
+    /// Checks a consumer's arguments.
+    pub fn new(now: Instant, queue: Resource, kind: QueueType, arguments: &Table) -> Result<Self, Error> {
+        arguments::check(OF_CONSUMERS, queue, kind, arguments)?;
+        let offset = arguments.get("x-stream-offset").map_or(Ok(StreamOffset::Next), |value| {
+            let offset = match (value, value.as_str()) {
+                (_, Some("first")) => Some(StreamOffset::First),
+                (_, Some("last")) => Some(StreamOffset::Last),
+                (_, Some("next")) => Some(StreamOffset::Next),
+                (_, Some(text)) => age::parse(text).map(|age| StreamOffset::Time(now - age)),
+                (Value::Timestamp(seconds), _) => {
+                    Some(StreamOffset::Time(Instant(seconds.saturating_mul(1000).min(i64::MAX as u64))))
+                }
+                _ => value.as_integer().map(|offset| StreamOffset::Offset(offset.max(0))),
+            };
+            offset.ok_or_else(|| {
+                let why = format!("{{invalid_stream_offset_arg,{{{},<<\"{value}\">>}}}}", value.type_name());
+                invalid("x-stream-offset", queue, &why)
+            })
+        })?;
+        Ok(Self { priority: arguments.get("x-priority").and_then(Value::as_integer).unwrap_or(0), offset })
+    }
+}

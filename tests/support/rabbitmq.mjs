@@ -1,0 +1,46 @@
+// Runs RabbitMQ, on ports of its own.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { freePorts } from './ports.mjs'
+import { fromRoot } from './root.mjs'
+
+/** The first run downloads RabbitMQ. The caller must call `close`. */
+export async function startRabbitMq() {
+  const port = await freePorts(4)
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
+  /** @type {() => Promise<void>} */ let kill
+  async function start() {
+    const child = spawn(fromRoot('scripts/rabbitmq.sh'), [folder, String(port)], { detached: true })
+    const closed = once(child, 'close')
+    const end = () => process.kill(-Number(child.pid), 'SIGKILL')
+    process.once('exit', end)
+    kill = async () => {
+      process.off('exit', end)
+      end()
+      await closed
+    }
+    let printed = ''
+    await new Promise((resolve, reject) => {
+      for (const stream of [child.stdout, child.stderr])
+        stream.on('data', (text) => /completed with \d+ plugins/.test((printed += text)) && resolve(null))
+      child.once('exit', () => reject(new Error(`RabbitMQ has ended:\n${printed}`)))
+    })
+  }
+  await start()
+  return {
+    amqpUrl: `amqp://guest:guest@127.0.0.1:${port}`,
+    managementUrl: `http://127.0.0.1:${port + 1}`,
+    /** Kills it, and starts it with its data. */
+    async crash() {
+      await kill()
+      await start()
+    },
+    async close() {
+      await kill()
+      await rm(folder, { recursive: true })
+    },
+  }
+}
