@@ -400,15 +400,10 @@ impl Queues {
     }
 }
 
+pub use crate::access::{Permission, User};
+pub use crate::policy::Policy;
+pub use crate::settings::QueueSettings;
 use crate::view::*;
-#[derive(Debug, Clone)]
-pub struct User {}
-#[derive(Debug, Clone)]
-pub struct Permission {}
-#[derive(Debug, Clone)]
-pub struct Policy {}
-#[derive(Debug, Clone)]
-pub struct QueueSettings {}
 
 /// What an operator says about a virtual host.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
