@@ -6,7 +6,7 @@
 //! - `clients`: runs clients in a world. `workload`: what the clients do in a run, with `transfers` (transactions),
 //!   `audit` (their reader), `relay` (read, process, write) and `workers` (a share group).
 //!   `membership`: a broker that joins and leaves.
-//! - `fault`: the faults of a run, as data. `contest`: a fault with a file of its own.
+//! - `fault`: the faults of a run, as data. `schedule`: begins and ends them. `contest`: a fault with a file of its own.
 //! - `run`: one seed from beginning to end. `shrink`: removes the faults that a failure does not need.
 //! - `history`: the committed records. `invariants`: the rules that must hold, one file each.
 
@@ -26,6 +26,7 @@ mod queue;
 mod records;
 mod relay;
 mod run;
+mod schedule;
 mod shrink;
 pub mod storage;
 mod tap;
@@ -40,6 +41,7 @@ mod world;
 pub use fault::{Fault, FaultKind};
 pub use happening::ToClient;
 pub use run::{Outcome, Plan, run, run_and_trace};
+pub use schedule::{Affected, Schedule};
 pub use shrink::{Failure, run_seed, shrink};
 pub use tap::{ClientConn, Tapped, Ticket, Wire};
 pub use wired::{Said, Wired};

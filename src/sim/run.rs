@@ -9,8 +9,9 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::Broker;
 
-use super::fault::{self, Fault, FaultKind};
+use super::fault::{self, Fault};
 use super::invariants::{Checker, Violation, all_caught_up, metadata_caught_up};
+use super::schedule::Schedule;
 use super::workload::{CONSUMERS, Workload};
 use super::world::{Latencies, World};
 
@@ -26,8 +27,6 @@ const TURNS_MAX: u64 = 1_000_000;
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
 /// The number of voters at the beginning.
 pub(super) const VOTERS: usize = 3;
-/// A broker notices every pause that is at least this long: a session in the profile `lab`.
-const LONG_PAUSE: Duration = Duration::from_secs(1);
 
 /// The plan of a run, which its seed determines.
 #[derive(Debug, Clone)]
@@ -66,6 +65,18 @@ impl Plan {
     pub fn with_faults(&self, kept: &[usize]) -> Plan {
         let faults = self.faults.iter().enumerate().filter(|(at, _)| kept.contains(at));
         Plan { faults: faults.map(|(_, fault)| fault.clone()).collect(), ..self.clone() }
+    }
+
+    /// The cluster of this plan, just started.
+    pub fn world(&self) -> World {
+        let mut world = World::new(self.seed, START, self.configs(), self.latencies.clone());
+        world.forget_frequent_events();
+        for id in world.ids() {
+            if let Some(storage) = world.storage_mut(id) {
+                storage.model_power_loss();
+            }
+        }
+        world
     }
 
     fn configs(&self) -> Vec<BrokerConfig> {
@@ -154,46 +165,23 @@ pub fn run_and_trace(plan: &Plan, always: bool) -> Outcome {
     }
 }
 
-/// The beginning or the end of a fault.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Due {
-    at: Instant,
-    begins: bool,
-    fault: usize,
-}
-
 struct Run<'a> {
     plan: &'a Plan,
     world: World,
     workload: Workload,
     checker: Checker,
-    /// By time, the latest first.
-    due: Vec<Due>,
-    active: Vec<usize>,
-    /// The last time at which a fault began or ended, except for faults of consumers.
-    disturbed_at: Instant,
-    told: Vec<(Instant, String)>,
+    schedule: Schedule,
     turns: u64,
 }
 
 impl<'a> Run<'a> {
     fn new(plan: &'a Plan) -> Self {
-        let mut world = World::new(plan.seed, START, plan.configs(), plan.latencies.clone());
-        world.forget_frequent_events();
-        for id in world.ids() {
-            if let Some(storage) = world.storage_mut(id) {
-                storage.model_power_loss();
-            }
-        }
         Self {
             plan,
-            world,
+            world: plan.world(),
             workload: Workload::new(plan.seed ^ 0x77ad, START, plan.brokers),
             checker: Checker::default(),
-            due: Vec::new(),
-            active: Vec::new(),
-            disturbed_at: START,
-            told: Vec::new(),
+            schedule: Schedule::new(plan.faults.clone(), START),
             turns: 0,
         }
     }
@@ -222,125 +210,20 @@ impl<'a> Run<'a> {
         let begin = self.world.now();
         let joining = config(self.plan.brokers as i32 + 1);
         self.workload.start(&mut self.world, self.plan.span, joining);
-        let all = self.plan.faults.iter().enumerate();
-        self.due = all
-            .flat_map(|(number, fault)| {
-                let at = begin + Duration::from_millis(fault.at_ms);
-                let end = at + Duration::from_millis(fault.for_ms);
-                [Due { at, begins: true, fault: number }, Due { at: end, begins: false, fault: number }]
-            })
-            .collect();
-        self.due.sort_by(|a, b| b.cmp(a));
+        self.schedule.start(begin);
         let end = begin + self.plan.span;
-        while self.world.now() < end || !self.due.is_empty() {
+        while self.world.now() < end || self.schedule.next_at().is_some() {
             let over = (self.world.now() < end).then_some(end);
-            let due = self.due.last().map(|due| due.at);
+            let due = self.schedule.next_at();
             let next = [over, due, self.workload.next_at()].into_iter().fold(None, earliest);
             self.run_to(next.unwrap_or(end))?;
-            while let Some(due) = self.due.pop_if(|due| due.at <= self.world.now()) {
-                self.change(due);
+            while self.schedule.advance(&mut self.world, &mut self.checker, &mut self.workload) {
                 self.check()?;
             }
             self.workload.act(&mut self.world, &self.checker);
             self.check()?;
         }
         Ok(())
-    }
-
-    fn change(&mut self, due: Due) {
-        let Some(fault) = self.plan.faults.get(due.fault) else { return };
-        let verb = if due.begins { "begins" } else { "ends" };
-        self.told.push((self.world.now(), format!("fault {} {verb}: {fault}", due.fault)));
-        match &fault.kind {
-            FaultKind::KillConsumer { index, silent } => {
-                if due.begins {
-                    let brokers = self.plan.brokers;
-                    self.workload.replace_consumer(&mut self.world, *index, *silent, brokers);
-                }
-                return;
-            }
-            _ if due.begins && self.checker.losses.in_sight(&self.world) => {
-                self.told.push((
-                    self.world.now(),
-                    "the fault is skipped: a broker that lost writes is in an ISR".to_owned(),
-                ));
-                return;
-            }
-            FaultKind::PowerLoss { broker, seed } | FaultKind::LoseStorage { broker, seed }
-                if due.begins && !self.can_spare(&fault.kind) =>
-            {
-                self.told.push((
-                    self.world.now(),
-                    "the cluster needs the broker's records: it crashes instead".to_owned(),
-                ));
-                FaultKind::Crash { broker: *broker, seed: *seed }.begin(&mut self.world);
-            }
-            FaultKind::PowerLoss { broker, .. } if due.begins => {
-                self.checker.loses_power(&self.world, *broker);
-                fault.kind.begin(&mut self.world);
-            }
-            FaultKind::LoseStorage { broker, .. } if due.begins => {
-                self.workload.loses_storage(&self.world, *broker);
-                self.checker.loses_storage(&self.world, *broker);
-                fault.kind.begin(&mut self.world);
-            }
-            // It was skipped, and its end would crash the broker.
-            FaultKind::Stop { .. } if !due.begins && !self.active.contains(&due.fault) => return,
-            FaultKind::Pause { broker } if !due.begins => {
-                if self.world.paused_for(*broker).is_some_and(|paused| paused >= LONG_PAUSE) {
-                    self.checker.stale_leaders.comes_back(&self.world, *broker);
-                }
-                fault.kind.end(&mut self.world);
-            }
-            kind if due.begins => kind.begin(&mut self.world),
-            kind => kind.end(&mut self.world),
-        }
-        self.disturbed_at = self.world.now();
-        match due.begins {
-            true => self.active.push(due.fault),
-            false => self.active.retain(|number| *number != due.fault),
-        }
-    }
-
-    /// True if the cluster can survive this loss now.
-    fn can_spare(&self, kind: &FaultKind) -> bool {
-        match kind {
-            FaultKind::PowerLoss { .. } => self.may_lose_power(),
-            FaultKind::LoseStorage { broker, .. } => self.may_lose_storage(*broker),
-            _ => true,
-        }
-    }
-
-    /// True if all other brokers have every record, so that this one may lose acknowledged writes.
-    fn may_lose_power(&self) -> bool {
-        let quiet = self.active.is_empty() && self.world.now().since(self.disturbed_at) > QUIET;
-        quiet && metadata_caught_up(&self.world).is_none()
-    }
-
-    /// True if the broker may lose its storage. Of each partition, another running replica has every committed record.
-    /// The other voters are a majority without it, and all know its directory id. No other fault ends a broker in the
-    /// meantime.
-    fn may_lose_storage(&self, id: BrokerId) -> bool {
-        let ids = self.world.ids();
-        let brokers = || ids.iter().filter_map(|id| self.world.broker(*id));
-        let others_elect = |broker: &Broker| {
-            let (voter, voters) = (broker.quorum().voter_directory(id), broker.quorum().voters().len());
-            voter.is_none_or(|directory| !directory.is_nil() && voters >= VOTERS)
-        };
-        let newest = brokers().max_by_key(|broker| broker.replayed()).map(Broker::image);
-        let spared = newest.is_some_and(|image| {
-            image.partitions().all(|(.., state)| {
-                let mut complete = state.isr.iter().chain(&state.elr);
-                !state.replicas.contains(&id) || complete.any(|other| *other != id && image.is_active(*other))
-            })
-        });
-        let ends = self
-            .active
-            .iter()
-            .filter_map(|at| self.plan.faults.get(*at))
-            .any(|fault| fault.kind.ends_brokers());
-        let all_run = ids.len() == brokers().filter(|broker| broker.is_running()).count();
-        all_run && !ends && spared && brokers().all(others_elect) && self.workload.admin_is_idle()
     }
 
     /// Runs until `missing` returns `None`. If that takes longer than `limit`, the missing part is a violation.
@@ -384,8 +267,12 @@ impl<'a> Run<'a> {
     }
 
     fn trace(&self) -> Vec<String> {
-        let told =
-            self.told.iter().chain(&self.workload.told).map(|(at, text)| (*at, 0, format!("-- {text}")));
+        let told = self
+            .schedule
+            .told
+            .iter()
+            .chain(&self.workload.told)
+            .map(|(at, text)| (*at, 0, format!("-- {text}")));
         let events = self.world.events().iter();
         let events = events.map(|(at, id, event)| (*at, 1, format!("broker {id}: {event:?}")));
         let mut lines: Vec<(Instant, u8, String)> = told.chain(events).collect();
@@ -396,6 +283,3 @@ impl<'a> Run<'a> {
             .collect()
     }
 }
-
-/// A loss of power needs this much time without any other fault before it.
-const QUIET: Duration = Duration::from_secs(1);

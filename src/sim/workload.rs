@@ -26,6 +26,7 @@ use super::invariants::{
 use super::membership::Membership;
 use super::records::{RecordName, Told};
 use super::relay::Relay;
+use super::schedule::Affected;
 use super::transfers::{PAIRS, PARTITIONS, Transfers};
 use super::workers::{LEDGER, Workers};
 use super::world::World;
@@ -122,6 +123,20 @@ pub struct Workload {
     incremental: u64,
     /// The results that consumers got, for the trace.
     pub told: Told,
+}
+
+impl Affected for Workload {
+    fn kill_consumer(&mut self, world: &mut World, index: usize, silent: bool) {
+        self.replace_consumer(world, index, silent, self.brokers);
+    }
+
+    fn storage_is_lost(&mut self, world: &World, id: BrokerId) {
+        self.loses_storage(world, id);
+    }
+
+    fn is_idle(&self) -> bool {
+        self.admin_is_idle()
+    }
 }
 
 impl Workload {
@@ -346,7 +361,7 @@ impl Workload {
 
     /// Ends a consumer's process, or stops it without closing its connections if `silent`. Another consumer replaces
     /// it.
-    pub fn replace_consumer(&mut self, world: &mut World, index: usize, silent: bool, brokers: usize) {
+    fn replace_consumer(&mut self, world: &mut World, index: usize, silent: bool, brokers: usize) {
         let reader = self.reader(index, brokers);
         let Some(old) = self.readers.get_mut(index) else { return };
         let old = std::mem::replace(old, reader);
@@ -455,7 +470,7 @@ impl Workload {
     }
 
     /// Plans the replacement of a voter that is about to lose its storage by the broker that starts in its place.
-    pub fn loses_storage(&mut self, world: &World, id: BrokerId) {
+    fn loses_storage(&mut self, world: &World, id: BrokerId) {
         // The broker itself may not know that it is a voter.
         let mut quorums = world.ids().into_iter().filter_map(|id| world.broker(id).map(Broker::quorum));
         self.lost = quorums.find_map(|quorum| quorum.voter_directory(id)).map(|directory| (id, directory));
