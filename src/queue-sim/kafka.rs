@@ -1,0 +1,79 @@
+//! Kafka's own clients beside the queue server, and a look at the brokers.
+
+use std::collections::VecDeque;
+
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, TopicPartition};
+use tabmq_client::{
+    Admin, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner, Producer, ProducerOptions,
+};
+use tabmq_sim::{Said, ToClient, Wired, World};
+
+/// A client, with its results.
+#[derive(Clone)]
+pub(crate) struct KafkaClient<C: Client> {
+    wired: Wired<C>,
+    pub(crate) wake_at: Option<Instant>,
+    pub(crate) replies: VecDeque<(CallId, Result<C::Reply, ClientError>)>,
+}
+
+impl<C: Client> KafkaClient<C> {
+    fn new(machine: C) -> Self {
+        Self { wired: Wired::new(machine), wake_at: None, replies: VecDeque::new() }
+    }
+
+    pub(crate) fn give(&mut self, world: &mut World, input: ClientInput<C::Call>) {
+        self.wake_at = self.wired.give(world, input, |said| {
+            if let Said::Reply(call, result) = said {
+                self.replies.push_back((call, result));
+            }
+        });
+    }
+
+    /// Takes what has arrived. Returns false if it is for another client.
+    pub(crate) fn take(&mut self, world: &mut World, what: &ToClient) -> bool {
+        self.wired.input_for(what).map(|input| self.give(world, input)).is_some()
+    }
+
+    /// Gives a tick if one is due.
+    pub(crate) fn wake(&mut self, world: &mut World) {
+        if self.wake_at.is_some_and(|at| at <= world.now()) {
+            self.give(world, ClientInput::Tick);
+        }
+    }
+}
+
+pub(crate) fn admin(world: &World) -> KafkaClient<Admin> {
+    KafkaClient::new(Admin::new(options(world, "admin"), Duration::from_secs(10)))
+}
+
+pub(crate) fn producer(world: &World, seed: u64) -> KafkaClient<Producer> {
+    let options = ProducerOptions {
+        client: options(world, "producer"),
+        idempotent: true,
+        partitioner: Partitioner::Sticky,
+        linger: Duration::ZERO,
+        batch_bytes: 16 << 10,
+        buffer_bytes: 32 << 20,
+        delivery_timeout: Duration::from_secs(10),
+        transactional: None,
+        create_topics: true,
+    };
+    KafkaClient::new(Producer::new(options, seed))
+}
+
+fn options(world: &World, name: &str) -> ClientOptions {
+    ClientOptions {
+        client_id: name.to_owned(),
+        bootstrap: world.ids().iter().map(|id| (format!("broker-{id}"), 9092)).collect(),
+        request_timeout: Duration::from_millis(1500),
+    }
+}
+
+/// The running broker that leads a partition in the highest epoch.
+pub(crate) fn leader(world: &World, tp: &TopicPartition) -> Option<BrokerId> {
+    let statuses =
+        world.ids().into_iter().filter_map(|id| Some((id, world.broker(id)?.replicas().status(tp)?)));
+    let leaders = statuses.filter(|(_, status)| status.role == "leader");
+    leaders.max_by_key(|(_, status)| status.leader_epoch).map(|(id, _)| id)
+}

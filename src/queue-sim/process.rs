@@ -1,0 +1,108 @@
+//! One queue server, connected with the brokers of a `World` like any other Kafka client.
+
+use std::convert::Infallible;
+
+use tabmq_base::time::Instant;
+use tabmq_client::{CallId, Client, ClientInput, ClientOutput};
+use tabmq_queue_server::{Input, Output, Server, State};
+use tabmq_sim::{Said, ToClient, Wired, World};
+
+/// A server as a client: one call has all inputs of a turn, and what is not for a broker is an event.
+#[derive(Clone)]
+struct AsClient(Server);
+
+impl Client for AsClient {
+    type Call = Vec<Input>;
+    type Reply = Infallible;
+    type Event = Output;
+
+    fn take(&mut self, now: Instant, input: ClientInput<Vec<Input>>) {
+        match input {
+            ClientInput::Call(_, inputs) => inputs.into_iter().for_each(|input| self.0.take(now, input)),
+            other => self.0.take(now, from_broker(other)),
+        }
+    }
+
+    fn turn(&mut self, now: Instant) {
+        self.0.turn(now);
+    }
+
+    fn poll_output(&mut self) -> ClientOutput<Infallible, Output> {
+        match self.0.poll_output() {
+            Output::Kafka(output) => ClientOutput::Net(output),
+            Output::Wait(deadline) => ClientOutput::Wait(deadline),
+            other => ClientOutput::Event(other),
+        }
+    }
+}
+
+fn from_broker(input: ClientInput<Vec<Input>>) -> Input {
+    Input::Kafka(match input {
+        ClientInput::Opened(conn) => ClientInput::Opened(conn),
+        ClientInput::Closed(conn) => ClientInput::Closed(conn),
+        ClientInput::Bytes(conn, bytes) => ClientInput::Bytes(conn, bytes),
+        ClientInput::Call(..) | ClientInput::Tick => ClientInput::Tick,
+    })
+}
+
+/// See the file's head.
+#[derive(Clone)]
+pub(crate) struct Process {
+    wired: Wired<AsClient>,
+    /// For the next turn.
+    inputs: Vec<Input>,
+    wake_at: Option<Instant>,
+    pub(crate) state: State,
+    pub(crate) is_paused: bool,
+}
+
+impl Process {
+    pub(crate) fn new(server: Server) -> Self {
+        let wired = Wired::new(AsClient(server));
+        Self { wired, inputs: Vec::new(), wake_at: None, state: State::Loading, is_paused: false }
+    }
+
+    pub(crate) fn server(&self) -> &Server {
+        &self.wired.machine().0
+    }
+
+    pub(crate) fn push(&mut self, input: Input) {
+        self.inputs.push(input);
+    }
+
+    /// Keeps what has arrived from a broker for the next turn. Returns false if it is for another client.
+    pub(crate) fn take(&mut self, what: &ToClient) -> bool {
+        self.wired.input_for(what).map(|input| self.push(from_broker(input))).is_some()
+    }
+
+    /// When the next turn is due.
+    pub(crate) fn next_at(&self) -> Option<Instant> {
+        let at = if self.inputs.is_empty() { self.wake_at } else { Some(Instant(0)) };
+        at.filter(|_| !self.is_paused)
+    }
+
+    /// One turn, unless the process is paused. Returns the outputs that are not for brokers.
+    pub(crate) fn turn(&mut self, world: &mut World) -> Vec<Output> {
+        let mut outputs = Vec::new();
+        if self.is_paused {
+            return outputs;
+        }
+        if self.wake_at.is_some_and(|at| at <= world.now()) {
+            self.inputs.push(Input::Kafka(ClientInput::Tick));
+        }
+        let inputs = ClientInput::Call(CallId(0), std::mem::take(&mut self.inputs));
+        self.wake_at = self.wired.give(world, inputs, |said| {
+            if let Said::Event(output) = said {
+                if let Output::State(state) = &output {
+                    self.state = state.clone();
+                }
+                outputs.push(output);
+            }
+        });
+        outputs
+    }
+
+    pub(crate) fn hang_up(&mut self, world: &mut World) {
+        self.wired.hang_up(world);
+    }
+}
