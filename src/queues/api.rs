@@ -119,6 +119,8 @@ pub enum Output {
         ticket: u64,
         accepted: bool,
     },
+    /// The session must close with this error: an ack is overdue, or a topic has refused what it asked for.
+    Failed(SessionId, Error),
     /// The connection must close: an operator has asked, or its virtual host or user was deleted.
     Evicted {
         connection: ConnectionId,
@@ -382,7 +384,7 @@ impl Queues {
     pub fn pop_topic_request(&mut self) -> Option<TopicRequest> {
         todo!()
     }
-    pub fn topic_done(&mut self, id: u64, result: Result<(), String>) {
+    pub fn topic_done(&mut self, id: u64, result: Result<bool, String>) {
         todo!()
     }
     pub fn topic_record(&mut self, reader: ReaderId, partition: i32, offset: i64, message: Message) {
