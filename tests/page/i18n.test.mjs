@@ -3,11 +3,27 @@ import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import en from '../../www/js/i18n/en.js'
-import { rich, setLanguage } from '../../www/js/i18n/index.js'
-import ko from '../../www/js/i18n/ko.js'
+import { addTexts, rich, setLanguage, t } from '../../www/js/i18n/index.js'
 import { particle } from '../../www/js/i18n/particles.js'
 import { fromRoot } from '../support/browser.mjs'
+
+/** The areas, whose texts are loaded only with their views. */
+const AREAS = [...new Set((await readdir(fromRoot('www/js/i18n/areas'))).map((name) => name.split('.')[0]))]
+
+/** All texts and terms of a language. No area may replace a text of another. @param {string} language */
+async function whole(language) {
+  const files = [language, ...AREAS.map((area) => `areas/${area}.${language}`)]
+  const modules = await Promise.all(files.map((file) => import(`../../www/js/i18n/${file}.js`)))
+  const [catalogue, glossary] = ['default', 'glossary'].map((part) => {
+    const entries = modules.flatMap((module) => Object.entries(module[part] ?? {}))
+    const all = Object.fromEntries(entries)
+    assert.equal(Object.keys(all).length, entries.length, `a key is in two areas of ${language}`)
+    return all
+  })
+  return { catalogue, glossary }
+}
+const WHOLE = { en: await whole('en'), ko: await whole('ko') }
+const [en, ko] = [WHOLE.en.catalogue, WHOLE.ko.catalogue]
 
 /** @param {string | { one?: string, other: string }} entry */
 const texts = (entry) => (typeof entry === 'string' ? [entry] : Object.values(entry))
@@ -42,7 +58,7 @@ test('Korean is Korean: no text was left in English', () => {
 test('each key that the page uses is there, and each one there is used', async () => {
   const root = fromRoot('www/js')
   const files = (await readdir(root, { recursive: true })).filter(
-    (name) => name.endsWith('.js') && !/i18n.(en|ko)\b/.test(name),
+    (name) => name.endsWith('.js') && !/i18n.(en|ko|areas)\b/.test(name),
   )
   /** @type {Map<string, string>} */
   const used = new Map()
@@ -71,6 +87,15 @@ test('each key that the page uses is there, and each one there is used', async (
       Object.keys(en).some((key) => pattern.test(key)),
       `nothing matches ${pattern}`,
     )
+})
+
+test('the texts of an area are there once a module has asked for them, also after a change of language', async () => {
+  await setLanguage('en')
+  assert.throws(() => t('queues.server'), /there is no text/)
+  await addTexts('queues')
+  assert.equal(t('queues.server'), 'Queue server')
+  await setLanguage('ko')
+  assert.equal(t('queues.server'), '큐 서버')
 })
 
 test('a Korean particle fits the word before it', async () => {
@@ -126,7 +151,7 @@ test('catalogues, glossary and lessons use one word for one thing', async () => 
     lessons.push(...leaves(JSON.parse(await readFile(fromRoot(`www/lessons/${name}`), 'utf8')), name))
   const faults = []
   for (const language of ['en', 'ko']) {
-    const { default: catalogue, glossary } = await import(`../../www/js/i18n/${language}.js`)
+    const { catalogue, glossary } = WHOLE[language]
     // `forms` are what the glossary finds in texts that others wrote.
     const own = [...leaves(catalogue, language), ...leaves(glossary, language)].filter(
       ([path]) => !path.includes('/forms/'),

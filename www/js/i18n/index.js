@@ -6,7 +6,7 @@ import { particle, textOf } from './particles.js'
 import { Notifier } from '../notifier.js'
 
 /**
- * @typedef {Record<string, { name: string, text: string, forms?: string[] }>} Glossary
+ * @typedef {Record<string, { name: string, text: string, forms?: string[], lesson?: string }>} Glossary
  * @typedef {{ default: Record<string, string | { one?: string, other: string }>, glossary: Glossary }} Catalogue
  */
 
@@ -30,10 +30,27 @@ export const glossary = () => catalogue.glossary
 /** Calls `listener` when the language changes. Returns a function that removes it. @param {() => void} listener */
 export const onLanguage = (listener) => notifier.onChange(listener)
 
+/** The areas that modules have asked for. @type {Set<string>} */
+const areas = new Set()
+
+/** @param {string} tag */
+async function load(tag) {
+  const loaded = await CATALOGUES[tag]()
+  for (const area of areas) {
+    const more = await import(`./areas/${area}.${tag}.js`)
+    Object.assign(loaded.default, more.default)
+    Object.assign(loaded.glossary, more.glossary)
+  }
+  return loaded
+}
+
+/** Adds the texts of `areas/<area>.<language>.js`, now and after each change of language. @param {string} area */
+export const addTexts = (area) => areas.add(area) && load(language)
+
 /** Loads a language and changes to it. If it can't be loaded, rejects and changes nothing. @param {string} wanted */
 export async function setLanguage(wanted) {
   const tag = (lastWanted = Object.hasOwn(CATALOGUES, wanted) ? wanted : 'en')
-  const loaded = await CATALOGUES[tag]()
+  const loaded = await load(tag)
   if (tag !== lastWanted) return
   catalogue = loaded
   language = tag

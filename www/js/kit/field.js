@@ -268,7 +268,7 @@ export const wholeNumber = (min, max) => (text) => {
 /** A rule: some text. @returns {Rule} */
 export const needed = () => (text) => (String(text).trim() === '' ? t('form.needed') : '')
 
-const RESERVED = /^(\.\.?|__(cluster_metadata|consumer_offsets|transaction_state|share_group_state))$/
+const RESERVED = /^(\.\.?|__(cluster_metadata|consumer_offsets|transaction_state|share_group_state|queues))$/
 
 /**
  * A rule: a name that Kafka accepts for a topic, and does not use itself. A broker would create `__consumer_offsets` as

@@ -13,7 +13,8 @@ const MARGIN = 8
 export { glossary }
 
 /** The address of the lesson that shows a term. @param {string} id */
-export const lessonOf = (id) => `#/lessons/${/** @type {Record<string, string>} */ (lessons)[id]}`
+export const lessonOf = (id) =>
+  `#/lessons/${/** @type {Record<string, string>} */ (lessons)[id] ?? glossary()[id].lesson}`
 
 /** @param {string} id @param {string} words */
 export const term = (id, words) =>

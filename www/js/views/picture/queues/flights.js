@@ -1,0 +1,174 @@
+// Flies the events of the trace through the picture of queues. The steps of one message follow each other.
+import { t } from '../../../i18n/index.js'
+import { isStill } from '../lines.js'
+import { bindingNode, nodeOf, takes } from './layout.js'
+import { curve, measure, middle, pointOn } from './lines.js'
+
+/**
+ * @typedef {import('./types.js').TraceEvent} TraceEvent
+ * @typedef {import('./lines.js').Point} Point
+ * @typedef {{ text: string, kind: string, ms: number }} Chip
+ * @typedef {object} Trip what is known of a message
+ * @property {string} text
+ * @property {Map<string, Promise<unknown>>} steps by queue: the last step, while one is under way
+ * @property {Map<string, string>} holders by queue: the node of the consumer that has the message
+ * @property {string} [diedIn] the queue
+ */
+
+/** More steps than these can't be followed by eye. Further events are not flown. */
+const STEPS_MAX = 40
+/** The most messages whose texts are remembered. */
+const TRIPS_MAX = 500
+const NOTE_MS = 4000
+const SAMPLES = [0, 0.12, 0.25, 0.38, 0.5, 0.62, 0.75, 0.88, 1]
+
+export class Flights {
+  #picture
+  /** @type {Map<number, Trip>} */ #trips = new Map()
+  #steps = 0
+  /** Why a message has just ended at a card, by its node. @type {Map<string, () => string>} */ notes = new Map()
+
+  /** @param {import('./picture.js').QueuePicture} picture */
+  constructor(picture) {
+    this.#picture = picture
+  }
+
+  /** True until a message's chip has arrived. Its cell is not seen meanwhile. @param {number} id @param {string} queue */
+  isUnderWay(id, queue) {
+    return this.#trips.get(id)?.steps.has(queue) ?? false
+  }
+
+  /** @param {TraceEvent} event @param {number} ms for the way from one card to the next */
+  play(event, ms) {
+    const trip = this.#trip(event.message)
+    if (event.type === 'routed') return this.#routed(trip, event, ms)
+    const { queue } = event
+    const [node, holder] = [nodeOf('queue', queue), trip.holders.get(queue) ?? this.#holder(event.message, queue)]
+    const fly = (/** @type {string[]} */ nodes, kind = '') =>
+      this.#fly(nodes, { text: trip.text, kind: `${this.#picture.colourOf(queue)} ${kind}`, ms })
+    const after = (/** @type {() => unknown} */ step) => this.#step(trip, [queue], trip.steps.get(queue), step)
+    trip.holders.delete(queue)
+    if (event.type === 'delivered') {
+      const to = event.consumer === null ? nodeOf('producer', event.connection) : nodeOf('consumer', event.consumer)
+      trip.holders.set(queue, to)
+      return after(() => fly([node, to]))
+    }
+    if (event.type === 'acked') return after(() => void this.#fly([holder, node], { text: '✓', kind: 'ack', ms }))
+    if (event.type === 'deadLettered') trip.diedIn = queue
+    return after(async () => {
+      await fly([holder, node], event.type === 'requeued' ? '' : 'lost')
+      if (event.type === 'dropped') this.#note(node, () => t(`queues.dropped.${event.reason}`))
+    })
+  }
+
+  /** @param {Trip} trip @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number} ms */
+  #routed(trip, { connection, cause, routingKey, text, exchanges, queues }, ms) {
+    trip.text = text
+    const picture = this.#picture
+    const { diedIn, steps } = (cause !== null && this.#trips.get(cause)) || {}
+    const from = diedIn === undefined ? nodeOf('producer', connection ?? '') : nodeOf('queue', diedIn)
+    const [first = ''] = exchanges
+    const typeOf = (/** @type {string} */ name) => picture.scene.exchanges.find((one) => one.name === name)?.type ?? ''
+    /** The cards from the first exchange to a node. @type {(node: string, sources: string[]) => string[]} */
+    const wayTo = (node, sources) => {
+      const bindings = picture.bindingsTo(node).filter(({ source }) => sources.includes(source))
+      const taken = bindings.find((one) => takes(typeOf(one.source), one.routing_key, routingKey)) ?? bindings[0]
+      if (!taken) return [nodeOf('exchange', first), node]
+      const source = nodeOf('exchange', taken.source)
+      const earlier = sources.slice(0, sources.indexOf(taken.source))
+      return [...(earlier.length ? wayTo(source, earlier) : [source]), bindingNode(taken), node]
+    }
+    return this.#step(trip, queues, steps?.get(diedIn ?? ''), async () => {
+      const node = nodeOf('exchange', first)
+      await this.#fly([from, node], { text, kind: diedIn === undefined ? 'qp-sent' : 'lost', ms })
+      if (!queues.length) {
+        const isDelayed = cause === null && typeOf(first) === 'x-delayed-message'
+        this.#note(node, () => (isDelayed ? t('queues.delayed') : t('queues.noRoute', { key: routingKey })))
+        return isDelayed || this.#fly([node], { text: `✕ ${text}`, kind: 'lost', ms: ms * 2 })
+      }
+      const drawn = queues.filter((queue) => picture.draws(queue))
+      const copy = (/** @type {string} */ queue) =>
+        this.#fly(wayTo(nodeOf('queue', queue), exchanges), { text, kind: picture.colourOf(queue), ms: ms * 1.6 })
+      return Promise.all(drawn.slice(0, STEPS_MAX).map(copy))
+    })
+  }
+
+  /** @param {Trip} trip @param {string[]} queues @param {Promise<unknown> | undefined} before @param {() => unknown} run */
+  async #step(trip, queues, before, run) {
+    if (this.#steps >= STEPS_MAX) return
+    this.#steps++
+    const step = Promise.resolve(before).then(run)
+    for (const queue of queues) trip.steps.set(queue, step)
+    await step
+    this.#steps--
+    for (const queue of queues) if (trip.steps.get(queue) === step) trip.steps.delete(queue)
+    this.#picture.requestUpdate()
+  }
+
+  /** Moves a chip from card to card. At a single card, it falls and fades. @param {string[]} nodes @param {Chip} chip */
+  async #fly(nodes, { text, kind, ms }) {
+    await this.#picture.updateComplete
+    const layer = this.#picture.querySelector('.pic-flights')
+    if (!layer || isStill() || document.hidden || this.#picture.flights !== this) return
+    const boxOf = measure(this.#picture, layer)
+    const boxes = nodes.flatMap((node) => boxOf(node) ?? [])
+    if (boxes.length < Math.min(2, nodes.length)) return
+    const [start, end] = [nodes[0], nodes[nodes.length - 1]].map((node) => {
+      const row = boxOf(node, '.pic-received')
+      // A queue's head is at its right end.
+      const x = row && (node.startsWith('queue') ? row.right - row.height * 1.5 : row.left + row.height * 1.5)
+      return row ? [/** @type {Point} */ (/^(queue|consumer)/.test(node) ? [x, middle(row)[1]] : middle(row))] : []
+    })
+    const hasLines = layer.parentElement?.querySelector('.pic-lines')?.getBoundingClientRect().width
+    const between = boxes.slice(1).flatMap((box, at) => {
+      const isBack = nodes[0].startsWith('consumer')
+      const points = isBack ? curve(box, boxes[at]).reverse() : curve(boxes[at], box)
+      return hasLines ? SAMPLES.map((share) => pointOn(points, share)) : [middle(box)]
+    })
+    /** @type {Point[]} */
+    const points = nodes.length > 1 ? [...start, ...between, ...end] : [start[0], [start[0][0], start[0][1] + 70]]
+    let length = 0
+    const lengths = points.map(
+      ([x, y], at) => (length += at && Math.hypot(x - points[at - 1][0], y - points[at - 1][1])),
+    )
+    const frames = points.map(([x, y], at) => ({
+      transform: `translate(${x}px, ${y}px) translate(-50%, -50%)`,
+      offset: lengths[at] / (length || 1),
+      opacity: nodes.length > 1 ? 1 : 1 - at,
+    }))
+    const element = Object.assign(document.createElement('i'), { className: `pic-flight ${kind}`, textContent: text })
+    layer.append(element)
+    element.animate(frames, { duration: ms, easing: 'ease-in-out', fill: 'forwards' })
+    // An animation does not finish in a tab that is hidden meanwhile; a timer does.
+    await new Promise((resolve) => setTimeout(resolve, ms))
+    element.remove()
+  }
+
+  /** @param {string} node @param {() => string} text */
+  #note(node, text) {
+    this.notes.set(node, text)
+    this.#picture.requestUpdate()
+    setTimeout(() => {
+      if (this.notes.get(node) === text) this.notes.delete(node)
+      this.#picture.requestUpdate()
+    }, NOTE_MS)
+  }
+
+  /** The consumer that has a message in the scene. @param {number} id @param {string} queue */
+  #holder(id, queue) {
+    const { consumers } = this.#picture.scene
+    const holder = consumers.find((one) => one.queue === queue && one.messages.some((message) => message.id === id))
+    return nodeOf('consumer', holder?.id ?? '')
+  }
+
+  /** @param {number} id */
+  #trip(id) {
+    const known = this.#trips.get(id)
+    if (known) return known
+    /** @type {Trip} */
+    const trip = { text: this.#picture.textOf(id), steps: new Map(), holders: new Map() }
+    for (const [oldest] of this.#trips.set(id, trip))
+      if (this.#trips.size <= TRIPS_MAX || !this.#trips.delete(oldest)) break
+    return trip
+  }
+}

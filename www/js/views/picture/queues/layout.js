@@ -1,0 +1,115 @@
+// Which parts of a scene are drawn, and in which rows. Each queue has a row, beside the first exchange that is bound to it.
+
+/**
+ * @typedef {import('./types.js').Scene} Scene
+ * @typedef {import('./types.js').Binding} Binding
+ * @typedef {import('./types.js').Exchange} Exchange
+ * @typedef {import('./types.js').Queue} Queue
+ * @typedef {object} Layout
+ * @property {{ exchange: Exchange, queues: Queue[] }[]} groups from top to bottom
+ * @property {Map<string, Binding[]>} incoming by the node of their destination
+ * @property {number} matching the queues that match the filter, drawn or not
+ * @property {boolean} isCut true if a limit has left something out
+ */
+
+/** The most queues, and the most exchanges, that are drawn. A filter finds the others. */
+export const DRAWN_MAX = 60
+
+/** A card's name in the picture. @param {string} kind @param {string | number} name */
+export const nodeOf = (kind, name) => `${kind}:${name}`
+/** @param {Binding} binding */
+export const bindingNode = (binding) =>
+  nodeOf('binding', JSON.stringify([binding.source, targetOf(binding), binding.routing_key, binding.arguments]))
+/** @param {Binding} binding */
+export const targetOf = ({ destination_type, destination }) => nodeOf(destination_type, destination)
+
+/** @template T @param {T[]} items @param {(item: T) => string} keyOf @returns {Map<string, T[]>} */
+export function groupBy(items, keyOf) {
+  const groups = new Map()
+  for (const item of items) groups.get(keyOf(item))?.push(item) ?? groups.set(keyOf(item), [item])
+  return groups
+}
+
+/** The scene's bindings, and the routes that need none. @param {Scene} scene @returns {Binding[]} */
+function routesOf({ bindings, queues, exchanges }) {
+  const bound = new Set(bindings.map(targetOf))
+  const getDeadLetters = new Set(queues.map((one) => one.dead_letter_exchange === '' && one.dead_letter_routing_key))
+  /** @type {(source: string, type: Binding['destination_type'], destination: string) => Binding} */
+  const route = (source, destination_type, destination) => ({
+    ...{ source, destination, destination_type, arguments: {} },
+    ...(source ? { routing_key: '', implicit: 'alternate' } : { routing_key: destination, implicit: 'default' }),
+  })
+  return [
+    ...bindings,
+    ...exchanges.flatMap(({ name, alternate_exchange: other }) => (other ? route(name, 'exchange', other) : [])),
+    ...queues.flatMap(({ name }) =>
+      !bound.has(nodeOf('queue', name)) || getDeadLetters.has(name) ? route('', 'queue', name) : [],
+    ),
+  ]
+}
+
+/**
+ * @param {Scene} scene @param {string} filter a part of the name of a queue or an exchange, or of a binding's key
+ * @param {(string | undefined)[]} inUse exchanges that are drawn even if they are built in and have no binding
+ * @returns {Layout}
+ */
+export function layoutOf(scene, filter, inUse) {
+  const routes = routesOf(scene)
+  const [incoming, outgoing] = [groupBy(routes, targetOf), groupBy(routes, ({ source }) => source)]
+  const wanted = filter.trim().toLowerCase()
+  const matches = (/** @type {string} */ name) => name.toLowerCase().includes(wanted)
+  const into = (/** @type {string} */ kind, /** @type {string} */ name) => incoming.get(nodeOf(kind, name)) ?? []
+  const queues = scene.queues.filter(
+    ({ name }) => matches(name) || into('queue', name).some((one) => matches(one.source) || matches(one.routing_key)),
+  )
+
+  const deadLetters = new Set(queues.map((queue) => queue.dead_letter_exchange))
+  const sources = new Set(queues.flatMap(({ name }) => into('queue', name).map(({ source }) => source)))
+  // A set also visits what is added meanwhile.
+  for (const name of sources) for (const { source } of into('exchange', name)) sources.add(source)
+  const isShown = (/** @type {Exchange} */ { name }) =>
+    sources.has(name) ||
+    deadLetters.has(name) ||
+    inUse.includes(name) ||
+    (matches(name) && (outgoing.has(name) || into('exchange', name).length > 0 || !/^(amq\.|$)/.test(name)))
+  // Messages flow downwards: first the exchanges that only producers publish to, last those of dead letters.
+  const rank = (/** @type {Exchange} */ { name }) =>
+    name && deadLetters.has(name) ? 3 : !name ? 2 : Math.sign(into('exchange', name).length)
+  const exchanges = [{ name: '', type: 'direct' }, ...scene.exchanges.filter(({ name }) => name)]
+    .filter(isShown)
+    .sort((a, b) => rank(a) - rank(b))
+
+  const unplaced = new Map(queues.map((queue) => [queue.name, queue]))
+  let room = DRAWN_MAX
+  const groups = exchanges.map((exchange) => {
+    const bound = new Set(
+      outgoing.get(exchange.name)?.map((one) => one.destination_type === 'queue' && one.destination),
+    )
+    const own = [...bound].flatMap((name) => (name !== false && unplaced.get(name)) || [])
+    for (const { name } of own) unplaced.delete(name)
+    const drawn = own.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })).slice(0, room)
+    room -= drawn.length
+    return { exchange, queues: drawn, isLeftOut: own.length > 0 && drawn.length === 0 }
+  })
+  // Exchanges without a queue give way to those that have some.
+  let spare = DRAWN_MAX - groups.filter((group) => group.queues.length).length
+  const drawn = groups.filter(({ queues, isLeftOut }) => queues.length || (!isLeftOut && spare-- > 0))
+  return { groups: drawn, incoming, matching: queues.length, isCut: queues.length > DRAWN_MAX || spare < 0 }
+}
+
+/** True if a binding's key takes a routing key. Headers are not looked at. @param {string} type of the exchange @param {string} pattern @param {string} key */
+export function takes(type, pattern, key) {
+  if (type !== 'topic') return type !== 'direct' || pattern === key
+  const words = key ? key.split('.') : []
+  // For each number of words: whether the pattern so far matches that many.
+  let reached = [true, ...words.map(() => false)]
+  for (const part of pattern ? pattern.split('.') : []) {
+    const [before, first] = [reached, reached.indexOf(true)]
+    reached = before.map((_, count) =>
+      part === '#'
+        ? first >= 0 && count >= first
+        : count > 0 && before[count - 1] && ['*', words[count - 1]].includes(part),
+    )
+  }
+  return reached[words.length]
+}

@@ -1,0 +1,62 @@
+// The lines between the cards of the picture of queues. Messages fly along the same curves.
+import { render, svg } from 'lit'
+
+/**
+ * @typedef {{ from: string, to: string, kind: string }} Line the nodes at its ends, and its classes
+ * @typedef {[x: number, y: number]} Point
+ */
+
+/** How far a line between two exchanges swings out, and how far above a queue's foot its dead letters leave, in px. */
+const SWING = 30
+const FOOT = 14
+
+/** Measures the cards by their nodes, from the corner of `layer`. @param {Element} picture @param {Element} layer */
+export function measure(picture, layer) {
+  const origin = layer.getBoundingClientRect()
+  const cards = new Map([...picture.querySelectorAll('[data-node]')].map((one) => [one.getAttribute('data-node'), one]))
+  return (/** @type {string} */ node, part = '') => {
+    const card = cards.get(node)
+    const inner = part ? card?.querySelector(part)?.getBoundingClientRect() : null
+    const box = inner?.height ? inner : card?.getBoundingClientRect()
+    return box && new DOMRect(box.x - origin.x, box.y - origin.y, box.width, box.height)
+  }
+}
+
+/** @param {DOMRect} box @returns {Point} */
+export const middle = ({ x, y, width, height }) => [x + width / 2, y + height / 2]
+
+/** The four points of the Bézier curve from one card to another. @param {DOMRect} a @param {DOMRect} b @returns {Point[]} */
+export function curve(a, b) {
+  const [[, y1], [x2, y2]] = [middle(a), middle(b)]
+  const points = (/** @type {number[]} */ ...all) =>
+    [0, 2, 4, 6].map((at) => /** @type {Point} */ ([all[at], all[at + 1]]))
+  const half = (a.right + b.left) / 2
+  if (a.right <= b.left + 1) return points(a.right, y1, half, y1, half, y2, b.left, y2)
+  if (b.right > a.left) return points(a.left, y1, a.left - SWING, y1, b.left - SWING, y2, b.left, y2)
+  // Dead letters go back, and enter their exchange from above or below, where no binding is.
+  const start = a.bottom - FOOT
+  const [end, outside] = start < b.top ? [b.top, b.top - SWING * 1.5] : [b.bottom, b.bottom + SWING * 1.5]
+  return points(a.left, start, b.right, start, x2, outside, x2, end)
+}
+
+/** @param {Point[]} points of a curve @param {number} share from 0 to 1 @returns {Point} */
+export function pointOn(points, share) {
+  if (points.length === 1) return points[0]
+  const between = points.slice(1).map(([x, y], at) => {
+    const [x0, y0] = points[at]
+    return /** @type {Point} */ ([x0 + (x - x0) * share, y0 + (y - y0) * share])
+  })
+  return pointOn(between, share)
+}
+
+/** @param {Element} picture @param {SVGElement} canvas @param {Line[]} lines */
+export function drawLines(picture, canvas, lines) {
+  const boxOf = measure(picture, canvas)
+  const paths = lines.map(({ from, to, kind }) => {
+    const [a, b] = [boxOf(from), boxOf(to)]
+    if (!a || !b) return ''
+    const [start, ...rest] = curve(a, b).map((point) => point.map(Math.round).join(' '))
+    return svg`<path class=${kind} d="M${start}C${rest.join(' ')}"></path>`
+  })
+  render(paths, canvas)
+}

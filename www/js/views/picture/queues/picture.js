@@ -1,0 +1,278 @@
+// The picture of queues, in Play and in the Lab: producers, the queue server with its exchanges, bindings and queues, and
+// consumers. It draws a `Scene` (types.d.ts), and `play` flies the trace's events. Its event: `pick` with a `Selection`.
+import { html } from 'lit'
+import { repeat } from 'lit/directives/repeat.js'
+import { addTexts, number, t } from '../../../i18n/index.js'
+import { css } from '../../../kit/css.js'
+import { useStyles } from '../../../kit/styles.js'
+import { term } from '../../../kit/terms.js'
+import { View } from '../../../kit/view.js'
+import { laneClass } from '../names.js'
+import { KEYS_MAX, consumerCard, exchangeCard, keys, producerCard, queueCard } from './cards.js'
+import { Flights } from './flights.js'
+import { DRAWN_MAX, bindingNode, groupBy, layoutOf, nodeOf, targetOf } from './layout.js'
+import { drawLines } from './lines.js'
+
+useStyles('../picture.css', import.meta.url)
+useStyles('./picture.css', import.meta.url)
+await addTexts('queues')
+
+/**
+ * @typedef {import('./types.js').Scene} Scene
+ * @typedef {import('./types.js').Selection} Selection
+ * @typedef {import('./cards.js').Drawing} Drawing
+ */
+
+/** With more queues than these, the cards are smaller, and there is a filter. */
+const FEW_QUEUES = 6
+/** The most consumers that are drawn beside one queue. */
+export const CONSUMERS_MAX = 6
+/** The most events of one batch that are flown. */
+const EVENTS_MAX = 200
+
+/** @type {Scene} */
+export const EMPTY_SCENE = { exchanges: [], bindings: [], queues: [], consumers: [], connections: [] }
+
+export class QueuePicture extends View {
+  static properties = Object.fromEntries(
+    ['scene', 'producers', 'parts', 'selection', 'filter'].map((name) => [name, { attribute: false }]),
+  )
+  flights = new Flights(this)
+  #sizes = new ResizeObserver(() => this.#drawLines())
+  #layout = layoutOf(EMPTY_SCENE, '', [])
+  /** The exchange to which each connection has last published. @type {Map<number, string>} */ #published = new Map()
+  /** The colour of each drawn queue. It stays while others come and go. @type {Map<string, number>} */ #colours =
+    new Map()
+  #nextColour = 0
+  /** @type {Map<string, import('./types.js').Consumer[]>} */ #consumers = new Map()
+
+  constructor() {
+    super()
+    this.scene = EMPTY_SCENE
+    /** @type {import('./types.js').Producer[]} */ this.producers = []
+    /** @type {import('./types.js').Parts} */ this.parts = {}
+    /** @type {Selection | null} */ this.selection = null
+    this.filter = ''
+  }
+
+  connectedCallback() {
+    super.connectedCallback()
+    this.#sizes.observe(this)
+    // Beside many queues, the producers stay in sight.
+    const scrolled = () => this.#isLarge && this.#drawLines()
+    addEventListener('scroll', scrolled)
+    this.own(() => removeEventListener('scroll', scrolled))
+    this.own(() => this.#sizes.disconnect())
+  }
+
+  /**
+   * Flies events of the scene's virtual host. Call it before the scene that has their outcome is set, or together with it.
+   * Resolves when all have arrived.
+   * @param {import('./types.js').TraceEvent[]} events @param {number} [ms] for the way from one card to the next
+   */
+  play(events, ms = 550) {
+    const flown = events.slice(0, EVENTS_MAX)
+    for (const event of flown)
+      if (event.type === 'routed' && this.producers.some(({ connection }) => connection === event.connection))
+        this.#published.set(Number(event.connection), event.exchanges[0] ?? '')
+    this.requestUpdate()
+    return Promise.all(flown.map((event) => this.flights.play(event, ms)))
+  }
+
+  /** Forgets all that was played, because a clock has gone back or another virtual host is shown. */
+  reset() {
+    this.flights = new Flights(this)
+    this.#published.clear()
+    this.querySelector('.pic-flights')?.replaceChildren()
+    this.requestUpdate()
+  }
+
+  /** @param {string} queue */
+  draws(queue) {
+    return this.#colours.has(queue)
+  }
+
+  /** The class with a queue's colour. @param {string} queue */
+  colourOf(queue) {
+    return laneClass(this.#colours.get(queue) ?? null)
+  }
+
+  /** @param {string} node */
+  bindingsTo(node) {
+    return this.#layout.incoming.get(node) ?? []
+  }
+
+  /** The text of a message that is drawn. @param {number} id */
+  textOf(id) {
+    const holders = this.#queues.flatMap((queue) => [queue, ...(this.#consumers.get(queue.name) ?? [])])
+    for (const { messages } of holders) for (const message of messages) if (message.id === id) return message.text ?? ''
+    return ''
+  }
+
+  get #queues() {
+    return this.#layout.groups.flatMap(({ queues }) => queues)
+  }
+
+  get #isLarge() {
+    return Math.max(this.#queues.length, this.#layout.groups.length) > FEW_QUEUES
+  }
+
+  get #selected() {
+    const { selection: one } = this
+    return !one
+      ? ''
+      : one.kind === 'binding'
+        ? bindingNode(one.binding)
+        : nodeOf(one.kind, 'id' in one ? one.id : one.name)
+  }
+
+  /** @param {import('./types.js').Producer} producer */
+  #exchangeOf({ exchange, connection }) {
+    return exchange ?? this.#published.get(connection)
+  }
+
+  willUpdate() {
+    const inUse = this.producers.map((one) => this.#exchangeOf(one))
+    this.#layout = layoutOf(this.scene, this.filter, inUse)
+    this.#consumers = groupBy(this.scene.consumers, ({ queue }) => queue)
+    // Many queues have the colours of their exchanges.
+    const colour = (/** @type {string} */ name, /** @type {number} */ group) =>
+      this.#isLarge ? group : (this.#colours.get(name) ?? this.#nextColour++)
+    this.#colours = new Map(
+      this.#layout.groups.flatMap(({ queues }, group) => queues.map(({ name }) => [name, colour(name, group)])),
+    )
+  }
+
+  render() {
+    const { scene, parts, flights } = this
+    const { state = 'running' } = scene
+    /** @type {Drawing} */
+    const drawing = {
+      ...{ parts, flights, selected: this.#selected },
+      picks: (detail) => () => this.dispatchEvent(new CustomEvent('pick', { detail })),
+    }
+    const title = (/** @type {string} */ column, /** @type {string} */ text, /** @type {unknown} */ controls) =>
+      html`<div class="pic-title qp-of-${column}">${term(column, text)}${controls}</div>`
+    const labels = new Map(scene.connections.map(({ id, label }) => [id, label]))
+    return html`<div class="pic qp ${this.#isLarge ? 'large' : ''}" ${css({ '--height': String(this.#height()) })}>
+      <svg class="pic-lines" aria-hidden="true"></svg>
+      <div class="pic-title qp-of-producer">${t('picture.producers')}</div>
+      <div class="qp-producers">${this.producers.map((one) => producerCard(drawing, one))}${parts.producers?.()}</div>
+      <div class="qp-server ${state}" data-server=${state}></div>
+      <div class="pic-top qp-head">
+        <span
+          ><b>${t('queues.server')}</b> ${state === 'running' ? '' : html`<em>${t(`queues.state.${state}`)}</em>`}</span
+        >
+        ${this.#filter()} ${parts.server?.()}
+      </div>
+      ${title('exchange', t('queues.exchanges'), parts.exchanges?.())}
+      ${title('queue', t('queues.queues'), parts.queues?.())}
+      <div class="pic-title qp-of-consumer">${t('picture.consumers')}${parts.consumers?.()}</div>
+      <div class="qp-groups">
+        ${repeat(
+          this.#layout.groups,
+          ({ exchange }) => exchange.name,
+          ({ exchange, queues }) =>
+            html`<div class="qp-group" ${css({ '--rows': String(queues.length || 1) })}>
+              <div class="qp-source">
+                ${keys(drawing, this.bindingsTo(nodeOf('exchange', exchange.name)))}${exchangeCard(drawing, exchange)}
+              </div>
+              ${repeat(
+                queues,
+                ({ name }) => name,
+                (queue) => this.#row(drawing, queue, labels),
+              )}
+            </div>`,
+        )}
+      </div>
+      <div class="qp-foot">${parts.journal?.()}</div>
+      <div class="pic-flights" aria-hidden="true"></div>
+    </div>`
+  }
+
+  /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {Map<number, string | null>} labels */
+  #row(drawing, queue, labels) {
+    const consumers = this.#consumers.get(queue.name) ?? []
+    const more = consumers.length - CONSUMERS_MAX
+    return html`<div class="qp-row ${this.colourOf(queue.name)}">
+      ${keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)))} ${queueCard(drawing, queue)}
+      <div class="qp-consumers">
+        ${repeat(
+          consumers.slice(0, CONSUMERS_MAX),
+          ({ id, label }) => label ?? id,
+          (one) => consumerCard(drawing, one, one.label ?? (labels.get(one.connection) || one.tag)),
+        )}
+        ${more > 0 ? html`<small>+${number(more)}</small>` : ''}
+      </div>
+    </div>`
+  }
+
+  #filter() {
+    const { matching, isCut } = this.#layout
+    const count = this.scene.queues.length
+    if (count <= FEW_QUEUES && !this.filter && !isCut) return ''
+    const shown = isCut
+      ? t('queues.cut', { max: DRAWN_MAX, count: matching })
+      : t('queues.matching', { shown: matching, count })
+    return html`<small role="status" data-drawn>${isCut || this.filter ? shown : ''}</small>
+      <input
+        type="search"
+        name="filter"
+        aria-label=${t('queues.filter')}
+        placeholder=${t('queues.filter')}
+        .value=${this.filter}
+        @input=${(/** @type {import('../../../kit/field.js').Entered} */ { target }) => (this.filter = target.value)}
+      />`
+  }
+
+  /** About how high the picture is, in em. The type is as large as lets it fit the window. */
+  #height() {
+    const rows = this.#queues.map(({ name }) => Math.max(6.2, (this.#consumers.get(name)?.length ?? 0) * 5.2))
+    return (
+      rows.reduce((sum, row) => sum + row, 8) + this.#layout.groups.filter(({ queues }) => !queues.length).length * 4
+    )
+  }
+
+  updated() {
+    this.#drawLines()
+  }
+
+  #drawLines() {
+    const canvas = this.querySelector('.pic-lines')
+    if (!(canvas instanceof SVGElement)) return
+    const selected = this.#selected
+    /** @type {import('./lines.js').Line[]} */
+    const lines = []
+    const add = (/** @type {string} */ kind, /** @type {string[]} */ ...nodes) =>
+      nodes.slice(1).forEach((to, at) => {
+        lines.push({ from: nodes[at], to, kind: `${kind} ${nodes.includes(selected) ? 'selected' : ''}` })
+      })
+    const groupOf = (/** @type {string} */ name) => this.#layout.groups.findIndex((one) => one.exchange.name === name)
+    const addBindings = (/** @type {string} */ node, ofQueue = '') => {
+      for (const one of this.bindingsTo(node).slice(0, KEYS_MAX)) {
+        const colour = this.#isLarge ? laneClass(groupOf(one.source)) : ofQueue
+        const target = one.destination_type === 'queue' ? [targetOf(one)] : []
+        add(
+          `${colour} ${one.implicit ? 'implicit' : 'binds'}`,
+          nodeOf('exchange', one.source),
+          bindingNode(one),
+          ...target,
+        )
+      }
+    }
+    for (const producer of this.producers) {
+      const exchange = this.#exchangeOf(producer)
+      if (exchange !== undefined) add('writes', nodeOf('producer', producer.connection), nodeOf('exchange', exchange))
+    }
+    for (const { exchange } of this.#layout.groups) addBindings(nodeOf('exchange', exchange.name))
+    for (const { name, dead_letter_exchange: deadLetters = null } of this.#queues) {
+      const [node, colour] = [nodeOf('queue', name), this.colourOf(name)]
+      addBindings(node, colour)
+      if (deadLetters !== null) add('dead', node, nodeOf('exchange', deadLetters))
+      for (const { id, state = 'running' } of this.#consumers.get(name)?.slice(0, CONSUMERS_MAX) ?? [])
+        add(state === 'running' ? colour : 'broken', node, nodeOf('consumer', id))
+    }
+    drawLines(this, canvas, lines)
+  }
+}
+customElements.define('tabmq-queue-picture', QueuePicture)
