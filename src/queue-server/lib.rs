@@ -1,117 +1,26 @@
-//! The queue server: a Kafka client that serves RabbitMQ's clients, and keeps its state in a topic.
-#![allow(unused)]
+//! The queue server: a Kafka client that serves RabbitMQ's clients, and keeps its state in a topic. It does no I/O itself.
+//!
+//! ```text
+//! sockets  ─► protocol ─┐           ┌─► journal ─► the partition of __queues
+//!                       ├─► queues ─┤
+//! requests ─► management┘           └─► topics  ─► the topics of streams
+//! ```
+//!
+//! A host calls `Server::take` for each input, then `Server::turn`, then `Server::poll_output` until `Output::Wait`.
+
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
-use bytes::Bytes;
-use tabmq_base::time::Instant;
-use tabmq_client::{CallId, ClientInput, NetOutput};
-use tabmq_management::{Request, Response};
-use tabmq_queues::{Event, Queues};
+mod creation;
+mod host;
+mod journal;
+mod partition;
+mod protocol;
+mod requests;
+mod retry;
+mod server;
+mod sockets;
 
-/// The topic of the journal.
-pub const JOURNAL_TOPIC: &str = "__queues";
-/// A host stops reading a socket while this many of its bytes are not reported as `Read`.
-pub const WINDOW_BYTES: usize = 1 << 20;
-
-/// A client's socket, numbered by the host.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SocketId(pub u32);
-
-/// The settings of a server.
-#[derive(Debug, Clone)]
-pub struct Options {
-    /// The addresses of any of the brokers.
-    pub bootstrap: Vec<(String, u16)>,
-    /// For generated names.
-    pub seed: u64,
-    /// The most bytes of stored messages in memory.
-    pub cache_bytes: usize,
-}
-
-/// An input from the host.
-#[derive(Debug, Clone)]
-pub enum Input {
-    /// From a connection to a broker, or `Tick`.
-    Kafka(ClientInput<std::convert::Infallible>),
-    /// A client has connected: its socket and its addresses. It waits until the server runs.
-    Accepted(SocketId, String),
-    /// Bytes of a client.
-    Bytes(SocketId, Bytes),
-    /// This many more of the sent bytes have reached the client.
-    Written(SocketId, usize),
-    /// A client's socket is closed.
-    Closed(SocketId),
-    /// A request of the management API. It waits until the server runs, or gets 503 at its deadline.
-    Request(CallId, Request),
-    /// Switches `Output::Event` on or off.
-    Trace(bool),
-    /// Close all connections, commit what is left, and end.
-    ShutDown,
-}
-
-/// What a server is doing.
-#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
-#[serde(tag = "state", content = "reason", rename_all = "camelCase")]
-pub enum State {
-    /// It fences its predecessor and loads the journal.
-    Loading,
-    /// It serves clients.
-    Running,
-    /// It serves consumers, but the journal takes no writes: `diskFull` or `unavailable`.
-    Blocked(&'static str),
-    /// Another server has the journal, or the journal was deleted. This one has ended.
-    Fenced,
-    /// The journal can't be used. This server has ended.
-    Failed(String),
-    /// It has ended after `ShutDown`.
-    Stopped,
-}
-
-/// An output to the host.
-#[derive(Debug, Clone)]
-pub enum Output {
-    /// For a connection to a broker.
-    Kafka(NetOutput),
-    /// Bytes for a client.
-    Send(SocketId, Bytes),
-    /// This many more of a client's bytes were used.
-    Read(SocketId, usize),
-    /// Close a socket after its bytes. The host does not answer.
-    Close(SocketId),
-    /// The response to a `Request`.
-    Response(CallId, Response),
-    /// The state has changed.
-    State(State),
-    /// A step of a message.
-    Event(Event),
-    /// No more outputs. The host sends `Tick` at this time at the latest.
-    Wait(Option<Instant>),
-}
-
-/// See the crate's head.
-#[derive(Debug, Clone)]
-pub struct Server {}
-
-impl Server {
-    /// A server that begins to load in its first turn.
-    pub fn new(now: Instant, options: Options) -> Self {
-        todo!()
-    }
-    /// Takes one input.
-    pub fn take(&mut self, now: Instant, input: Input) {
-        todo!()
-    }
-    /// Ends a turn: the records of all inputs since the last one share batches. Then the host polls until `Wait`.
-    pub fn turn(&mut self, now: Instant) {
-        todo!()
-    }
-    /// The next output.
-    pub fn poll_output(&mut self) -> Output {
-        todo!()
-    }
-    /// The queues, once they are loaded.
-    pub fn queues(&self) -> Option<&Queues> {
-        todo!()
-    }
-}
+pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BYTES};
+pub use server::Server;
+pub use sockets::CONNECTIONS_MAX;

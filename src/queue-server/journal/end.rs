@@ -1,0 +1,23 @@
+//! Why a server can't go on with its journal.
+
+use crate::JOURNAL_TOPIC;
+use crate::partition::Failure;
+
+/// See the file's head.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum End {
+    /// The journal no longer is what the server has in memory. A new server can load it.
+    Fenced,
+    /// The journal can't be used, for this reason.
+    Failed(String),
+}
+
+impl End {
+    /// `Ok` if the request is to be repeated. `action` completes "Can't … the topic".
+    pub fn unless_retriable(failure: &Failure, action: &str) -> Result<(), Self> {
+        if failure.is_retriable() {
+            return Ok(());
+        }
+        Err(Self::Failed(format!("Can't {action} the topic {JOURNAL_TOPIC}: {failure}")))
+    }
+}

@@ -1,0 +1,125 @@
+//! Reads the journal into new queues.
+//!
+//! A pass must not see a value and miss its tombstone, or an acknowledged message would come back. Compaction removes a
+//! tombstone `delete.retention.ms` after the value at the earliest, and each replica compacts by itself. So a pass begins
+//! anew when the leader changes. A pass that takes longer than that time counts only if the one before has seen as many
+//! records, since then none was removed.
+
+use tabmq_base::time::{Duration, Instant};
+use tabmq_client::EARLIEST;
+use tabmq_client::net::{Net, Tag};
+use tabmq_protocol::ApiKey;
+use tabmq_queues::{LoadError, Options, Queues};
+
+use super::end::End;
+use super::records::{FENCE_KEY, Page, Pages};
+use crate::JOURNAL_TOPIC;
+use crate::partition::{Partition, Term, listed};
+use crate::retry::{Answer, Retry};
+
+const FETCH_BYTES: i32 = 4 << 20;
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub struct Load {
+    options: Options,
+    /// `delete.retention.ms`.
+    tombstones_kept: Duration,
+    /// The offset after the last record to load. If it is not given, the first high watermark that is seen.
+    until: Option<i64>,
+    term: Option<Term>,
+    pass: Option<Pass>,
+    /// The number of records that the last whole pass has seen at this leader.
+    last_count: Option<u64>,
+    pages: Pages,
+    /// The request for the log's start or for records.
+    pub retry: Retry,
+}
+
+#[derive(Debug, Clone)]
+struct Pass {
+    queues: Queues,
+    began_at: Instant,
+    next: i64,
+    count: u64,
+}
+
+impl Load {
+    /// A load of the records before `until`, or of all that are committed.
+    pub fn new(options: Options, tombstones_kept: Duration, until: Option<i64>) -> Self {
+        let (pages, retry) = Default::default();
+        Self { options, tombstones_kept, until, term: None, pass: None, last_count: None, pages, retry }
+    }
+
+    /// Sends the next request. At the end, returns the queues and the offset after their records.
+    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) -> Result<Option<(Queues, i64)>, End> {
+        let until = self.until.unwrap_or(i64::MAX);
+        if let Some(Pass { mut queues, began_at, count, .. }) = self.pass.take_if(|pass| pass.next >= until)
+            && (self.last_count.replace(count) == Some(count) || now.since(began_at) < self.tombstones_kept)
+        {
+            queues.loaded(now).map_err(unreadable)?;
+            return Ok(Some((queues, until)));
+        }
+        let Some(term) = partition.term(now, net) else { return Ok(None) };
+        if self.term.replace(term) != Some(term) {
+            (self.pass, self.last_count, self.retry) = (None, None, Retry::default());
+        }
+        if self.retry.is_free(now) {
+            self.retry.sent(match &self.pass {
+                None => partition.list_offset(now, net, EARLIEST),
+                Some(pass) => partition.fetch(now, net, pass.next, FETCH_BYTES),
+            });
+        }
+        Ok(None)
+    }
+
+    /// Takes a response.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+        if !self.retry.ends(tag) {
+            return Ok(());
+        }
+        let has_advanced = if tag.api == ApiKey::ListOffsets { self.begin(now, answer)? } else { self.read(answer)? };
+        if !has_advanced {
+            self.retry.failed(now, net);
+        }
+        Ok(())
+    }
+
+    fn begin(&mut self, now: Instant, answer: Answer) -> Result<bool, End> {
+        match listed(answer) {
+            // Only a successor trims beyond the fence.
+            Ok(start) if self.until.is_some_and(|until| start > until) => Err(End::Fenced),
+            Ok(next) => {
+                let queues = Queues::new(now, self.options.clone());
+                self.pass = Some(Pass { queues, began_at: now, next, count: 0 });
+                Ok(true)
+            }
+            Err(failure) => End::unless_retriable(&failure, "read").map(|()| false),
+        }
+    }
+
+    fn read(&mut self, answer: Answer) -> Result<bool, End> {
+        let Some(pass) = &mut self.pass else { return Ok(false) };
+        match self.pages.read(answer, pass.next..self.until.unwrap_or(i64::MAX))? {
+            Page::Records { records, offsets, high_watermark } => {
+                let until = *self.until.get_or_insert(high_watermark);
+                pass.count += records.len() as u64;
+                pass.next = offsets.end;
+                for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY) {
+                    pass.queues.load(offset, record).map_err(unreadable)?;
+                }
+                Ok(!offsets.is_empty() || pass.next >= until)
+            }
+            Page::OutOfRange => {
+                // The predecessor has trimmed, and with the records their tombstones may be gone.
+                self.pass = None;
+                Ok(false)
+            }
+            Page::Failed => Ok(false),
+        }
+    }
+}
+
+fn unreadable(LoadError(reason): LoadError) -> End {
+    End::Failed(format!("Can't load the topic {JOURNAL_TOPIC}: {reason}"))
+}

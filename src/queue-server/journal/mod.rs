@@ -1,0 +1,260 @@
+//! The journal: one partition, in which the latest value of each key is the state of the queues.
+//!
+//! 1. The server gets a new producer epoch (`identity`), and finds or creates the topic (`topic`).
+//! 2. It writes a fence in that epoch (`writer`). From then on the leader refuses the writes of all earlier servers.
+//! 3. It reads all records before the fence (`load`). If a full disk refuses the fence, it reads all that are committed,
+//!    and keeps trying to write the fence.
+//! 4. It appends the records of the queues (`writer`), reads old ones again (`paging`), deletes those that are no longer
+//!    needed (`trim`), and watches for a successor (`tail`).
+
+mod end;
+mod identity;
+mod load;
+mod paging;
+mod records;
+mod tail;
+mod topic;
+mod trim;
+mod writer;
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::net::{Net, Tag};
+use tabmq_protocol::{ApiKey, ErrorCode};
+use tabmq_queues::mutation::{Mutation, mutated};
+use tabmq_queues::{Options, Queues};
+
+use crate::partition::Partition;
+use crate::retry::Answer;
+use identity::Identity;
+use load::Load;
+use paging::Paging;
+use records::fence_value;
+use tail::Tail;
+use topic::Topic;
+use trim::Trim;
+use writer::{Writer, Written};
+
+pub use end::End;
+
+/// A storage that refuses for this long is full. One failed write is repeated after a second.
+const DISK_FULL_AFTER: Duration = Duration::from_millis(1500);
+/// Without a commit for this long, the journal is unavailable. An election takes less.
+const UNAVAILABLE_AFTER: Duration = Duration::from_secs(15);
+/// After this long without a check of the tail, a server checks before it writes.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// Why the journal takes no writes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stall {
+    /// The leader's storage refuses them.
+    DiskFull,
+    /// There is no leader, or too few replicas follow it.
+    Unavailable,
+}
+
+/// See the module's head.
+#[derive(Debug, Clone)]
+pub struct Journal {
+    options: Options,
+    identity: Identity,
+    topic: Topic,
+    /// The value of this server's fence; empty until there is a writer.
+    fence: Bytes,
+    writer: Option<Writer>,
+    /// Committed batches that the queues have not been told of.
+    written: VecDeque<Written>,
+    phase: Phase,
+}
+
+#[derive(Debug, Clone)]
+enum Phase {
+    Fencing,
+    /// With true if the fence is committed.
+    Loading(Box<Load>, bool),
+    Open(Box<Open>),
+}
+
+#[derive(Debug, Clone)]
+struct Open {
+    partition: Partition,
+    tail: Tail,
+    paging: Paging,
+    trim: Trim,
+    stall: Option<Stall>,
+    /// What `Queues::set_disk_full` was last given.
+    lacks_space: bool,
+}
+
+impl Journal {
+    /// A journal for queues with these options.
+    pub fn new(now: Instant, net: &mut Net, options: Options) -> Self {
+        let (identity, fence, written) = Default::default();
+        Self { options, identity, topic: Topic::new(now, net), fence, writer: None, written, phase: Phase::Fencing }
+    }
+
+    /// Takes the response to a request of the journal. `queues` are those that `load` has returned.
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+        queues: Option<&mut Queues>,
+    ) -> Result<(), End> {
+        match (tag.api, &mut self.phase) {
+            (ApiKey::Produce, _) => {
+                let Some(writer) = &mut self.writer else { return Ok(()) };
+                writer.answered(now, net, tag, answer)?;
+                self.written.extend(std::iter::from_fn(|| writer.pop_written(now)));
+            }
+            (ApiKey::FindCoordinator | ApiKey::InitProducerId, _) => {
+                match (self.identity.answered(now, net, tag, answer)?, &mut self.writer) {
+                    (Some(producer), Some(writer)) => writer.renew(producer),
+                    (Some(producer), None) => {
+                        self.fence = fence_value(producer);
+                        let writer = self.writer.insert(Writer::new(now, producer));
+                        if !mutated(Mutation::LoadBeforeFence) {
+                            writer.fence(now, &self.fence);
+                        }
+                    }
+                    (None, _) => {}
+                }
+            }
+            (_, Phase::Fencing) => self.topic.answered(now, net, tag, answer)?,
+            (_, Phase::Loading(load, _)) => load.answered(now, net, tag, answer)?,
+            (ApiKey::DeleteRecords, Phase::Open(open)) => open.trim.answered(now, tag, answer),
+            (_, Phase::Open(open)) => {
+                if open.tail.ends(tag) {
+                    open.tail.answered(now, net, answer)?;
+                } else if let Some(queues) = queues {
+                    open.paging.answered(now, net, tag, answer, queues)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Goes on with steps 1 to 3. Returns the queues when they are loaded.
+    pub fn load(&mut self, now: Instant, net: &mut Net) -> Result<Option<Queues>, End> {
+        self.topic.watch(now, net)?;
+        // The coordinator's topic waits until enough brokers have registered. So the journal's replicas are counted later.
+        let Some(writer) = &mut self.writer else {
+            self.identity.request(now, net, None);
+            return Ok(None);
+        };
+        if let Some(refused) = writer.refused_producer() {
+            self.identity.request(now, net, Some(refused));
+        }
+        let Some((partition, tombstones_kept)) = self.topic.open(now, net) else { return Ok(None) };
+        writer.send(now, net, &partition);
+        if matches!(self.phase, Phase::Fencing) {
+            let fence = self.written.pop_front();
+            let has_fenced = fence.is_some() || mutated(Mutation::LoadBeforeFence);
+            if has_fenced || lacks_space(writer, now) {
+                let until = fence.and_then(|fence| fence.base_offset).map(|offset| offset + 1);
+                let load = Load::new(self.options.clone(), tombstones_kept, until);
+                self.phase = Phase::Loading(Box::new(load), has_fenced);
+            }
+        }
+        let Phase::Loading(load, has_fenced) = &mut self.phase else { return Ok(None) };
+        let Some((queues, end)) = load.advance(now, net, &partition)? else { return Ok(None) };
+        let tail = Tail::new(self.fence.clone(), *has_fenced, end);
+        let (paging, mut trim) = (Paging::default(), Trim::default());
+        trim.schedule(now);
+        self.phase = Phase::Open(Box::new(Open { partition, tail, paging, trim, stall: None, lacks_space: false }));
+        Ok(Some(queues))
+    }
+
+    /// Tells the queues what is committed, and whether the disk is full.
+    pub fn commit(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) -> Result<(), End> {
+        self.topic.watch(now, net)?;
+        let (Phase::Open(open), Some(writer)) = (&mut self.phase, &self.writer) else { return Ok(()) };
+        while let Some(written) = self.written.front() {
+            let mut offset = written.base_offset.unwrap_or(open.tail.end());
+            if !open.tail.follows(now, offset, written.count)? {
+                break;
+            }
+            for count in &written.parts {
+                queues.committed(offset);
+                offset += *count as i64;
+            }
+            self.written.pop_front();
+            open.trim.schedule(now);
+        }
+        let stall = match writer.refusal(now) {
+            Some((ErrorCode::KafkaStorageError, time)) if time >= DISK_FULL_AFTER => Some(Stall::DiskFull),
+            _ => (writer.waited(now) >= UNAVAILABLE_AFTER).then_some(Stall::Unavailable),
+        };
+        // A stall ends with a commit, not with another error.
+        open.stall = stall.or(open.stall.filter(|_| !writer.waited(now).is_zero()));
+        let lacks_space = lacks_space(writer, now) || (open.lacks_space && open.stall.is_some());
+        if std::mem::replace(&mut open.lacks_space, lacks_space) != lacks_space {
+            queues.set_disk_full(lacks_space);
+        }
+        if lacks_space {
+            open.trim.schedule(now);
+        }
+        Ok(())
+    }
+
+    /// Sends what is due in step 4.
+    pub fn send(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
+        let (Phase::Open(open), Some(writer)) = (&mut self.phase, &mut self.writer) else { return };
+        if let Some(refused) = writer.refused_producer() {
+            self.identity.request(now, net, Some(refused));
+        }
+        writer.fill(now, queues);
+        if self.written.is_empty() && open.tail.was_checked_within(now, SILENCE_MAX) {
+            writer.send(now, net, &open.partition);
+        }
+        open.paging.advance(now, net, &open.partition, queues, open.tail.end());
+        open.trim.advance(now, net, &open.partition, queues, &mut open.tail);
+        open.tail.advance(now, net, &open.partition);
+    }
+
+    /// Why the journal takes no writes.
+    pub fn stall(&self) -> Option<Stall> {
+        match &self.phase {
+            Phase::Open(open) => open.stall,
+            _ => None,
+        }
+    }
+
+    /// True if all that `send` has taken is committed.
+    pub fn is_idle(&self) -> bool {
+        self.written.is_empty() && self.writer.as_ref().is_none_or(Writer::is_idle)
+    }
+
+    /// The process was paused for this long.
+    pub fn postpone(&mut self, by: Duration) {
+        if let Some(writer) = &mut self.writer {
+            writer.postpone(by);
+        }
+    }
+
+    /// When the next turn is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let own = match &self.phase {
+            Phase::Fencing => self.topic.retry.deadline(now),
+            Phase::Loading(load, _) => load.retry.deadline(now),
+            Phase::Open(open) => {
+                earliest(earliest(open.tail.deadline(now), open.trim.deadline(now)), open.paging.retry.deadline(now))
+            }
+        };
+        let writer = self.writer.as_ref().and_then(|writer| writer.deadline(now));
+        earliest(earliest(own, writer), self.identity.retry.deadline(now))
+    }
+}
+
+/// True if only trimming may let writes through again. Followers whose disks are full leave the ISR, and then the leader
+/// refuses for too few replicas.
+fn lacks_space(writer: &Writer, now: Instant) -> bool {
+    match writer.refusal(now) {
+        Some((ErrorCode::KafkaStorageError, time)) => time >= DISK_FULL_AFTER,
+        Some((ErrorCode::NotEnoughReplicas, _)) => writer.waited(now) >= UNAVAILABLE_AFTER,
+        _ => false,
+    }
+}

@@ -1,0 +1,69 @@
+//! Reads records again that the queues want and no longer have in memory.
+
+use tabmq_base::time::Instant;
+use tabmq_client::EARLIEST;
+use tabmq_client::net::{Net, Tag};
+use tabmq_protocol::ApiKey;
+use tabmq_queues::Queues;
+
+use super::end::End;
+use super::records::{FENCE_KEY, Page, Pages};
+use crate::partition::{Partition, listed};
+use crate::retry::{Answer, Retry};
+
+const FETCH_BYTES: i32 = 1 << 20;
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Paging {
+    /// The offsets that the request may give to the queues.
+    wanted: std::ops::Range<i64>,
+    /// True if the last offset was not in the log, so that the log's start is needed.
+    is_out_of_range: bool,
+    pages: Pages,
+    /// The request for records or for the log's start.
+    pub retry: Retry,
+}
+
+impl Paging {
+    /// Asks for what the queues want. They know the journal up to `end`.
+    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition, queues: &Queues, end: i64) {
+        if self.retry.is_free(now)
+            && let Some(from) = queues.wanted_offset()
+        {
+            self.wanted = from..end;
+            self.retry.sent(match std::mem::take(&mut self.is_out_of_range) {
+                true => partition.list_offset(now, net, EARLIEST),
+                false => partition.fetch(now, net, from, FETCH_BYTES),
+            });
+        }
+    }
+
+    /// Takes a response.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer, queues: &mut Queues) -> Result<(), End> {
+        if !self.retry.ends(tag) {
+            return Ok(());
+        }
+        let mut read = 0..0;
+        if tag.api == ApiKey::ListOffsets {
+            read = self.wanted.start..listed(answer).unwrap_or(0).min(self.wanted.end);
+        } else {
+            match self.pages.read(answer, self.wanted.clone())? {
+                Page::Records { records, offsets, .. } => {
+                    for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY) {
+                        queues.read(offset, record);
+                    }
+                    read = offsets;
+                }
+                Page::OutOfRange => self.is_out_of_range = true,
+                Page::Failed => {}
+            }
+        }
+        if read.is_empty() {
+            self.retry.failed(now, net);
+        } else {
+            queues.read_range(read);
+        }
+        Ok(())
+    }
+}

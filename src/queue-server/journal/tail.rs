@@ -1,0 +1,119 @@
+//! Makes sure that the journal ends with this server's records.
+//!
+//! A broker refuses the writes of a fenced server, but only while it remembers the successor, and an idle server would
+//! never learn of it. So a server reads what follows its last record: when it is idle, when a batch of its own does not
+//! follow the last one, and before it writes or trims after a silence. It ends if it finds another server's fence.
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::net::{Net, Tag};
+
+use super::end::End;
+use super::records::{FENCE_KEY, Page, Pages};
+use crate::partition::Partition;
+use crate::retry::{Answer, Retry};
+
+/// The time between two checks of an idle server.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+const FETCH_BYTES: i32 = 1 << 20;
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub struct Tail {
+    /// The value of this server's fence.
+    fence: Bytes,
+    /// False until that fence is committed. Until then the predecessor can write, which outdates what was loaded.
+    has_fenced: bool,
+    /// The offset after this server's last commit, or after what it has loaded.
+    end: i64,
+    /// No other server has written before this offset. At least `end`.
+    checked_to: i64,
+    /// When no other server had written at all.
+    checked_at: Option<Instant>,
+    /// The offset and the time of the Fetch in flight.
+    asked: (i64, Instant),
+    is_wanted: bool,
+    pages: Pages,
+    retry: Retry,
+}
+
+impl Tail {
+    /// The tail of a journal that was loaded up to `end`.
+    pub fn new(fence: Bytes, has_fenced: bool, end: i64) -> Self {
+        let (asked, pages, retry) = Default::default();
+        Self { fence, has_fenced, end, checked_to: end, checked_at: None, asked, is_wanted: false, pages, retry }
+    }
+
+    /// The offset after this server's last commit, or after what it has loaded.
+    pub fn end(&self) -> i64 {
+        self.end
+    }
+
+    /// Takes a committed batch. False if the records before it must be read first.
+    pub fn follows(&mut self, now: Instant, base_offset: i64, count: i32) -> Result<bool, End> {
+        if base_offset < self.end {
+            // The log has lost committed records.
+            return Err(End::Fenced);
+        }
+        if base_offset > self.checked_to {
+            self.is_wanted = true;
+            return Ok(false);
+        }
+        self.end = base_offset + i64::from(count);
+        (self.has_fenced, self.checked_to, self.checked_at) = (true, self.checked_to.max(self.end), Some(now));
+        Ok(true)
+    }
+
+    /// True if the journal was this server's within this time. Otherwise it is checked.
+    pub fn was_checked_within(&mut self, now: Instant, time: Duration) -> bool {
+        let was_checked = self.checked_at.is_some_and(|at| now.since(at) < time);
+        self.is_wanted |= !was_checked;
+        was_checked
+    }
+
+    /// Sends a check if one is due.
+    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
+        self.was_checked_within(now, CHECK_INTERVAL);
+        if std::mem::take(&mut self.is_wanted) && self.retry.is_free(now) {
+            self.asked = (self.checked_to, now);
+            self.retry.sent(partition.fetch(now, net, self.checked_to, FETCH_BYTES));
+        }
+    }
+
+    /// True if this is the request in flight, whose response `answered` takes.
+    pub fn ends(&mut self, tag: Tag) -> bool {
+        self.retry.ends(tag)
+    }
+
+    /// Takes a response.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, answer: Answer) -> Result<(), End> {
+        let (from, asked_at) = self.asked;
+        match self.pages.read(answer, from..i64::MAX)? {
+            Page::Records { records, offsets, high_watermark } => {
+                for (_, record) in records {
+                    let is_fence = record.key == FENCE_KEY;
+                    if if is_fence { record.value.as_ref() != Some(&self.fence) } else { !self.has_fenced } {
+                        return Err(End::Fenced);
+                    }
+                }
+                self.checked_to = self.checked_to.max(offsets.end);
+                if offsets.end >= high_watermark {
+                    // On a slow link the time of the response counts, but not across a pause of this process.
+                    self.checked_at = self.checked_at.max(Some(now.min(asked_at + 2 * CHECK_INTERVAL)));
+                } else if offsets.is_empty() {
+                    self.retry.failed(now, net);
+                }
+            }
+            // A successor has trimmed the log, or the log has lost committed records.
+            Page::OutOfRange if from >= self.end => return Err(End::Fenced),
+            Page::OutOfRange | Page::Failed => self.retry.failed(now, net),
+        }
+        Ok(())
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let check = self.checked_at.map(|at| at + CHECK_INTERVAL).filter(|at| *at > now);
+        earliest(check, self.retry.deadline(now))
+    }
+}

@@ -1,0 +1,64 @@
+//! Deletes the beginning of the journal, which the queues no longer need.
+
+use tabmq_base::time::{Duration, Instant};
+use tabmq_client::net::{Net, Tag};
+use tabmq_queues::Queues;
+use tabmq_queues::mutation::{Mutation, mutated};
+
+use super::tail::Tail;
+use crate::partition::{Partition, deleted};
+use crate::retry::Answer;
+
+/// The time between two trims. Each is a write on every replica.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// DeleteRecords has no topic id, and would hit a new topic with the same name. So it follows a request that has one
+/// within this time.
+const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Trim {
+    /// The records before this offset are deleted.
+    done: i64,
+    /// When to look at the queues again; `None` until they change.
+    due_at: Option<Instant>,
+    /// The request in flight, and its offset.
+    asked: Option<(Tag, i64)>,
+}
+
+impl Trim {
+    /// The queues may need fewer records now.
+    pub fn schedule(&mut self, now: Instant) {
+        self.due_at.get_or_insert(now + INTERVAL);
+    }
+
+    /// Trims if that is due.
+    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition, queues: &Queues, tail: &mut Tail) {
+        if self.asked.is_some() || self.due_at.is_none_or(|at| at > now) {
+            return;
+        }
+        let offset = queues.trim_offset().saturating_add(mutated(Mutation::TrimLiveRecord).into()).min(tail.end());
+        if offset <= self.done {
+            self.due_at = None;
+        } else if tail.was_checked_within(now, CHECK_AGE_MAX)
+            && let Some(tag) = partition.delete_before(now, net, offset)
+        {
+            (self.asked, self.due_at) = (Some((tag, offset)), None);
+        }
+    }
+
+    /// Takes a response. No failure ends the server: a log that is being compacted refuses, and compaction frees space too.
+    pub fn answered(&mut self, now: Instant, tag: Tag, answer: Answer) {
+        let Some((_, offset)) = self.asked.take_if(|(own, _)| *own == tag) else { return };
+        match deleted(answer) {
+            Ok(()) => self.done = offset,
+            Err(failure) if failure.is_retriable() => self.schedule(now),
+            Err(_) => {}
+        }
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        self.due_at.filter(|at| *at > now)
+    }
+}

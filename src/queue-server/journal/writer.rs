@@ -1,0 +1,267 @@
+//! Appends batches to the journal, in order, and repeats each until it is committed.
+//!
+//! Up to five batches are in flight, as many as a broker recognizes as duplicates. After a failure all are sent again, the
+//! oldest alone at first. If a broker no longer accepts the sequence numbers, all are written again in a new epoch. They may
+//! then be in the log twice, which leaves the latest value of each key as it is.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::NetError;
+use tabmq_client::net::{Backoff, Net, Pace, Tag};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::batch::{sequence_after, set_producer};
+use tabmq_protocol::records::{BatchBuilder, BatchOptions};
+use tabmq_queues::Queues;
+use tabmq_queues::mutation::{Mutation, mutated};
+
+use super::end::End;
+use super::records::{FENCE_KEY, Producer};
+use crate::partition::{Failure, Partition, Term, produced};
+use crate::retry::Answer;
+
+const IN_FLIGHT_MAX: usize = 5;
+/// A broker that has forgotten a producer accepts any sequence number, so a batch could overtake one that has failed.
+/// After this long without a commit, a batch is sent alone.
+const PIPELINE_IDLE_MAX: Duration = Duration::from_secs(1);
+/// How long tombstones wait for other records. An ack then shares its write with the next publish, and does not delay it.
+const TOMBSTONE_LINGER: Duration = Duration::from_millis(2);
+/// A batch of this many bytes takes no more records, and does not wait.
+const FULL_BYTES: usize = 64 * 1024;
+/// While a batch waits for its response, the metadata is refreshed this often: the leader may be gone without a word.
+const LEADER_CHECK: Duration = Duration::from_millis(500);
+
+/// A batch that is committed.
+#[derive(Debug, Clone)]
+pub struct Written {
+    /// The offset of its first record; `None` only under a mutation.
+    pub base_offset: Option<i64>,
+    /// The number of its records.
+    pub count: i32,
+    /// The number of records in each of the queues' batches that it holds. None for the fence.
+    pub parts: Vec<usize>,
+}
+
+#[derive(Debug, Clone)]
+struct Batch {
+    bytes: Bytes,
+    written: Written,
+    tag: Option<Tag>,
+    is_committed: bool,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub struct Writer {
+    producer: Producer,
+    next_sequence: i32,
+    /// The batch that takes records, and its `Written::parts`.
+    open: (BatchBuilder, Vec<usize>),
+    /// When `open` is sent; `None` while it is empty.
+    open_until: Option<Instant>,
+    /// The batches that have sequence numbers, oldest first.
+    batches: VecDeque<Batch>,
+    /// The leader that has got the batches in flight.
+    term: Option<Term>,
+    backoff: Backoff,
+    retry_at: Instant,
+    leader_check_at: Instant,
+    pipelines_until: Instant,
+    needs_epoch: bool,
+    /// Since when the oldest batch waits for its commit.
+    waiting_since: Instant,
+    /// The last error that a broker has given for the oldest batch, and since when it gives that one.
+    refusal: Option<(ErrorCode, Instant)>,
+}
+
+fn no_records() -> (BatchBuilder, Vec<usize>) {
+    (BatchBuilder::new(BatchOptions::default()), Vec::new())
+}
+
+impl Writer {
+    /// A writer with nothing to write.
+    pub fn new(now: Instant, producer: Producer) -> Self {
+        Self {
+            producer,
+            next_sequence: 0,
+            open: no_records(),
+            open_until: None,
+            batches: VecDeque::new(),
+            term: None,
+            backoff: Backoff::default(),
+            retry_at: now,
+            leader_check_at: now,
+            pipelines_until: now,
+            needs_epoch: false,
+            waiting_since: now,
+            refusal: None,
+        }
+    }
+
+    /// Adds a batch with only a fence.
+    pub fn fence(&mut self, now: Instant, value: &[u8]) {
+        self.open.0.push(now.as_timestamp(), Some(FENCE_KEY), Some(value), &[]);
+        self.seal(now);
+    }
+
+    /// Takes the records of the queues while there is room. The rest stay there, and grow into larger batches.
+    pub fn fill(&mut self, now: Instant, queues: &mut Queues) {
+        while self.batches.len() < self.window(now) {
+            while self.open.0.size_in_bytes() < FULL_BYTES
+                && let Some(records) = queues.take_batch()
+            {
+                for record in &records {
+                    self.open.0.push(now.as_timestamp(), Some(&record.key), record.value.as_deref(), &[]);
+                }
+                self.open.1.push(records.len());
+                let lingers = self.open.0.size_in_bytes() < FULL_BYTES && records.iter().all(|one| one.value.is_none());
+                self.open_until = earliest(self.open_until, Some(if lingers { now + TOMBSTONE_LINGER } else { now }));
+            }
+            if self.open.0.is_empty() || self.open_until.is_some_and(|at| at > now) {
+                return;
+            }
+            self.seal(now);
+        }
+    }
+
+    fn window(&self, now: Instant) -> usize {
+        if now < self.pipelines_until { IN_FLIGHT_MAX } else { 1 }
+    }
+
+    fn seal(&mut self, now: Instant) {
+        let (mut builder, parts) = std::mem::replace(&mut self.open, no_records());
+        self.open_until = None;
+        let count = builder.record_count() as i32;
+        builder.set_producer(self.producer.0, self.producer.1, self.next_sequence);
+        self.next_sequence = sequence_after(self.next_sequence, count);
+        if self.batches.is_empty() {
+            self.waiting_since = now;
+        }
+        let written = Written { base_offset: None, count, parts };
+        self.batches.push_back(Batch { bytes: builder.build(), written, tag: None, is_committed: false });
+    }
+
+    /// Sends the batches that are due.
+    pub fn send(&mut self, now: Instant, net: &mut Net, partition: &Partition) {
+        if self.batches.is_empty() || self.needs_epoch {
+            return;
+        }
+        if self.leader_check_at.max(self.waiting_since + LEADER_CHECK) <= now {
+            self.leader_check_at = now + LEADER_CHECK;
+            net.refresh(now);
+        }
+        let Some(term) = partition.term(now, net) else { return };
+        if self.term.replace(term) != Some(term) {
+            // A new leader gets the batches at once.
+            self.give_up_requests(now);
+            (self.backoff, self.retry_at) = (Backoff::default(), now);
+        }
+        if self.retry_at > now {
+            return;
+        }
+        let (window, acks) = (self.window(now), if mutated(Mutation::JournalAcksOne) { 1 } else { -1 });
+        for batch in self.batches.iter_mut().take(window).filter(|batch| batch.tag.is_none()) {
+            batch.tag = Some(partition.produce(now, net, term.0, batch.bytes.clone(), acks));
+        }
+    }
+
+    fn give_up_requests(&mut self, now: Instant) {
+        self.pipelines_until = now;
+        for batch in &mut self.batches {
+            (batch.tag, batch.is_committed) = (None, false);
+        }
+    }
+
+    /// Takes the response to a Produce.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<(), End> {
+        let mut batches = self.batches.iter_mut().enumerate();
+        let Some((at, batch)) = batches.find(|(_, batch)| batch.tag == Some(tag)) else { return Ok(()) };
+        match produced(answer) {
+            Ok(offset) => (batch.is_committed, batch.written.base_offset) = (true, Some(offset)),
+            Err(Failure::Net(NetError::TimedOut | NetError::Disconnected) | Failure::Code(ErrorCode::RequestTimedOut))
+                if mutated(Mutation::TimeoutMeansCommitted) =>
+            {
+                batch.is_committed = true;
+            }
+            Err(failure) => {
+                self.give_up_requests(now);
+                self.retry_at = self.backoff.retry_at(now, Pace::REQUEST, net.salt());
+                net.refresh(now);
+                // A later batch may have failed only because of an earlier one.
+                if at == 0 {
+                    return self.oldest_failed(now, &failure);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn oldest_failed(&mut self, now: Instant, failure: &Failure) -> Result<(), End> {
+        use ErrorCode::*;
+        match *failure {
+            Failure::Code(InvalidProducerEpoch | ProducerFenced) => return Err(End::Fenced),
+            Failure::Code(OutOfOrderSequenceNumber | DuplicateSequenceNumber | UnknownProducerId) => {
+                self.needs_epoch = true;
+                return Ok(());
+            }
+            Failure::Code(error) if self.refusal.is_none_or(|(last, _)| last != error) => {
+                self.refusal = Some((error, now));
+            }
+            _ => {}
+        }
+        End::unless_retriable(failure, "write to")
+    }
+
+    /// The oldest batch, if it is committed.
+    pub fn pop_written(&mut self, now: Instant) -> Option<Written> {
+        let batch = self.batches.pop_front_if(|batch| batch.is_committed)?;
+        self.pipelines_until = now + PIPELINE_IDLE_MAX;
+        (self.backoff, self.refusal, self.waiting_since) = (Backoff::default(), None, now);
+        Some(batch.written)
+    }
+
+    /// The producer, if it must be replaced through `renew`.
+    pub fn refused_producer(&self) -> Option<Producer> {
+        self.needs_epoch.then_some(self.producer)
+    }
+
+    /// Numbers the batches anew.
+    pub fn renew(&mut self, producer: Producer) {
+        (self.producer, self.next_sequence, self.needs_epoch) = (producer, 0, false);
+        for batch in &mut self.batches {
+            let mut bytes = batch.bytes.to_vec();
+            set_producer(&mut bytes, (producer.0, producer.1, self.next_sequence), false);
+            batch.bytes = bytes.into();
+            self.next_sequence = sequence_after(self.next_sequence, batch.written.count);
+        }
+    }
+
+    /// True if all that was taken is committed.
+    pub fn is_idle(&self) -> bool {
+        self.batches.is_empty() && self.open.0.is_empty()
+    }
+
+    /// For how long the oldest batch has waited.
+    pub fn waited(&self, now: Instant) -> Duration {
+        if self.batches.is_empty() { Duration::ZERO } else { now.since(self.waiting_since) }
+    }
+
+    /// The error with which brokers refuse the oldest batch, and for how long they have done so.
+    pub fn refusal(&self, now: Instant) -> Option<(ErrorCode, Duration)> {
+        self.refusal.map(|(error, since)| (error, now.since(since)))
+    }
+
+    /// A pause of this process is no failure of the brokers.
+    pub fn postpone(&mut self, by: Duration) {
+        self.waiting_since = self.waiting_since + by;
+        self.refusal = self.refusal.map(|(error, since)| (error, since + by));
+    }
+
+    /// When `fill` or `send` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let check = self.leader_check_at.max(self.waiting_since + LEADER_CHECK);
+        let waits = (!self.batches.is_empty()).then_some([self.retry_at, check]);
+        waits.into_iter().flatten().chain(self.open_until).filter(|at| *at > now).min()
+    }
+}

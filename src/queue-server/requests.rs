@@ -1,0 +1,87 @@
+//! The requests of the management API. Each gets exactly one response.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use tabmq_base::time::{Duration, Instant};
+use tabmq_client::CallId;
+use tabmq_management::{Management, Request, Response};
+use tabmq_queues::{ConnectionId, Queues};
+
+use crate::host::Output;
+
+/// After this long a request gets 503. It may still take effect.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The most requests under way. Another one gets 503.
+const REQUESTS_MAX: usize = 10_000;
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Requests {
+    management: Management,
+    /// Those that wait for the queues to be loaded.
+    waiting: BTreeMap<ConnectionId, Request>,
+    /// Those without a response, with their deadlines, which grow with the ids.
+    unanswered: BTreeMap<ConnectionId, (CallId, Instant)>,
+    /// The number of those that `management` has not finished, also after their deadlines.
+    begun: usize,
+}
+
+/// The response of a server that can't serve a request. `reason` needs no escapes in JSON.
+pub fn unavailable(call: CallId, reason: &str) -> Output {
+    let body = format!(r#"{{"error":"service_unavailable","reason":"{reason}"}}"#);
+    Output::Response(call, Response { status: 503, body })
+}
+
+impl Requests {
+    /// Adds a request, which waits for `start`. False if there are too many.
+    pub fn accept(&mut self, now: Instant, call: CallId, connection: ConnectionId, request: Request) -> bool {
+        let has_room = self.waiting.len() + self.begun < REQUESTS_MAX;
+        if has_room {
+            self.waiting.insert(connection, request);
+            self.unanswered.insert(connection, (call, now + TIMEOUT));
+        }
+        has_room
+    }
+
+    /// Begins the waiting requests.
+    pub fn start(&mut self, now: Instant, queues: &mut Queues) {
+        while let Some((connection, request)) = self.waiting.pop_first() {
+            self.begun += 1;
+            self.management.request(now, connection, request, queues);
+        }
+    }
+
+    /// Takes an output of the queues for a request.
+    pub fn output(&mut self, output: tabmq_queues::Output, queues: &mut Queues) {
+        self.management.output(output, queues);
+    }
+
+    /// Hands the host the responses, also those of requests whose deadline has passed.
+    pub fn flush(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
+        while let Some((connection, response)) = self.management.pop_response() {
+            self.begun = self.begun.saturating_sub(1);
+            outputs.extend(self.unanswered.remove(&connection).map(|(call, _)| Output::Response(call, response)));
+        }
+        while let Some(oldest) = self.unanswered.first_entry().filter(|oldest| oldest.get().1 <= now) {
+            let (connection, (call, _)) = oldest.remove_entry();
+            self.waiting.remove(&connection);
+            outputs.push_back(unavailable(call, "The journal was not available for 30 s."));
+        }
+    }
+
+    /// Answers all requests with 503.
+    pub fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
+        self.waiting.clear();
+        outputs.extend(std::mem::take(&mut self.unanswered).into_values().map(|(call, _)| unavailable(call, reason)));
+    }
+
+    /// Moves the deadlines back.
+    pub fn postpone(&mut self, by: Duration) {
+        self.unanswered.values_mut().for_each(|(_, deadline)| *deadline = *deadline + by);
+    }
+
+    /// When `flush` is due.
+    pub fn deadline(&self) -> Option<Instant> {
+        self.unanswered.values().next().map(|(_, deadline)| *deadline)
+    }
+}

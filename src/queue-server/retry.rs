@@ -1,0 +1,45 @@
+//! A request to a broker that is repeated, with growing pauses, until it succeeds.
+
+use tabmq_base::time::Instant;
+use tabmq_client::NetError;
+use tabmq_client::net::{Backoff, Net, Pace, Tag};
+use tabmq_protocol::Response;
+
+/// How a request has ended.
+pub type Answer = Result<Response, NetError>;
+
+/// At most one request in flight, and the pause after a failure.
+#[derive(Debug, Clone, Default)]
+pub struct Retry {
+    tag: Option<Tag>,
+    backoff: Backoff,
+    not_before: Instant,
+}
+
+impl Retry {
+    /// True if no request is in flight, and the pause is over.
+    pub fn is_free(&self, now: Instant) -> bool {
+        self.tag.is_none() && self.not_before <= now
+    }
+
+    /// Notes the request; `None` if it could not be sent.
+    pub fn sent(&mut self, tag: Option<Tag>) {
+        self.tag = tag;
+    }
+
+    /// True if this is the request in flight, which has now ended.
+    pub fn ends(&mut self, tag: Tag) -> bool {
+        self.tag.take_if(|own| *own == tag).is_some()
+    }
+
+    /// Begins a pause, and asks for metadata: most failures come from a leader that has changed.
+    pub fn failed(&mut self, now: Instant, net: &mut Net) {
+        self.not_before = self.backoff.retry_at(now, Pace::LOOKUP, net.salt());
+        net.refresh(now);
+    }
+
+    /// The end of the pause.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        Some(self.not_before).filter(|at| *at > now)
+    }
+}

@@ -1,0 +1,295 @@
+//! The server: its states, and the order of the work in a turn.
+//!
+//! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while the journal takes no writes. From any
+//! of these it ends as `Fenced`, `Failed` or, after `ShutDown`, `Stopped`; that state is its last output.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::net::Net;
+use tabmq_queues::{ConnectionId, Queues};
+
+use crate::host::{Input, Options, Output, SocketId, State};
+use crate::journal::{End, Journal, Stall};
+use crate::protocol::Block;
+use crate::requests::{Requests, unavailable};
+use crate::sockets::Sockets;
+
+/// Above this many uncommitted bytes, publishers wait for the journal.
+const UNCOMMITTED_BYTES_MAX: usize = 8 << 20;
+/// A turn that is this late follows a pause of the process.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+/// How long `ShutDown` waits for the journal.
+const SHUTDOWN_WAIT: Duration = Duration::from_secs(5);
+/// `request.timeout.ms` for brokers.
+const BROKER_TIMEOUT: Duration = Duration::from_secs(30);
+const ENDED: &str = "The queue server has ended.";
+
+/// See the crate's head.
+#[derive(Debug, Clone)]
+pub struct Server {
+    now: Instant,
+    /// The deadline that the host was given.
+    wake_at: Option<Instant>,
+    state: State,
+    /// After `ShutDown`, when the server ends at the latest.
+    stop_at: Option<Instant>,
+    net: Net,
+    journal: Journal,
+    queues: Option<Queues>,
+    sockets: Sockets,
+    requests: Requests,
+    /// The block that all sockets were told of.
+    alarm: Option<Block>,
+    /// Sockets get odd connection ids, and requests even ones.
+    connections: u64,
+    is_tracing: bool,
+    outputs: VecDeque<Output>,
+}
+
+impl Server {
+    /// A server that begins to load in its first turn.
+    pub fn new(now: Instant, options: Options) -> Self {
+        let Options { bootstrap, seed, cache_bytes } = options;
+        let mut net = Net::new("tabmq-queues".to_owned(), bootstrap, BROKER_TIMEOUT);
+        net.forbid_creation();
+        Self {
+            now,
+            wake_at: Some(now),
+            state: State::Loading,
+            stop_at: None,
+            journal: Journal::new(now, &mut net, tabmq_queues::Options { seed, cache_bytes }),
+            net,
+            queues: None,
+            sockets: Sockets::default(),
+            requests: Requests::default(),
+            alarm: None,
+            connections: 0,
+            is_tracing: false,
+            outputs: VecDeque::from([Output::State(State::Loading)]),
+        }
+    }
+
+    /// Takes one input.
+    pub fn take(&mut self, now: Instant, input: Input) {
+        self.set_time(now);
+        let is_open = self.stop_at.is_none() && !self.has_ended();
+        match input {
+            Input::Kafka(input) => drop(self.net.take(now, input)),
+            Input::Accepted(id, name) => {
+                self.connections += 1;
+                if !(is_open && self.sockets.accept(id, ConnectionId(2 * self.connections - 1), name)) {
+                    self.outputs.push_back(Output::Close(id));
+                }
+                self.start_waiting();
+            }
+            Input::Bytes(id, bytes) => self.receive(id, bytes),
+            Input::Written(id, bytes) => {
+                if let Some(queues) = &mut self.queues {
+                    self.sockets.written(id, bytes, queues);
+                }
+            }
+            Input::Closed(id) => {
+                if let (Some(connection), Some(queues)) = (self.sockets.remove(id), &mut self.queues) {
+                    queues.disconnect(connection);
+                }
+            }
+            Input::Request(call, _) if !is_open => self.outputs.push_back(unavailable(call, ENDED)),
+            Input::Request(call, request) => {
+                self.connections += 1;
+                if !self.requests.accept(now, call, ConnectionId(2 * self.connections), request) {
+                    self.outputs.push_back(unavailable(call, "Too many requests are under way."));
+                }
+                self.start_waiting();
+            }
+            Input::Trace(is_on) => {
+                self.is_tracing = is_on;
+                if let Some(queues) = &mut self.queues {
+                    queues.set_tracing(is_on);
+                }
+            }
+            Input::ShutDown => {
+                self.stop_at.get_or_insert(now + SHUTDOWN_WAIT);
+                self.close_sockets();
+            }
+        }
+    }
+
+    /// Ends a turn: the records of all inputs since the last one share batches. Then the host polls until `Wait`.
+    pub fn turn(&mut self, now: Instant) {
+        self.set_time(now);
+        if self.has_ended() {
+            return;
+        }
+        match self.work() {
+            Err(End::Fenced) => self.end(State::Fenced),
+            Err(End::Failed(reason)) => self.end(State::Failed(reason)),
+            Ok(()) if self.may_stop() => self.end(State::Stopped),
+            Ok(()) => self.wake_at = self.deadline(),
+        }
+    }
+
+    /// The next output.
+    pub fn poll_output(&mut self) -> Output {
+        let kafka = self.net.pop_output().map(Output::Kafka);
+        kafka.or_else(|| self.outputs.pop_front()).unwrap_or(Output::Wait(self.wake_at))
+    }
+
+    /// The queues, once they are loaded, and until the server ends.
+    pub fn queues(&self) -> Option<&Queues> {
+        self.queues.as_ref()
+    }
+
+    /// What the server is doing.
+    pub fn state(&self) -> &State {
+        &self.state
+    }
+
+    fn has_ended(&self) -> bool {
+        matches!(self.state, State::Fenced | State::Failed(_) | State::Stopped)
+    }
+
+    /// After a pause, heartbeats and expiries are not all due at once.
+    fn set_time(&mut self, now: Instant) {
+        let before = std::mem::replace(&mut self.now, now);
+        let late = self.wake_at.map_or(Duration::ZERO, |at| now.since(at.max(before)));
+        if late >= PAUSE_MIN {
+            self.sockets.postpone(late);
+            self.requests.postpone(late);
+            self.journal.postpone(late);
+            self.stop_at = self.stop_at.map(|at| at + late);
+        }
+        if let Some(queues) = &mut self.queues {
+            if late >= PAUSE_MIN {
+                queues.postpone(late);
+            }
+            queues.tick(now);
+        }
+    }
+
+    fn receive(&mut self, id: SocketId, bytes: Bytes) {
+        let Some(queues) = &mut self.queues else { return self.sockets.keep(id, bytes) };
+        let block = block(&self.journal, queues);
+        self.sockets.receive(self.now, id, bytes, block, queues);
+    }
+
+    /// Serves the sockets and requests that wait, if the queues are loaded.
+    fn start_waiting(&mut self) {
+        let Some(queues) = &mut self.queues else { return };
+        self.requests.start(self.now, queues);
+        while let Some((id, received)) = self.sockets.start(self.now) {
+            received.into_iter().for_each(|bytes| self.receive(id, bytes));
+        }
+    }
+
+    fn work(&mut self) -> Result<(), End> {
+        let now = self.now;
+        loop {
+            self.net.tick(now);
+            while let Some((tag, answer)) = self.net.pop_result(now) {
+                self.journal.answered(now, &mut self.net, tag, answer, self.queues.as_mut())?;
+            }
+            if self.queues.is_none()
+                && let Some(queues) = self.journal.load(now, &mut self.net)?
+            {
+                self.queues.insert(queues).set_tracing(self.is_tracing);
+                self.start_waiting();
+            }
+            self.serve()?;
+            self.requests.flush(now, &mut self.outputs);
+            // A request that can't be sent has its result at once.
+            if !self.net.has_results() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Passes on what the queues have for clients and for brokers.
+    fn serve(&mut self) -> Result<(), End> {
+        let (now, Some(queues)) = (self.now, &mut self.queues) else { return Ok(()) };
+        self.journal.commit(now, &mut self.net, queues)?;
+        let state = match self.journal.stall() {
+            None => State::Running,
+            Some(Stall::DiskFull) => State::Blocked("diskFull"),
+            Some(Stall::Unavailable) => State::Blocked("unavailable"),
+        };
+        if self.state != state {
+            self.state = state.clone();
+            self.outputs.push_back(Output::State(state));
+        }
+        self.sockets.tick(now, queues);
+        loop {
+            while let Some(output) = queues.pop_output() {
+                match connection_of(&output) {
+                    connection if connection.0 % 2 == 1 => self.sockets.output(now, connection, output, queues),
+                    _ => self.requests.output(output, queues),
+                }
+            }
+            let alarm = block(&self.journal, queues).filter(|block| block.is_alarm);
+            if std::mem::replace(&mut self.alarm, alarm) != alarm
+                && let Some(alarm) = alarm
+            {
+                self.sockets.block_all(now, alarm, queues);
+            }
+            // Each may have a window of publishes waiting, so they go on one by one.
+            let has_unblocked = block(&self.journal, queues).is_none() && self.sockets.unblock_next(now, queues);
+            if !has_unblocked && !self.sockets.flush(queues, &mut self.outputs) {
+                break;
+            }
+        }
+        self.journal.send(now, &mut self.net, queues);
+        self.outputs.extend(std::iter::from_fn(|| queues.pop_event()).map(Output::Event));
+        Ok(())
+    }
+
+    fn may_stop(&self) -> bool {
+        let Some(stop_at) = self.stop_at else { return false };
+        let is_committed = |queues: &Queues| queues.uncommitted_bytes() == 0 && self.journal.is_idle();
+        stop_at <= self.now || self.journal.stall().is_some() || self.queues.as_ref().is_none_or(is_committed)
+    }
+
+    fn close_sockets(&mut self) {
+        let reason = "broker forced connection closure with reason 'shutdown'";
+        self.sockets.close_all(self.now, reason, self.queues.as_mut(), &mut self.outputs);
+    }
+
+    fn end(&mut self, state: State) {
+        self.close_sockets();
+        self.requests.refuse_all(ENDED, &mut self.outputs);
+        self.net.close();
+        (self.queues, self.wake_at, self.state) = (None, None, state.clone());
+        self.outputs.push_back(Output::State(state));
+    }
+
+    fn deadline(&self) -> Option<Instant> {
+        let deadlines = [
+            self.net.next_deadline(),
+            self.journal.deadline(self.now),
+            self.queues.as_ref().and_then(Queues::deadline),
+            self.sockets.deadline(),
+            self.requests.deadline(),
+        ];
+        deadlines.into_iter().fold(self.stop_at, earliest).map(|at| at.max(self.now))
+    }
+}
+
+/// Why publishers must wait now.
+fn block(journal: &Journal, queues: &Queues) -> Option<Block> {
+    let is_behind = queues.uncommitted_bytes() > UNCOMMITTED_BYTES_MAX;
+    let (reason, is_alarm) = match journal.stall() {
+        Some(Stall::DiskFull) => ("low on disk", true),
+        Some(Stall::Unavailable) if is_behind => ("journal unavailable", true),
+        _ if is_behind => ("flow", false),
+        _ => return None,
+    };
+    Some(Block { reason, is_alarm })
+}
+
+fn connection_of(output: &tabmq_queues::Output) -> ConnectionId {
+    use tabmq_queues::Output::*;
+    match output {
+        Barrier(session) | Delivery(session, _) | Cancelled(session, _) | Confirm { session, .. } => session.connection,
+        Evicted { connection, .. } => *connection,
+    }
+}

@@ -1,0 +1,240 @@
+//! The sockets of clients: their protocols, timers and windows. A turn touches only the sockets that it concerns.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_queues::{ConnectionId, Queues};
+
+use crate::host::{Output, SocketId, WINDOW_BYTES};
+use crate::protocol::{Block, Protocol};
+
+/// The most sockets. Another one is closed at once.
+pub const CONNECTIONS_MAX: usize = 10_000;
+/// While a client has more than this many bytes still to read, it gets no `Output::Read`. So a client that only sends
+/// requests can't pile up their replies.
+const UNWRITTEN_BYTES_MAX: usize = 4 * WINDOW_BYTES;
+
+#[derive(Debug, Clone)]
+struct Socket {
+    id: SocketId,
+    protocol: Protocol,
+    /// The bytes that were sent, and not reported as `Input::Written`.
+    unwritten: usize,
+    /// What the queues were last told.
+    is_writable: bool,
+    /// What the protocol was last told.
+    block: Option<Block>,
+    /// Its entry in `Sockets::timers`, which may be earlier than the protocol's deadline.
+    timer: Option<Instant>,
+    /// True while it is in `Sockets::touched`.
+    is_touched: bool,
+}
+
+/// A socket that was accepted before the queues were loaded.
+#[derive(Debug, Clone)]
+struct Waiting {
+    id: SocketId,
+    name: String,
+    received: Vec<Bytes>,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Sockets {
+    connections: BTreeMap<SocketId, ConnectionId>,
+    waiting: BTreeMap<ConnectionId, Waiting>,
+    open: BTreeMap<ConnectionId, Socket>,
+    timers: BTreeSet<(Instant, ConnectionId)>,
+    /// Those that may have something for the host.
+    touched: Vec<ConnectionId>,
+    /// Those that were told of a block, in that order.
+    blocked: VecDeque<ConnectionId>,
+}
+
+impl Sockets {
+    /// Adds a socket, which waits for `start`. False if there are too many.
+    pub fn accept(&mut self, id: SocketId, connection: ConnectionId, name: String) -> bool {
+        let has_room = self.connections.len() < CONNECTIONS_MAX;
+        if has_room {
+            self.connections.insert(id, connection);
+            self.waiting.insert(connection, Waiting { id, name, received: Vec::new() });
+        }
+        has_room
+    }
+
+    /// Begins to serve the oldest waiting socket. Returns it with the bytes that it has received.
+    pub fn start(&mut self, now: Instant) -> Option<(SocketId, Vec<Bytes>)> {
+        let (connection, Waiting { id, name, received }) = self.waiting.pop_first()?;
+        let protocol = Protocol::new(now, connection, name);
+        let socket = Socket { id, protocol, unwritten: 0, is_writable: true, block: None, timer: None, is_touched: false };
+        self.open.insert(connection, socket);
+        self.touch(connection);
+        Some((id, received))
+    }
+
+    /// Keeps the bytes of a waiting socket.
+    pub fn keep(&mut self, id: SocketId, bytes: Bytes) {
+        if let Some(waiting) = self.connections.get(&id).and_then(|connection| self.waiting.get_mut(connection)) {
+            waiting.received.push(bytes);
+        }
+    }
+
+    fn touch(&mut self, connection: ConnectionId) -> Option<&mut Socket> {
+        let socket = self.open.get_mut(&connection)?;
+        if !std::mem::replace(&mut socket.is_touched, true) {
+            self.touched.push(connection);
+        }
+        Some(socket)
+    }
+
+    /// Takes bytes of a client. Its publishes wait if there is a block, or if those of others still do.
+    pub fn receive(&mut self, now: Instant, id: SocketId, bytes: Bytes, block: Option<Block>, queues: &mut Queues) {
+        let Some(&connection) = self.connections.get(&id) else { return };
+        if let Some(block) = block {
+            self.block(now, connection, block, queues);
+        }
+        if let Some(socket) = self.touch(connection) {
+            socket.protocol.receive(now, bytes, queues);
+        }
+    }
+
+    fn block(&mut self, now: Instant, connection: ConnectionId, block: Block, queues: &mut Queues) {
+        let Some(socket) = self.touch(connection).filter(|socket| socket.block != Some(block)) else { return };
+        socket.protocol.set_block(now, Some(block), queues);
+        if socket.block.replace(block).is_none() {
+            self.blocked.push_back(connection);
+        }
+    }
+
+    /// Tells all sockets of a block.
+    pub fn block_all(&mut self, now: Instant, block: Block, queues: &mut Queues) {
+        for connection in self.open.keys().copied().collect::<Vec<_>>() {
+            self.block(now, connection, block, queues);
+        }
+    }
+
+    /// Lets the socket go on that has been blocked longest. False if there is none.
+    pub fn unblock_next(&mut self, now: Instant, queues: &mut Queues) -> bool {
+        let Some(connection) = self.blocked.pop_front() else { return false };
+        if let Some(socket) = self.touch(connection) {
+            socket.block = None;
+            socket.protocol.set_block(now, None, queues);
+        }
+        true
+    }
+
+    /// This many more bytes have reached a client.
+    pub fn written(&mut self, id: SocketId, bytes: usize, queues: &mut Queues) {
+        let Some(&connection) = self.connections.get(&id) else { return };
+        if let Some(socket) = self.touch(connection) {
+            socket.unwritten = socket.unwritten.saturating_sub(bytes);
+            socket.check_window(connection, queues);
+        }
+    }
+
+    /// Gives an output of the queues to its socket.
+    pub fn output(&mut self, now: Instant, connection: ConnectionId, output: tabmq_queues::Output, queues: &mut Queues) {
+        if let Some(socket) = self.touch(connection) {
+            socket.protocol.output(now, output, queues);
+            socket.check_window(connection, queues);
+        }
+    }
+
+    /// Forgets a socket. Returns its connection.
+    pub fn remove(&mut self, id: SocketId) -> Option<ConnectionId> {
+        let connection = self.connections.remove(&id)?;
+        self.waiting.remove(&connection);
+        if let Some(socket) = self.open.remove(&connection) {
+            socket.timer.map(|at| self.timers.remove(&(at, connection)));
+            if socket.block.is_some() {
+                self.blocked.retain(|other| *other != connection);
+            }
+        }
+        Some(connection)
+    }
+
+    /// Runs the timers that are due.
+    pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
+        while let Some(&(at, connection)) = self.timers.first().filter(|(at, _)| *at <= now) {
+            self.timers.remove(&(at, connection));
+            if let Some(socket) = self.touch(connection) {
+                socket.timer = None;
+                socket.protocol.tick(now, queues);
+            }
+        }
+    }
+
+    /// Hands the host what the sockets have for it. True if one has closed, so that the queues may have new outputs.
+    pub fn flush(&mut self, queues: &mut Queues, outputs: &mut VecDeque<Output>) -> bool {
+        let mut has_closed = false;
+        for connection in std::mem::take(&mut self.touched) {
+            let Some(socket) = self.open.get_mut(&connection) else { continue };
+            socket.is_touched = false;
+            socket.flush(outputs);
+            if socket.protocol.is_closed() {
+                let id = socket.id;
+                outputs.push_back(Output::Close(id));
+                self.remove(id);
+                queues.disconnect(connection);
+                has_closed = true;
+                continue;
+            }
+            socket.check_window(connection, queues);
+            // Each frame moves the heartbeat's deadline back. The timer stays, and finds nothing due.
+            if let Some(at) = socket.protocol.deadline().filter(|at| socket.timer.is_none_or(|set| *at < set)) {
+                socket.timer.replace(at).map(|set| self.timers.remove(&(set, connection)));
+                self.timers.insert((at, connection));
+            }
+        }
+        has_closed
+    }
+
+    /// Closes all sockets, and tells their clients why.
+    pub fn close_all(&mut self, now: Instant, reason: &str, queues: Option<&mut Queues>, outputs: &mut VecDeque<Output>) {
+        let mut all = std::mem::take(self);
+        if let Some(queues) = queues {
+            for (&connection, socket) in &mut all.open {
+                let evicted = tabmq_queues::Output::Evicted { connection, reason: reason.to_owned() };
+                socket.protocol.output(now, evicted, queues);
+                socket.flush(outputs);
+                queues.disconnect(connection);
+            }
+        }
+        outputs.extend(all.connections.into_keys().map(Output::Close));
+    }
+
+    /// Moves all deadlines back. A timer that is then too early finds nothing due.
+    pub fn postpone(&mut self, by: Duration) {
+        self.open.values_mut().for_each(|socket| socket.protocol.postpone(by));
+    }
+
+    /// When `tick` is due.
+    pub fn deadline(&self) -> Option<Instant> {
+        self.timers.first().map(|(at, _)| *at)
+    }
+}
+
+impl Socket {
+    /// Deliveries stop at a full window, and go on at half of it.
+    fn check_window(&mut self, connection: ConnectionId, queues: &mut Queues) {
+        let bound = if self.is_writable { WINDOW_BYTES } else { WINDOW_BYTES / 2 };
+        let is_writable = self.unwritten + self.protocol.unsent_bytes() < bound;
+        if std::mem::replace(&mut self.is_writable, is_writable) != is_writable {
+            queues.set_writable(connection, is_writable);
+        }
+    }
+
+    fn flush(&mut self, outputs: &mut VecDeque<Output>) {
+        if self.protocol.unsent_bytes() > 0 {
+            let bytes = self.protocol.take_bytes();
+            self.unwritten += bytes.len();
+            outputs.push_back(Output::Send(self.id, bytes));
+        }
+        if self.unwritten <= UNWRITTEN_BYTES_MAX
+            && let read @ 1.. = self.protocol.take_read()
+        {
+            outputs.push_back(Output::Read(self.id, read));
+        }
+    }
+}
