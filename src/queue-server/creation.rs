@@ -33,7 +33,9 @@ impl Creation {
             None => DescribeClusterRequest::default().with_include_fenced_brokers(true).into(),
             Some(replicas) => {
                 let mut topic = self.topic.clone().with_replication_factor(replicas);
-                topic.configs.push(config(("min.insync.replicas", (replicas / 2 + replicas % 2).to_string())));
+                topic
+                    .configs
+                    .push(config(("min.insync.replicas", (replicas / 2 + replicas % 2).to_string())));
                 let timeout_ms = REQUEST_TIMEOUT.as_millis() as i32;
                 CreateTopicsRequest { topics: vec![topic], timeout_ms, validate_only: false }.into()
             }

@@ -24,7 +24,7 @@ use crate::retry::Answer;
 /// The time for a request that waits for nothing.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a leader waits for its followers to take a batch.
-const PRODUCE_WAIT: Duration = Duration::from_secs(10);
+const PRODUCE_WAIT: Duration = Duration::from_secs(4);
 /// The first version of Produce and of Fetch with topic ids (KIP-516).
 pub const TOPIC_ID_VERSION: i16 = 13;
 /// The version of ListOffsets in Kafka 3.0.
@@ -121,7 +121,11 @@ impl Partition {
             .with_current_leader_epoch(leader_epoch)
             .with_fetch_offset(from)
             .with_partition_max_bytes(bytes_max);
-        FetchTopic { topic: wire_topic(self.topic.as_str()), topic_id: self.topic_id, partitions: vec![partition] }
+        FetchTopic {
+            topic: wire_topic(self.topic.as_str()),
+            topic_id: self.topic_id,
+            partitions: vec![partition],
+        }
     }
 
     /// Reads at least one batch, if there is one, without waiting. `fetched` reads the response.
@@ -136,7 +140,14 @@ impl Partition {
         let (leader, current_leader_epoch) = self.term(now, net)?;
         let partition = ListOffsetsPartition { partition_index: self.index, current_leader_epoch, timestamp };
         let topic = ListOffsetsTopic { name: wire_topic(self.topic.as_str()), partitions: vec![partition] };
-        Some(net.send(now, leader, Lane::Fetch, list_offsets(vec![topic]), LIST_OFFSETS_VERSION, REQUEST_TIMEOUT))
+        Some(net.send(
+            now,
+            leader,
+            Lane::Fetch,
+            list_offsets(vec![topic]),
+            LIST_OFFSETS_VERSION,
+            REQUEST_TIMEOUT,
+        ))
     }
 
     /// Deletes the records before an offset, without waiting for the followers. `deleted` reads the response.
@@ -151,7 +162,8 @@ impl Partition {
 
 /// A consumer's ListOffsets with `read_committed`.
 pub fn list_offsets(topics: Vec<ListOffsetsTopic>) -> Request {
-    ListOffsetsRequest { replica_id: messages::BrokerId(-1), isolation_level: 1, topics, timeout_ms: 0 }.into()
+    ListOffsetsRequest { replica_id: messages::BrokerId(-1), isolation_level: 1, topics, timeout_ms: 0 }
+        .into()
 }
 
 /// The base offset of the batch.

@@ -41,7 +41,12 @@ impl Protocol {
     /// Stops at the next publish, or goes on.
     pub fn set_block(&mut self, now: Instant, block: Option<Block>, queues: &mut Queues) {
         let Self::Amqp(amqp) = self;
-        amqp.set_blocked(now, block.map(|block| block.reason), block.is_some_and(|block| block.is_alarm), queues);
+        amqp.set_blocked(
+            now,
+            block.map(|block| block.reason),
+            block.is_some_and(|block| block.is_alarm),
+            queues,
+        );
     }
 
     /// Does what is due.

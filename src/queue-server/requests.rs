@@ -60,7 +60,9 @@ impl Requests {
     pub fn flush(&mut self, now: Instant, outputs: &mut VecDeque<Output>) {
         while let Some((connection, response)) = self.management.pop_response() {
             self.begun = self.begun.saturating_sub(1);
-            outputs.extend(self.unanswered.remove(&connection).map(|(call, _)| Output::Response(call, response)));
+            outputs.extend(
+                self.unanswered.remove(&connection).map(|(call, _)| Output::Response(call, response)),
+            );
         }
         while let Some(oldest) = self.unanswered.first_entry().filter(|oldest| oldest.get().1 <= now) {
             let (connection, (call, _)) = oldest.remove_entry();
@@ -72,7 +74,9 @@ impl Requests {
     /// Answers all requests with 503.
     pub fn refuse_all(&mut self, reason: &str, outputs: &mut VecDeque<Output>) {
         self.waiting.clear();
-        outputs.extend(std::mem::take(&mut self.unanswered).into_values().map(|(call, _)| unavailable(call, reason)));
+        outputs.extend(
+            std::mem::take(&mut self.unanswered).into_values().map(|(call, _)| unavailable(call, reason)),
+        );
     }
 
     /// Moves the deadlines back.

@@ -18,12 +18,14 @@ use crate::sockets::Sockets;
 
 /// Above this many uncommitted bytes, publishers wait for the journal.
 const UNCOMMITTED_BYTES_MAX: usize = 8 << 20;
+/// Above this many bytes of messages that exist only in memory, publishers wait for consumers.
+const TRANSIENT_BYTES_MAX: usize = 256 << 20;
 /// A turn that is this late follows a pause of the process.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// How long `ShutDown` waits for the journal.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(5);
 /// `request.timeout.ms` for brokers.
-const BROKER_TIMEOUT: Duration = Duration::from_secs(30);
+const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
 const ENDED: &str = "The queue server has ended.";
 
 /// See the crate's head.
@@ -222,7 +224,9 @@ impl Server {
         loop {
             while let Some(output) = queues.pop_output() {
                 match connection_of(&output) {
-                    connection if connection.0 % 2 == 1 => self.sockets.output(now, connection, output, queues),
+                    connection if connection.0 % 2 == 1 => {
+                        self.sockets.output(now, connection, output, queues)
+                    }
                     _ => self.requests.output(output, queues),
                 }
             }
@@ -233,7 +237,8 @@ impl Server {
                 self.sockets.block_all(now, alarm, queues);
             }
             // Each may have a window of publishes waiting, so they go on one by one.
-            let has_unblocked = block(&self.journal, queues).is_none() && self.sockets.unblock_next(now, queues);
+            let has_unblocked =
+                block(&self.journal, queues).is_none() && self.sockets.unblock_next(now, queues);
             if !has_unblocked && !self.sockets.flush(queues, &mut self.outputs) {
                 break;
             }
@@ -279,6 +284,7 @@ fn block(journal: &Journal, queues: &Queues) -> Option<Block> {
     let is_behind = queues.uncommitted_bytes() > UNCOMMITTED_BYTES_MAX;
     let (reason, is_alarm) = match journal.stall() {
         Some(Stall::DiskFull) => ("low on disk", true),
+        _ if queues.transient_bytes() > TRANSIENT_BYTES_MAX => ("low on memory", true),
         Some(Stall::Unavailable) if is_behind => ("journal unavailable", true),
         _ if is_behind => ("flow", false),
         _ => return None,
@@ -289,7 +295,11 @@ fn block(journal: &Journal, queues: &Queues) -> Option<Block> {
 fn connection_of(output: &tabmq_queues::Output) -> ConnectionId {
     use tabmq_queues::Output::*;
     match output {
-        Barrier(session) | Delivery(session, _) | Cancelled(session, _) | Confirm { session, .. } => session.connection,
+        Barrier(session)
+        | Delivery(session, _)
+        | Cancelled(session, _)
+        | Failed(session, _)
+        | Confirm { session, .. } => session.connection,
         Evicted { connection, .. } => *connection,
     }
 }

@@ -67,7 +67,15 @@ impl Sockets {
     pub fn start(&mut self, now: Instant) -> Option<(SocketId, Vec<Bytes>)> {
         let (connection, Waiting { id, name, received }) = self.waiting.pop_first()?;
         let protocol = Protocol::new(now, connection, name);
-        let socket = Socket { id, protocol, unwritten: 0, is_writable: true, block: None, timer: None, is_touched: false };
+        let socket = Socket {
+            id,
+            protocol,
+            unwritten: 0,
+            is_writable: true,
+            block: None,
+            timer: None,
+            is_touched: false,
+        };
         self.open.insert(connection, socket);
         self.touch(connection);
         Some((id, received))
@@ -75,7 +83,9 @@ impl Sockets {
 
     /// Keeps the bytes of a waiting socket.
     pub fn keep(&mut self, id: SocketId, bytes: Bytes) {
-        if let Some(waiting) = self.connections.get(&id).and_then(|connection| self.waiting.get_mut(connection)) {
+        if let Some(waiting) =
+            self.connections.get(&id).and_then(|connection| self.waiting.get_mut(connection))
+        {
             waiting.received.push(bytes);
         }
     }
@@ -89,7 +99,14 @@ impl Sockets {
     }
 
     /// Takes bytes of a client. Its publishes wait if there is a block, or if those of others still do.
-    pub fn receive(&mut self, now: Instant, id: SocketId, bytes: Bytes, block: Option<Block>, queues: &mut Queues) {
+    pub fn receive(
+        &mut self,
+        now: Instant,
+        id: SocketId,
+        bytes: Bytes,
+        block: Option<Block>,
+        queues: &mut Queues,
+    ) {
         let Some(&connection) = self.connections.get(&id) else { return };
         if let Some(block) = block {
             self.block(now, connection, block, queues);
@@ -100,7 +117,9 @@ impl Sockets {
     }
 
     fn block(&mut self, now: Instant, connection: ConnectionId, block: Block, queues: &mut Queues) {
-        let Some(socket) = self.touch(connection).filter(|socket| socket.block != Some(block)) else { return };
+        let Some(socket) = self.touch(connection).filter(|socket| socket.block != Some(block)) else {
+            return;
+        };
         socket.protocol.set_block(now, Some(block), queues);
         if socket.block.replace(block).is_none() {
             self.blocked.push_back(connection);
@@ -134,7 +153,13 @@ impl Sockets {
     }
 
     /// Gives an output of the queues to its socket.
-    pub fn output(&mut self, now: Instant, connection: ConnectionId, output: tabmq_queues::Output, queues: &mut Queues) {
+    pub fn output(
+        &mut self,
+        now: Instant,
+        connection: ConnectionId,
+        output: tabmq_queues::Output,
+        queues: &mut Queues,
+    ) {
         if let Some(socket) = self.touch(connection) {
             socket.protocol.output(now, output, queues);
             socket.check_window(connection, queues);
@@ -182,7 +207,8 @@ impl Sockets {
             }
             socket.check_window(connection, queues);
             // Each frame moves the heartbeat's deadline back. The timer stays, and finds nothing due.
-            if let Some(at) = socket.protocol.deadline().filter(|at| socket.timer.is_none_or(|set| *at < set)) {
+            if let Some(at) = socket.protocol.deadline().filter(|at| socket.timer.is_none_or(|set| *at < set))
+            {
                 socket.timer.replace(at).map(|set| self.timers.remove(&(set, connection)));
                 self.timers.insert((at, connection));
             }
@@ -191,7 +217,13 @@ impl Sockets {
     }
 
     /// Closes all sockets, and tells their clients why.
-    pub fn close_all(&mut self, now: Instant, reason: &str, queues: Option<&mut Queues>, outputs: &mut VecDeque<Output>) {
+    pub fn close_all(
+        &mut self,
+        now: Instant,
+        reason: &str,
+        queues: Option<&mut Queues>,
+        outputs: &mut VecDeque<Output>,
+    ) {
         let mut all = std::mem::take(self);
         if let Some(queues) = queues {
             for (&connection, socket) in &mut all.open {

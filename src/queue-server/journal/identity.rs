@@ -45,13 +45,21 @@ impl Identity {
     }
 
     /// Takes a response. Returns the new producer once there is one.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) -> Result<Option<Producer>, End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+    ) -> Result<Option<Producer>, End> {
         if !self.retry.ends(tag) {
             return Ok(None);
         }
         match self.read(net, answer) {
             Ok(producer) => Ok(producer),
-            Err(Failure::Code(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch)) => Err(End::Fenced),
+            Err(Failure::Code(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch)) => {
+                Err(End::Fenced)
+            }
             Err(failure) => {
                 self.coordinator = None;
                 self.retry.failed(now, net);

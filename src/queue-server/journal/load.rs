@@ -52,7 +52,12 @@ impl Load {
     }
 
     /// Sends the next request. At the end, returns the queues and the offset after their records.
-    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition) -> Result<Option<(Queues, i64)>, End> {
+    pub fn advance(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        partition: &Partition,
+    ) -> Result<Option<(Queues, i64)>, End> {
         let until = self.until.unwrap_or(i64::MAX);
         if let Some(Pass { mut queues, began_at, count, .. }) = self.pass.take_if(|pass| pass.next >= until)
             && (self.last_count.replace(count) == Some(count) || now.since(began_at) < self.tombstones_kept)
@@ -78,7 +83,8 @@ impl Load {
         if !self.retry.ends(tag) {
             return Ok(());
         }
-        let has_advanced = if tag.api == ApiKey::ListOffsets { self.begin(now, answer)? } else { self.read(answer)? };
+        let has_advanced =
+            if tag.api == ApiKey::ListOffsets { self.begin(now, answer)? } else { self.read(answer)? };
         if !has_advanced {
             self.retry.failed(now, net);
         }

@@ -92,7 +92,15 @@ impl Journal {
     /// A journal for queues with these options.
     pub fn new(now: Instant, net: &mut Net, options: Options) -> Self {
         let (identity, fence, written) = Default::default();
-        Self { options, identity, topic: Topic::new(now, net), fence, writer: None, written, phase: Phase::Fencing }
+        Self {
+            options,
+            identity,
+            topic: Topic::new(now, net),
+            fence,
+            writer: None,
+            written,
+            phase: Phase::Fencing,
+        }
     }
 
     /// Takes the response to a request of the journal. `queues` are those that `load` has returned.
@@ -164,7 +172,8 @@ impl Journal {
         let tail = Tail::new(self.fence.clone(), *has_fenced, end);
         let (paging, mut trim) = (Paging::default(), Trim::default());
         trim.schedule(now);
-        self.phase = Phase::Open(Box::new(Open { partition, tail, paging, trim, stall: None, lacks_space: false }));
+        self.phase =
+            Phase::Open(Box::new(Open { partition, tail, paging, trim, stall: None, lacks_space: false }));
         Ok(Some(queues))
     }
 
@@ -240,9 +249,10 @@ impl Journal {
         let own = match &self.phase {
             Phase::Fencing => self.topic.retry.deadline(now),
             Phase::Loading(load, _) => load.retry.deadline(now),
-            Phase::Open(open) => {
-                earliest(earliest(open.tail.deadline(now), open.trim.deadline(now)), open.paging.retry.deadline(now))
-            }
+            Phase::Open(open) => earliest(
+                earliest(open.tail.deadline(now), open.trim.deadline(now)),
+                open.paging.retry.deadline(now),
+            ),
         };
         let writer = self.writer.as_ref().and_then(|writer| writer.deadline(now));
         earliest(earliest(own, writer), self.identity.retry.deadline(now))

@@ -40,7 +40,14 @@ impl Paging {
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer, queues: &mut Queues) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        tag: Tag,
+        answer: Answer,
+        queues: &mut Queues,
+    ) -> Result<(), End> {
         if !self.retry.ends(tag) {
             return Ok(());
         }
@@ -50,7 +57,8 @@ impl Paging {
         } else {
             match self.pages.read(answer, self.wanted.clone())? {
                 Page::Records { records, offsets, .. } => {
-                    for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY) {
+                    for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY)
+                    {
                         queues.read(offset, record);
                     }
                     read = offsets;

@@ -64,9 +64,9 @@ impl Pages {
                 Ok(page)
             }
             Err(Failure::Code(ErrorCode::OffsetOutOfRange)) => Ok(Page::OutOfRange),
-            Err(Failure::Code(ErrorCode::CorruptMessage)) if self.damaged >= DAMAGED_MAX => {
-                Err(End::Failed(format!("The topic {JOURNAL_TOPIC} is damaged after offset {}.", wanted.start)))
-            }
+            Err(Failure::Code(ErrorCode::CorruptMessage)) if self.damaged >= DAMAGED_MAX => Err(End::Failed(
+                format!("The topic {JOURNAL_TOPIC} is damaged after offset {}.", wanted.start),
+            )),
             Err(failure) => {
                 self.damaged += u32::from(failure == Failure::Code(ErrorCode::CorruptMessage));
                 End::unless_retriable(&failure, "read").map(|()| Page::Failed)
@@ -80,7 +80,9 @@ fn decode(fetched: &Fetched, wanted: &Range<i64>) -> Result<Page, Failure> {
     for (_, batch) in &fetched.batches {
         let decoded = decode_records(batch).map_err(|_| Failure::Code(ErrorCode::CorruptMessage))?;
         let decoded = decoded.into_iter().filter(|one| wanted.contains(&one.offset.0));
-        records.extend(decoded.filter_map(|one| Some((one.offset.0, Record { key: one.key?, value: one.value }))));
+        records.extend(
+            decoded.filter_map(|one| Some((one.offset.0, Record { key: one.key?, value: one.value }))),
+        );
     }
     let offsets = wanted.start..fetched.next.min(wanted.end);
     Ok(Page::Records { records, offsets, high_watermark: fetched.high_watermark })

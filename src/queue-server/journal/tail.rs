@@ -41,7 +41,17 @@ impl Tail {
     /// The tail of a journal that was loaded up to `end`.
     pub fn new(fence: Bytes, has_fenced: bool, end: i64) -> Self {
         let (asked, pages, retry) = Default::default();
-        Self { fence, has_fenced, end, checked_to: end, checked_at: None, asked, is_wanted: false, pages, retry }
+        Self {
+            fence,
+            has_fenced,
+            end,
+            checked_to: end,
+            checked_at: None,
+            asked,
+            is_wanted: false,
+            pages,
+            retry,
+        }
     }
 
     /// The offset after this server's last commit, or after what it has loaded.
@@ -60,7 +70,8 @@ impl Tail {
             return Ok(false);
         }
         self.end = base_offset + i64::from(count);
-        (self.has_fenced, self.checked_to, self.checked_at) = (true, self.checked_to.max(self.end), Some(now));
+        (self.has_fenced, self.checked_to, self.checked_at) =
+            (true, self.checked_to.max(self.end), Some(now));
         Ok(true)
     }
 

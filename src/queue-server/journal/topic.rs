@@ -52,7 +52,15 @@ impl Topic {
         let name = TopicName::from(JOURNAL_TOPIC);
         net.want_topic(now, &name);
         let creation = Creation::new(JOURNAL_TOPIC, CONFIGS.map(|(name, value)| (name, value.to_owned())));
-        Self { name, id: None, creation, tombstones_kept: None, unknown_since: None, metadata_version: 0, retry: Retry::default() }
+        Self {
+            name,
+            id: None,
+            creation,
+            tombstones_kept: None,
+            unknown_since: None,
+            metadata_version: 0,
+            retry: Retry::default(),
+        }
     }
 
     /// Looks at new metadata.
@@ -81,8 +89,11 @@ impl Topic {
             return Some((Partition { topic: self.name.clone(), topic_id, index: 0 }, kept));
         }
         if self.retry.is_free(now) && self.id.is_some() {
-            let resource =
-                DescribeConfigsResource { resource_type: TOPIC, resource_name: JOURNAL_TOPIC.into(), configuration_keys: None };
+            let resource = DescribeConfigsResource {
+                resource_type: TOPIC,
+                resource_name: JOURNAL_TOPIC.into(),
+                configuration_keys: None,
+            };
             let body = DescribeConfigsRequest::default().with_resources(vec![resource]);
             self.retry.sent(Some(net.send_to_any(now, body.into(), 4, REQUEST_TIMEOUT)));
         } else if self.retry.is_free(now) && self.unknown_since.is_some() {
@@ -101,7 +112,8 @@ impl Topic {
                 let result = body.results.into_iter().next().unwrap_or_default();
                 let Err(failure) = Failure::check(result.error_code) else {
                     let find = |name: &str| result.configs.iter().find(|one| one.name.as_str() == name);
-                    return self.check(|name| find(name).and_then(|one| one.value.as_deref()).unwrap_or_default());
+                    return self
+                        .check(|name| find(name).and_then(|one| one.value.as_deref()).unwrap_or_default());
                 };
                 failure
             }
@@ -129,7 +141,8 @@ impl Topic {
                 )));
             }
         }
-        self.tombstones_kept = Some(Duration::from_millis(config("delete.retention.ms").parse().unwrap_or(0)));
+        self.tombstones_kept =
+            Some(Duration::from_millis(config("delete.retention.ms").parse().unwrap_or(0)));
         Ok(())
     }
 }

@@ -33,11 +33,19 @@ impl Trim {
     }
 
     /// Trims if that is due.
-    pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition, queues: &Queues, tail: &mut Tail) {
+    pub fn advance(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        partition: &Partition,
+        queues: &Queues,
+        tail: &mut Tail,
+    ) {
         if self.asked.is_some() || self.due_at.is_none_or(|at| at > now) {
             return;
         }
-        let offset = queues.trim_offset().saturating_add(mutated(Mutation::TrimLiveRecord).into()).min(tail.end());
+        let offset =
+            queues.trim_offset().saturating_add(mutated(Mutation::TrimLiveRecord).into()).min(tail.end());
         if offset <= self.done {
             self.due_at = None;
         } else if tail.was_checked_within(now, CHECK_AGE_MAX)

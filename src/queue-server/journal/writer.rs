@@ -115,8 +115,10 @@ impl Writer {
                     self.open.0.push(now.as_timestamp(), Some(&record.key), record.value.as_deref(), &[]);
                 }
                 self.open.1.push(records.len());
-                let lingers = self.open.0.size_in_bytes() < FULL_BYTES && records.iter().all(|one| one.value.is_none());
-                self.open_until = earliest(self.open_until, Some(if lingers { now + TOMBSTONE_LINGER } else { now }));
+                let lingers =
+                    self.open.0.size_in_bytes() < FULL_BYTES && records.iter().all(|one| one.value.is_none());
+                self.open_until =
+                    earliest(self.open_until, Some(if lingers { now + TOMBSTONE_LINGER } else { now }));
             }
             if self.open.0.is_empty() || self.open_until.is_some_and(|at| at > now) {
                 return;
@@ -179,9 +181,10 @@ impl Writer {
         let Some((at, batch)) = batches.find(|(_, batch)| batch.tag == Some(tag)) else { return Ok(()) };
         match produced(answer) {
             Ok(offset) => (batch.is_committed, batch.written.base_offset) = (true, Some(offset)),
-            Err(Failure::Net(NetError::TimedOut | NetError::Disconnected) | Failure::Code(ErrorCode::RequestTimedOut))
-                if mutated(Mutation::TimeoutMeansCommitted) =>
-            {
+            Err(
+                Failure::Net(NetError::TimedOut | NetError::Disconnected)
+                | Failure::Code(ErrorCode::RequestTimedOut),
+            ) if mutated(Mutation::TimeoutMeansCommitted) => {
                 batch.is_committed = true;
             }
             Err(failure) => {
