@@ -1,3 +1,164 @@
-//! The queue server for JavaScript.
+//! The queue server for JavaScript. Ports, timers and the clock are in `www/sdk/amqp/driver.js`: a call into this
+//! crate takes one input or ends a turn, and a turn gives its outputs to a [`Sink`].
 
 #![cfg(target_arch = "wasm32")]
+
+mod sink;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use wasm_bindgen::prelude::*;
+
+use tabmq_base::time::Instant;
+use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
+use tabmq_management::Request;
+use tabmq_queue_server::{Input, Options, Output, Server, SocketId};
+
+pub use sink::Sink;
+
+/// Lets a panic throw its message. The instance is of no use afterwards.
+#[wasm_bindgen(js_name = throwPanics)]
+pub fn throw_panics() {
+    std::panic::set_hook(Box::new(|panic| wasm_bindgen::throw_str(&panic.to_string())));
+}
+
+/// A queue server. Each `now` is in ms since the Unix epoch. Numbers of 64 bits are doubles, which are exact here.
+#[wasm_bindgen]
+pub struct QueueServer {
+    server: Server,
+    sink: Sink,
+}
+
+#[wasm_bindgen]
+impl QueueServer {
+    /// A server that begins to load in its first turn. `hosts` and `ports` are the addresses of brokers.
+    #[wasm_bindgen(constructor)]
+    pub fn new(now: f64, hosts: Vec<String>, ports: Vec<u16>, seed: f64, cache_bytes: usize, sink: Sink) -> Self {
+        let bootstrap = hosts.into_iter().zip(ports).collect();
+        let options = Options { bootstrap, seed: seed as u64, cache_bytes };
+        Self { server: Server::new(instant(now), options), sink }
+    }
+
+    /// A connection to a broker is open.
+    #[wasm_bindgen(js_name = brokerOpened)]
+    pub fn broker_opened(&mut self, now: f64, conn: f64) {
+        self.take(now, Input::Kafka(ClientInput::Opened(ConnId(conn as u64))));
+    }
+
+    /// Bytes of a broker.
+    #[wasm_bindgen(js_name = brokerBytes)]
+    pub fn broker_bytes(&mut self, now: f64, conn: f64, bytes: Vec<u8>) {
+        self.take(now, Input::Kafka(ClientInput::Bytes(ConnId(conn as u64), Bytes::from(bytes))));
+    }
+
+    /// A connection to a broker is closed, or could not be opened.
+    #[wasm_bindgen(js_name = brokerClosed)]
+    pub fn broker_closed(&mut self, now: f64, conn: f64) {
+        self.take(now, Input::Kafka(ClientInput::Closed(ConnId(conn as u64))));
+    }
+
+    /// The time that `turn` has returned has come.
+    pub fn tick(&mut self, now: f64) {
+        self.take(now, Input::Kafka(ClientInput::Tick));
+    }
+
+    /// A client has connected. `name` is the connection's in the management API.
+    pub fn accepted(&mut self, now: f64, socket: u32, name: String) {
+        self.take(now, Input::Accepted(SocketId(socket), name));
+    }
+
+    /// Bytes of a client.
+    pub fn bytes(&mut self, now: f64, socket: u32, bytes: Vec<u8>) {
+        self.take(now, Input::Bytes(SocketId(socket), Bytes::from(bytes)));
+    }
+
+    /// This many more of the sent bytes have reached a client.
+    pub fn written(&mut self, now: f64, socket: u32, bytes: usize) {
+        self.take(now, Input::Written(SocketId(socket), bytes));
+    }
+
+    /// A client's socket is closed.
+    pub fn closed(&mut self, now: f64, socket: u32) {
+        self.take(now, Input::Closed(SocketId(socket)));
+    }
+
+    /// A request of the management API. `login` is a user and a password, or empty.
+    pub fn request(&mut self, now: f64, call: f64, method: String, path: String, body: String, login: Vec<String>) {
+        let login = <[String; 2]>::try_from(login).ok().map(|[user, password]| (user, password));
+        self.take(now, Input::Request(CallId(call as u64), Request { method, path, body, login }));
+    }
+
+    /// Switches the events on or off.
+    pub fn trace(&mut self, now: f64, is_on: bool) {
+        self.take(now, Input::Trace(is_on));
+    }
+
+    /// Closes all connections, commits what is left, and ends with the state `stopped`.
+    #[wasm_bindgen(js_name = shutDown)]
+    pub fn shut_down(&mut self, now: f64) {
+        self.take(now, Input::ShutDown);
+    }
+
+    /// Acts on all inputs since the last turn. Returns the time of the next `tick`, if one is needed.
+    pub fn turn(&mut self, now: f64) -> Option<f64> {
+        self.server.turn(instant(now));
+        // A message between threads costs as much as a copy of many kB, so a socket gets one for each turn.
+        let mut sends = BTreeMap::<SocketId, Vec<Bytes>>::new();
+        let mut closes = Vec::new();
+        let mut states = Vec::new();
+        let mut events = Vec::new();
+        let deadline = loop {
+            match self.server.poll_output() {
+                Output::Kafka(output) => self.to_broker(output),
+                Output::Send(socket, bytes) => sends.entry(socket).or_default().push(bytes),
+                Output::Read(socket, bytes) => self.sink.read(socket.0, bytes),
+                Output::Close(socket) => closes.push(socket),
+                Output::Response(call, response) => self.sink.respond(call.0 as f64, response.status, &response.body),
+                Output::State(state) => states.push(state),
+                Output::Event(event) => events.push(event),
+                Output::Wait(deadline) => break deadline,
+            }
+        };
+        for (socket, pieces) in sends {
+            match pieces.as_slice() {
+                [only] => self.sink.send(socket.0, only),
+                _ => self.sink.send(socket.0, &pieces.concat()),
+            }
+        }
+        for socket in closes {
+            self.sink.close(socket.0);
+        }
+        if !events.is_empty() {
+            self.sink.events(&json(&events));
+        }
+        // Last, because the host ends the worker of a server that has ended.
+        for state in states {
+            self.sink.state(&json(&state));
+        }
+        deadline.map(|at| at.0 as f64)
+    }
+}
+
+impl QueueServer {
+    fn take(&mut self, now: f64, input: Input) {
+        self.server.take(instant(now), input);
+    }
+
+    fn to_broker(&self, output: NetOutput) {
+        match output {
+            NetOutput::Connect { conn, host, port } => self.sink.connect_broker(conn.0 as f64, &host, port),
+            NetOutput::Disconnect(conn) => self.sink.close_broker(conn.0 as f64),
+            NetOutput::Send { conn, bytes } => self.sink.send_broker(conn.0 as f64, &bytes),
+        }
+    }
+}
+
+fn instant(ms: f64) -> Instant {
+    Instant(ms as u64)
+}
+
+fn json(value: &impl serde::Serialize) -> String {
+    // Fails only for a map whose keys are no texts, and states and events have no maps.
+    serde_json::to_string(value).unwrap_or_default()
+}
