@@ -1,10 +1,48 @@
 //! The RabbitMQ-compatible management API, without HTTP's framing: requests in, JSON out.
-#![allow(unused)]
+//!
+//! A request that only reads is answered at once, with exact counts. One that changes something is answered after the commit.
+//! `routes.rs` lists the endpoints. Statuses, fields and errors are those of RabbitMQ 4.2.
+
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+#[macro_use]
+mod json;
+
+mod accounts;
+mod bindings;
+mod call;
+mod clients;
+mod export;
+mod import;
+mod listing;
+mod login;
+mod message;
+mod response;
+mod routes;
+mod scene;
+mod status;
+#[cfg(test)]
+mod tests;
+mod topology;
+mod transfer;
+mod url;
+
+use std::collections::{BTreeMap, VecDeque};
+
 use tabmq_base::time::Instant;
-use tabmq_queues::{ConnectionId, Output, Queues};
+use tabmq_queues::{ConnectionId, Output, Queues, SessionId};
+
+use crate::call::Call;
+use crate::login::Caller;
+pub use crate::response::Response;
+use crate::routes::Answer;
+pub use crate::scene::scene;
+use crate::transfer::Transfer;
+use crate::url::Url;
+
+/// The most requests that wait for the journal. Further ones that would change something get 503.
+const WAITING_MAX: usize = 10_000;
 
 /// A request.
 #[derive(Debug, Clone, Default)]
@@ -19,30 +57,99 @@ pub struct Request {
     pub login: Option<(String, String)>,
 }
 
-/// A response.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Response {
-    /// HTTP's status.
-    pub status: u16,
-    /// JSON, or nothing.
-    pub body: String,
-}
-
 /// The requests that are under way.
 #[derive(Debug, Clone, Default)]
-pub struct Management {}
+pub struct Management {
+    waiting: BTreeMap<ConnectionId, Waiting>,
+    responses: VecDeque<(ConnectionId, Response)>,
+    blocked: Option<&'static str>,
+}
+
+#[derive(Debug, Clone)]
+enum Waiting {
+    /// For messages or a confirm. The request has a connection to the queues.
+    Transfer(Transfer),
+    /// For the commit of its changes.
+    Commit(Response),
+}
 
 impl Management {
     /// Begins a request. `id` is a new number, which no other connection has.
-    pub fn request(&mut self, now: Instant, id: ConnectionId, request: Request, queues: &mut Queues) {
-        todo!()
+    pub fn request(&mut self, _now: Instant, id: ConnectionId, request: Request, queues: &mut Queues) {
+        match self.answer(id, &request, queues) {
+            Ok(Answer::Begun(transfer)) => drop(self.waiting.insert(id, Waiting::Transfer(transfer))),
+            Ok(Answer::Changed(response)) if queues.connection(id).is_some() => {
+                queues.barrier(session_of(id), true);
+                self.waiting.insert(id, Waiting::Transfer(Transfer::Declare(response)));
+            }
+            Ok(Answer::Changed(response)) => self.finish(id, response, queues),
+            Ok(Answer::Read(response)) | Err(response) => {
+                queues.disconnect(id);
+                self.responses.push_back((id, response));
+            }
+        }
     }
+
     /// An output of the queues for the connection of a request.
     pub fn output(&mut self, output: Output, queues: &mut Queues) {
-        todo!()
+        let id = match &output {
+            Output::Barrier(session)
+            | Output::Delivery(session, _)
+            | Output::Cancelled(session, _)
+            | Output::Failed(session, _)
+            | Output::Confirm { session, .. } => session.connection,
+            Output::Evicted { connection, .. } => *connection,
+        };
+        match self.waiting.get_mut(&id) {
+            Some(Waiting::Transfer(transfer)) => {
+                if let Some(response) = transfer.output(session_of(id), output, queues) {
+                    self.finish(id, response, queues);
+                }
+            }
+            Some(Waiting::Commit(_)) if matches!(output, Output::Barrier(it) if it == commit_of(id)) => {
+                if let Some(Waiting::Commit(response)) = self.waiting.remove(&id) {
+                    self.responses.push_back((id, response));
+                }
+            }
+            _ => {}
+        }
     }
+
     /// The next response. Each request gets one, after the commit of what it has changed.
     pub fn pop_response(&mut self) -> Option<(ConnectionId, Response)> {
-        todo!()
+        self.responses.pop_front()
     }
+
+    /// Says why the journal takes no writes, or that it takes them again. The health checks report this.
+    pub fn set_blocked(&mut self, reason: Option<&'static str>) {
+        self.blocked = reason;
+    }
+
+    fn answer(&self, id: ConnectionId, request: &Request, queues: &mut Queues) -> Result<Answer, Response> {
+        let caller = Caller::log_in(request.login.as_ref(), queues)?;
+        let url = Url::parse(&request.path)?;
+        if request.method != "GET" && self.waiting.len() >= WAITING_MAX {
+            let reason = format!("{WAITING_MAX} requests wait for the journal. Try again later.");
+            return Err(Response::error(503, "service_unavailable", reason));
+        }
+        let (session, blocked) = (session_of(id), self.blocked);
+        let mut call = Call { queues, session, caller, url: &url, body: &request.body, blocked };
+        routes::answer(&request.method, &url.path(), &mut call)
+    }
+
+    fn finish(&mut self, id: ConnectionId, response: Response, queues: &mut Queues) {
+        queues.disconnect(id);
+        queues.sync(commit_of(id));
+        self.waiting.insert(id, Waiting::Commit(response));
+    }
+}
+
+/// The session in which a request works.
+fn session_of(connection: ConnectionId) -> SessionId {
+    SessionId { connection, number: 1 }
+}
+
+/// The session that only waits for the commit, so that its barrier is not taken for one of the work.
+fn commit_of(connection: ConnectionId) -> SessionId {
+    SessionId { connection, number: 0 }
 }

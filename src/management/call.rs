@@ -1,0 +1,104 @@
+//! One request, as its handler sees it.
+
+use serde_json::Value as Json;
+use tabmq_queues::{Client, Error, Name, Queues, SessionId};
+
+use crate::login::{Caller, allowed};
+use crate::response::{Reply, bad_request, missing, not_found};
+use crate::url::Url;
+
+/// The largest body of a request, in bytes.
+const BODY_BYTES_MAX: usize = 10_000_000;
+const NO_ACCESS: &str = "User not authorised to access virtual host";
+
+pub struct Call<'a> {
+    pub queues: &'a mut Queues,
+    /// Open after `open`.
+    pub session: SessionId,
+    pub caller: Caller,
+    pub url: &'a Url,
+    pub body: &'a str,
+    /// Why the journal takes no writes.
+    pub blocked: Option<&'static str>,
+}
+
+impl Call<'_> {
+    /// The body as it is, without a byte order mark.
+    pub fn text(&self) -> Reply<&str> {
+        if self.body.len() > BODY_BYTES_MAX {
+            return Err(bad_request("Exceeded HTTP request body size limit"));
+        }
+        Ok(self.body.trim_start_matches('\u{feff}'))
+    }
+
+    /// The body: an object, or `null` for none.
+    pub fn json(&self) -> Reply<Json> {
+        let text = self.text()?;
+        match serde_json::from_str(if matches!(text, "" | "undefined") { "null" } else { text }) {
+            Ok(json @ (Json::Object(_) | Json::Null)) => Ok(json),
+            Ok(Json::String(_)) => Err(bad_request(
+                "invalid payload: the request body JSON-decoded to a string. Is the input doubly-JSON-encoded?",
+            )),
+            _ => Err(bad_request("not_json")),
+        }
+    }
+
+    pub fn administrator(&self) -> Reply<()> {
+        allowed(self.caller.is_administrator(), "Not administrator user")
+    }
+
+    pub fn monitor(&self) -> Reply<()> {
+        allowed(self.caller.is_monitor(), "Not monitor user")
+    }
+
+    /// Refuses a virtual host that is missing or that the caller may not look into.
+    pub fn see(&self, vhost: &str) -> Reply<()> {
+        self.queues.vhost(vhost).ok_or_else(not_found)?;
+        allowed(self.caller.is_monitor() || self.caller.has_access(vhost, self.queues), NO_ACCESS)
+    }
+
+    /// Refuses a virtual host that is missing or that the caller may not work in.
+    pub fn enter(&self, vhost: &str) -> Reply<()> {
+        self.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
+        allowed(self.caller.is_administrator() || self.caller.has_access(vhost, self.queues), NO_ACCESS)
+    }
+
+    /// The virtual hosts of a list: the one of the path, or without one all that the caller may look into.
+    pub fn vhosts(&self, vhost: Option<&str>) -> Reply<Vec<Name>> {
+        match vhost {
+            Some(vhost) => self.see(vhost).map(|()| vec![vhost.into()]),
+            None => Ok(self
+                .queues
+                .vhosts()
+                .map(|(name, _)| name.clone())
+                .filter(|it| self.see(it).is_ok())
+                .collect()),
+        }
+    }
+
+    /// Opens the session in a virtual host. The caller's permissions apply to it.
+    pub fn open(&mut self, vhost: &str) -> Reply<()> {
+        self.enter(vhost)?;
+        Ok(open_session(self.queues, self.session, vhost, self.caller.user.clone())?)
+    }
+}
+
+/// Connects anew, and opens the session. Without a user no permissions apply.
+pub fn open_session(
+    queues: &mut Queues,
+    session: SessionId,
+    vhost: &str,
+    user: Option<Name>,
+) -> Result<(), Error> {
+    let client = Client {
+        vhost: vhost.into(),
+        is_checked: user.is_some(),
+        user: user.unwrap_or_default(),
+        name: "management API".into(),
+        ..Client::default()
+    };
+    queues.disconnect(session.connection);
+    queues.connect(session.connection, client)?;
+    queues.open_session(session);
+    Ok(())
+}

@@ -1,0 +1,183 @@
+//! Connections, channels and consumers.
+
+use serde_json::Value as Json;
+use tabmq_queues::{ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Value};
+
+use crate::call::Call;
+use crate::json::{merged, table_json, text_json};
+use crate::login::allowed;
+use crate::response::{Reply, Response, not_found};
+use crate::status::NODE;
+
+const NOT_OWN: &str = "User not authorised to access object";
+
+pub fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+    Ok(visible(call, vhost)?.iter().map(connection_json).collect())
+}
+
+pub fn connections_of(call: &Call, user: &str) -> Reply<Json> {
+    allowed(call.caller.is_monitor() || call.caller.is(user), NOT_OWN)?;
+    Ok(listed(call.queues).filter(|it| *it.client.user == *user).map(|it| connection_json(&it)).collect())
+}
+
+pub fn connection(call: &Call, name: &str) -> Reply<Json> {
+    Ok(connection_json(&named(call, name)?))
+}
+
+pub fn close(call: &mut Call, name: &str) -> Reply {
+    let connection = named(call, name)?;
+    allowed(call.caller.is_administrator() || call.caller.is(&connection.client.user), NOT_OWN)?;
+    let id = connection.id;
+    Ok(evict(call, &[id]))
+}
+
+pub fn close_all_of(call: &mut Call, user: &str) -> Reply {
+    allowed(call.caller.is_administrator() || call.caller.is(user), NOT_OWN)?;
+    let ids: Vec<_> = listed(call.queues).filter(|it| *it.client.user == *user).map(|it| it.id).collect();
+    Ok(evict(call, &ids))
+}
+
+/// The parameter `reason` stands for HTTP's header `X-Reason`.
+fn evict(call: &mut Call, connections: &[ConnectionId]) -> Response {
+    for connection in connections {
+        call.queues.evict(*connection, call.url.get("reason").unwrap_or("Closed via management plugin"));
+    }
+    Response::empty(204)
+}
+
+pub fn channels(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+    Ok(visible(call, vhost)?.iter().flat_map(|it| channel_list(call.queues, it)).collect())
+}
+
+pub fn channels_of(call: &Call, connection: &str) -> Reply<Json> {
+    Ok(channel_list(call.queues, &named(call, connection)?).into())
+}
+
+/// A channel's name is its connection's, and its number in brackets.
+pub fn channel(call: &Call, name: &str) -> Reply<Json> {
+    let (connection, number) =
+        name.strip_suffix(')').and_then(|it| it.rsplit_once(" (")).ok_or_else(not_found)?;
+    let (queues, connection) = (&*call.queues, named(call, connection)?);
+    let session = queues.sessions(connection.id).find(|it| Ok(it.id.number) == number.parse());
+    let (session, vhost) = (session.ok_or_else(not_found)?, &connection.client.vhost);
+    let consumers = queues.consumers(vhost).filter(|consumer| consumer.session == session.id);
+    let mut json = channel_json(&connection, &session);
+    json["consumer_details"] = consumers.map(|it| consumer_json(queues, vhost, &it)).collect();
+    Ok(json)
+}
+
+pub fn consumers(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+    let mut list = Vec::new();
+    for vhost in call.vhosts(vhost)? {
+        list.extend(call.queues.consumers(&vhost).map(|it| consumer_json(call.queues, &vhost, &it)));
+    }
+    Ok(list.into())
+}
+
+/// The connections of clients: not those of requests and of the server's own work.
+pub fn listed(queues: &Queues) -> impl Iterator<Item = ConnectionView<'_>> {
+    queues.connections().filter(|connection| connection.client.protocol.is_some())
+}
+
+fn visible<'a>(call: &'a Call, vhost: Option<&str>) -> Reply<Vec<ConnectionView<'a>>> {
+    vhost.map_or(Ok(()), |vhost| call.see(vhost))?;
+    let all = listed(call.queues).filter(|it| vhost.is_none_or(|vhost| *it.client.vhost == *vhost));
+    Ok(all.filter(|it| call.caller.is_monitor() || call.caller.is(&it.client.user)).collect())
+}
+
+fn named<'a>(call: &'a Call, name: &str) -> Reply<ConnectionView<'a>> {
+    let connection = listed(call.queues).find(|it| it.client.name == name).ok_or_else(not_found)?;
+    allowed(call.caller.is_monitor() || call.caller.is(&connection.client.user), NOT_OWN)?;
+    Ok(connection)
+}
+
+/// The name that the client has given its connection.
+pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
+    connection.client.properties.get("connection_name").and_then(Value::as_str)
+}
+
+fn connection_json(connection: &ConnectionView) -> Json {
+    let client = connection.client;
+    let (host, port) = address(client.name.split_once(" -> ").map_or("", |(_, own)| own));
+    let mut json = object! {
+        "vhost": &*client.vhost,
+        "user": &*client.user,
+        "node": NODE,
+        "type": "network",
+        "state": "running",
+        "protocol": client.protocol,
+        "ssl": false,
+        "host": host,
+        "port": port,
+        "channels": connection.sessions,
+        "connected_at": connection.connected_at.0,
+        "client_properties": table_json(&client.properties),
+    };
+    if let Some(label) = label(connection) {
+        json["user_provided_name"] = label.into();
+    }
+    merged(json, connection_details(connection))
+}
+
+pub fn connection_details(connection: &ConnectionView) -> Json {
+    let name = &connection.client.name;
+    let (host, port) = address(name.split_once(" -> ").map_or("", |(peer, _)| peer));
+    object! { "name": &**name, "peer_host": host, "peer_port": port }
+}
+
+/// The parts of `host:port`. A connection in a page has none.
+fn address(text: &str) -> (Option<&str>, Option<u16>) {
+    let parts = text.rsplit_once(':');
+    parts.and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse::<u16>().ok()?))).unzip()
+}
+
+fn channel_list(queues: &Queues, connection: &ConnectionView) -> Vec<Json> {
+    queues.sessions(connection.id).map(|session| channel_json(connection, &session)).collect()
+}
+
+fn channel_json(connection: &ConnectionView, session: &SessionView) -> Json {
+    let (client, number) = (connection.client, session.id.number);
+    object! {
+        "name": format!("{} ({number})", client.name),
+        "number": number,
+        "vhost": &*client.vhost,
+        "user": &*client.user,
+        "node": NODE,
+        "state": "running",
+        "consumer_count": session.consumers,
+        "messages_unacknowledged": session.unacked,
+        "messages_unconfirmed": session.unconfirmed,
+        "global_prefetch_count": session.prefetch,
+        "connection_details": connection_details(connection),
+    }
+}
+
+pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> Json {
+    let number = consumer.session.number;
+    let channel = queues.connection(consumer.session.connection).map(|connection| {
+        let details = object! {
+            "name": format!("{} ({number})", connection.client.name),
+            "number": number,
+            "connection_name": &*connection.client.name,
+            "user": &*connection.client.user,
+            "node": NODE,
+        };
+        merged(connection_details(&connection), details)
+    });
+    let is_single = queues.queue(vhost, consumer.queue).is_some_and(|queue| queue.settings.single_active);
+    object! {
+        "consumer_tag": text_json(&consumer.spec.tag),
+        "queue": object! { "name": &**consumer.queue, "vhost": vhost },
+        "channel_details": channel,
+        "ack_required": !consumer.spec.no_ack,
+        "exclusive": consumer.spec.exclusive,
+        "prefetch_count": consumer.spec.prefetch,
+        "arguments": table_json(&consumer.spec.arguments),
+        "active": consumer.is_active,
+        "activity_status": match (is_single, consumer.is_active) {
+            (false, _) => "up",
+            (true, true) => "single_active",
+            (true, false) => "waiting",
+        },
+    }
+}

@@ -1,0 +1,56 @@
+//! `GET /api/definitions`: all that was declared, in a form that `import.rs` and RabbitMQ read.
+
+use serde_json::Value as Json;
+use tabmq_queues::{Destination, QueueView};
+
+use crate::call::Call;
+use crate::json::merged;
+use crate::response::{Reply, bad_request};
+use crate::status::{NODE, VERSION};
+use crate::{accounts, bindings, topology};
+
+/// Of all virtual hosts, or of one. Then the items don't name it, so that they can be loaded into another.
+pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+    call.administrator()?;
+    let all = &*call.queues;
+    let (mut exchanges, mut queues, mut bindings) = (Vec::new(), Vec::new(), Vec::new());
+    for vhost in call.vhosts(vhost).map_err(|_| bad_request("vhost_not_found"))? {
+        let declared = all.exchanges(&vhost).filter(|it| !it.name.is_empty() && !it.name.starts_with("amq."));
+        exchanges.extend(declared.map(|exchange| topology::exchange_definition(&vhost, &exchange)));
+        let declared = all.queues(&vhost).filter(|queue| queue.is_declared && queue.owner.is_none());
+        queues.extend(declared.map(|queue| topology::queue_definition(&vhost, &queue)));
+        let lasting = all.bindings(&vhost).filter(|(_, binding)| match &binding.destination {
+            Destination::Queue(name) => {
+                all.queue(&vhost, name).is_some_and(|it: QueueView| it.owner.is_none())
+            }
+            Destination::Exchange(_) => true,
+        });
+        bindings.extend(lasting.map(|(source, it)| bindings::binding_definition(&vhost, source, it)));
+    }
+    let mut lists = object! {
+        "exchanges": exchanges,
+        "queues": queues,
+        "bindings": bindings,
+        "policies": accounts::policies(call, vhost)?,
+        "parameters": Vec::<Json>::new(),
+    };
+    let rest = match vhost {
+        Some(vhost) => {
+            let lists = lists.as_object_mut().into_iter().flat_map(|lists| lists.values_mut());
+            for item in lists.filter_map(Json::as_array_mut).flatten().filter_map(Json::as_object_mut) {
+                item.remove("vhost");
+            }
+            object! { "rabbitmq_definition_format": "single_virtual_host", "original_vhost_name": vhost }
+        }
+        None => object! {
+            "rabbitmq_definition_format": "cluster",
+            "original_cluster_name": NODE,
+            "vhosts": Json::from_iter(all.vhosts().map(|(name, spec)| accounts::vhost_json(name, spec))),
+            "users": accounts::users(call, false)?,
+            "permissions": accounts::permissions(call, None, None)?,
+            "topic_permissions": Vec::<Json>::new(),
+            "global_parameters": Vec::<Json>::new(),
+        },
+    };
+    Ok(merged(merged(lists, rest), object! { "rabbit_version": VERSION, "rabbitmq_version": VERSION }))
+}

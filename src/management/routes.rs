@@ -1,0 +1,157 @@
+//! The endpoints.
+
+use serde_json::Value as Json;
+
+use crate::bindings::Ends;
+use crate::call::Call;
+use crate::response::{Reply, Response, not_found};
+use crate::transfer::Transfer;
+use crate::{accounts, bindings, clients, export, import, listing, scene, status, topology};
+
+pub enum Answer {
+    /// Nothing was changed.
+    Read(Response),
+    /// The response waits for the commit.
+    Changed(Response),
+    /// The request waits for outputs of the queues.
+    Begun(Transfer),
+}
+
+pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
+    if let Some(transfer) = transfer(method, path, call) {
+        return transfer.map(Answer::Begun);
+    }
+    let answer = match method {
+        "GET" => get(path, call).map(|found| listing::respond(found?, call.url).map(Answer::Read)),
+        _ => change(method, path, call).map(|response| response.map(Answer::Changed)),
+    };
+    answer.unwrap_or_else(|| {
+        let has_only_post =
+            matches!(path, ["exchanges", _, _, "publish"] | ["queues", _, _, "get" | "contents"]);
+        Err(if has_only_post || get(path, call).is_some() { Response::empty(405) } else { not_found() })
+    })
+}
+
+fn transfer(method: &str, path: &[&str], call: &mut Call) -> Option<Reply<Transfer>> {
+    Some(match (method, path) {
+        ("POST", ["exchanges", vhost, name, "publish"]) => Transfer::publish(call, vhost, exchange(name)),
+        ("POST", ["queues", vhost, name, "get"]) => Transfer::get(call, vhost, name),
+        ("GET", ["tabmq", "queues", vhost, name, "messages"]) => Transfer::browse(call, vhost, name),
+        ("POST", ["tabmq", "queues", vhost, name, "retry"]) => Transfer::retry(call, vhost, name),
+        _ => return None,
+    })
+}
+
+fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
+    // The virtual host of a list that can also be of all.
+    let within = path.get(1).copied();
+    Some(match *path {
+        ["overview"] => status::overview(call),
+        ["cluster-name"] => Ok(object! { "name": status::NODE }),
+        ["version"] => Ok(status::VERSION.into()),
+        ["nodes"] => status::node(call, status::NODE).map(|node| vec![node].into()),
+        ["nodes", name] => status::node(call, name),
+        ["whoami"] => Ok(status::whoami(call)),
+        ["feature-flags"] => status::feature_flags(call),
+        ["aliveness-test", vhost] => status::aliveness(call, vhost),
+        ["healthchecks", "node", ..] => status::health(call, &["is-in-service"]),
+        ["health", "checks", ref check @ ..] => status::health(call, check),
+        ["definitions" | "all-configuration"] | ["definitions", _] => export::definitions(call, within),
+
+        ["vhosts"] => accounts::vhosts(call),
+        ["vhosts", name] => accounts::vhost(call, name),
+        ["users"] => accounts::users(call, false),
+        ["users", "without-permissions"] => accounts::users(call, true),
+        ["users", name] => accounts::user(call, name),
+        ["permissions"] => accounts::permissions(call, None, None),
+        ["vhosts", vhost, "permissions"] => accounts::permissions(call, Some(vhost), None),
+        ["users", user, "permissions"] => accounts::permissions(call, None, Some(user)),
+        ["permissions", vhost, user] => accounts::permission(call, vhost, user),
+        ["policies"] | ["policies", _] => accounts::policies(call, within),
+        ["policies", vhost, name] => accounts::policy(call, vhost, name),
+
+        ["exchanges"] | ["exchanges", _] => topology::exchanges(call, within),
+        ["exchanges", vhost, name] => topology::exchange(call, vhost, exchange(name)),
+        ["queues"] | ["queues", "detailed"] => topology::queues(call, None),
+        ["queues", vhost] => topology::queues(call, Some(vhost)),
+        ["queues", vhost, name] => topology::queue(call, vhost, name),
+
+        ["bindings"] | ["bindings", _] => bindings::all(call, within),
+        ["exchanges", vhost, name, "bindings", "source"] => bindings::from(call, vhost, exchange(name)),
+        ["exchanges", vhost, name, "bindings", "destination"] => {
+            bindings::to(call, &ends(vhost, "", "e", name))
+        }
+        ["queues", vhost, name, "bindings"] => bindings::to(call, &ends(vhost, "", "q", name)),
+        ["bindings", vhost, "e", source, kind @ ("q" | "e"), name] => {
+            bindings::between(call, &ends(vhost, source, kind, name))
+        }
+        ["bindings", vhost, "e", source, kind @ ("q" | "e"), name, key] => {
+            bindings::one(call, &ends(vhost, source, kind, name), key)
+        }
+
+        ["connections"] | ["vhosts", _, "connections"] => clients::connections(call, within),
+        ["connections", "username", user] => clients::connections_of(call, user),
+        ["connections", name] => clients::connection(call, name),
+        ["connections", name, "channels"] => clients::channels_of(call, name),
+        ["channels"] | ["vhosts", _, "channels"] => clients::channels(call, within),
+        ["channels", name] => clients::channel(call, name),
+        ["consumers"] | ["consumers", _] => clients::consumers(call, within),
+
+        // tabmq has none of these. Tools that list everything get an empty list.
+        ["parameters" | "global-parameters" | "operator-policies" | "topic-permissions" | "extensions"]
+        | ["vhost-limits" | "user-limits" | "deprecated-features"]
+        | ["parameters" | "operator-policies" | "vhost-limits" | "user-limits" | "deprecated-features", _]
+        | ["parameters", _, _]
+        | ["vhosts" | "users", _, "topic-permissions"] => Ok(Json::Array(Vec::new())),
+
+        ["tabmq", "scene", vhost] => scene::get(call, vhost),
+        _ => return None,
+    })
+}
+
+fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
+    Some(match (method, path) {
+        ("POST", ["definitions" | "all-configuration"]) => import::definitions(call, None),
+        ("POST", ["definitions", vhost]) => import::definitions(call, Some(vhost)),
+
+        ("PUT", ["vhosts", name]) => accounts::put_vhost(call, name),
+        ("DELETE", ["vhosts", name]) => accounts::delete(call, |queues| queues.delete_vhost(name)),
+        ("PUT", ["users", name]) => accounts::put_user(call, name),
+        ("DELETE", ["users", name]) => accounts::delete(call, |queues| queues.delete_user(name)),
+        ("POST", ["users", "bulk-delete"]) => accounts::delete_users(call),
+        ("PUT", ["permissions", vhost, user]) => accounts::put_permission(call, vhost, user),
+        ("DELETE", ["permissions", vhost, user]) => {
+            accounts::delete(call, |queues| queues.delete_permission(vhost, user))
+        }
+        ("PUT", ["policies", vhost, name]) => accounts::put_policy(call, vhost, name),
+        ("DELETE", ["policies", vhost, name]) => accounts::delete_policy(call, vhost, name),
+
+        ("PUT", ["exchanges", vhost, name]) => topology::put_exchange(call, vhost, exchange(name)),
+        ("DELETE", ["exchanges", vhost, name]) => topology::delete_exchange(call, vhost, exchange(name)),
+        ("PUT", ["queues", vhost, name]) => topology::put_queue(call, vhost, name),
+        ("DELETE", ["queues", vhost, name]) => topology::delete_queue(call, vhost, name),
+        ("DELETE", ["queues", vhost, name, "contents"]) => topology::purge(call, vhost, name),
+
+        ("POST", ["bindings", vhost, "e", source, kind @ ("q" | "e"), name]) => {
+            bindings::post(call, &ends(vhost, source, kind, name))
+        }
+        ("DELETE", ["bindings", vhost, "e", source, kind @ ("q" | "e"), name, key]) => {
+            bindings::delete(call, &ends(vhost, source, kind, name), key)
+        }
+
+        ("DELETE", ["connections", "username", user]) => clients::close_all_of(call, user),
+        ("DELETE", ["connections", name]) => clients::close(call, name),
+        _ => return None,
+    })
+}
+
+/// In a path the default exchange is `amq.default`.
+fn exchange(name: &str) -> &str {
+    if name == "amq.default" { "" } else { name }
+}
+
+fn ends<'a>(vhost: &'a str, source: &'a str, kind: &str, name: &str) -> Ends<'a> {
+    use tabmq_queues::Destination::{Exchange, Queue};
+    let destination = if kind == "q" { Queue(name.into()) } else { Exchange(exchange(name).into()) };
+    Ends { vhost, source: exchange(source), destination }
+}

@@ -1,0 +1,95 @@
+//! All that the page's picture draws of a virtual host, in one response.
+
+use serde_json::Value as Json;
+use tabmq_queues::settings::{ExchangeSettings, Resource};
+use tabmq_queues::{MessageView, Queues};
+
+use crate::call::Call;
+use crate::json::{table_json, text_json};
+use crate::response::Reply;
+use crate::{bindings, clients};
+
+/// The default of the parameter `messages`, and its largest value.
+const MESSAGES: u64 = 12;
+const MESSAGES_MAX: u64 = 1000;
+/// How much of a body is shown, in bytes.
+const TEXT_BYTES_MAX: usize = 100;
+
+/// It shows messages and connections of all users, so it is for administrators.
+pub(crate) fn get(call: &Call, vhost: &str) -> Reply<Json> {
+    call.administrator()?;
+    call.see(vhost)?;
+    Ok(scene(call.queues, vhost, call.url.natural("messages", MESSAGES_MAX)?.unwrap_or(MESSAGES) as usize))
+}
+
+/// The exchanges, bindings, queues, consumers and connections of a virtual host, with the first `messages` of each queue and
+/// consumer. Ids are those of the events. The implicit bindings of the default exchange are left out.
+pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
+    let exchanges = queues.exchanges(vhost).map(|exchange| {
+        let resource = Resource { what: "exchange", name: exchange.name, vhost };
+        let settings = ExchangeSettings::new(resource, exchange.spec, exchange.policy.map(|(_, policy)| policy));
+        let alternate = settings.ok().and_then(|settings| settings.alternate);
+        object! { "name": &**exchange.name, "type": &*exchange.spec.kind, "alternate_exchange": alternate.as_deref() }
+    });
+    let bindings = queues.bindings(vhost).map(|(source, binding)| {
+        let (kind, destination) = bindings::parts(&binding.destination);
+        object! {
+            "source": &**source,
+            "destination": destination,
+            "destination_type": kind,
+            "routing_key": text_json(&binding.key),
+            "arguments": table_json(&binding.arguments),
+        }
+    });
+    let all_queues = queues.queues(vhost).map(|queue| {
+        let ready = queues.ready_messages(vhost, queue.name);
+        object! {
+            "name": &**queue.name,
+            "type": queue.settings.kind.as_str(),
+            "durable": queue.spec.durable,
+            "arguments": table_json(&queue.spec.arguments),
+            "ready": queue.ready,
+            "unacked": queue.unacked,
+            "dead_letter_exchange": queue.settings.dead_letter_exchange.as_deref(),
+            "dead_letter_routing_key": queue.settings.dead_letter_key.as_deref().map(text_json),
+            "messages": Json::from_iter(ready.take(messages).map(message_json)),
+        }
+    });
+    let consumers = queues.consumers(vhost).map(|consumer| {
+        object! {
+            "id": consumer.id.0,
+            "tag": text_json(&consumer.spec.tag),
+            "queue": &**consumer.queue,
+            "connection": consumer.session.connection.0,
+            "prefetch": consumer.spec.prefetch,
+            "no_ack": consumer.spec.no_ack,
+            "active": consumer.is_active,
+            "unacked": consumer.unacked,
+            "messages": Json::from_iter(queues.held_messages(consumer.id).take(messages).map(message_json)),
+        }
+    });
+    let connections = clients::listed(queues).filter(|it| *it.client.vhost == *vhost);
+    let connections = connections
+        .map(|it| object! { "id": it.id.0, "name": &*it.client.name, "label": clients::label(&it) });
+    object! {
+        "exchanges": Json::from_iter(exchanges),
+        "bindings": Json::from_iter(bindings),
+        "queues": Json::from_iter(all_queues),
+        "consumers": Json::from_iter(consumers),
+        "connections": Json::from_iter(connections),
+    }
+}
+
+fn message_json(view: MessageView) -> Json {
+    let text = view.message.map(|message| {
+        let start = message.body.get(..TEXT_BYTES_MAX).unwrap_or(&message.body);
+        // The cut can fall within a character.
+        String::from_utf8_lossy(start).trim_end_matches('\u{fffd}').to_owned()
+    });
+    object! {
+        "id": view.id.0,
+        "routing_key": view.message.map(|message| text_json(&message.routing_key)),
+        "text": text,
+        "redelivered": view.redelivered,
+    }
+}

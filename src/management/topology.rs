@@ -1,0 +1,183 @@
+//! Exchanges and queues.
+
+use serde_json::Value as Json;
+use tabmq_queues::policy::Policy;
+use tabmq_queues::settings::QueueType;
+use tabmq_queues::{Error, ExchangeSpec, ExchangeView, Name, QueueSpec, QueueView, Queues};
+
+use crate::call::Call;
+use crate::json::{Fields, merged, short, table_json};
+use crate::response::{Reply, Response, bad_request, not_found};
+use crate::{clients, status};
+
+pub fn exchanges(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+    let mut list = Vec::new();
+    for vhost in call.vhosts(vhost)? {
+        list.extend(call.queues.exchanges(&vhost).map(|exchange| exchange_json(&vhost, &exchange)));
+    }
+    Ok(list.into())
+}
+
+pub fn exchange(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+    call.see(vhost)?;
+    Ok(exchange_json(vhost, &call.queues.exchange(vhost, name).ok_or_else(not_found)?))
+}
+
+fn exchange_json(vhost: &str, exchange: &ExchangeView) -> Json {
+    let mut json = exchange_definition(vhost, exchange);
+    if let Some((name, _)) = exchange.policy {
+        json["policy"] = (**name).into();
+    }
+    if exchange.spec.kind == "x-delayed-message" {
+        json["messages_delayed"] = exchange.delayed.into();
+    }
+    json
+}
+
+/// What was declared.
+pub fn exchange_definition(vhost: &str, exchange: &ExchangeView) -> Json {
+    object! {
+        "name": &**exchange.name,
+        "vhost": vhost,
+        "type": &*exchange.spec.kind,
+        "durable": exchange.spec.durable,
+        "auto_delete": exchange.spec.auto_delete,
+        "internal": exchange.spec.internal,
+        "arguments": table_json(&exchange.spec.arguments),
+    }
+}
+
+pub fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
+    call.open(vhost)?;
+    let spec = exchange_of(Fields(&call.json()?), false)?;
+    let is_new = call.queues.exchange(vhost, name).is_none();
+    call.queues.declare_exchange(call.session, short("exchange", name)?, Some(spec))?;
+    Ok(Response::put(is_new))
+}
+
+/// `durable`: the default, which differs between a request and definitions.
+pub fn exchange_of(fields: Fields, durable: bool) -> Result<ExchangeSpec, Error> {
+    Ok(ExchangeSpec {
+        kind: fields.text("type")?.unwrap_or("direct").to_owned(),
+        durable: fields.flag("durable", durable)?,
+        auto_delete: fields.flag("auto_delete", false)?,
+        internal: fields.flag("internal", false)?,
+        arguments: fields.table("arguments")?,
+    })
+}
+
+pub fn delete_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
+    exchange(call, vhost, name)?;
+    call.open(vhost)?;
+    call.queues.delete_exchange(call.session, name, call.url.is_true("if-unused"))?;
+    Ok(Response::empty(204))
+}
+
+pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
+    let mut list = Vec::new();
+    for vhost in call.vhosts(vhost)? {
+        let mut queues: Vec<_> = call.queues.queues(&vhost).collect();
+        queues.sort_by_key(|queue| queue.name);
+        list.extend(queues.iter().map(|queue| queue_json(call.queues, &vhost, queue)));
+    }
+    Ok(list.into())
+}
+
+pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
+    call.see(vhost)?;
+    let queues = &*call.queues;
+    let mut json = queue_json(queues, vhost, &queues.queue(vhost, name).ok_or_else(not_found)?);
+    json["consumer_details"] =
+        queues.consumers_of(vhost, name).map(|it| clients::consumer_json(queues, vhost, &it)).collect();
+    Ok(json)
+}
+
+fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
+    let definition = |(_, policy): (&Name, &Policy)| table_json(&policy.definition);
+    let state = object! {
+        "type": queue.settings.kind.as_str(),
+        "exclusive": queue.owner.is_some(),
+        "node": status::NODE,
+        "state": "running",
+        "consumers": queue.consumers,
+        "policy": queue.policy.map(|(name, _)| &**name),
+        "effective_policy_definition": queue.policy.map_or(object! {}, definition),
+        "message_bytes": queue.ready_bytes + queue.unacked_bytes,
+        "message_bytes_ready": queue.ready_bytes,
+        "message_bytes_unacknowledged": queue.unacked_bytes,
+        "message_stats": status::message_stats(queue.counters),
+    };
+    let counts = status::message_counts(queue.ready, queue.unacked);
+    let mut json = merged(merged(queue_definition(vhost, queue), state), counts);
+    if queue.settings.kind == QueueType::Quorum {
+        json["delivery_limit"] = queue.settings.delivery_limit.map_or("unlimited".into(), Json::from);
+    }
+    if queue.settings.single_active {
+        let active = queues.consumers_of(vhost, queue.name).find(|consumer| consumer.is_active);
+        json["single_active_consumer_tag"] = active.map(|it| String::from_utf8_lossy(&it.spec.tag)).into();
+    }
+    if let Some(owner) = queue.owner.and_then(|owner| queues.connection(owner)) {
+        json["owner_pid_details"] = clients::connection_details(&owner);
+    }
+    if let Some(topic) = queue.topic {
+        json["kafka_topic"] = (**topic).into();
+    }
+    json
+}
+
+/// What was declared. The arguments always have the type, so that they mean the same in any virtual host.
+pub fn queue_definition(vhost: &str, queue: &QueueView) -> Json {
+    let kind = object! { "x-queue-type": queue.settings.kind.as_str() };
+    object! {
+        "name": &**queue.name,
+        "vhost": vhost,
+        "durable": queue.spec.durable,
+        "auto_delete": queue.spec.auto_delete,
+        "arguments": merged(table_json(&queue.spec.arguments), kind),
+    }
+}
+
+pub fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
+    call.open(vhost)?;
+    if short("queue", name)?.is_empty() {
+        return Err(bad_request("the queue needs a name"));
+    }
+    let spec = queue_of(Fields(&call.json()?), false)?;
+    let is_new = call.queues.queue(vhost, name).is_none();
+    call.queues.declare_queue(call.session, name, Some(spec))?;
+    Ok(Response::put(is_new))
+}
+
+/// `durable`: as in `exchange_of`.
+pub fn queue_of(fields: Fields, durable: bool) -> Result<QueueSpec, Error> {
+    Ok(QueueSpec {
+        durable: fields.flag("durable", durable)?,
+        exclusive: false,
+        auto_delete: fields.flag("auto_delete", false)?,
+        arguments: fields.table("arguments")?,
+    })
+}
+
+pub fn delete_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {
+    open_for(call, vhost, name)?;
+    call.queues.delete_queue(
+        call.session,
+        name,
+        call.url.is_true("if-unused"),
+        call.url.is_true("if-empty"),
+    )?;
+    Ok(Response::empty(204))
+}
+
+pub fn purge(call: &mut Call, vhost: &str, name: &str) -> Reply {
+    open_for(call, vhost, name)?;
+    call.queues.purge(call.session, name)?;
+    Ok(Response::empty(204))
+}
+
+/// Opens the session for work on a queue, which must exist.
+fn open_for(call: &mut Call, vhost: &str, queue: &str) -> Reply<()> {
+    call.see(vhost)?;
+    call.queues.queue(vhost, queue).ok_or_else(not_found)?;
+    call.open(vhost)
+}
