@@ -28,6 +28,7 @@ const SDK_LAYERS = [
   'remote',
   'cluster',
   'tabs',
+  'amqp',
   'node',
 ]
 const KAFKA_LAYERS = ['common', 'admin', 'producer', 'consumer', 'share']

@@ -6,12 +6,14 @@ set -euo pipefail
 cd "$ROOT"
 
 out=${2:-dist}/sdk
-# The bundles contain the glue (tabmq.js). The separate file is for tests of unbundled sources and the type checker.
+# The bundles contain the glue (tabmq.js, queues.js). The separate files are for tests of unbundled sources and the type checker.
 scripts/build-wasm.sh sdk "${1:-quick}" "$out"
+scripts/build-wasm.sh queues "${1:-quick}" "$out"
 node scripts/bundle-sdk.mjs "$out"
 cp www/sdk/{package.json,*.d.ts} LICENSE NOTICE "$out/"
 # TypeScript wants types of their own for `require`.
 sed 's/events\.js/events.cjs/' www/sdk/index.d.ts >"$out/index.d.cts"
+sed 's/index\.js/index.cjs/' www/sdk/amqp.d.ts >"$out/amqp.d.cts"
 cp www/sdk/events.d.ts "$out/events.d.cts"
 
 # In the package the guides, the types and the examples (pack.sh) are side by side.

@@ -1,5 +1,5 @@
-// Bundles the package's JavaScript from www/sdk/: `node scripts/bundle-sdk.mjs FOLDER`. The folder must have the wasm
-// and its glue (build-sdk.sh).
+// Bundles the package's JavaScript from www/sdk/: `node scripts/bundle-sdk.mjs FOLDER`. The folder must have both wasm
+// files and their glue (build-sdk.sh).
 //
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
@@ -7,13 +7,14 @@
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
 //   ui.js       serves the page in ui/, for `cluster.ui()`
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
+//   amqp.js, amqp.inline.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
 //   elements.js   <tabmq-lab> and <tabmq-cluster>
 //   model.js and archive.js   other parts that only the page (www/js) uses
 //
 // A bundle gets only the files whose exports it uses, not all that a folder's index.js names, because package.json
 // declares them free of side effects.
 import { readFile, writeFile } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
@@ -28,8 +29,12 @@ const out = resolve(process.argv[2])
 const replacing = (texts) => ({
   name: 'replacing',
   setup(/** @type {import('esbuild').PluginBuild} */ { onLoad, onResolve }) {
-    onResolve({ filter: /^(\.\.?\/)+tabmq\.js$/ }, () => ({ path: join(out, 'tabmq.js') }))
-    onLoad({ filter: /(file-urls|embedded)\.js$/ }, ({ path }) => {
+    onResolve({ filter: /^(\.\.?\/)+(tabmq|queues)\.js$/ }, ({ path, resolveDir }) =>
+      join(resolveDir, path) === join(sources, basename(path))
+        ? { path: join(out, basename(path)), sideEffects: false }
+        : undefined,
+    )
+    onLoad({ filter: /(file-urls|file-names|embedded|amqp-import)\.js$/ }, ({ path }) => {
       const name = path.slice(dirname(path).length + 1)
       return name in texts ? { contents: texts[name] } : undefined
     })
@@ -44,23 +49,44 @@ const GLUE = `const setTimeout = (...timer) => globalThis.setTimeout(...timer).u
 const [Response, Request] = []
 `
 
-/** Takes the parts for Node (www/sdk/node/). `npx tabmq` uses the package beside it. */
-const forNode = {
+/** Takes the parts for Node (www/sdk/node/). `npx tabmq` uses the package beside it, as does tabmq/amqp. */
+const forNode = (/** @type {string} */ format) => ({
   name: 'for-node',
   setup(/** @type {import('esbuild').PluginBuild} */ { onLoad, onResolve }) {
     onResolve({ filter: /^\.\/browser\.js$/ }, () => ({ path: join(sources, 'node/index.js'), sideEffects: false }))
-    // By package.json these two have no side effects, but they are what thread.js does.
-    onResolve({ filter: /^(\.\/thread|\.\.\/worker)\.js$/ }, ({ resolveDir, path }) => ({
+    // By package.json these have no side effects, but they are what thread.js does.
+    onResolve({ filter: /^(\.\/thread|\.\.\/(amqp-)?worker)\.js$/ }, ({ resolveDir, path }) => ({
       path: join(resolveDir, path),
       sideEffects: true,
     }))
-    onResolve({ filter: /^\.\.\/index\.js$/ }, () => ({ path: './node.js', external: true }))
+    onResolve({ filter: /^\.\.\/index\.js$/ }, () => ({
+      path: format === 'cjs' ? './node.cjs' : './node.js',
+      external: true,
+    }))
     onResolve({ filter: /^\.\/ui\.js$/ }, () => ({ path: './ui.js', external: true }))
     onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/masks.js') }))
     onResolve({ filter: /^ws$/ }, ({ importer }) =>
       importer.endsWith('node/ws.js') ? undefined : { path: './ws.cjs', external: true },
     )
-    onLoad({ filter: /tabmq\.js$/ }, async ({ path }) => ({ contents: GLUE + (await readFile(path, 'utf8')) }))
+    onLoad({ filter: /\/(tabmq|queues)\.js$/ }, async ({ path }) =>
+      dirname(path) === out ? { contents: GLUE + (await readFile(path, 'utf8')) } : undefined,
+    )
+    const amqp = format === 'cjs' ? './amqp.node.cjs' : './amqp.node.js'
+    onResolve({ filter: /^tabmq\/amqp$/ }, () => ({ path: amqp, external: true }))
+  },
+})
+
+/**
+ * A browser's bundle imports amqp.js by a name that bundlers neither follow nor warn about. esbuild would drop these
+ * comments, so it writes a name of the same length, which keeps the source map right.
+ */
+const AMQP_IMPORT = '/* webpackIgnore: true */ /* @vite-ignore */ [".", "amqp.js"].join("/")'
+const AMQP_PLACEHOLDER = 'x'.repeat(AMQP_IMPORT.length - 2)
+
+const forBrowser = {
+  name: 'for-browser',
+  setup(/** @type {import('esbuild').PluginBuild} */ { onResolve }) {
+    onResolve({ filter: /^tabmq\/amqp$/ }, () => ({ path: AMQP_PLACEHOLDER, external: true }))
   },
 }
 
@@ -83,14 +109,20 @@ async function bundle(name, { format, texts = {}, source = name, node = false, e
     legalComments: 'none',
     logLevel: 'warning',
     platform: node ? 'node' : 'browser',
-    plugins: node ? [forNode, replacing(texts)] : [replacing(texts)],
+    plugins: node ? [forNode(format), replacing(texts)] : [forBrowser, replacing(texts)],
+    // The workers use no URL, but are bundled from folders that have some.
+    logOverride: { 'empty-import-meta': 'silent' },
     write: false,
     ...(format === 'cjs' && {
       define: { 'import.meta.url': 'hereUrl' },
       banner: { js: "const hereUrl = require('node:url').pathToFileURL(__filename).href" },
     }),
   })
-  for (const { path, text } of outputFiles) await writeFile(path, path.endsWith('.map') ? withoutTexts(text) : text)
+  for (const { path, text } of outputFiles)
+    await writeFile(
+      path,
+      path.endsWith('.map') ? withoutTexts(text) : text.replace(`"${AMQP_PLACEHOLDER}"`, AMQP_IMPORT),
+    )
   const script = outputFiles.find(({ path }) => path.endsWith('.js'))
   return (script?.text ?? '').replace(/\n\/\/# sourceMappingURL=.*\n*$/, '')
 }
@@ -103,16 +135,47 @@ function withoutTexts(map) {
   return JSON.stringify({ ...rest, sources, sourcesContent: kept })
 }
 
-/** @param {Record<string, string>} texts */
+/** @param {Record<string, string | undefined>} texts */
 const exporting = (texts) =>
   Object.entries(texts)
     .map(([name, text]) => `export const ${name} = ${JSON.stringify(text)}\n`)
     .join('')
 
+const NO_FILES = ['wasmFile', 'workerFile', 'hubFile']
+  .map((name) => `export const ${name} = () => undefined\n`)
+  .join('')
+
+/** A wasm file as `inline.js` has it. @param {string} name */
+const packed = async (name) => gzipSync(await readFile(join(out, name)), { level: 9 }).toString('base64')
+
+/** tabmq/amqp loads its wasm and starts its worker with the same code as the package, but has other files. */
+async function bundleAmqp() {
+  const files = {
+    'file-urls.js': await readFile(join(sources, 'amqp/file-urls.js'), 'utf8'),
+    'file-names.js': exporting({
+      WASM_NAME: 'queues_bg.wasm',
+      WORKER_NAME: 'amqp-worker.js',
+      INLINE_NAME: 'tabmq/amqp/inline',
+    }),
+  }
+  /** @param {string} workerText @param {string} [wasmText] */
+  const having = (workerText, wasmText) => ({
+    ...files,
+    'embedded.js': exporting({ workerText, wasmText, hubText: undefined }),
+  })
+  const script = await bundle('amqp-worker.js', { format: 'iife' })
+  await bundle('amqp.js', { format: 'esm', texts: having(script) })
+  const inline = { ...having(script, await packed('queues_bg.wasm')), 'file-urls.js': NO_FILES }
+  await bundle('amqp.inline.js', { format: 'esm', source: 'amqp.js', texts: inline })
+  const thread = await bundle('amqp-thread.js', { format: 'iife', source: 'node/amqp-worker.js', node: true })
+  const inNode = { source: 'node/amqp.js', texts: having(thread), node: true }
+  await bundle('amqp.node.js', { format: 'esm', ...inNode })
+  await bundle('amqp.node.cjs', { format: 'cjs', ...inNode })
+}
+
 const workerText = await bundle('worker.js', { format: 'iife' })
 const hubText = await bundle('hub.js', { format: 'iife' })
-const wasm = await readFile(join(out, 'tabmq_bg.wasm'))
-const wasmText = gzipSync(wasm, { level: 9 }).toString('base64')
+const wasmText = await packed('tabmq_bg.wasm')
 await bundle('index.js', {
   format: 'esm',
   texts: { 'embedded.js': exporting({ workerText, hubText }) + 'export const wasmText = undefined\n' },
@@ -121,7 +184,9 @@ const threadText = await bundle('thread.js', { format: 'iife', source: 'node/wor
 const withoutWasm = exporting({ workerText: threadText }) + 'export const wasmText = undefined, hubText = undefined\n'
 const nodeParts = { source: 'index.js', texts: { 'embedded.js': withoutWasm }, node: true }
 await bundle('node.js', { format: 'esm', ...nodeParts })
-await bundle('node.cjs', { format: 'cjs', ...nodeParts })
+// Jest has no `import()` in a CommonJS file.
+const requiring = { 'amqp-import.js': "export const importAmqp = async () => require('tabmq/amqp')" }
+await bundle('node.cjs', { format: 'cjs', ...nodeParts, texts: { ...nodeParts.texts, ...requiring } })
 await bundle('cli.js', { format: 'esm', source: 'node/command.js', node: true })
 await bundle('ui.js', { format: 'esm', source: 'node/ui.js', node: true })
 await bundle('ws.cjs', { format: 'cjs', source: 'node/ws.js', node: true })
@@ -130,11 +195,10 @@ await bundle('inline.js', {
   source: 'index.js',
   texts: {
     'embedded.js': exporting({ workerText, hubText, wasmText }),
-    'file-urls.js': ['wasmFile', 'workerFile', 'hubFile']
-      .map((name) => `export const ${name} = () => undefined\n`)
-      .join(''),
+    'file-urls.js': NO_FILES,
   },
 })
+await bundleAmqp()
 await bundle('elements.js', { format: 'esm' })
 await bundle('model.js', { format: 'esm' })
 await bundle('archive.js', { format: 'esm', external: ['fflate'] })

@@ -48,8 +48,8 @@ function write(path, packages) {
  *   targets: { kind: string[] }[] }} Crate
  */
 
-/** The crates in a wasm: the run-time dependencies of one of ours, direct and indirect. @param {string} crate */
-function crates(crate) {
+/** The crates in wasm files: the run-time dependencies of ours, direct and indirect. @param {...string} ours */
+function crates(...ours) {
   const args = ['metadata', '--format-version=1', '--locked', '--filter-platform=wasm32-unknown-unknown']
   /** @type {{ packages: Crate[], resolve: { nodes: Node[] } }} */
   const metadata = JSON.parse(execFileSync('cargo', args, { cwd: root, maxBuffer: 1 << 28, encoding: 'utf8' }))
@@ -65,7 +65,7 @@ function crates(crate) {
     const runs = needed.filter(({ pkg, dep_kinds }) => !macros.has(pkg) && dep_kinds.some(({ kind }) => kind === null))
     for (const { pkg } of runs) visit(pkg)
   }
-  for (const { id, name } of metadata.packages) if (name === crate) visit(id)
+  for (const { id, name } of metadata.packages) if (ours.includes(name)) visit(id)
   return metadata.packages
     .filter(({ id, name }) => found.has(id) && !name.startsWith('tabmq'))
     .map(({ name, license, manifest_path, repository }) => ({
@@ -90,5 +90,5 @@ function libraries(names) {
   return [...found.values()]
 }
 
-write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-web'), ...libraries(PACKAGE)])
+write(join(out, 'sdk/THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-web', 'tabmq-queue-web'), ...libraries(PACKAGE)])
 write(join(out, 'THIRD-PARTY-LICENSES.txt'), [...crates('tabmq-lab'), ...libraries(PAGE)])

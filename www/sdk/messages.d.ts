@@ -61,6 +61,8 @@ export type ToOwner =
   | { type: 'departed'; hosts: string[] }
   /** Calls one of tabs/joined-cluster.js's COMMANDS. The response is `result`. */
   | { type: 'call'; id: number; name: string; args: any[] }
+  /** For the router of the queues. It may have a port. */
+  | { type: 'queues'; message: import('./amqp/messages.js').Outgoing }
   | { type: 'ping' }
   | { type: 'leave' }
 
@@ -71,6 +73,7 @@ export type FromOwner =
   | { type: 'ready'; created: number; pulse: string | null; settings: import('./cluster/settings.js').Settings | null }
   | { type: 'events'; events: any[]; memory: Map<number, number>; reach: Reach }
   | { type: 'result'; id: number; value?: any; error?: any }
+  | { type: 'queues'; message: import('./amqp/messages.js').Incoming }
   | { type: 'pong' }
   /** The owner stops. */
   | { type: 'bye'; reason: string }

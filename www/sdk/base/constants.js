@@ -14,3 +14,8 @@ export const ConfigResourceTypes = Object.freeze({ UNKNOWN: 0, TOPIC: 2, BROKER:
 
 /** The largest batch that brokers of tabmq take. */
 export const BATCH_BYTES_MAX = 100 << 20
+
+/** The topic in which the queue server keeps its journal. Brokers take it for an ordinary one. */
+export const JOURNAL_TOPIC = '__queues'
+/** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */
+export const QUEUE_LINK = Symbol.for('tabmq.queueLink')

@@ -2,7 +2,14 @@
 export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
 export { because, coded, codedOf } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
-export { BATCH_BYTES_MAX, CompressionTypes, ConfigResourceTypes, ConfigSource } from './constants.js'
+export {
+  BATCH_BYTES_MAX,
+  CompressionTypes,
+  ConfigResourceTypes,
+  ConfigSource,
+  JOURNAL_TOPIC,
+  QUEUE_LINK,
+} from './constants.js'
 export {
   KafkaJSAggregateError,
   KafkaJSConnectionError,

@@ -37,12 +37,13 @@ export class Cluster {
 
   /**
    * @param {{ options: any, module: WebAssembly.Module, feed: import('../events/feed.js').Feed, epoch: number | null,
-   *   host: string, fenced: () => void, dataDeleted: () => void }} parts epoch: the number of this ownership, which
+   *   host: string, fenced: () => void, dataDeleted: () => void,
+   *   loadQueues: import('./external-listener.js').LoadQueues }} parts epoch: the number of this ownership, which
    *   storage checks before each write, or null for a cluster in memory; host: this tab's, as in tabs/client-hosts.js;
    *   fenced: called when storage reports that another tab owns the cluster now; dataDeleted: called when the browser
    *   has deleted the cluster's data
    */
-  constructor({ options, module, feed, epoch, host, fenced, dataDeleted }) {
+  constructor({ options, module, feed, epoch, host, fenced, dataDeleted, loadQueues }) {
     this.#options = options
     this.#feed = feed
     this.#catalog = new Catalog(options.name, epoch)
@@ -63,7 +64,7 @@ export class Cluster {
       fenced,
       dataDeleted,
     })
-    this.#listener = new ExternalListener(this.#workers, feed, this.#closing.signal)
+    this.#listener = new ExternalListener(this.#workers, feed, this.#closing.signal, loadQueues)
   }
 
   /**

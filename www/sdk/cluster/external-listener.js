@@ -4,6 +4,11 @@ import { listen } from '../platform/index.js'
 import { attach } from './attach.js'
 import { HOST_PREFIX, PORT } from './connections.js'
 
+/**
+ * Loads tabmq/amqp. `tab`: the cluster, for `module.openQueues`.
+ * @typedef {() => Promise<{ module: typeof import('../amqp.js'), tab: import('../index.js').Cluster }>} LoadQueues
+ */
+
 export class ExternalListener {
   /** Set by `listen` and `attach`. @type {Promise<import('../net/listeners.js').Listening> | null} */ #listening = null
   /** Ends what `attach` has begun. */
@@ -14,9 +19,10 @@ export class ExternalListener {
 
   /**
    * @param {import('./workers.js').Workers} workers @param {import('../events/feed.js').Feed} feed
-   * @param {AbortSignal} closed
+   * @param {AbortSignal} closed @param {LoadQueues} loadQueues
    */
-  constructor(workers, feed, closed) {
+  constructor(workers, feed, closed, loadQueues) {
+    this.loadQueues = loadQueues
     this.#workers = workers
     this.#feed = feed
     this.#closed = closed

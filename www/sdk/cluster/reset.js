@@ -1,5 +1,5 @@
 // Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
-import { ConfigResourceTypes, KafkaJSTimeout, coded } from '../base/index.js'
+import { ConfigResourceTypes, JOURNAL_TOPIC, KafkaJSTimeout, coded } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { Admin, Kafka, askUntil, ownConfigs } from '../kafka/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
@@ -14,14 +14,16 @@ export class Reset {
   #end
   #model
   #resume
+  #holdQueues
   #admin
   /** A client for each broker, which asks only this broker. @type {Map<number, Admin>} */ #each = new Map()
 
   /**
    * @param {import('../kafka/kafka.js').ClusterEnd} end @param {import('../events/model.js').ClusterModel} model
-   * @param {(broker: number) => Promise<void>} resume
+   * @param {(broker: number) => Promise<void>} resume @param {import('../files/snapshot.js').HoldQueues} holdQueues
    */
-  constructor(end, model, resume) {
+  constructor(end, model, resume, holdQueues) {
+    this.#holdQueues = holdQueues
     this.#resume = resume
     this.#end = end
     this.#model = model
@@ -39,10 +41,21 @@ export class Reset {
     return admin
   }
 
-  /** Deletes all groups, and all topics but the internal ones. Resolves when no running broker has such a topic. */
+  /**
+   * Deletes all groups, the journal, and all topics but the internal ones. Resolves when no running broker has such a
+   * topic, and a queue server runs again.
+   */
   async run() {
     // A test that fails may leave a broker paused, and each request to that broker would wait.
     await Promise.allSettled(this.#running.map(this.#resume))
+    const topics = await this.#listTopics()
+    if (!topics.some(({ name }) => name === JOURNAL_TOPIC)) return this.#empty(topics)
+    // Listed again, because the server may have made the topic of a stream meanwhile.
+    return this.#holdQueues('stop', async () => this.#empty(await this.#listTopics()))
+  }
+
+  /** @param {{ topicId: string, name: string }[]} topics */
+  async #empty(topics) {
     const { groups } = await this.#admin.listGroups()
     const idsOf = (/** @type {boolean} */ isShare) =>
       groups.filter(({ protocolType }) => (protocolType === 'share') === isShare).map(({ groupId }) => groupId)
@@ -51,7 +64,7 @@ export class Reset {
     await this.#abortTransactions()
     await Promise.all([
       forEach(idsOf(false), (id) => this.#deleteGroup(id)),
-      this.#deleteTopics(),
+      this.#deleteTopics(topics),
       this.#deleteConfigs(),
     ])
     // A broker that was paused is fenced until its next heartbeat.
@@ -87,11 +100,15 @@ export class Reset {
     }
   }
 
-  async #deleteTopics() {
-    // A broker that was paused does not know which topics were created or deleted since.
-    const lists = await Promise.all(this.#running.map((id) => this.#topicsOf(id)))
+  /** Asks each broker: one that was paused does not know which topics were created or deleted since. */
+  async #listTopics() {
+    return (await Promise.all(this.#running.map((id) => this.#topicsOf(id)))).flat()
+  }
+
+  /** @param {{ topicId: string, name: string }[]} listed */
+  async #deleteTopics(listed) {
     // By id, because a client that still runs may create a topic again at once.
-    const names = new Map(lists.flat().map(({ topicId, name }) => [topicId, name]))
+    const names = new Map(listed.map(({ topicId, name }) => [topicId, name]))
     if (names.size === 0) return
     const topics = [...new Set(names.values())]
     await this.#admin.deleteTopics({ topics }).catch(unless('UNKNOWN_TOPIC_OR_PARTITION'))
@@ -103,7 +120,9 @@ export class Reset {
 
   /** @param {number} id */
   async #topicsOf(id) {
-    return (await this.#adminOf(id).describeTopics()).topics.filter(({ internal }) => !internal)
+    return (await this.#adminOf(id).describeTopics()).topics.filter(
+      ({ internal, name }) => !internal || name === JOURNAL_TOPIC,
+    )
   }
 
   /** As in Kafka, the configs of a group stay when the group is deleted. */

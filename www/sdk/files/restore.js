@@ -2,6 +2,7 @@
 import {
   BATCH_BYTES_MAX,
   ConfigResourceTypes,
+  JOURNAL_TOPIC,
   TabmqFileError,
   TabmqOptionError,
   TabmqSnapshotError,
@@ -33,8 +34,11 @@ const WHILE_WRITING = {
 /** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
 const [LEARN_MS, LOOK_MS] = [2000, 1]
 
-/** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array} file @param {unknown} given */
-export function restore(cluster, file, given) {
+/**
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array} file @param {unknown} given
+ * @param {import('./snapshot.js').HoldQueues} holdQueues
+ */
+export function restore(cluster, file, given, holdQueues) {
   if (!(file instanceof Uint8Array)) throw new TabmqOptionError('file', 'must be a Uint8Array')
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
     const { manifest, files } = read(await unzipped(file, signal))
@@ -64,19 +68,37 @@ export function restore(cluster, file, given) {
       compare(entry, index, files[topic], facts)
       topics.push({ ...entry, files: files[topic], facts })
     }
-    const restoring = new Restoring(cluster, admin, signal)
-    try {
-      for (const [index, topic] of topics.entries()) {
-        tell('writing', topic.topic, count + index, 2 * count)
-        await restoring.topic(topic)
+    const write = async () => {
+      const restoring = new Restoring(cluster, admin, signal)
+      try {
+        for (const [index, topic] of topics.entries()) {
+          tell('writing', topic.topic, count + index, 2 * count)
+          await restoring.topic(topic)
+        }
+        await restoring.groups(manifest.groups)
+        return await restoring.finish()
+      } catch (error) {
+        await restoring.undo(error)
+        throw error
       }
-      await restoring.groups(manifest.groups)
-      return await restoring.finish()
-    } catch (error) {
-      await restoring.undo(error)
-      throw error
     }
+    if (!topics.some(({ topic }) => topic === JOURNAL_TOPIC)) return write()
+    return holdQueues('replace', async (isEmpty) => {
+      await makeRoomForJournal(admin, isEmpty)
+      return write()
+    })
   })
+}
+
+/**
+ * Deletes the cluster's journal if that loses nothing: its queues have no messages, and the queue server imports its
+ * definitions again afterwards.
+ * @param {Admin} admin @param {boolean} isEmpty
+ */
+async function makeRoomForJournal(admin, isEmpty) {
+  if (!(await admin.describeTopics()).topics.some(({ name }) => name === JOURNAL_TOPIC)) return
+  if (!isEmpty) throw new TabmqSnapshotError('topicsExist', { names: [JOURNAL_TOPIC] })
+  await admin.deleteTopics({ topics: [JOURNAL_TOPIC] })
 }
 
 /** @param {Uint8Array} file @param {AbortSignal} [signal] */
@@ -136,6 +158,7 @@ class Restoring {
     if (deleted.length > 0) await admin.deleteTopicRecords({ topic, partitions: deleted })
     await this.#configure(TOPIC, topic, Object.keys(meanwhile), configs)
     this.#configuredLast = { topic, configs }
+    if (topic === JOURNAL_TOPIC) return
     this.#summary.topics++
     this.#summary.records += deleted.reduce((rest, { offset }) => rest - Number(offset), records)
     if (!offsetsKept) this.#summary.renumbered.push(topic)

@@ -1,6 +1,8 @@
-// Saves a cluster in one file: topics with their configs and records, and how far groups have read. restore.js reads it.
+// Saves a cluster in one file: topics with their configs and records, and how far groups have read. The queues' journal
+// is one of the topics, so a version of tabmq without queues restores it, too. restore.js reads the file.
 import {
   ConfigResourceTypes,
+  JOURNAL_TOPIC,
   KafkaJSError,
   KafkaJSTimeout,
   TabmqSnapshotError,
@@ -25,6 +27,11 @@ const [MARKERS_MS, LOOK_MS] = [30000, 2]
 /** @typedef {import('../kafka/admin/admin.js').Admin} Admin */
 /** @typedef {import('./manifest.js').GroupEntry} GroupEntry */
 /** @typedef {{ partition: number, offset: string, metadata?: string | null }} Commit */
+/**
+ * Runs `work` while the queue server is held, in whichever tab it runs. Resolves when the server runs again. `isEmpty`:
+ * see `HoldResult`.
+ * @typedef {<T>(mode: import('../amqp/messages.js').HoldMode, work: (isEmpty: boolean) => Promise<T>) => Promise<T>} HoldQueues
+ */
 
 /**
  * Runs `work` with an admin, and tells the caller about each topic.
@@ -50,20 +57,38 @@ export async function withAdmin(cluster, given, work) {
   }
 }
 
-/** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given */
-export function takeSnapshot(cluster, given) {
+/** @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {any} given @param {HoldQueues} holdQueues */
+export function takeSnapshot(cluster, given, holdQueues) {
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
     // Offsets come before records. Then the file has all that a group has read, and all that it has made of that.
     await markersWritten(admin, signal ?? cluster.closed)
     const groups = await groupsOf(admin)
     await markersWritten(admin, signal ?? cluster.closed)
+    // The journal has positions in topics, as groups do. The server waits, because it would delete records that it has
+    // written again behind the end of the export.
+    const journal =
+      ids.has(JOURNAL_TOPIC) &&
+      (await holdQueues('pause', () =>
+        exportEntry(cluster, { topic: JOURNAL_TOPIC, id: ids.get(JOURNAL_TOPIC), signal }, (bytes) =>
+          withinLimits(() => checkSize(NAME, bytes, 0)),
+        ),
+      ))
     const names = (await admin.listTopics()).sort()
     /** @type {Record<string, Uint8Array>} */
     const files = {}
     /** @type {import('./manifest.js').TopicEntry[]} */
     const topics = []
     let [size, count] = [0, 0]
+    const add = (/** @type {Awaited<ReturnType<typeof exportEntry>>} */ { entry, own }) => {
+      topics.push(entry)
+      for (const [path, bytes] of Object.entries(own)) {
+        files[folderOf(entry.topic) + path] = bytes
+        size += bytes.length
+        count++
+      }
+    }
+    if (journal) add(journal)
     for (let first = 0; first < names.length; first += TOPICS_AT_ONCE) {
       const some = names.slice(first, first + TOPICS_AT_ONCE)
       const sizes = some.map(() => 0)
@@ -77,14 +102,7 @@ export function takeSnapshot(cluster, given) {
       })
       // No export goes on after a failure has been reported.
       await Promise.allSettled(exports)
-      for (const { entry, own } of await Promise.all(exports)) {
-        topics.push(entry)
-        for (const [path, bytes] of Object.entries(own)) {
-          files[folderOf(entry.topic) + path] = bytes
-          size += bytes.length
-          count++
-        }
-      }
+      for (const exported of await Promise.all(exports)) add(exported)
     }
     const saved = new Set(names)
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { setInterval } from 'node:timers'
 import { Worker } from 'node:worker_threads'
 import { TabmqStartError, flattened, restored } from '../base/index.js'
-import { wasmFile, workerText } from '../platform/index.js'
+import { WASM_NAME, wasmFile, workerText } from '../platform/index.js'
 import { onmessage } from './ports.js'
 
 export { listen } from './listen.js'
@@ -31,12 +31,12 @@ export async function compile(given) {
   const path = String(file).startsWith('file:') ? new URL(file) : file
   const bytes = await readFile(path).catch((error) => {
     throw new TabmqStartError(
-      `${file} could not be read: ${error.message}. If a bundler has moved the package, leave 'tabmq' out of the bundle, or set wasmUrl to where tabmq_bg.wasm is.`,
+      `${file} could not be read: ${error.message}. If a bundler has moved the package, leave 'tabmq' out of the bundle, or set wasmUrl to where ${WASM_NAME} is.`,
       { cause: error },
     )
   })
   return WebAssembly.compile(bytes).catch((error) => {
-    throw new TabmqStartError(`${file} is not tabmq_bg.wasm: ${error.message}`, { cause: error })
+    throw new TabmqStartError(`${file} is not ${WASM_NAME}: ${error.message}`, { cause: error })
   })
 }
 

@@ -1,4 +1,4 @@
-// A broker's thread in Node: gives worker.js the `self` of a browser's worker. A message comes with its transferred
+// A thread in Node: gives worker.js or amqp-worker.js the `self` of a browser's worker. A message comes with its transferred
 // ports, as platform.js sends it.
 import { MessagePort, parentPort } from 'node:worker_threads'
 import { onmessage } from './ports.js'
@@ -6,7 +6,8 @@ import { onmessage } from './ports.js'
 Object.defineProperty(MessagePort.prototype, 'onmessage', onmessage)
 Object.defineProperty(globalThis, 'self', {
   value: {
-    postMessage: (/** @type {any} */ message) => parentPort?.postMessage(message),
+    /** @param {unknown} message @param {{ transfer: MessagePort[] }} [options] */
+    postMessage: (message, options) => parentPort?.postMessage(message, options?.transfer),
     set onmessage(/** @type {(event: { data: any, ports: any[] }) => void} */ handler) {
       parentPort?.on('message', handler)
     },

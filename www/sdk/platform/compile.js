@@ -1,12 +1,12 @@
 // Compiles the wasm module in a browser: from the script itself (`tabmq/inline`) or from a file.
 import { TabmqStartError, coded } from '../base/index.js'
 import { wasmText } from './embedded.js'
+import { INLINE_NAME, WASM_NAME } from './file-names.js'
 import { wasmFile } from './file-urls.js'
 
 /** The first bytes of every wasm file. */
 const MAGIC = [0, 0x61, 0x73, 0x6d]
-const HELP =
-  "Import the package as 'tabmq/inline', which needs no file, or set wasmUrl to where tabmq_bg.wasm is (BUNDLERS.md in the package)"
+const HELP = `Import the package as '${INLINE_NAME}', which needs no file, or set wasmUrl to where ${WASM_NAME} is (BUNDLERS.md in the package)`
 
 /** @param {string | URL} [given] the URL of the wasm; by default the package's own */
 export async function compile(given) {

@@ -1,8 +1,10 @@
 // What the browser or Node provides: the wasm module, workers and waiting.
+export { importAmqp } from './amqp-import.js'
 export {
   checkPlatform,
   closedHere,
   closingForMany,
+  compile,
   hangUp,
   isPersisted,
   listen,
@@ -11,6 +13,7 @@ export {
   prepared,
   serveUi,
   startWorker,
+  stayAlive,
   storageEstimate,
   storageRule,
   tcp,
@@ -18,6 +21,7 @@ export {
   whileOpen,
 } from './browser.js'
 export { workerText } from './embedded.js'
+export { WASM_NAME } from './file-names.js'
 export { wasmFile } from './file-urls.js'
 export { asking, endWith, sleep, within } from './waiting.js'
 export { needsModule, openModule, useModule } from './wasm.js'

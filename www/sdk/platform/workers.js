@@ -6,6 +6,7 @@
 //   a blob that imports the file   works for a file of another origin (a CDN) that is sent with CORS
 import { TabmqStartError, coded } from '../base/index.js'
 import { hubText, workerText } from './embedded.js'
+import { WORKER_NAME } from './file-names.js'
 import { hubFile, workerFile } from './file-urls.js'
 
 /** The time in which a worker's script must load, whichever way is used, in ms. */
@@ -51,7 +52,7 @@ export async function startWorker(given, name) {
   throw new TabmqStartError(
     coded(
       'scriptNotLoaded',
-      "its script could not be loaded ({cause}). Set workerUrl to the URL of worker.js, or allow worker-src blob: in the page's Content-Security-Policy (BUNDLERS.md in the package)",
+      `its script could not be loaded ({cause}). Set workerUrl to the URL of ${WORKER_NAME}, or allow worker-src blob: in the page's Content-Security-Policy (BUNDLERS.md in the package)`,
       { cause: refusals.join('; ') },
     ),
   )

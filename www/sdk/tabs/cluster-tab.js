@@ -2,15 +2,17 @@
 import {
   KafkaJSNonRetriableError,
   PORT_MAX,
+  QUEUE_LINK,
   TabmqOptionError,
   abortSignal,
   brokerOf,
   by,
   check,
+  restored,
   text,
   whole,
 } from '../base/index.js'
-import { asking, persist, serveUi, storageEstimate, storageRule } from '../platform/index.js'
+import { asking, importAmqp, persist, serveUi, storageEstimate, storageRule } from '../platform/index.js'
 import { Feed, withMemberPairs } from '../events/index.js'
 import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
@@ -19,6 +21,7 @@ import { Upstream } from '../outbox/index.js'
 import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions } from '../cluster/index.js'
 import { workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
+import { queueLink } from './queue-link.js'
 import { Visit } from './websocket-join.js'
 
 /** @param {import('../index.js').ClusterOptions} [given] */
@@ -71,6 +74,7 @@ export class ClusterTab {
   /** Made at the first `reset`. @type {Reset | null} */ #reset = null
   #lent = 0
   #isStored
+  #queueLink
 
   /** @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership */
   constructor(name, feed, ownership, isStored = false) {
@@ -79,6 +83,13 @@ export class ClusterTab {
     this.#ownership = ownership
     this.name = name
     this.model = feed.model
+    const link = (this.#queueLink = ownership.queueLink = queueLink(this, feed, ownership))
+    if (ownership instanceof Ownership)
+      ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab: this })
+  }
+
+  get [QUEUE_LINK]() {
+    return this.#queueLink
   }
 
   get role() {
@@ -317,26 +328,42 @@ export class ClusterTab {
     return importTopic(this, topic, files, options)
   }
 
-  /** Saves all topics and groups in one file. @type {Api['snapshot']} */
+  /** @type {import('../files/snapshot.js').HoldQueues} */
+  #holdQueues = async (mode, work) => {
+    /** @type {(mode?: string) => Promise<import('../amqp/messages.js').HoldResult>} */
+    const hold = async (mode) => this.#ownership.command('holdQueues', this.#ownership.host, mode)
+    const result = await hold(mode)
+      .then(({ isEmpty = false }) => work(isEmpty))
+      .catch(async (error) => {
+        await hold().catch(() => {})
+        throw error
+      })
+    const { error } = await hold()
+    if (error) throw restored(error)
+    return result
+  }
+
+  /** Saves all topics, groups and durable queues in one file. @type {Api['snapshot']} */
   async snapshot(options = {}) {
-    return takeSnapshot(this, options)
+    return takeSnapshot(this, options, this.#holdQueues)
   }
 
   /** Creates what a snapshot contains. @type {Api['restore']} */
   async restore(file, options = {}) {
-    return restore(this, file, options)
+    return restore(this, file, options, this.#holdQueues)
   }
 
-  /** Deletes all topics and groups. @type {Api['reset']} */
+  /** Deletes all topics, groups and queues. @type {Api['reset']} */
   async reset(options = {}) {
     this.closed.throwIfAborted()
-    const reset = (this.#reset ??= new Reset(this.#clientEnd, this.model, (id) => this.resume(id)))
+    const reset = (this.#reset ??= new Reset(this.#clientEnd, this.model, (id) => this.resume(id), this.#holdQueues))
     return changing(options, () => reset.run())
   }
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
   close() {
-    return Handlers.close(this.closed, () => this.#ownership.close())
+    const close = () => this.#ownership.close()
+    return Handlers.close(this.closed, () => this.#queueLink.queues?.close().then(close) ?? close())
   }
 
   /** Closes the cluster in all tabs, and deletes its data. */

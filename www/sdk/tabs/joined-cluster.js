@@ -23,6 +23,7 @@ export const COMMANDS = Object.freeze({
   attach: 15000,
   detach: 10000,
   destroy: 60000,
+  holdQueues: 10 * 60000,
 })
 
 /** @typedef {import('../messages.js').FromOwner} FromOwner */
@@ -52,7 +53,7 @@ export class Joined {
    * @param {{ port: MessagePort, feed: import('../events/feed.js').Feed, presence: Pick<import('./presence.js').Presence, 'gone'>,
    *   welcomed: (welcome: Extract<FromOwner, { type: 'welcome' }>) => boolean,
    *   ready: (ready: Extract<FromOwner, { type: 'ready' }>) => void,
-   *   ended: (reason: string) => void, mayPause?: boolean }} parts welcomed: returns false if this tab knows a newer
+   *   queues: import('./queue-router.js').Deliver, ended: (reason: string) => void, mayPause?: boolean }} parts welcomed: returns false if this tab knows a newer
    *   owner; mayPause: an owner that does not answer is waited for, because no other can take its place
    */
   constructor({ port, feed, presence, mayPause = false, ...on }) {
@@ -61,12 +62,12 @@ export class Joined {
     this.#feed = feed
     this.#presence = presence
     this.#on = on
-    port.onmessage = ({ data }) => this.#heard(data)
+    port.onmessage = ({ data, ports }) => this.#heard(data, ports?.[0])
     this.#beats = mayPause ? null : new Heartbeat(this.#ping, () => this.end('silent'))
   }
 
-  /** @param {import('../messages.js').FromOwner} message */
-  #heard(message) {
+  /** @param {import('../messages.js').FromOwner} message @param {MessagePort} [port] */
+  #heard(message, port) {
     this.#beats?.answered()
     this.#pulse?.answered()
     switch (message.type) {
@@ -91,6 +92,9 @@ export class Joined {
         break
       case 'result':
         this.#calls.get(message.id)?.(message)
+        break
+      case 'queues':
+        this.#on.queues(message.message, port)
         break
       case 'bye':
         this.end(message.reason)
@@ -139,6 +143,11 @@ export class Joined {
   /** Asks the owner to remove the group members on these hosts, which have ended. @param {string[]} hosts */
   departed(hosts) {
     this.#owner.postMessage({ type: 'departed', hosts })
+  }
+
+  /** @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port] */
+  toQueues(message, port) {
+    this.#owner.postMessage({ type: 'queues', message }, port ? [port] : [])
   }
 
   /** Asks the owner for one of COMMANDS. @param {string} name @param {any[]} args */

@@ -20,6 +20,7 @@ export class Guests {
   #hubUrl
   #commands
   #departed
+  #router
   /** @type {Map<string, { port: MessagePort, tab: To<FromOwner>, left: AbortController }>} By tab. */
   #links = new Map()
   #meetings = new Set()
@@ -32,11 +33,13 @@ export class Guests {
   /**
    * @param {{ presence: Pick<import('./presence.js').Presence, 'id' | 'say' | 'gone'>, cluster: import('../cluster/cluster.js').Cluster,
    *   feed: import('../events/feed.js').Feed, epoch: number, hubUrl: string | URL | undefined,
-   *   commands: Record<string, (...args: any[]) => any>, departed: (host: string) => void }} parts departed: called
+   *   commands: Record<string, (...args: any[]) => any>, router: import('./queue-router.js').QueueRouter,
+   *   departed: (host: string) => void }} parts departed: called
    *   with
    *   the host of each tab or worker that has ended
    */
-  constructor({ presence, cluster, feed, epoch, hubUrl, commands, departed }) {
+  constructor({ presence, cluster, feed, epoch, hubUrl, commands, router, departed }) {
+    this.#router = router
     this.#presence = presence
     this.#cluster = cluster
     this.#feed = feed
@@ -108,6 +111,14 @@ export class Guests {
       case 'leave':
         this.#gone(tab)
         break
+      case 'queues':
+        this.#router.take(
+          hostOf(tab),
+          (message, port) => link.tab.postMessage({ type: 'queues', message }, port ? [port] : []),
+          message.message,
+          ports[0],
+        )
+        break
       case 'call':
         this.#carryOut(link, message)
     }
@@ -153,6 +164,7 @@ export class Guests {
     link.port.onmessage = null
     link.port.close()
     this.#cluster.disconnectHost(hostOf(tab))
+    this.#router.gone(hostOf(tab))
   }
 
   /** Tells the joined tabs that all brokers are running. */

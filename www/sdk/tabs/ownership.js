@@ -43,6 +43,7 @@ import { Guests } from './joined-tabs.js'
 import { ALONE, Visitors } from './memory-presence.js'
 import { Search } from './owner-discovery.js'
 import { Presence } from './presence.js'
+import { QueueRouter } from './queue-router.js'
 import { Departed } from './stale-members.js'
 import { ownerReason } from './owner-reasons.js'
 
@@ -59,7 +60,8 @@ const RETRY_MS = 3000
 
 /**
  * The parts that only the owner has.
- * @typedef {{ hold: Hold | null, cluster: Cluster | null, guests: Guests | null, departed: Departed | null }} Owning
+ * @typedef {{ hold: Hold | null, cluster: Cluster | null, guests: Guests | null, departed: Departed | null,
+ *   router: QueueRouter }} Owning
  */
 /** @typedef {import('./presence.js').Hold} Hold */
 
@@ -94,6 +96,10 @@ export class Ownership {
   /** Hosts of workers that have ended. Later owners need them, too. @type {string[]} */ #departed = []
   /** The cluster's stored settings, as its last owner had them. @type {import('../cluster/settings.js').Settings | null} */
   settings = null
+  /** Set by the tab's `ClusterTab`. @type {import('../amqp/messages.js').Link | undefined} */ queueLink
+  /** The same. @type {import('../cluster/external-listener.js').LoadQueues} */ loadQueues
+  /** @type {import('./queue-router.js').Deliver} */
+  #fromQueues = (message, port) => this.queueLink?.receive?.(message, port)
 
   /** @param {any} options checked @param {import('../events/feed.js').Feed} feed */
   constructor(options, feed) {
@@ -185,8 +191,11 @@ export class Ownership {
     }
     const options = this.#options
     const fresh = this.#role === 'opening'
+    // Pages that join a cluster in Node use the queue server of that process.
+    const openQueues = () => this.loadQueues().then(({ module, tab }) => module.openQueues(tab))
+    const router = new QueueRouter(this.#host, hold ? undefined : openQueues)
     /** @type {Owning} */
-    const owning = { hold, cluster: null, guests: null, departed: null }
+    const owning = { hold, cluster: null, guests: null, departed: null, router }
     this.#owning = owning
     this.#search?.stop()
     this.#joined?.end('gone')
@@ -217,6 +226,7 @@ export class Ownership {
         host: this.#host,
         fenced: () => this.#dethroned(owning, 'fenced'),
         dataDeleted: () => this.#dataDeleted(owning),
+        loadQueues: () => this.loadQueues(),
       })
       owning.departed = new Departed({
         feed: this.#feed,
@@ -225,7 +235,7 @@ export class Ownership {
         hosts: this.#departed,
       })
       if (epoch !== null) this.#epoch = epoch
-      owning.guests = this.#invite(owning.cluster, owning.departed, epoch ?? 0)
+      owning.guests = this.#invite(owning.cluster, owning.departed, router, epoch ?? 0)
       if (!fresh) this.#feed.emit({ type: 'ownerChanged', broker: null, here: true, ...ownerReason(this.#reason) })
       await owning.cluster.open()
       this.#settled(owning.cluster.settings)
@@ -250,9 +260,9 @@ export class Ownership {
 
   /**
    * Lets other tabs join, unless the cluster is exclusive. A cluster in memory is joined only through `ui`.
-   * @param {Cluster} cluster @param {Departed} departed @param {number} epoch
+   * @param {Cluster} cluster @param {Departed} departed @param {QueueRouter} router @param {number} epoch
    */
-  #invite(cluster, departed, epoch) {
+  #invite(cluster, departed, router, epoch) {
     const { hubUrl, tabs } = this.#options
     if (tabs === 'exclusive' && this.#owning?.hold) return null
     /** @type {Record<string, (...args: any[]) => any>} */
@@ -267,6 +277,7 @@ export class Ownership {
       attach: (url) => cluster.attach(url),
       detach: () => cluster.detach(),
       destroy: () => this.destroy(),
+      holdQueues: (tab, mode) => router.hold(tab, mode),
     }
     const presence = this.#owning?.hold ? this.#presence : this.#visitors
     const guests = new Guests({
@@ -275,6 +286,7 @@ export class Ownership {
       feed: this.#feed,
       hubUrl,
       commands,
+      router,
       departed: (host) => departed.add(host),
       epoch,
     })
@@ -296,6 +308,7 @@ export class Ownership {
     const owning = this.#owning
     if (!owning) return
     this.#owning = null
+    owning.router.end()
     owning.guests?.end(reason)
     owning.departed?.end()
     owning.cluster?.end()
@@ -414,6 +427,7 @@ export class Ownership {
           this.#opening?.reject(error)
         }
       },
+      queues: this.#fromQueues,
       ended: (reason) => this.#parted(joined, reason),
     }))
   }
@@ -573,17 +587,31 @@ export class Ownership {
   /**
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
-   *   'pause' | 'resume' | 'detach'} name
+   *   'pause' | 'resume' | 'detach' | 'holdQueues'} name
    * @param {...any} args
    */
   command(name, ...args) {
     if (this.#owning?.cluster) {
+      if (name === 'holdQueues') return this.#owning.router.hold(args[0], args[1])
       /** @type {(...args: any[]) => any} */
       const command = this.#owning.cluster[name]
       return command.apply(this.#owning.cluster, args)
     }
     if (this.#joined) return this.#joined.call(name, args)
     throw this.#nobody()
+  }
+
+  /**
+   * Sends a message to the router of the queues, if a tab is the owner.
+   * @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port]
+   */
+  toQueues(message, port) {
+    const owning = this.#owning
+    if (!owning?.cluster) return this.#joined?.toQueues(message, port)
+    // Later, as from another tab. Not `queueMicrotask`, which the fake timers of tests replace.
+    /** @type {import('./queue-router.js').Deliver} */
+    const deliver = (...sent) => void Promise.resolve().then(() => this.#owning === owning && this.#fromQueues(...sent))
+    owning.router.take(this.#host, deliver, message, port)
   }
 
   /**

@@ -17,6 +17,7 @@ export class Visit {
   #closing = closingForMany()
   /** @type {WebAssembly.Module} */ module
   host = ''
+  /** Set by the tab's `ClusterTab`. @type {import('../amqp/messages.js').Link | undefined} */ queueLink
 
   /** @param {import('../events/feed.js').Feed} feed */
   constructor(feed) {
@@ -66,6 +67,7 @@ export class Visit {
           return true
         },
         ready: () => resolve(undefined),
+        queues: (message, port) => this.queueLink?.receive?.(message, port),
         ended: () => this.#parted(),
       })
     })
@@ -104,6 +106,11 @@ export class Visit {
   workerEnded(worker, leavesGroups) {
     this.#joined.disconnectHost(worker)
     if (leavesGroups) this.#joined.departed([worker])
+  }
+
+  /** @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port] */
+  toQueues(message, port) {
+    this.#joined.toQueues(message, port)
   }
 
   async takeOver() {

@@ -3,6 +3,7 @@ import { AdminHost } from '../../tabmq.js'
 import {
   DAY_MS,
   INT_MAX,
+  JOURNAL_TOPIC,
   KafkaJSAggregateError,
   KafkaJSDeleteGroupsError,
   KafkaJSError,
@@ -233,12 +234,12 @@ export class Admin {
 
   /** @type {Api['listTopics']} */
   async listTopics() {
-    return (await this.#call('fetchTopicMetadata')).filter(({ internal }) => !internal).map(({ name }) => name)
+    return (await this.#topics()).filter(({ internal }) => !internal).map(({ name }) => name)
   }
 
   /** @type {Api['fetchTopicMetadata']} */
   async fetchTopicMetadata({ topics = undefined } = {}) {
-    const found = await this.#call('fetchTopicMetadata', { topics })
+    const found = await this.#topics({ topics })
     return {
       topics: found.map(({ name, internal, partitions }) => ({
         name,
@@ -250,7 +251,14 @@ export class Admin {
 
   /** @type {Api['describeTopics']} */
   async describeTopics(given = {}) {
-    return { topics: await this.#call('fetchTopicMetadata', check(given, { topics: anything })) }
+    return { topics: await this.#topics(check(given, { topics: anything })) }
+  }
+
+  /** Brokers don't know that the journal is internal. @param {{ topics?: string[] | undefined }} [which] */
+  async #topics(which) {
+    const topics = await this.#call('fetchTopicMetadata', which)
+    for (const topic of topics) topic.internal ||= topic.name === JOURNAL_TOPIC
+    return topics
   }
 
   /** @type {Api['listOffsets']} */

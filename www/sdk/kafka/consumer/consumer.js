@@ -3,6 +3,7 @@
 import { AdminHost } from '../../tabmq.js'
 import {
   DAY_MS,
+  JOURNAL_TOPIC,
   KafkaJSNonRetriableError,
   TabmqOptionError,
   abortSignal,
@@ -378,5 +379,5 @@ function places(topics) {
 async function topicNames(admin) {
   /** @type {{ name: string, internal: boolean }[]} */
   const topics = await admin.call({ call: 'fetchTopicMetadata' })
-  return topics.filter(({ internal }) => !internal).map(({ name }) => name)
+  return topics.filter(({ internal, name }) => !internal && name !== JOURNAL_TOPIC).map(({ name }) => name)
 }

@@ -124,7 +124,7 @@ export class Handlers {
 
   /**
    * Closes a cluster. A handler that awaits this finishes its record first, and so does one that has stopped its consumer.
-   * @param {AbortSignal} closed the cluster's @param {() => void} close
+   * @param {AbortSignal} closed the cluster's @param {() => void | Promise<void>} close
    */
   static async close(closed, close) {
     const stops = () => [...unfinished].flatMap(([done, signal]) => (signal === closed ? [done] : []))
@@ -137,8 +137,8 @@ export class Handlers {
       if (owner.#parts.closed === closed) owner.#goOn(owner.#keepingLoop(owner.#parts.stop))
     if (stops().length === 0) return close()
     const done = Promise.all(stops())
-    if (waiters.length === 0 && ((await isSoon(done)) || (await hasAsyncStacks()))) close()
-    else void done.then(close)
+    if (waiters.length === 0 && ((await isSoon(done)) || (await hasAsyncStacks()))) return close()
+    void done.then(close)
   }
 }
 

@@ -1,0 +1,124 @@
+// tabmq/amqp: a RabbitMQ-compatible queue server on a cluster. See API.md.
+import type { Cluster } from './index.js'
+
+/**
+ * Starts the cluster's queue server, or finds it in another tab. Resolves when it has loaded its journal and has
+ * imported the definitions. Each call with one cluster gives the same object, until that is closed. Of a later call,
+ * only `definitions`, `timeout` and `signal` count.
+ * @throws TabmqOptionError for wrong options or definitions; TabmqStartError if the server fails or is not ready in time
+ */
+export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Queues>
+/** In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. */
+export function openQueues(options: JournalOptions): Promise<Queues>
+
+export interface QueuesOptions {
+  /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()`. */
+  definitions?: Definitions | string
+  /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 64 MiB. */
+  cacheBytes?: number
+  /** The time in which the server must have loaded, also after `start`, in ms. Default: 60000. */
+  timeout?: number
+  /** Ends the wait. */
+  signal?: AbortSignal
+  /** Where queues_bg.wasm is, if not beside the package's script. */
+  wasmUrl?: string | URL
+  /** Where amqp-worker.js is, for a page whose Content-Security-Policy forbids workers from blobs. */
+  workerUrl?: string | URL
+}
+
+export interface JournalOptions extends QueuesOptions {
+  /** Brokers of the Kafka cluster, such as `'localhost:9092'`. A text may have several, with commas between them. */
+  journal: string | string[]
+  /** True, or options of node:tls that are no functions, such as `ca`, `cert` and `key`. */
+  ssl?: boolean | object
+}
+
+/** The lists of RabbitMQ's definitions.json. */
+export interface Definitions {
+  vhosts?: readonly object[]
+  users?: readonly object[]
+  permissions?: readonly object[]
+  policies?: readonly object[]
+  queues?: readonly object[]
+  exchanges?: readonly object[]
+  bindings?: readonly object[]
+  [other: string]: unknown
+}
+
+/**
+ * - `loading`: the server reads its journal. Connections and requests wait.
+ * - `blocked`: it serves consumers, but the journal takes no writes. The reason is `diskFull` or `unavailable`.
+ * - `killed`: by `kill()`. Connections are closed at once, and requests get status 503.
+ * - `failed`: the same, for the given reason. `start()` tries again.
+ */
+export type QueuesState = 'loading' | 'running' | 'blocked' | 'killed' | 'failed' | 'closed'
+
+export interface StateChange {
+  state: QueuesState
+  /** For `blocked` and `failed`; for `loading`, why the last server has ended. */
+  reason: string | undefined
+}
+
+export interface Login {
+  user: string
+  password: string
+}
+
+export interface Queues extends AsyncDisposable {
+  readonly state: QueuesState
+  readonly reason: string | undefined
+  /** A class whose sockets lead to this server, whatever their URL. @cloudamqp/amqp-client needs it as the global one. */
+  readonly WebSocket: typeof WebSocket
+  /**
+   * A connection for AMQP 0-9-1. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more bytes
+   * that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
+   * @param name of the connection in the management API, up to 255 characters
+   */
+  connect(name?: string): MessagePort
+  /**
+   * Calls the management API. A `body` that is a text counts as JSON. Without a login, everything is allowed.
+   * @param path with escapes: `/api/queues/%2F/orders`
+   */
+  api<Body = any>(method: string, path: string, body?: unknown, login?: Login): Promise<{ status: number; body: Body }>
+  /** As `api`, but the response's body is its JSON text, which keeps integers of 64 bits. */
+  request(request: {
+    method: string
+    path: string
+    body?: string
+    login?: Login
+  }): Promise<{ status: number; body: string }>
+  /** Returns a function that removes the listener. */
+  on(name: 'state', listener: (change: StateChange) => void): () => void
+  /** The steps of messages, in batches. They cost time only while a tab listens, and are dropped if it can't keep up. */
+  on(name: 'trace', listener: (events: TraceEvent[]) => void): () => void
+  /** Ends the server as a crash would, in whichever tab it runs. All connections are closed. */
+  kill(): Promise<void>
+  /** Starts a killed or failed server. Resolves when it has loaded its journal. */
+  start(): Promise<void>
+  /**
+   * Closes this tab's connections. If the server runs in this tab, it shuts down cleanly, and another tab that has
+   * opened the queues starts one. `cluster.close()` calls it.
+   */
+  close(): Promise<void>
+}
+
+export type DeathReason = 'rejected' | 'expired' | 'maxlen' | 'delivery_limit'
+
+/** A step of a message. The numbers of messages, connections and consumers hold for one life of the server. */
+export type TraceEvent = { vhost: string; message: number } & (
+  | {
+      /** Also a dead letter, or a delayed message that is due: `cause` is then the message from which it was made. */
+      type: 'routed'
+      connection: number | null
+      cause: number | null
+      routingKey: string
+      /** The beginning of the body. */
+      text: string
+      exchanges: string[]
+      queues: string[]
+    }
+  | { type: 'delivered'; queue: string; connection: number; consumer: number | null; redelivered: boolean }
+  | { type: 'acked' | 'requeued'; queue: string }
+  | { type: 'deadLettered'; queue: string; reason: DeathReason }
+  | { type: 'dropped'; queue: string; reason: DeathReason | 'purged' | 'deleted' | 'refused' | 'cycle' }
+)

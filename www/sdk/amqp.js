@@ -1,0 +1,10 @@
+// tabmq/amqp: a RabbitMQ-compatible queue server on a cluster. Importing this file does nothing else.
+import { linkOf, openOnCluster } from './amqp/index.js'
+
+/** @param {unknown} cluster @param {unknown} [options] */
+export function openQueues(cluster, options) {
+  // For `attach`: a bundler has renamed this file, so the cluster could not import it.
+  const link = linkOf(cluster)
+  if (link) link.module ??= { openQueues }
+  return openOnCluster(cluster, options)
+}

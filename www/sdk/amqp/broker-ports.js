@@ -1,0 +1,82 @@
+// The queue server's connections to brokers, in its worker: a MessagePort to a broker's worker, or a TCP socket. The
+// host only passes a port to its broker, and reports when that broker has ended.
+import { addressOf } from '../base/index.js'
+import { tcp } from '../platform/index.js'
+
+export class BrokerPorts {
+  /** True once the server has run. From then on it waits for brokers that can't be reached. */
+  wasReached = false
+  /** By connection. @type {Map<number, MessagePort>} */ #ports = new Map()
+  /** Why TCP addresses can't be reached. @type {Map<string, string>} */ #troubles = new Map()
+  #servers
+  #route
+  #take
+  #post
+  #unreachable
+
+  /**
+   * @param {import('./messages.js').Journal} journal @param {(input: import('./driver.js').Input) => void} take
+   * @param {(message: import('./messages.js').FromWorker, transfer?: Transferable[]) => void} post
+   * @param {(reason: string) => void} unreachable is called if none of the journal's TCP addresses can be reached
+   */
+  constructor(journal, take, post, unreachable) {
+    this.#servers = journal.servers
+    this.#route = journal.tcp && tcp(journal.servers, journal.tcp.ssl)
+    this.#take = take
+    this.#post = post
+    this.#unreachable = unreachable
+  }
+
+  /** @param {number} conn @param {string} host @param {number} port */
+  connect(conn, host, port) {
+    const told = (/** @type {string | null} */ reason) => this.#told(addressOf(host, port), reason)
+    const end = this.#route?.connect(host, port, told) ?? this.#channel(conn, host, port)
+    this.#ports.set(conn, end)
+    end.onmessage = ({ data }) => {
+      if (data === null) return this.closed(conn)
+      if (!(data instanceof ArrayBuffer)) return
+      this.#take((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)))
+      // A socket is paused until its bytes are reported.
+      if (this.#route) end.postMessage(data.byteLength)
+    }
+    this.#take((server, now) => server.brokerOpened(now, conn))
+  }
+
+  /** @param {number} conn @param {string} host @param {number} port */
+  #channel(conn, host, port) {
+    const { port1, port2 } = new MessageChannel()
+    this.#post({ type: 'connectBroker', conn, host, port, end: port2 }, [port2])
+    return port1
+  }
+
+  /** @param {string} address @param {string | null} reason null if it is connected */
+  #told(address, reason) {
+    if (reason === null) return void this.#troubles.delete(address)
+    this.#troubles.set(address, reason)
+    if (this.wasReached || !this.#servers.every((server) => this.#troubles.has(server))) return
+    this.#unreachable([...this.#troubles].map(([where, why]) => `${where}: ${why}`).join('; '))
+  }
+
+  /** @param {number} conn @param {Uint8Array} bytes a view of the wasm's memory */
+  send(conn, bytes) {
+    const { buffer } = bytes.slice()
+    this.#ports.get(conn)?.postMessage(buffer, [buffer])
+  }
+
+  /** Closes a connection for the server. Returns false if it was closed already. @param {number} conn */
+  close(conn) {
+    const port = this.#ports.get(conn)
+    if (!port) return false
+    this.#ports.delete(conn)
+    port.onmessage = null
+    port.postMessage(null)
+    port.close()
+    if (!this.#route) this.#post({ type: 'closeBroker', conn })
+    return true
+  }
+
+  /** The broker has closed a connection, has refused it, or has ended. @param {number} conn */
+  closed(conn) {
+    if (this.close(conn)) this.#take((server, now) => server.brokerClosed(now, conn))
+  }
+}

@@ -1,0 +1,162 @@
+// Runs the queue server in its worker: collects inputs, gives all that have arrived together to one turn, and carries
+// out the outputs.
+import { QueueServer } from '../queues.js'
+import { placeAt } from '../base/index.js'
+import { nextTask } from '../platform/index.js'
+import { BrokerPorts } from './broker-ports.js'
+import { ClientPorts } from './client-ports.js'
+
+/** Timers of more than 2^31 ms fire at once. */
+const WAIT_MS_MAX = 60000
+/** While the host has so many characters of events still to pass on, further events are dropped. */
+const TRACE_AHEAD_MAX = 16 << 20
+
+/** @typedef {import('./messages.js').FromWorker} FromWorker */
+/** An input, which waits for the next turn. @typedef {(server: QueueServer, now: number) => void} Input */
+
+const now = () => performance.timeOrigin + performance.now()
+
+export class Driver {
+  #server
+  #memory
+  #post
+  #brokers
+  #clients
+  /** @type {Input[]} */ #inputs = []
+  #isDue = false
+  #isPaused = false
+  #isEnded = false
+  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+  #timerAt = Infinity
+  #traceAhead = 0
+
+  /**
+   * @param {Extract<import('./messages.js').ToWorker, { type: 'open' }>} options @param {WebAssembly.Memory} memory
+   * @param {(message: FromWorker, transfer?: Transferable[]) => void} post
+   */
+  constructor({ journal, cacheBytes }, memory, post) {
+    this.#memory = memory
+    this.#post = post
+    const take = (/** @type {Input} */ input) => this.#take(input)
+    this.#clients = new ClientPorts(take)
+    this.#brokers = new BrokerPorts(journal, take, post, (reason) => this.#end({ cause: 'unreachable', reason }))
+    const places = journal.servers.map((server) => /** @type {[string, number]} */ (placeAt(server)))
+    const hosts = places.map(([host]) => host)
+    const ports = Uint16Array.from(places, ([, port]) => port)
+    const seed = Number(crypto.getRandomValues(new BigUint64Array(1))[0] >> 11n)
+    this.#server = new QueueServer(now(), hosts, ports, seed, cacheBytes, this.#sink())
+    this.#take((server, at) => server.tick(at))
+  }
+
+  /** Handles a message of the host. @param {import('./messages.js').ToWorker} message @param {MessagePort} port */
+  heard(message, port) {
+    switch (message.type) {
+      case 'accept':
+        this.#clients.accept(port, message.tab, message.name)
+        if (this.#isEnded) this.#clients.hangUp()
+        break
+      case 'hangUp':
+        return this.#clients.hangUp(message.tab)
+      case 'request': {
+        const { id, method, path, body, login } = message
+        const words = login ? [login.user, login.password] : []
+        return this.#take((server, at) => server.request(at, id, method, path, body, words))
+      }
+      case 'trace':
+        return this.#take((server, at) => server.trace(at, message.isOn))
+      case 'traced':
+        this.#traceAhead -= message.length
+        break
+      case 'brokerClosed':
+        return this.#brokers.closed(message.conn)
+      case 'pause':
+        this.#isPaused = message.isPaused
+        this.#take((server, at) => server.tick(at))
+        return this.#post({ type: 'paused' })
+      case 'shutDown':
+        this.#isPaused = false
+        return this.#take((server, at) => server.shutDown(at))
+      case 'end':
+        return this.#end({ cause: 'stopped' })
+    }
+  }
+
+  /** See src/queue-web/sink.rs. */
+  #sink() {
+    const [brokers, clients] = [this.#brokers, this.#clients]
+    return {
+      connectBroker: brokers.connect.bind(brokers),
+      sendBroker: brokers.send.bind(brokers),
+      closeBroker: brokers.close.bind(brokers),
+      send: clients.send.bind(clients),
+      read: clients.read.bind(clients),
+      close: clients.close.bind(clients),
+      /** @param {number} id @param {number} status @param {string} body */
+      respond: (id, status, body) => this.#post({ type: 'response', id, response: { status, body } }),
+      state: (/** @type {string} */ json) => this.#changed(JSON.parse(json)),
+      events: (/** @type {string} */ events) => {
+        if (this.#traceAhead > TRACE_AHEAD_MAX) return
+        this.#traceAhead += events.length
+        this.#post({ type: 'trace', events })
+      },
+    }
+  }
+
+  /** @param {{ state: 'loading' | 'running' | 'blocked' | 'fenced' | 'failed' | 'stopped', reason?: string }} change */
+  #changed({ state, reason }) {
+    if (state === 'fenced' || state === 'failed' || state === 'stopped') return this.#end({ cause: state, reason })
+    if (state !== 'loading') this.#brokers.wasReached = true
+    this.#post({ type: 'state', state, reason })
+  }
+
+  /** @param {Input} input */
+  #take(input) {
+    if (this.#isEnded) return
+    this.#inputs.push(input)
+    if (this.#isDue || this.#isPaused) return
+    this.#isDue = true
+    nextTask(this.#turn)
+  }
+
+  #turn = () => {
+    this.#isDue = false
+    if (this.#isEnded || this.#isPaused) return
+    const inputs = this.#inputs
+    this.#inputs = []
+    try {
+      const at = now()
+      for (const input of inputs) input(this.#server, at)
+      this.#schedule(this.#server.turn(at) ?? Infinity)
+    } catch (error) {
+      this.#end({ cause: 'crashed', reason: this.#reasonOf(error) })
+    }
+  }
+
+  /** An earlier timer stays, and its tick leads to the next one: cheaper than a new timer in each turn. @param {number} at */
+  #schedule(at) {
+    if (at >= this.#timerAt) return
+    const wait = Math.min(at - now(), WAIT_MS_MAX)
+    if (wait <= 0) return this.#take((server, time) => server.tick(time))
+    clearTimeout(this.#timer)
+    this.#timerAt = at
+    this.#timer = setTimeout(() => {
+      this.#timerAt = Infinity
+      this.#take((server, time) => server.tick(time))
+    }, Math.ceil(wait))
+  }
+
+  /** A panic has a message. A failed allocation has none: it executes `unreachable`. @param {Error} error */
+  #reasonOf(error) {
+    if (!(error instanceof WebAssembly.RuntimeError && /unreachable/i.test(error.message))) return error.message
+    return `it has run out of memory at ${Math.round(this.#memory.buffer.byteLength / 1e6)} MB`
+  }
+
+  /** @param {import('./messages.js').Ending} ending */
+  #end(ending) {
+    if (this.#isEnded) return
+    this.#isEnded = true
+    clearTimeout(this.#timer)
+    this.#clients.hangUp()
+    this.#post({ type: 'ended', ...ending })
+  }
+}

@@ -1,0 +1,143 @@
+// The messages between the tabs that have opened the queues, the tab that hosts the queue server, and the server's
+// worker. Those between tabs pass through the cluster's owner (tabs/queue-router.js). A transferred port is beside the
+// message.
+import type { QueuesState, StateChange } from '../amqp.js'
+
+/** A request of the management API. `body` is JSON, or empty. */
+export interface ApiRequest {
+  method: string
+  path: string
+  body: string
+  login?: { user: string; password: string } | undefined
+}
+
+export interface ApiResponse {
+  status: number
+  body: string
+}
+
+/**
+ * What a call of the cluster needs of the queue server. `pause`: it writes nothing, for a snapshot. `stop`: it ends,
+ * for a reset. `replace`: it ends unless a queue has messages, and keeps its definitions, for a restore.
+ */
+export type HoldMode = 'pause' | 'stop' | 'replace'
+
+/** The host's answer to a hold or to its end. `isEmpty`: the server has ended, and its queues had no messages. */
+export interface HoldResult {
+  isEmpty?: boolean
+  error?: { name: string; message: string }
+}
+
+/** From a tab to the router. */
+export type ToRouter =
+  | { type: 'join' }
+  | { type: 'leave' }
+  | { type: 'pong' }
+  /** The host has done what the route with this `step` asks for. */
+  | { type: 'done'; step: number; result: HoldResult }
+
+/** From the router to a tab that has joined. */
+export type FromRouter =
+  /** `host`: the tab that runs the server, if any. */
+  | { type: 'route'; host: string | undefined; mode: HoldMode | undefined; step: number }
+  /** The server could not be loaded in the process that has the cluster. */
+  | { type: 'unavailable'; reason: string }
+  /** This tab did not respond, and has to join again. */
+  | { type: 'dropped' }
+  | { type: 'ping' }
+  /** To the host: a tab has ended, or has closed the queues. */
+  | { type: 'left'; tab: string }
+
+/** From a tab to the host. The router adds `from`. */
+export type ToHost =
+  /** The first message to each host, and again when `traces` changes. */
+  | { type: 'hello'; traces: boolean }
+  /** With the server's end of a client's connection. */
+  | { type: 'connect'; name: string }
+  /** The next piece of the body of the following `request` or `definitions`. A WebSocket takes no long messages. */
+  | { type: 'part'; text: string }
+  | ({ type: 'request'; id: number } & ApiRequest)
+  /** Definitions to import again after each reset. */
+  | { type: 'definitions'; body: string }
+  | { type: 'kill' | 'start'; id: number }
+
+/** From the host to the tab `to`. */
+export type FromHost =
+  | { type: 'state'; state: QueuesState; reason: string | undefined }
+  /** A JSON array. */
+  | { type: 'trace'; events: string }
+  | { type: 'response'; id: number; response: ApiResponse }
+  /** The server's worker has ended without closing its connections. */
+  | { type: 'lost' }
+
+export type Outgoing = ToRouter | ToHost | (FromHost & { to: string })
+export type Incoming = FromRouter | FromHost | (ToHost & { from: string })
+
+/** Where the journal is. With `tcp`, in a Kafka cluster that the worker reaches by itself. */
+export interface Journal {
+  servers: string[]
+  tcp?: { ssl: import('../node/tcp.js').Tls }
+}
+
+/** What the queues need of a cluster's tab (tabs/queue-link.js), or of a process with only a journal. */
+export interface Link {
+  version: number
+  /** This tab's name in messages. */
+  tab: string
+  closed: AbortSignal
+  /** Gets the messages for this tab. */
+  receive: ((message: Incoming, port?: MessagePort) => void) | undefined
+  /** The message is lost if no tab owns the cluster. */
+  post(message: Outgoing, port?: MessagePort): void
+  /** Calls `changed` with false when the cluster's owner is gone, and with true when there is a new one. */
+  watch(changed: (hasOwner: boolean) => void): () => void
+  journal(): Journal
+  /** Gives a broker its end of a connection of the worker. The returned port gets `null` when the broker has ended. */
+  connect(host: string, port: number, end: MessagePort): MessagePort
+  /** Closes the worker's connections to brokers. */
+  disconnect(): void
+  /** Makes an error an instance of the classes that 'tabmq' exports. */
+  restored(plain: { name: string; message: string }): Error
+  /** The queues, from the first call of `openQueues` until they are closed. */
+  queues?: import('./queues.js').Queues | undefined
+  /** The exports of 'tabmq/amqp', if the program has imported it. */
+  module?: typeof import('../amqp.js')
+}
+
+/** From the host to the worker. The worker gets `open` first, and the others after its `ready`. */
+export type ToWorker =
+  | { type: 'open'; version: number; module: WebAssembly.Module; journal: Journal; cacheBytes: number }
+  /** With the server's end of a client's connection. */
+  | { type: 'accept'; tab: string; name: string }
+  /** Closes the connections of a tab, or of all tabs. */
+  | { type: 'hangUp'; tab?: string }
+  | ({ type: 'request'; id: number } & ApiRequest)
+  | { type: 'trace'; isOn: boolean }
+  /** The host has passed on so many more characters of events. */
+  | { type: 'traced'; length: number }
+  | { type: 'brokerClosed'; conn: number }
+  /** A paused server takes no inputs. The response is `paused`. */
+  | { type: 'pause'; isPaused: boolean }
+  | { type: 'shutDown' }
+  /** Ends the server at once. */
+  | { type: 'end' }
+
+/** Why a server has ended. `unreachable`: no broker of a real Kafka cluster accepts a connection. */
+export interface Ending {
+  cause: 'stopped' | 'fenced' | 'failed' | 'crashed' | 'unreachable'
+  reason?: string | undefined
+}
+
+/** From the worker to the host. */
+export type FromWorker =
+  | { type: 'loaded' }
+  | { type: 'ready' }
+  | ({ type: 'state' } & StateChange)
+  | { type: 'trace'; events: string }
+  | { type: 'response'; id: number; response: ApiResponse }
+  /** With the broker's end of the connection. */
+  | { type: 'connectBroker'; conn: number; host: string; port: number; end: MessagePort }
+  | { type: 'closeBroker'; conn: number }
+  | { type: 'paused' }
+  /** The last message. All connections of clients are closed. */
+  | ({ type: 'ended' } & Ending)

@@ -1,0 +1,67 @@
+// `openQueues`, for a cluster and for a journal in a Kafka cluster that tabmq does not run.
+import { QUEUE_LINK, TabmqOptionError, flattened, otherScript } from '../base/index.js'
+import { checkJournalOptions, checkOptions } from './options.js'
+import { QUEUES_VERSION } from './protocol.js'
+import { Queues } from './queues.js'
+
+/** @typedef {import('./messages.js').Link} Link */
+
+/** @param {unknown} cluster @returns {Link | undefined} */
+export const linkOf = (cluster) => Object(cluster)[QUEUE_LINK]
+
+/** @param {unknown} cluster @param {unknown} [given] */
+export async function openOnCluster(cluster, given = {}) {
+  const link = linkOf(cluster)
+  if (!link && 'journal' in Object(cluster))
+    throw new TabmqOptionError('journal', 'works in Node only, because a page has no TCP')
+  if (!link) throw new TabmqOptionError('cluster', 'must be what createCluster or joinCluster of this tabmq has given')
+  let options
+  try {
+    if (link.version !== QUEUES_VERSION) throw new TabmqOptionError('cluster', otherScript('amqp.js'))
+    options = checkOptions(given)
+  } catch (error) {
+    throw link.restored(flattened(error))
+  }
+  return Queues.open(link, options)
+}
+
+/** @param {unknown} given @param {Link['restored']} restored that of 'tabmq' */
+export async function openOnJournal(given, restored) {
+  let checked
+  try {
+    checked = checkJournalOptions(given)
+  } catch (error) {
+    throw restored(flattened(error))
+  }
+  return Queues.open(soleLink(checked.journal, restored), checked.options)
+}
+
+/**
+ * The link of a process that is its own host, and has no cluster.
+ * @param {import('./messages.js').Journal} journal @param {Link['restored']} restored @returns {Link}
+ */
+function soleLink(journal, restored) {
+  const tab = '/process'
+  /** @type {Link} */
+  const link = {
+    version: QUEUES_VERSION,
+    tab,
+    closed: new AbortController().signal,
+    receive: undefined,
+    post(message, port) {
+      if (message.type === 'leave' || message.type === 'done' || message.type === 'pong') return
+      /** @type {import('./messages.js').Incoming} */
+      const incoming =
+        message.type === 'join' ? { type: 'route', host: tab, mode: undefined, step: 0 } : { ...message, from: tab }
+      Promise.resolve().then(() => link.receive?.(incoming, port))
+    },
+    watch: () => () => {},
+    journal: () => journal,
+    connect() {
+      throw new Error('The worker connects by TCP')
+    },
+    disconnect() {},
+    restored,
+  }
+  return link
+}

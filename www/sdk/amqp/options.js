@@ -1,0 +1,93 @@
+// The options of `openQueues`, and the arguments of the management API.
+import { DAY_MS, TabmqOptionError, abortSignal, anything, by, check, placeAt, text, whole } from '../base/index.js'
+
+/** The most characters of a request's body, and of definitions. */
+const BODY_LENGTH_MAX = 32 << 20
+
+/** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
+
+/** @type {Rule<string | URL | undefined>} */
+const url = { check: (v) => v === undefined || typeof v === 'string' || v instanceof URL, want: 'a URL' }
+/** @type {Rule<string | object | undefined>} */
+const definitions = {
+  check: (v) => v === undefined || typeof v === 'string' || (typeof v === 'object' && isPlain(v)),
+  want: "RabbitMQ's definitions, as an object or as the text of definitions.json",
+}
+/** @type {Rule<string | string[]>} */
+const journal = {
+  check: (v) => serversOf(v).length > 0 && serversOf(v).every((server) => placeAt(server)),
+  want: "the address of a Kafka broker, such as 'localhost:9092', or a list of them",
+}
+/** @type {Rule<import('../node/tcp.js').Tls>} */
+const ssl = {
+  default: false,
+  check: (v) => typeof v === 'boolean' || (typeof v === 'object' && isCloneable(v)),
+  want: 'true, or options of node:tls without functions and without a secureContext',
+}
+
+const COMMON = {
+  definitions,
+  cacheBytes: by(whole(1 << 20, 1 << 30), 64 << 20),
+  timeout: by(whole(100, DAY_MS), 60000),
+  signal: abortSignal,
+  wasmUrl: url,
+  workerUrl: url,
+}
+
+/** @typedef {ReturnType<typeof checkOptions>} Options */
+/** @param {unknown} given */
+export function checkOptions(given) {
+  const options = check(given, COMMON)
+  return {
+    ...options,
+    definitions: options.definitions === undefined ? undefined : jsonOf(options.definitions, 'definitions'),
+  }
+}
+
+/** @param {unknown} given @returns {{ journal: import('./messages.js').Journal, options: Options }} */
+export function checkJournalOptions(given) {
+  const { journal: addresses, ssl: tls, ...rest } = check(given, { journal, ssl, ...COMMON })
+  return { journal: { servers: serversOf(addresses), tcp: { ssl: tls } }, options: checkOptions(rest) }
+}
+
+/** @param {unknown} given @returns {import('./messages.js').ApiRequest} */
+export function checkRequest(given) {
+  const { method, path, body, login } = check(given, { method: text, path: text, body: anything, login: anything })
+  if (login !== undefined && !(typeof login.user === 'string' && typeof login.password === 'string'))
+    throw new TabmqOptionError('login', 'must be { user, password }')
+  return {
+    method: method.toUpperCase(),
+    path,
+    body: body === undefined ? '' : jsonOf(body, 'body'),
+    login: login && { user: login.user, password: login.password },
+  }
+}
+
+/** A text counts as JSON already. @param {unknown} value @param {string} option */
+function jsonOf(value, option) {
+  let json
+  try {
+    json = typeof value === 'string' ? value : JSON.stringify(value)
+  } catch (error) {
+    throw new TabmqOptionError(option, `can't be written as JSON: ${error.message}`)
+  }
+  if (json === undefined) throw new TabmqOptionError(option, "can't be written as JSON")
+  if (json.length > BODY_LENGTH_MAX)
+    throw new TabmqOptionError(option, `must be at most ${BODY_LENGTH_MAX} characters of JSON`)
+  return json
+}
+
+/** @param {unknown} value @returns {string[]} */
+function serversOf(value) {
+  return typeof value === 'string' ? value.split(',') : Array.isArray(value) ? value : []
+}
+
+/** False for arrays, bytes, URLs and promises. @param {object} value */
+function isPlain(value) {
+  return ['[object Object]', '[object Module]'].includes(Object.prototype.toString.call(value))
+}
+
+/** @param {object} value */
+function isCloneable(value) {
+  return !('secureContext' in value) && Object.values(value).every((part) => typeof part !== 'function')
+}

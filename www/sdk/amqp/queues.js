@@ -1,0 +1,219 @@
+// The object that `openQueues` gives: the queue server as a tab uses it, in whichever tab it runs.
+import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
+import { stayAlive } from '../platform/index.js'
+import { Connections } from './connections.js'
+import { checkRequest } from './options.js'
+import { importing, reasonOf } from './protocol.js'
+import { Route } from './route.js'
+
+/** The most characters of a connection's name. */
+const NAME_LENGTH_MAX = 255
+
+/** What each call takes and gives is declared there. @typedef {import('../amqp.js').Queues} Api */
+/** @typedef {import('../amqp.js').StateChange} StateChange */
+
+export class Queues {
+  #link
+  #route
+  #timeout
+  #connections = new Connections()
+  #lastConnection = 0
+  /** @type {StateChange} */ #change = { state: 'loading', reason: undefined }
+  /** @type {Set<(change: StateChange) => void>} */ #stateListeners = new Set()
+  /** @type {Set<(events: import('../amqp.js').TraceEvent[]) => void>} */ #traceListeners = new Set()
+  /** Those given to `openQueues`, as JSON. @type {Set<string>} */ #definitions = new Set()
+  /** The calls of `openQueues` that are under way or have succeeded. */ #users = 0
+  /** @type {Promise<void> | undefined} */ #closing
+  #clusterClosed = () => void this.#close(false)
+
+  /** @param {import('./messages.js').Link} link @param {import('./options.js').Options} options */
+  constructor(link, options) {
+    this.#link = link
+    this.#timeout = options.timeout
+    this.#route = new Route(link, options, {
+      greet: () => {
+        this.#hello()
+        for (const body of this.#definitions) this.#route.post({ type: 'definitions', body })
+      },
+      state: (change) => this.#closing ?? this.#set(change),
+      trace: (json) => emit(this.#traceListeners, this.#traceListeners.size > 0 ? JSON.parse(json) : []),
+      lost: () => this.#connections.hangUp(),
+    })
+    link.closed.addEventListener('abort', this.#clusterClosed)
+  }
+
+  /**
+   * The queues of a link, when their server runs and has the definitions.
+   * @param {import('./messages.js').Link} link @param {import('./options.js').Options} options
+   */
+  static async open(link, options) {
+    while (link.queues && link.queues.#closing) await link.queues.#closing
+    link.closed.throwIfAborted()
+    options.signal?.throwIfAborted()
+    const queues = (link.queues ??= new Queues(link, options))
+    queues.#users++
+    try {
+      await queues.#loaded(options)
+      if (options.definitions !== undefined) await queues.#define(options.definitions)
+      return queues
+    } catch (error) {
+      if (--queues.#users === 0) await queues.#close(false)
+      throw error
+    }
+  }
+
+  get state() {
+    return this.#change.state
+  }
+
+  get reason() {
+    return this.#change.reason
+  }
+
+  /** @type {Api['connect']} */
+  connect(name = `${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:5672`) {
+    if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
+      throw this.#public(new TabmqOptionError('name', `must be a text of 1 to ${NAME_LENGTH_MAX} characters`))
+    this.#checkOpen()
+    const { client, server } = this.#connections.open()
+    this.#route.post({ type: 'connect', name }, server)
+    return client
+  }
+
+  /** @type {Api['api']} */
+  async api(method, path, body, login) {
+    const response = await this.request({ method, path, body, login })
+    return { status: response.status, body: response.body === '' ? undefined : JSON.parse(response.body) }
+  }
+
+  /** @param {{ method: string, path: string, body?: unknown, login?: import('../amqp.js').Login }} given */
+  async request(given) {
+    this.#checkOpen()
+    let request
+    try {
+      request = checkRequest(given)
+    } catch (error) {
+      throw this.#public(error)
+    }
+    return this.#route.call({ type: 'request', ...request })
+  }
+
+  /** @param {string} name @param {(value: never) => void} listener */
+  on(name, listener) {
+    /** @type {Set<unknown> | undefined} */
+    const listeners = name === 'state' ? this.#stateListeners : name === 'trace' ? this.#traceListeners : undefined
+    if (!listeners)
+      throw this.#public(new TabmqOptionError('name', `there is no event '${name}', only 'state' and 'trace'`))
+    if (typeof listener !== 'function') throw this.#public(new TabmqOptionError('listener', 'must be a function'))
+    const changed = () => void (name === 'trace' && this.#route.hasHost && !this.#closing && this.#hello())
+    listeners.add(listener)
+    changed()
+    return () => void (listeners.delete(listener) && changed())
+  }
+
+  async kill() {
+    await this.#command('kill')
+  }
+
+  async start() {
+    await this.#command('start')
+    await this.#loaded({ timeout: this.#timeout })
+  }
+
+  close() {
+    return this.#close(true)
+  }
+
+  async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
+    await this.close()
+  }
+
+  /** @param {'kill' | 'start'} type */
+  async #command(type) {
+    this.#checkOpen()
+    const response = await this.#route.call({ type })
+    if (response.status >= 300) throw this.#public(new KafkaJSNonRetriableError(`${type}: ${reasonOf(response)}`))
+  }
+
+  /** @param {string} body */
+  async #define(body) {
+    const response = await this.request(importing(body))
+    if (response.status === 503)
+      throw this.#public(new TabmqStartError(`The definitions were not imported: ${reasonOf(response)}`))
+    if (response.status >= 300) throw this.#public(new TabmqOptionError('definitions', reasonOf(response)))
+    this.#definitions.add(body)
+    if (this.#route.hasHost) this.#route.post({ type: 'definitions', body })
+  }
+
+  /** Waits while the server loads. @param {{ timeout: number, signal?: AbortSignal | undefined }} options */
+  async #loaded({ timeout, signal }) {
+    if (this.state === 'loading') {
+      const done = stayAlive()
+      await new Promise((resolve) => {
+        const end = () => {
+          clearTimeout(timer)
+          signal?.removeEventListener('abort', end)
+          this.#stateListeners.delete(changed)
+          resolve(undefined)
+        }
+        const changed = () => this.state !== 'loading' && end()
+        const timer = setTimeout(end, timeout)
+        signal?.addEventListener('abort', end)
+        this.#stateListeners.add(changed)
+      })
+      done()
+    }
+    signal?.throwIfAborted()
+    this.#checkOpen()
+    if (this.state === 'failed') throw this.#public(new TabmqStartError(`The queue server has failed: ${this.reason}`))
+    if (this.state !== 'loading') return
+    const why = this.#route.hasHost
+      ? (this.reason ?? 'its journal is still being loaded, or too few brokers are running')
+      : 'the tab that runs the cluster does not answer. If it has an older tabmq, reload it'
+    throw this.#public(new TabmqStartError(`The queue server was not ready within ${timeout / 1000} s: ${why}`))
+  }
+
+  /** @param {boolean} cleanly */
+  #close(cleanly) {
+    return (this.#closing ??= this.#route.close({ cleanly }).then(() => {
+      this.#link.closed.removeEventListener('abort', this.#clusterClosed)
+      this.#link.queues = undefined
+      this.#connections.hangUp()
+      this.#set({ state: 'closed', reason: undefined })
+    }))
+  }
+
+  #checkOpen() {
+    this.#link.closed.throwIfAborted()
+    if (this.#closing) throw this.#public(new KafkaJSNonRetriableError('The queues are closed: call openQueues again'))
+  }
+
+  #hello() {
+    this.#route.post({ type: 'hello', traces: this.#traceListeners.size > 0 })
+  }
+
+  /** @param {StateChange} change */
+  #set(change) {
+    if (change.state === this.state && change.reason === this.reason) return
+    this.#change = change
+    emit(this.#stateListeners, { ...change })
+  }
+
+  /** This bundle has copies of the error classes. A program checks for those of 'tabmq'. @param {Error} error */
+  #public(error) {
+    return this.#link.restored(flattened(error))
+  }
+}
+
+/** A listener that throws is reported as uncaught, and the others go on. @template T @param {Set<(value: T) => void>} listeners @param {T} value */
+function emit(listeners, value) {
+  for (const listener of [...listeners]) {
+    try {
+      listener(value)
+    } catch (error) {
+      queueMicrotask(() => {
+        throw error
+      })
+    }
+  }
+}

@@ -1,0 +1,179 @@
+// One life of a queue server, as its host sees it: starts the worker, connects it to brokers, and ends it.
+import { otherScript } from '../base/index.js'
+import { compile, startWorker, stayAlive } from '../platform/index.js'
+import { QUEUES_VERSION, unavailable } from './protocol.js'
+
+/** The time in which a worker must end its server before it is terminated, in ms. */
+const END_WAIT_MS = 1000
+/** The same for a clean shutdown, which commits the last acks. */
+const SHUT_DOWN_WAIT_MS = 3000
+
+/** @typedef {import('./messages.js').Ending} Ending */
+/** @typedef {import('./messages.js').ToWorker} ToWorker */
+/** @typedef {{ wasmUrl: string | URL | undefined, workerUrl: string | URL | undefined, cacheBytes: number }} Settings */
+
+/** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
+const modules = new Map()
+
+/** Compiles the wasm once, unless that fails. @param {string | URL | undefined} url */
+function moduleAt(url) {
+  const key = String(url ?? '')
+  const module = modules.get(key) ?? compile(url)
+  modules.set(key, module)
+  module.catch(() => modules.delete(key))
+  return module
+}
+
+export class ServerWorker {
+  #link
+  #on
+  /** @type {import('../cluster/workers.js').BrokerWorker | undefined} */ #worker
+  /** Messages that wait for the worker's `ready`; null after that. @type {[ToWorker, MessagePort[]][] | null} */
+  #early = []
+  /** Ports that report the end of a broker, by connection. @type {Map<number, MessagePort>} */ #brokers = new Map()
+  /** @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */ #requests = new Map()
+  #lastRequest = 0
+  /** @type {(() => void)[]} */ #pauses = []
+  #isEnded = false
+  /** @type {(ending: Ending) => void} */ #resolveEnded
+  /** Resolves when the worker is terminated. @type {Promise<Ending>} */
+  ended = new Promise((resolve) => (this.#resolveEnded = resolve))
+
+  /**
+   * @param {import('./messages.js').Link} link @param {Settings} settings
+   * @param {{ state: (change: import('../amqp.js').StateChange) => void, trace: (events: string) => void,
+   *   lost: () => void }} on lost: the worker has ended without closing the connections of its clients
+   */
+  constructor(link, settings, on) {
+    this.#link = link
+    this.#on = on
+    this.#start(settings).catch((error) => this.#finish({ cause: 'failed', reason: error.message }))
+  }
+
+  /** @param {Settings} settings */
+  async #start({ wasmUrl, workerUrl, cacheBytes }) {
+    const starting = startWorker(workerUrl, 'tabmq queues')
+    const terminate = () => starting.then((worker) => worker.terminate()).catch(() => {})
+    this.ended.then(terminate)
+    const [module, worker] = await Promise.all([moduleAt(wasmUrl), starting])
+    if (this.#isEnded) return
+    this.#worker = worker
+    worker.onerror = (event) => {
+      event.preventDefault()
+      this.#lose({ cause: 'crashed', reason: event.message })
+    }
+    worker.onmessage = ({ data }) => this.#heard(data)
+    this.#send({ type: 'open', version: QUEUES_VERSION, module, journal: this.#link.journal(), cacheBytes })
+  }
+
+  /** @param {import('./messages.js').FromWorker | { type: 'failed' }} message */
+  #heard(message) {
+    if (this.#isEnded) return
+    switch (message.type) {
+      case 'ready':
+        for (const early of this.#early?.splice(0) ?? []) this.#send(...early)
+        this.#early = null
+        break
+      // `workerUrl` names the script of a broker.
+      case 'failed':
+        return this.#finish({ cause: 'failed', reason: otherScript('amqp-worker.js').text })
+      case 'state':
+        return this.#on.state({ state: message.state, reason: message.reason })
+      case 'trace':
+        this.#on.trace(message.events)
+        return this.post({ type: 'traced', length: message.events.length })
+      case 'response':
+        this.#requests.get(message.id)?.(message.response)
+        return void this.#requests.delete(message.id)
+      case 'connectBroker':
+        return this.#connectBroker(message)
+      case 'closeBroker':
+        this.#brokers.get(message.conn)?.close()
+        return void this.#brokers.delete(message.conn)
+      case 'paused':
+        return this.#pauses.shift()?.()
+      case 'ended':
+        return this.#finish(message)
+    }
+  }
+
+  /** @param {{ conn: number, host: string, port: number, end: MessagePort }} wanted */
+  #connectBroker({ conn, host, port, end }) {
+    const closed = () => this.post({ type: 'brokerClosed', conn })
+    try {
+      const report = this.#link.connect(host, port, end)
+      report.onmessage = closed
+      this.#brokers.set(conn, report)
+    } catch {
+      end.close()
+      closed()
+    }
+  }
+
+  /** @param {ToWorker} message @param {MessagePort[]} [ports] */
+  post(message, ports = []) {
+    if (this.#isEnded) ports.forEach(refuse)
+    else if (this.#early) this.#early.push([message, ports])
+    else this.#send(message, ports)
+  }
+
+  /** @param {ToWorker} message @param {MessagePort[]} [ports] */
+  #send(message, ports = []) {
+    const worker = /** @type {import('../messages.js').To<ToWorker>} */ (/** @type {unknown} */ (this.#worker))
+    worker.postMessage(message, ports)
+  }
+
+  /**
+   * Resolves with status 503 if the server ends first.
+   * @param {import('./messages.js').ApiRequest} request @returns {Promise<import('./messages.js').ApiResponse>}
+   */
+  async request({ method, path, body, login }) {
+    if (this.#isEnded) return unavailable('the queue server has ended')
+    const id = ++this.#lastRequest
+    this.post({ type: 'request', id, method, path, body, login })
+    return new Promise((resolve) => this.#requests.set(id, resolve))
+  }
+
+  /** Resolves when the server is between two turns. @param {boolean} isPaused @returns {Promise<void>} */
+  async pause(isPaused) {
+    if (this.#isEnded) return
+    this.post({ type: 'pause', isPaused })
+    return new Promise((resolve) => this.#pauses.push(resolve))
+  }
+
+  /** Ends the server. @param {{ cleanly: boolean }} how cleanly: it closes its connections, and commits, first */
+  async end({ cleanly }) {
+    if (this.#early) return this.#finish({ cause: 'stopped' })
+    const done = stayAlive()
+    this.post({ type: cleanly ? 'shutDown' : 'end' })
+    const late = () => (cleanly ? this.end({ cleanly: false }) : this.#lose({ cause: 'stopped' }))
+    const timer = setTimeout(late, cleanly ? SHUT_DOWN_WAIT_MS : END_WAIT_MS)
+    await this.ended
+    clearTimeout(timer)
+    done()
+  }
+
+  /** @param {Ending} ending */
+  #lose(ending) {
+    if (!this.#isEnded) this.#on.lost()
+    this.#finish(ending)
+  }
+
+  /** @param {Ending} ending */
+  #finish({ cause, reason }) {
+    if (this.#isEnded) return
+    this.#isEnded = true
+    for (const [, ports] of this.#early?.splice(0) ?? []) ports.forEach(refuse)
+    for (const report of this.#brokers.values()) report.close()
+    this.#link.disconnect()
+    for (const respond of this.#requests.values()) respond(unavailable(reason ?? 'the queue server has ended'))
+    for (const paused of this.#pauses) paused()
+    this.#resolveEnded({ cause, reason })
+  }
+}
+
+/** Closes a client's connection that no server has taken. @param {MessagePort} port */
+export function refuse(port) {
+  port.postMessage(null)
+  port.close()
+}

@@ -1,0 +1,85 @@
+// Keeps one queue server running in the host's tab.
+//
+//   loading -> running <-> blocked   as the server reports
+//   any     -> loading               it has crashed or was fenced, and starts again; or a reset or restore has ended it
+//   any     -> failed                its journal or its files can't be used, or it has ended too often
+//   any     -> killed                by `kill`
+//   killed, failed -> loading        by `start`; a failed one also after a reset or restore
+import { ServerWorker } from './server-worker.js'
+
+/** A server that ends by itself more often than this within `RESTARTS_MS` is not started again. */
+const RESTARTS_MAX = 5
+const RESTARTS_MS = 60000
+
+/** @typedef {import('../amqp.js').StateChange} StateChange */
+
+export class Supervisor {
+  /** @type {StateChange} */ change = { state: 'loading', reason: undefined }
+  /** The server that loads or runs. @type {ServerWorker | null} */ server = null
+  #link
+  #settings
+  #on
+  /** The times of the latest restarts. @type {number[]} */ #restarts = []
+
+  /**
+   * @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings
+   * @param {{ changed: () => void, started: (server: ServerWorker) => void, trace: (events: string) => void,
+   *   lost: () => void }} on
+   */
+  constructor(link, settings, on) {
+    this.#link = link
+    this.#settings = settings
+    this.#on = on
+  }
+
+  /** Starts a server, unless one is there. */
+  start() {
+    if (this.server) return
+    this.#restarts = []
+    this.#launch(undefined)
+  }
+
+  /** Ends the server. @param {StateChange} change the state from now on */
+  async stop(change, cleanly = false) {
+    const { server } = this
+    this.server = null
+    this.set(change)
+    await server?.end({ cleanly })
+  }
+
+  /** @param {StateChange} change */
+  set(change) {
+    if (change.state === this.change.state && change.reason === this.change.reason) return
+    this.change = change
+    this.#on.changed()
+  }
+
+  /** @param {string | undefined} reason why the last server has ended */
+  #launch(reason) {
+    const { trace, lost } = this.#on
+    const state = (/** @type {StateChange} */ change) => {
+      // `loading` keeps the reason.
+      if (this.server === server && change.state !== 'loading') this.set(change)
+    }
+    const server = (this.server = new ServerWorker(this.#link, this.#settings, { state, trace, lost }))
+    server.ended.then((ending) => this.server === server && this.#ended(ending))
+    this.set({ state: 'loading', reason })
+    this.#on.started(server)
+  }
+
+  /** @param {import('./messages.js').Ending} ending */
+  #ended({ cause, reason }) {
+    this.server = null
+    const fail = (/** @type {string | undefined} */ why) => this.set({ state: 'failed', reason: why })
+    if (cause === 'failed') return fail(reason)
+    if (cause === 'unreachable') return fail(`the journal's cluster can't be reached: ${reason}`)
+    const why =
+      cause === 'crashed' ? `it has crashed: ${reason}` : 'another queue server has the journal, or it was deleted'
+    // Two processes with one journal would fence each other in turn.
+    if (cause === 'fenced' && this.#link.journal().tcp) return fail(why)
+    const now = performance.now()
+    this.#restarts = [...this.#restarts.filter((at) => now - at < RESTARTS_MS), now]
+    if (this.#restarts.length <= RESTARTS_MAX) this.#launch(why)
+    else fail(`it has ended ${this.#restarts.length} times within ${RESTARTS_MS / 1000} s; the last time, ${why}`)
+  }
+}

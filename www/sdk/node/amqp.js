@@ -1,0 +1,9 @@
+// tabmq/amqp in Node.
+import { restored } from '../index.js'
+import { linkOf, openOnCluster, openOnJournal } from '../amqp/index.js'
+
+/** @param {unknown} cluster or the options, with `journal` @param {unknown} [options] */
+export function openQueues(cluster, options) {
+  const isJournal = !linkOf(cluster) && 'journal' in Object(cluster)
+  return isJournal ? openOnJournal(cluster, restored) : openOnCluster(cluster, options)
+}

@@ -1,0 +1,27 @@
+// What tabmq/amqp gets of a cluster's tab. It is bundled by itself, so it can't import the cluster's classes.
+import { restored } from '../base/index.js'
+import { workerOn } from './client-hosts.js'
+
+/**
+ * @param {import('./cluster-tab.js').ClusterTab} cluster @param {import('../events/feed.js').Feed} feed
+ * @param {import('./ownership.js').Ownership | import('./websocket-join.js').Visit} ownership
+ * @returns {import('../amqp/messages.js').Link}
+ */
+export function queueLink(cluster, feed, ownership) {
+  const tab = ownership.host
+  // Lent clients count from 1.
+  const worker = workerOn(tab, 0)
+  return {
+    version: 1,
+    tab,
+    closed: cluster.closed,
+    receive: undefined,
+    post: (message, port) => ownership.toQueues(message, port),
+    watch: (changed) =>
+      feed.watch(({ type }) => /^owner(Changed|Gone|Failed)$/.test(type) && changed(type === 'ownerChanged')),
+    journal: () => ({ servers: cluster.bootstrapServers() }),
+    connect: (host, port, end) => ownership.connect(host, port, worker, end),
+    disconnect: () => cluster.closed.aborted || ownership.workerEnded(worker, false),
+    restored,
+  }
+}

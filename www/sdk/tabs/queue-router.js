@@ -1,0 +1,112 @@
+// In the cluster's owner: decides which tab hosts the queue server, and passes the messages between that tab and the
+// others (amqp/messages.d.ts). The host is the first of the tabs that have opened the queues. The owner may be none of
+// them, and then loads no other code of the queues.
+import { Heartbeat } from './heartbeat.js'
+
+/** @typedef {import('../amqp/messages.js').HoldResult} HoldResult */
+/** @typedef {(message: import('../amqp/messages.js').Incoming, port?: MessagePort) => void} Deliver */
+
+export class QueueRouter {
+  /** By name, in the order in which they have joined. @type {Map<string, Deliver>} */ #tabs = new Map()
+  /** @type {string | undefined} */ #host
+  /** @type {Heartbeat | undefined} */ #beats
+  /** @type {{ tab: string, mode: import('../amqp/messages.js').HoldMode | undefined } | undefined} */ #hold
+  /** Holds that wait for the end of that one. @type {(() => void)[]} */ #next = []
+  /** Takes the host's answer to the route with the number `#step`. @type {((result: HoldResult) => void) | undefined} */
+  #done
+  #step = 0
+  #own
+  #open
+
+  /**
+   * @param {string} own the owner's name
+   * @param {(() => Promise<unknown>) | undefined} open opens the queues in the owner. If it is given, no other tab hosts
+   */
+  constructor(own, open) {
+    this.#own = own
+    this.#open = open
+  }
+
+  /**
+   * Handles a message of a tab. @param {string} from @param {Deliver} deliver sends a message to that tab
+   * @param {import('../amqp/messages.js').Outgoing} message @param {MessagePort} [port]
+   */
+  take(from, deliver, message, port) {
+    if (from === this.#host) this.#beats?.answered()
+    if (message.type === 'join') {
+      this.#tabs.set(from, deliver)
+      this.#route()
+    } else if (message.type === 'leave') this.#leave(from)
+    else if (message.type === 'done') {
+      if (from === this.#host && message.step === this.#step) this.#done?.(message.result)
+    } else if ('to' in message) {
+      if (from === this.#host) this.#tabs.get(message.to)?.(message)
+    } else if (message.type !== 'pong') {
+      if (this.#host) this.#tabs.get(this.#host)?.({ ...message, from }, port)
+      else port?.postMessage(null)
+    }
+  }
+
+  /** A tab has ended, or has closed the cluster. @param {string} tab */
+  gone(tab) {
+    this.#leave(tab)
+    this.hold(tab)
+  }
+
+  /**
+   * Holds the server after all earlier holds, or without a mode lets it go on. Resolves when the host has done so.
+   * @param {string} tab @param {import('../amqp/messages.js').HoldMode} [mode] @returns {Promise<HoldResult>}
+   */
+  async hold(tab, mode) {
+    if (mode) while (this.#hold) await new Promise((resolve) => this.#next.push(() => resolve(undefined)))
+    else if (this.#hold?.tab !== tab || !this.#hold.mode) return {}
+    this.#hold = { tab, mode }
+    this.#step++
+    this.#done?.({})
+    /** @type {HoldResult} */
+    const result = await new Promise((resolve) => {
+      this.#done = resolve
+      this.#route()
+    })
+    if (!mode) {
+      this.#hold = undefined
+      for (const next of this.#next.splice(0)) next()
+    }
+    return result
+  }
+
+  /** This tab no longer owns the cluster. */
+  end() {
+    this.#tabs.clear()
+    this.#route()
+    if (this.#hold) this.gone(this.#hold.tab)
+  }
+
+  /** @param {string} tab */
+  #leave(tab) {
+    if (!this.#tabs.delete(tab)) return
+    this.#route()
+    if (this.#host) this.#tabs.get(this.#host)?.({ type: 'left', tab })
+  }
+
+  #route() {
+    const tabs = this.#tabs
+    const host = (this.#host = [...tabs.keys()].find((tab) => !this.#open || tab === this.#own))
+    for (const deliver of tabs.values()) deliver({ type: 'route', host, mode: this.#hold?.mode, step: this.#step })
+    this.#beats?.stop()
+    if (!host) {
+      this.#done?.({})
+      if (tabs.size > 0)
+        this.#open?.().catch((error) =>
+          tabs.forEach((deliver) => deliver({ type: 'unavailable', reason: error.message })),
+        )
+    } else if (host !== this.#own && (tabs.size > 1 || this.#hold)) {
+      const deliver = /** @type {Deliver} */ (tabs.get(host))
+      const silent = () => {
+        deliver({ type: 'dropped' })
+        this.#leave(host)
+      }
+      this.#beats = new Heartbeat(() => deliver({ type: 'ping' }), silent)
+    }
+  }
+}
