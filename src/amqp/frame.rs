@@ -74,6 +74,25 @@ pub struct Frame {
     pub payload: Bytes,
 }
 
+impl Frame {
+    /// The class and number of its method, if it is a method frame.
+    pub fn method_id(&self) -> Option<(u16, u16)> {
+        let [c0, c1, m0, m1] = *self.payload.first_chunk().filter(|_| self.kind == Kind::Method)?;
+        Some((u16::from_be_bytes([c0, c1]), u16::from_be_bytes([m0, m1])))
+    }
+
+    /// True if AMQP has its type, and its payload has a size that this type can have.
+    pub fn is_known(&self) -> bool {
+        match self.kind {
+            Kind::Method => self.payload.len() >= 4,
+            Kind::Header => self.payload.len() >= 12,
+            Kind::Body => true,
+            Kind::Heartbeat => self.payload.is_empty(),
+            Kind::Unknown(_) => false,
+        }
+    }
+}
+
 /// Why the next frame can't be taken. The splitter goes on behind that frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FrameError {

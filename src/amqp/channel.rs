@@ -1,0 +1,473 @@
+//! One channel, which is one session of the queues.
+//!
+//! A method takes effect at once. Its reply waits for a barrier, so it leaves in order and after the commit of what it reports.
+//!
+//! An open channel *drains* when either side closes it: it takes no more methods, and waits until its replies and confirms have left
+//! and its publishes and acks are committed. Then its session ends. If the client has closed it, close-ok follows and it is *closed*.
+//! After an exception, channel.close follows, and the channel is *failed* until the client's close-ok.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use tabmq_queues::{ConsumerId, ConsumerSpec, Delivery, DeliveryId, Name, Outcome, Queues, SessionId};
+
+use crate::consumers::{Consumers, Unacked};
+use crate::content::{Assembly, PUBLISH};
+use crate::exception::{Code, Exception, utf8};
+use crate::frame::{Frame, Kind};
+use crate::method::Method;
+use crate::outbox::Outbox;
+use crate::publisher::{HeldAck, Publisher};
+use crate::topology::Topology;
+
+/// The class and number of channel.open.
+pub const OPEN: (u16, u16) = (20, 10);
+const CLOSE: (u16, u16) = (20, 40);
+const CLOSE_OK: (u16, u16) = (20, 41);
+const GET: (u16, u16) = (60, 70);
+const COMMIT: (u16, u16) = (90, 20);
+
+/// What a channel works on.
+pub struct Context<'a> {
+    pub queues: &'a mut Queues,
+    pub outbox: &'a mut Outbox,
+}
+
+#[derive(Debug, Clone)]
+enum State {
+    Open,
+    Draining { exception: Option<Exception>, owes_close_ok: bool },
+    Failed,
+    Closed,
+}
+
+/// What happens at a barrier.
+#[derive(Debug, Clone)]
+enum Reply {
+    Send(Option<Method>),
+    /// This consumer has had its last delivery.
+    Cancelled(ConsumerId, Option<Method>),
+    /// This method has waited for the look-up of a Kafka topic.
+    Handle(Method),
+}
+
+#[derive(Debug, Clone)]
+pub struct Channel {
+    session: SessionId,
+    state: State,
+    replies: VecDeque<Reply>,
+    assembly: Option<Assembly>,
+    /// Most publishes name the exchange of the one before, and share its name.
+    last_exchange: Name,
+    topology: Topology,
+    publisher: Publisher,
+    consumers: Consumers,
+    unacked: Unacked,
+    /// For the consumers that start from now on.
+    prefetch: u16,
+    is_getting: bool,
+    is_selecting_confirms: bool,
+    /// Kept for its capacity.
+    settled: Vec<DeliveryId>,
+}
+
+impl Channel {
+    /// Opens the session, and answers channel.open.
+    pub fn open(session: SessionId, context: &mut Context) -> Self {
+        context.queues.open_session(session);
+        context.outbox.method(session.number as u16, &Method::ChannelOpenOk);
+        Self {
+            session,
+            state: State::Open,
+            replies: VecDeque::new(),
+            assembly: None,
+            last_exchange: Name::default(),
+            topology: Topology::new(session),
+            publisher: Publisher::new(session),
+            consumers: Consumers::default(),
+            unacked: Unacked::default(),
+            prefetch: 0,
+            is_getting: false,
+            is_selecting_confirms: false,
+            settled: Vec::new(),
+        }
+    }
+
+    pub fn is_open(&self) -> bool {
+        matches!(self.state, State::Open)
+    }
+
+    pub fn is_draining(&self) -> bool {
+        matches!(self.state, State::Draining { .. })
+    }
+
+    pub fn is_closed(&self) -> bool {
+        matches!(self.state, State::Closed)
+    }
+
+    pub fn pending_replies(&self) -> usize {
+        self.replies.len()
+    }
+
+    /// The bytes of its open transaction and its incomplete message.
+    pub fn held_bytes(&self) -> usize {
+        self.publisher.held_bytes() + self.assembly.as_ref().map_or(0, Assembly::held_bytes)
+    }
+
+    /// True if this frame gives the queues more to store.
+    pub fn is_publishing(&self, frame: &Frame) -> bool {
+        match frame.method_id() {
+            Some(id) => id == COMMIT && self.publisher.held_bytes() > 0,
+            None => self.assembly.is_some(),
+        }
+    }
+
+    /// True if this frame must wait for an output of the queues, because its answer could overtake an earlier one or fill the memory.
+    /// Only a client that does not wait for its replies sends such a frame.
+    pub fn is_busy_for(&self, frame: &Frame) -> bool {
+        let Some(id) = frame.method_id().filter(|_| self.is_open()) else { return false };
+        matches!(self.replies.back(), Some(Reply::Handle(_)))
+            || id != CLOSE && self.publisher.is_committing()
+            || id == PUBLISH && self.is_selecting_confirms
+            || id == GET && self.is_getting
+    }
+
+    /// Takes a method, header or body frame. An exception that is returned closes the connection.
+    pub fn receive(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
+        if !self.is_open() {
+            self.receive_while_closing(&frame, context);
+            return Ok(());
+        }
+        let result = self.receive_while_open(frame, context);
+        self.catch(result, context)
+    }
+
+    /// Takes an `Output::Barrier`. An exception that is returned closes the connection.
+    pub fn barrier(&mut self, context: &mut Context) -> Result<(), Exception> {
+        let method = match self.replies.pop_front() {
+            Some(Reply::Send(method)) => method,
+            Some(Reply::Cancelled(consumer, method)) => {
+                self.consumers.remove(consumer);
+                method
+            }
+            Some(Reply::Handle(Method::BasicConsume { .. })) if !self.is_open() => None,
+            Some(Reply::Handle(method)) => {
+                let result = self.handle_named(method, context);
+                self.catch(result, context)?;
+                None
+            }
+            None => None,
+        };
+        if let Some(method) = method {
+            self.is_selecting_confirms &= !matches!(method, Method::ConfirmSelectOk);
+            context.outbox.method(self.number(), &method);
+        }
+        self.end_if_drained(context);
+        Ok(())
+    }
+
+    /// Closes the channel for a soft exception, and returns any other.
+    pub fn catch(&mut self, result: Result<(), Exception>, context: &mut Context) -> Result<(), Exception> {
+        match result {
+            Err(exception) if exception.is_soft() => self.drain(Some(exception), context),
+            result => result?,
+        }
+        Ok(())
+    }
+
+    /// Takes an `Output::Delivery`.
+    pub fn deliver(&mut self, delivery: &Delivery, outbox: &mut Outbox) {
+        let Some(consumer) = delivery.consumer else {
+            self.is_getting = false;
+            return outbox.get_ok(self.number(), self.unacked.add(delivery.id), delivery);
+        };
+        // A draining channel takes no ack, and the end of its session requeues the message.
+        if let Some(tag) = self.consumers.tag(consumer).filter(|_| self.is_open() || delivery.id.is_none()) {
+            outbox.deliver(self.number(), tag, self.unacked.add(delivery.id), delivery);
+        }
+    }
+
+    /// Takes an `Output::Cancelled`. `notify`: the client understands basic.cancel.
+    pub fn cancelled(&mut self, consumer: ConsumerId, notify: bool, outbox: &mut Outbox) {
+        if let Some(consumer_tag) = self.consumers.remove(consumer).filter(|_| notify && self.is_open()) {
+            outbox.method(self.number(), &Method::BasicCancel { consumer_tag, nowait: true });
+        }
+    }
+
+    /// Takes an `Output::Confirm`.
+    pub fn confirm(&mut self, ticket: u64, accepted: bool, context: &mut Context) {
+        match self.publisher.confirm(ticket, accepted, context.outbox) {
+            // A commit that has failed half way is answered by its exception.
+            Some(_) if matches!(self.state, State::Draining { exception: Some(_), .. }) => {}
+            Some(Ok(())) => self.reply_after_commit(Some(Method::TxCommitOk), context),
+            Some(Err(exception)) => self.drain(Some(exception.in_method(COMMIT)), context),
+            None => {}
+        }
+        self.end_if_drained(context);
+    }
+
+    /// Begins to close, with an exception to report or without.
+    pub fn drain(&mut self, exception: Option<Exception>, context: &mut Context) {
+        match &mut self.state {
+            State::Open => self.state = State::Draining { exception, owes_close_ok: false },
+            State::Draining { exception: first @ None, .. } => return *first = exception,
+            _ => return,
+        }
+        self.assembly = None;
+        self.publisher.transaction().map(std::mem::take);
+        // These would lose what they get now. The others stay until the session ends: were they cancelled before their messages are
+        // requeued, the next single active consumer would get later messages first.
+        self.consumers.without_acks().for_each(|consumer| context.queues.cancel(consumer));
+        self.reply_after_commit(None, context);
+    }
+
+    /// Ends a draining channel. Replies and confirms that still wait are not sent.
+    pub fn end(&mut self, context: &mut Context) {
+        let State::Draining { exception, owes_close_ok } = &self.state else { return };
+        context.queues.close_session(self.session);
+        if let Some(exception) = exception {
+            context.outbox.method(self.number(), &exception.channel_close());
+        }
+        if *owes_close_ok {
+            context.outbox.method(self.number(), &Method::ChannelCloseOk);
+        }
+        self.state = if exception.is_some() { State::Failed } else { State::Closed };
+        self.replies = VecDeque::new();
+        self.unacked = Unacked::default();
+    }
+
+    fn number(&self) -> u16 {
+        self.session.number as u16
+    }
+
+    fn end_if_drained(&mut self, context: &mut Context) {
+        if self.replies.is_empty() && self.publisher.is_idle() {
+            self.end(context);
+        }
+    }
+
+    fn receive_while_closing(&mut self, frame: &Frame, context: &mut Context) {
+        match (frame.method_id(), &mut self.state) {
+            (Some(CLOSE), State::Draining { owes_close_ok, .. }) => *owes_close_ok = true,
+            (Some(CLOSE), _) => context.outbox.method(self.number(), &Method::ChannelCloseOk),
+            (Some(CLOSE_OK), State::Failed) => self.state = State::Closed,
+            _ => {}
+        }
+    }
+
+    fn receive_while_open(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
+        if self.assembly.is_some() {
+            return self.receive_content(frame, context).map_err(|exception| exception.in_method(PUBLISH));
+        }
+        let method = decode(&frame)?;
+        if self.topology.finds_topic(&method, context.queues) {
+            self.wait(Reply::Handle(method), context);
+            return Ok(());
+        }
+        self.handle_named(method, context)
+    }
+
+    fn handle_named(&mut self, method: Method, context: &mut Context) -> Result<(), Exception> {
+        let id = method.id();
+        self.handle(method, context).map_err(|exception| exception.in_method(id))
+    }
+
+    fn receive_content(&mut self, frame: Frame, context: &mut Context) -> Result<(), Exception> {
+        let is_whole = self.assembly.as_mut().map_or(Ok(false), |assembly| assembly.add(frame))?;
+        match self.assembly.take_if(|_| is_whole) {
+            Some(assembly) => self.publisher.publish(assembly.finish(), context.queues, context.outbox),
+            None => Ok(()),
+        }
+    }
+
+    fn handle(&mut self, method: Method, context: &mut Context) -> Result<(), Exception> {
+        let not_implemented = |text: &str| Err(Code::NOT_IMPLEMENTED.because(text));
+        match method {
+            Method::BasicPublish { immediate: true, .. } => return not_implemented("immediate=true"),
+            Method::BasicPublish { exchange, routing_key, mandatory, .. } => {
+                if exchange != self.last_exchange.as_bytes() {
+                    self.last_exchange = String::from_utf8_lossy(&exchange).into();
+                }
+                self.assembly = Some(Assembly::new(self.last_exchange.clone(), &routing_key, mandatory));
+            }
+            Method::BasicAck { delivery_tag, multiple } => {
+                self.settle(delivery_tag, multiple, Outcome::Ack, context)?;
+            }
+            Method::BasicNack { delivery_tag, multiple, requeue } => {
+                self.settle(delivery_tag, multiple, refusal(requeue), context)?;
+            }
+            Method::BasicReject { delivery_tag, requeue } => {
+                self.settle(delivery_tag, false, refusal(requeue), context)?;
+            }
+            Method::BasicRecover { requeue: false } | Method::BasicRecoverAsync { requeue: false } => {
+                return not_implemented("requeue=false");
+            }
+            Method::BasicRecover { .. } => {
+                self.reply(Some(Method::BasicRecoverOk), context);
+                self.settle_now(0, true, Outcome::Requeue, context)?;
+            }
+            Method::BasicRecoverAsync { .. } => self.settle_now(0, true, Outcome::Requeue, context)?,
+            Method::BasicGet { queue, no_ack } => {
+                self.is_getting = context.queues.get(self.session, self.topology.queue(&queue)?, no_ack)?;
+                self.reply((!self.is_getting).then_some(Method::BasicGetEmpty), context);
+            }
+            Method::BasicQos { prefetch_size: size @ 1.., .. } => {
+                return not_implemented(&format!("prefetch_size!=0 ({size})"));
+            }
+            Method::BasicQos { prefetch_count, global, .. } => {
+                self.set_prefetch(prefetch_count, global, context)?
+            }
+            Method::BasicConsume {
+                queue, consumer_tag: tag, no_ack, exclusive, nowait, arguments, ..
+            } => {
+                let spec = ConsumerSpec { tag, no_ack, exclusive, prefetch: self.prefetch.into(), arguments };
+                self.consume(&queue, spec, nowait, context)?;
+            }
+            Method::BasicCancel { consumer_tag, nowait } => self.cancel(consumer_tag, nowait, context)?,
+            Method::ConfirmSelect { nowait } => {
+                self.publisher.select_confirms()?;
+                self.is_selecting_confirms |= !nowait;
+                self.reply((!nowait).then_some(Method::ConfirmSelectOk), context);
+            }
+            Method::TxSelect => {
+                self.publisher.select_transactions()?;
+                self.reply(Some(Method::TxSelectOk), context);
+            }
+            Method::TxCommit => {
+                self.publisher.commit(context.queues, context.outbox)?;
+                if !self.publisher.is_committing() {
+                    self.reply_after_commit(Some(Method::TxCommitOk), context);
+                }
+            }
+            Method::TxRollback => {
+                for ack in self.publisher.take_transaction()?.acks {
+                    self.unacked.restore(ack.tag, ack.id);
+                }
+                self.reply(Some(Method::TxRollbackOk), context);
+            }
+            Method::ChannelOpen => return Err(Code::CHANNEL_ERROR.because("second 'channel.open' seen")),
+            Method::ChannelFlow { active: false } => return not_implemented("active=false"),
+            Method::ChannelFlow { active } => self.reply(Some(Method::ChannelFlowOk { active }), context),
+            Method::ChannelClose { .. } => {
+                self.drain(None, context);
+                self.state = State::Draining { exception: None, owes_close_ok: true };
+            }
+            Method::AccessRequest { .. } => self.reply(Some(Method::AccessRequestOk { ticket: 1 }), context),
+            method => {
+                let reply = self.topology.handle(method, context.queues)?;
+                self.reply(reply, context);
+            }
+        }
+        Ok(())
+    }
+
+    fn settle(
+        &mut self,
+        tag: u64,
+        multiple: bool,
+        outcome: Outcome,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
+        match self.publisher.transaction() {
+            Some(held) => {
+                self.unacked.remove(tag, multiple, |tag, id| held.acks.push(HeldAck { tag, id, outcome }))?;
+                held.check_size()
+            }
+            None => self.settle_now(tag, multiple, outcome, context),
+        }
+    }
+
+    fn settle_now(
+        &mut self,
+        tag: u64,
+        multiple: bool,
+        outcome: Outcome,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
+        self.settled.clear();
+        self.unacked.remove(tag, multiple, |_, id| self.settled.push(id))?;
+        context.queues.settle(self.session, &self.settled, outcome);
+        Ok(())
+    }
+
+    /// As in RabbitMQ, a prefetch for each consumer ends the one for the channel.
+    fn set_prefetch(&mut self, count: u16, global: bool, context: &mut Context) -> Result<(), Exception> {
+        context.queues.set_session_prefetch(self.session, if global { count.into() } else { 0 })?;
+        if !global {
+            self.prefetch = count;
+        }
+        self.reply(Some(Method::BasicQosOk), context);
+        Ok(())
+    }
+
+    fn consume(
+        &mut self,
+        queue: &[u8],
+        mut spec: ConsumerSpec,
+        nowait: bool,
+        context: &mut Context,
+    ) -> Result<(), Exception> {
+        let (queue, tag) = (self.topology.queue(queue)?, utf8(&spec.tag)?);
+        if self.consumers.is_active(&spec.tag) {
+            return Err(Code::NOT_ALLOWED.because(format!("attempt to reuse consumer tag '{tag}'")));
+        }
+        if tag.is_empty() {
+            spec.tag = Bytes::copy_from_slice(context.queues.generate_name("amq.ctag-").as_bytes());
+        }
+        let (consumer_tag, no_ack) = (spec.tag.clone(), spec.no_ack);
+        let consumer = context.queues.consume(self.session, queue, spec)?;
+        self.consumers.add(consumer, consumer_tag.clone(), no_ack);
+        self.reply((!nowait).then_some(Method::BasicConsumeOk { consumer_tag }), context);
+        context.queues.start(consumer);
+        Ok(())
+    }
+
+    fn cancel(&mut self, consumer_tag: Bytes, nowait: bool, context: &mut Context) -> Result<(), Exception> {
+        utf8(&consumer_tag)?;
+        let consumer = self.consumers.cancel(&consumer_tag);
+        let method = (!nowait).then_some(Method::BasicCancelOk { consumer_tag });
+        match consumer {
+            Some(consumer) => {
+                context.queues.cancel(consumer);
+                self.wait(Reply::Cancelled(consumer, method), context);
+            }
+            None => self.reply(method, context),
+        }
+        Ok(())
+    }
+
+    fn reply(&mut self, method: Option<Method>, context: &mut Context) {
+        if method.is_some() {
+            self.wait(Reply::Send(method), context);
+        }
+    }
+
+    /// Waits for the earlier deliveries, and until what the channel has declared is committed.
+    fn wait(&mut self, reply: Reply, context: &mut Context) {
+        self.replies.push_back(reply);
+        context.queues.barrier(self.session, false);
+    }
+
+    /// Waits until the channel's publishes and acks are committed too.
+    fn reply_after_commit(&mut self, method: Option<Method>, context: &mut Context) {
+        self.replies.push_back(Reply::Send(method));
+        context.queues.barrier(self.session, true);
+    }
+}
+
+/// The method of a frame that must be one.
+pub fn decode(frame: &Frame) -> Result<Method, Exception> {
+    let payload = match frame.method_id() {
+        // Publish, ack, reject and nack. The strings and tables of other methods may be kept, and must not hold a chunk in memory.
+        Some(PUBLISH | (60, 80 | 90 | 120)) => frame.payload.clone(),
+        _ if frame.kind == Kind::Method => Bytes::copy_from_slice(&frame.payload),
+        _ => {
+            return Err(Code::UNEXPECTED_FRAME.because("expected method frame, got non method frame instead"));
+        }
+    };
+    Method::decode(payload).map_err(|error| Exception::undecodable(error, frame))
+}
+
+fn refusal(requeue: bool) -> Outcome {
+    if requeue { Outcome::Requeue } else { Outcome::Reject }
+}

@@ -1,0 +1,138 @@
+//! Puts a published message together from its method, header and body frames.
+//!
+//! The message is copied out of the received chunks, since a queue may keep it for long and a chunk holds many messages.
+
+use bytes::Bytes;
+use tabmq_queues::{Message, Name, codec};
+
+use crate::exception::{Code, Exception};
+use crate::frame::{BASIC_CLASS, ContentHeader, Frame, Kind};
+use crate::limits::{BODY_BYTES_MAX, FRAME_BYTES_MAX};
+
+/// The class and number of basic.publish.
+pub const PUBLISH: (u16, u16) = (BASIC_CLASS, 40);
+/// What a held message is taken to cost besides its bytes.
+const OVERHEAD_BYTES: usize = 256;
+/// Room for the usual properties, so that they need no second allocation.
+const PROPERTIES_BYTES_USUAL: usize = 16;
+
+/// A whole publish. Its properties are not decoded, so that a transaction holds no more than was sent.
+#[derive(Debug, Clone)]
+pub struct Publish {
+    pub mandatory: bool,
+    exchange: Name,
+    routing_key: Bytes,
+    properties: Bytes,
+    body: Bytes,
+}
+
+impl Publish {
+    pub fn held_bytes(&self) -> usize {
+        OVERHEAD_BYTES
+            + self.exchange.len()
+            + self.routing_key.len()
+            + self.properties.len()
+            + self.body.len()
+    }
+
+    pub fn into_message(mut self) -> Result<Message, Exception> {
+        let wrong = |cause: &dyn std::fmt::Display| {
+            Code::FRAME_ERROR.because(format!("cannot decode the properties: {cause}"))
+        };
+        let properties = codec::read_properties(&mut self.properties).map_err(|cause| wrong(&cause))?;
+        if !self.properties.is_empty() {
+            return Err(wrong(&"bytes follow the last one"));
+        }
+        Ok(Message { exchange: self.exchange, routing_key: self.routing_key, properties, body: self.body })
+    }
+}
+
+/// A publish whose content is on its way.
+#[derive(Debug, Clone)]
+pub struct Assembly {
+    mandatory: bool,
+    exchange: Name,
+    /// The routing key, then the properties.
+    head: Vec<u8>,
+    key_bytes: usize,
+    /// `None` until the header frame has come.
+    body_bytes: Option<usize>,
+    body: Vec<u8>,
+}
+
+impl Assembly {
+    pub fn new(exchange: Name, routing_key: &[u8], mandatory: bool) -> Self {
+        let mut head = Vec::with_capacity(routing_key.len() + PROPERTIES_BYTES_USUAL);
+        head.extend_from_slice(routing_key);
+        Self { mandatory, exchange, head, key_bytes: routing_key.len(), body_bytes: None, body: Vec::new() }
+    }
+
+    pub fn held_bytes(&self) -> usize {
+        self.head.len() + self.body.capacity()
+    }
+
+    /// Takes the channel's next frame. True if the message is whole.
+    pub fn add(&mut self, frame: Frame) -> Result<bool, Exception> {
+        let size = match (self.body_bytes, frame.kind) {
+            (None, Kind::Header) => self.add_header(frame.payload)?,
+            (None, _) => return Err(expected_header("non content header frame")),
+            (Some(size), Kind::Body) => self.add_body(&frame.payload, size).map(|()| size)?,
+            (Some(_), _) => {
+                return Err(Code::UNEXPECTED_FRAME
+                    .because("expected content body, got non content body frame instead"));
+            }
+        };
+        Ok(self.body.len() == size)
+    }
+
+    pub fn finish(self) -> Publish {
+        let mut properties = Bytes::from(self.head);
+        let routing_key = properties.split_to(self.key_bytes);
+        Publish {
+            mandatory: self.mandatory,
+            exchange: self.exchange,
+            routing_key,
+            properties,
+            body: self.body.into(),
+        }
+    }
+
+    /// Returns the size of the body.
+    fn add_header(&mut self, payload: Bytes) -> Result<usize, Exception> {
+        let header =
+            ContentHeader::decode(payload).map_err(|_| expected_header("non content header frame"))?;
+        if header.class != BASIC_CLASS {
+            return Err(expected_header(&format!("one for class {}", header.class)));
+        }
+        if header.body_size > BODY_BYTES_MAX {
+            return Err(Code::PRECONDITION_FAILED.because(format!(
+                "message size {} is larger than configured max size {BODY_BYTES_MAX}",
+                header.body_size
+            )));
+        }
+        self.head.reserve_exact(header.properties.len());
+        self.head.extend_from_slice(&header.properties);
+        Ok(*self.body_bytes.insert(header.body_size as usize))
+    }
+
+    fn add_body(&mut self, part: &[u8], size: usize) -> Result<(), Exception> {
+        let length = self.body.len() + part.len();
+        if length > size {
+            let text =
+                format!("the body frames have more than the {size} bytes that the content header gives");
+            return Err(Code::FRAME_ERROR.because(text));
+        }
+        // Memory follows the bytes that have come, not the size that is announced, and ends at that size exactly.
+        if length > self.body.capacity() {
+            let capacity = (length * 4).max(FRAME_BYTES_MAX as usize / 4).min(size);
+            self.body.reserve_exact(capacity - self.body.len());
+        }
+        self.body.extend_from_slice(part);
+        Ok(())
+    }
+}
+
+fn expected_header(got: &str) -> Exception {
+    Code::UNEXPECTED_FRAME
+        .because(format!("expected content header for class {BASIC_CLASS}, got {got} instead"))
+}

@@ -1,0 +1,115 @@
+//! The steps of the handshake that need no state: what the server offers, the login, and the negotiated limits.
+
+use bytes::Bytes;
+use tabmq_queues::{Name, Queues, Table, Value, codec};
+
+use crate::exception::{Code, Exception};
+use crate::frame::PROTOCOL_HEADER;
+use crate::limits::{CHANNELS_MAX, FRAME_BYTES_MAX, FRAME_BYTES_MIN, HEARTBEAT_SECONDS};
+use crate::method::Method;
+
+/// The version of RabbitMQ whose answers are given. Clients choose their features by it.
+pub const RABBITMQ_VERSION: &str = "4.2.5";
+
+const CAPABILITIES: [&str; 9] = [
+    "publisher_confirms",
+    "exchange_exchange_bindings",
+    "basic.nack",
+    "consumer_cancel_notify",
+    "connection.blocked",
+    "consumer_priorities",
+    "authentication_failure_close",
+    "per_consumer_qos",
+    "direct_reply_to",
+];
+
+/// The limits that the server proposes.
+pub const TUNE: Method = Method::ConnectionTune {
+    channel_max: CHANNELS_MAX,
+    frame_max: FRAME_BYTES_MAX,
+    heartbeat: HEARTBEAT_SECONDS,
+};
+
+/// True for the protocol headers of AMQP 0-9-1 and 0-9.
+pub fn is_supported(header: &[u8]) -> bool {
+    header == PROTOCOL_HEADER || header == b"AMQP\x01\x01\x00\x09"
+}
+
+/// The server's first method.
+pub fn start() -> Method {
+    let capabilities = CAPABILITIES.into_iter().map(|name| (name, Value::Bool(true))).collect();
+    let information = concat!("tabmq ", env!("CARGO_PKG_VERSION"), ", a RabbitMQ-compatible queue server");
+    let properties = [
+        ("capabilities", Value::Table(capabilities)),
+        ("cluster_name", Value::text("tabmq")),
+        ("copyright", Value::text("The tabmq authors, under the Apache License 2.0")),
+        ("information", Value::text(information)),
+        ("platform", Value::text("Rust")),
+        ("product", Value::text("RabbitMQ")),
+        ("version", Value::text(RABBITMQ_VERSION)),
+    ];
+    Method::ConnectionStart {
+        version_major: 0,
+        version_minor: 9,
+        server_properties: properties.into_iter().collect(),
+        mechanisms: Bytes::from_static(b"PLAIN AMQPLAIN"),
+        locales: Bytes::from_static(b"en_US"),
+    }
+}
+
+/// True if a client's properties announce this capability.
+pub fn has_capability(properties: &Table, name: &str) -> bool {
+    matches!(properties.get("capabilities"), Some(Value::Table(all)) if all.get(name) == Some(&Value::Bool(true)))
+}
+
+/// The user who has logged in. A wrong user or password is `ACCESS_REFUSED`.
+pub fn log_in(mechanism: &[u8], response: Bytes, queues: &Queues) -> Result<Name, Exception> {
+    let mechanism = String::from_utf8_lossy(mechanism);
+    let login = match &*mechanism {
+        "PLAIN" => read_plain(&response),
+        "AMQPLAIN" => read_amqplain(response),
+        _ => return Err(Code::COMMAND_INVALID.because("unknown authentication mechanism")),
+    };
+    let (user, password) = login.ok_or_else(|| Code::SYNTAX_ERROR.because("invalid response"))?;
+    match std::str::from_utf8(&user) {
+        Ok(user) if queues.authenticate(user, &password) => Ok(user.into()),
+        _ => Err(Code::ACCESS_REFUSED.because(format!(
+            "Login was refused using authentication mechanism {mechanism}. For details see the broker logfile."
+        ))),
+    }
+}
+
+/// RFC 4616, with an empty authorization identity.
+fn read_plain(response: &Bytes) -> Option<(Bytes, Bytes)> {
+    match response.splitn(4, |byte| *byte == 0).collect::<Vec<_>>()[..] {
+        [[], user, password] => Some((response.slice_ref(user), response.slice_ref(password))),
+        _ => None,
+    }
+}
+
+fn read_amqplain(response: Bytes) -> Option<(Bytes, Bytes)> {
+    let fields = codec::read_fields(response).ok()?;
+    match (fields.get("LOGIN")?, fields.get("PASSWORD")?) {
+        (Value::Text(user), Value::Text(password)) => Some((user.clone(), password.clone())),
+        _ => None,
+    }
+}
+
+/// Checks the limits that a client has chosen.
+pub fn check_tune(channel_max: u16, frame_max: u32) -> Result<(), Exception> {
+    let fields = [
+        ("frame_max", frame_max, FRAME_BYTES_MIN, FRAME_BYTES_MAX),
+        ("channel_max", channel_max.into(), 1, CHANNELS_MAX.into()),
+    ];
+    for (field, value, min, max) in fields {
+        let note = if field == "channel_max" && value == 0 { " (no limit)" } else { "" };
+        let (relation, bound) = match value {
+            _ if value == 0 || value > max => ("higher than the maximum", max),
+            _ if value < min => ("lower than the minimum", min),
+            _ => continue,
+        };
+        let text = format!("negotiated {field} = {value}{note} is {relation} allowed value ({bound})");
+        return Err(Code::NOT_ALLOWED.because(text).in_method(TUNE.id()));
+    }
+    Ok(())
+}
