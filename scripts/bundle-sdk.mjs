@@ -8,6 +8,7 @@
 //   ui.js       serves the page in ui/, for `cluster.ui()`
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
 //   amqp.js, amqp.inline.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
+//   amqp-shims.js and amqp-plugin.js   let amqplib run in a page
 //   elements.js   <tabmq-lab> and <tabmq-cluster>
 //   model.js and archive.js   other parts that only the page (www/js) uses
 //
@@ -18,6 +19,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
+import { bundleShims } from './bundle-amqplib.mjs'
 
 const sources = fileURLToPath(new URL('../www/sdk/', import.meta.url))
 const out = resolve(process.argv[2])
@@ -199,6 +201,7 @@ await bundle('inline.js', {
   },
 })
 await bundleAmqp()
+await bundleShims(out)
 await bundle('elements.js', { format: 'esm' })
 await bundle('model.js', { format: 'esm' })
 await bundle('archive.js', { format: 'esm', external: ['fflate'] })

@@ -25,3 +25,5 @@ echo "export { Inflate, deflateSync, inflateSync } from 'fflate'" |
 cp node_modules/vega-datasets/data/{flights-20k.json,weather.csv,stocks.csv,penguins.json} "$out/data/"
 # Bundles the editor's dozen packages, which import each other by name. Only the view with the editor loads this file.
 node_modules/.bin/esbuild scripts/codemirror.mjs --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/codemirror.js"
+# Only code that uses RabbitMQ's clients loads this file.
+node -e "import('./scripts/bundle-amqplib.mjs').then(({ bundleClients }) => bundleClients(process.argv[1]))" "$out/vendor"

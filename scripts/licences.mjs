@@ -9,9 +9,20 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('../', import.meta.url))
 const out = process.argv[2]
 /** The npm packages that bundle-sdk.mjs puts into the package. */
-const PACKAGE = ['fflate', 'ws', '@ungap/structured-clone']
+const PACKAGE = ['fflate', 'ws', '@ungap/structured-clone', 'buffer', 'events', 'readable-stream']
 /** The npm packages that copy-libraries.sh copies or bundles. The others in node_modules are tools. */
-const PAGE = ['lit', 'uplot', 'fflate', 'uqr', 'vega-datasets', '@codemirror/view', '@codemirror/lang-javascript']
+const PAGE = [
+  'lit',
+  'uplot',
+  'fflate',
+  'uqr',
+  'vega-datasets',
+  '@codemirror/view',
+  '@codemirror/lang-javascript',
+  'amqplib',
+  '@cloudamqp/amqp-client',
+  'readable-stream',
+]
 
 /**
  * The text of a package's licence. If there are several to choose from, MIT, which is the shortest.

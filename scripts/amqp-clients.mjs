@@ -1,0 +1,5 @@
+// The exports of vendor/amqp-clients.js (bundle-amqplib.mjs): RabbitMQ's clients, unmodified, for the Code view.
+export { default as amqplib } from 'amqplib'
+export * as cloudamqp from '@cloudamqp/amqp-client/amqp-websocket-client'
+export { Buffer, useQueues } from '../www/sdk/amqp/shims/index.js'
+export { webSocketClass } from '../www/sdk/amqp/websocket.js'

@@ -1,0 +1,106 @@
+// Node's `net.connect`, with sockets that go to the queue server whatever their host and port.
+import { Buffer } from 'buffer'
+import { Duplex } from 'readable-stream'
+import { inNextTask } from '../next-task.js'
+import { PortStream } from '../port-stream.js'
+
+/** @typedef {{ connect(): MessagePort }} Queues */
+/** @typedef {(error?: Error | null) => void} Done */
+
+/** On the global object, since Vite's dev server gives amqplib and the app a copy of this file each. */
+const USED = Symbol.for('tabmq.amqp.queues')
+
+/** @type {typeof import('../../amqp-shims.js').useQueues} */
+export function useQueues(queues) {
+  if (typeof queues?.connect !== 'function') throw new TypeError('useQueues takes the result of `await openQueues(…)`')
+  Reflect.set(globalThis, USED, queues)
+  return () => void (Reflect.get(globalThis, USED) === queues && Reflect.deleteProperty(globalThis, USED))
+}
+
+export const net = {
+  /** @param {{ queues?: Queues }} options amqplib's socket options @param {() => void} connected */
+  connect: (options, connected) => new Socket(options.queues).once('connect', connected),
+  /** amqplib asks this only to choose a name for TLS. */
+  isIP: () => 0,
+}
+
+class Socket extends Duplex {
+  /** @type {PortStream | undefined} */ #stream
+  /** Received while the reader had enough. The server is told when it reads again. */ #unreadBytes = 0
+  /** @type {Done | undefined} */ #written
+  /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
+
+  /** @param {Queues | undefined} queues */
+  constructor(queues) {
+    super({ allowHalfOpen: false })
+    inNextTask(() => this.destroyed || this.#connect(queues ?? Reflect.get(globalThis, USED)))
+  }
+
+  /** @param {Queues | undefined} queues */
+  #connect(queues) {
+    try {
+      if (!queues) throw new Error("call useQueues(queues) of 'tabmq/amqp/shims' before amqplib connects")
+      this.#stream = new PortStream(queues.connect(), {
+        data: (bytes) => {
+          this.#unreadBytes += bytes.byteLength
+          if (this.push(Buffer.from(bytes))) this._read()
+        },
+        drain: () => this.#endWrite(),
+        closed: () => {
+          this.#endWrite()
+          this.push(null)
+        },
+      })
+    } catch (cause) {
+      const error = new Error(`connect ECONNREFUSED: ${cause.message}`, { cause })
+      return this.destroy(Object.assign(error, { code: 'ECONNREFUSED' }))
+    }
+    this.emit('connect')
+  }
+
+  #endWrite() {
+    const done = this.#written
+    this.#written = undefined
+    done?.()
+  }
+
+  _read() {
+    this.#stream?.markRead(this.#unreadBytes)
+    this.#unreadBytes = 0
+  }
+
+  /** @param {Uint8Array} bytes @param {string} _encoding @param {Done} done */
+  _write(bytes, _encoding, done) {
+    this.#stream?.write(bytes)
+    if (this.#stream?.isFull) this.#written = done
+    else done()
+  }
+
+  /** @param {Done} done */
+  _final(done) {
+    this.#stream?.end()
+    done()
+  }
+
+  /** @param {Error | null} error @param {Done} done */
+  _destroy(error, done) {
+    clearTimeout(this.#timer)
+    this.#stream?.end()
+    done(error)
+  }
+
+  /** amqplib limits only its handshake with this. @param {number} ms 0: no limit @param {() => void} [timedOut] */
+  setTimeout(ms, timedOut) {
+    clearTimeout(this.#timer)
+    if (ms > 0 && timedOut) this.#timer = setTimeout(timedOut, ms)
+    return this
+  }
+
+  setNoDelay() {
+    return this
+  }
+
+  setKeepAlive() {
+    return this
+  }
+}
