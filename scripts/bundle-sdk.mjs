@@ -98,6 +98,9 @@ const forBrowser = {
  *   external?: string[] }} how
  */
 async function bundle(name, { format, texts = {}, source = name, node = false, external }) {
+  // Jest has no `import()` in a CommonJS file.
+  const load = format === 'cjs' ? 'require' : 'import'
+  const replaced = replacing({ 'amqp-import.js': `export const importAmqp = async () => ${load}('tabmq/amqp')`, ...texts })
   const { outputFiles } = await build({
     entryPoints: [join(sources, source)],
     outfile: join(out, name),
@@ -111,7 +114,7 @@ async function bundle(name, { format, texts = {}, source = name, node = false, e
     legalComments: 'none',
     logLevel: 'warning',
     platform: node ? 'node' : 'browser',
-    plugins: node ? [forNode(format), replacing(texts)] : [forBrowser, replacing(texts)],
+    plugins: node ? [forNode(format), replaced] : [forBrowser, replaced],
     // The workers use no URL, but are bundled from folders that have some.
     logOverride: { 'empty-import-meta': 'silent' },
     write: false,
@@ -186,9 +189,7 @@ const threadText = await bundle('thread.js', { format: 'iife', source: 'node/wor
 const withoutWasm = exporting({ workerText: threadText }) + 'export const wasmText = undefined, hubText = undefined\n'
 const nodeParts = { source: 'index.js', texts: { 'embedded.js': withoutWasm }, node: true }
 await bundle('node.js', { format: 'esm', ...nodeParts })
-// Jest has no `import()` in a CommonJS file.
-const requiring = { 'amqp-import.js': "export const importAmqp = async () => require('tabmq/amqp')" }
-await bundle('node.cjs', { format: 'cjs', ...nodeParts, texts: { ...nodeParts.texts, ...requiring } })
+await bundle('node.cjs', { format: 'cjs', ...nodeParts })
 await bundle('cli.js', { format: 'esm', source: 'node/command.js', node: true })
 await bundle('ui.js', { format: 'esm', source: 'node/ui.js', node: true })
 await bundle('ws.cjs', { format: 'cjs', source: 'node/ws.js', node: true })

@@ -280,6 +280,9 @@ export interface Cluster extends AsyncDisposable {
    *
    * Also deletes the configs of groups, resumes paused brokers, and aborts open transactions, which fences their
    * producers. Stopped brokers and faults of links stay: mend cut links first, or the call times out.
+   *
+   * Also deletes all queues and exchanges of tabmq/amqp, and closes their connections. Resolves when the queue server
+   * runs again, also a killed one, with the definitions that were given to `openQueues`.
    */
   reset(options?: WaitOptions): Promise<void>
   /** Installs globalThis.__kafkaConnect(host, port). */
@@ -345,7 +348,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Saves the cluster in one .zip file, the same that the page exports: all topics with their configs and committed
    * records, and all groups with their configs and how far they have read, with the metadata of their
-   * commits. Not in it: the brokers' configs, open transactions, and which
+   * commits; and what is durable of tabmq/amqp's queues. Not in it: the brokers' configs, open transactions, and which
    * records a share group has finished after its first unfinished one; the group gets them again.
    *
    * While clients write, the file is not of one moment, and may have only a part of a transaction. Offsets are saved
@@ -357,6 +360,9 @@ export interface Cluster extends AsyncDisposable {
    * Creates the topics and groups of a snapshot. Everything is checked first, and after an error nothing of it is left.
    * Rejects with TabmqSnapshotError if the file is wrong, if one of its topics exists, or if one of its groups has
    * members. To replace what there is, call `reset` first.
+   *
+   * A snapshot with queues closes their connections, and resolves when the queue server runs again. It is refused if a
+   * queue has messages, or if the cluster has queues and no queue server runs. The cluster's own definitions stay.
    */
   restore(file: Uint8Array, options?: SnapshotOptions): Promise<RestoreSummary>
   /**

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { fromRoot } from '../../support/browser.mjs'
 
 const APP = await readFile(fromRoot('tests/package/bundlers/app/app.js'), 'utf8')
-const inline = { 'app.js': APP.replace("'tabmq'", "'tabmq/inline'") }
+const inline = { 'app.js': APP.replace("'tabmq'", "'tabmq/inline'").replace("'tabmq/amqp'", "'tabmq/amqp/inline'") }
 const urls = {
   'app.js':
     "import wasmUrl from 'tabmq/tabmq_bg.wasm?url'\nimport workerUrl from 'tabmq/worker.js?url'\nimport hubUrl from 'tabmq/hub.js?url'\n" +

@@ -26,7 +26,7 @@ async function openTwice(context, url) {
   return found
 }
 
-const read = { text: '{"apples":2}', apples: 2, bytes: 12, error: 'KafkaJSProtocolError' }
+const read = { text: '{"apples":2}', apples: 2, bytes: 12, error: 'KafkaJSProtocolError', queues: 'running 200' }
 const RIGHT = [
   { role: 'owner', ...read },
   { role: 'joined', ...read },
@@ -45,7 +45,7 @@ testByName('an app works with each bundler, built and in development', { timeout
     const lint = await run(process.execPath, tool(['publint/src/cli.js', '--strict', archive]), { cwd: folder })
     assert.equal(lint.code, 0, lint.output)
     // The wasm is imported as a URL, by bundlers that have types for that.
-    const without = ['--profile=esm-only', '--exclude-entrypoints=tabmq_bg.wasm']
+    const without = ['--profile=esm-only', '--exclude-entrypoints', 'tabmq_bg.wasm', 'queues_bg.wasm']
     const types = await run(process.execPath, tool(['@arethetypeswrong/cli/dist/index.js', archive, ...without]), {
       cwd: folder,
     })

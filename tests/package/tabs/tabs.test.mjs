@@ -1,9 +1,8 @@
 // One cluster in several tabs of a browser.
 // Runs alone: an owner that gets no processor time looks like one that hangs.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { rendererOf } from '../../support/processes.mjs'
 import { test, testByName, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -415,32 +414,6 @@ testMore(
     checkRecords(await readAll(second), acked)
   },
 )
-
-/** The process of a page: the renderer that uses CPU time while the page works. @param {Page} page */
-async function rendererOf(page) {
-  const ticks = (pid) => {
-    const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13)
-    return Number(user) + Number(system)
-  }
-  const before = new Map(ownRenderers().map((pid) => [pid, ticks(pid)]))
-  await page.evaluate(() => {
-    const end = performance.now() + 1500
-    while (performance.now() < end);
-  })
-  const worked = [...before].map(([pid, then]) => ({ pid, ticks: ticks(pid) - then }))
-  return worked.toSorted((a, b) => b.ticks - a.ticks)[0].pid
-}
-
-/** Renderers among the descendants of this process. */
-function ownRenderers() {
-  const lines = execFileSync('ps', ['-eo', 'pid=,ppid=,args='], { encoding: 'utf8' })
-    .trim()
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/))
-  const parents = new Map(lines.map(([pid, parent]) => [pid, parent]))
-  const isOurs = (pid) => pid !== undefined && (pid === String(process.pid) || isOurs(parents.get(pid)))
-  return lines.filter(([pid, , ...args]) => args.includes('--type=renderer') && isOurs(pid)).map(([pid]) => Number(pid))
-}
 
 testMore('a new tab takes over in opening, and leaving it gives the brokers back', { timeout: 180_000 }, async (t) => {
   const {

@@ -1,5 +1,6 @@
 // Code of a test in strict TypeScript, in Node.
 import { createCluster, TabmqListenError } from 'tabmq'
+import { openQueues } from 'tabmq/amqp'
 
 await using cluster = await createCluster({ brokers: 3, storage: 'memory' })
 try {
@@ -12,3 +13,11 @@ await cluster.kill(2, { silent: true })
 await cluster.reset()
 // @ts-expect-error: a port is a number
 await cluster.listen({ port: '9092' })
+
+await using queues = await openQueues(cluster, { definitions: { queues: [{ name: 'orders', vhost: '/' }] } })
+queues.on('trace', (events) => events.forEach((event) => event.type === 'routed' && console.log(event.routingKey)))
+const { body } = await queues.api<{ name: string }[]>('GET', '/api/queues')
+console.log(body[0]?.name, queues.state === 'blocked' && queues.reason)
+await openQueues({ journal: ['localhost:9092'], ssl: true })
+// @ts-expect-error: without a cluster it needs a journal
+await openQueues({})

@@ -52,7 +52,11 @@ function soleLink(journal, restored) {
       if (message.type === 'leave' || message.type === 'done' || message.type === 'pong') return
       /** @type {import('./messages.js').Incoming} */
       const incoming =
-        message.type === 'join' ? { type: 'route', host: tab, mode: undefined, step: 0 } : { ...message, from: tab }
+        message.type === 'join'
+          ? { type: 'route', host: tab, mode: undefined, step: 0 }
+          : 'to' in message
+            ? message
+            : { ...message, from: tab }
       Promise.resolve().then(() => link.receive?.(incoming, port))
     },
     watch: () => () => {},

@@ -1,5 +1,5 @@
-// Loads tabmq/amqp for a cluster whose program has not imported it. The build (scripts/bundle-sdk.mjs) points this at
-// the bundle beside the package's, in a way that keeps bundlers from following it in a browser's build.
+// Loads tabmq/amqp for a cluster whose program has not imported it. A build (scripts/bundle-sdk.mjs) puts the import of
+// the bundle beside the package's here.
 
-/** @returns {Promise<typeof import('../amqp.js')>} */
-export const importAmqp = () => import('tabmq/amqp')
+/** @type {() => Promise<typeof import('../amqp.js')>} */
+export const importAmqp = () => Promise.reject(new Error('Only the built package can load tabmq/amqp'))

@@ -84,8 +84,9 @@ export class ClusterTab {
     this.name = name
     this.model = feed.model
     const link = (this.#queueLink = ownership.queueLink = queueLink(this, feed, ownership))
+    const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
     if (ownership instanceof Ownership)
-      ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab: this })
+      ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
   }
 
   get [QUEUE_LINK]() {

@@ -1,5 +1,6 @@
 // An app like the example in README.md. Each bundler builds the same file.
 import { createCluster } from 'tabmq'
+import { openQueues } from 'tabmq/amqp'
 
 async function main() {
   const cluster = await createCluster({ name: 'shop' })
@@ -15,7 +16,9 @@ async function main() {
     .producer()
     .send({ topic: 'no good name', messages: [{ value: '' }] })
     .catch((error) => error)
+  const queues = await openQueues(cluster)
   return {
+    queues: `${queues.state} ${(await queues.api('GET', '/api/overview')).status}`,
     role: cluster.role,
     text: `${value}`,
     apples: value.json().apples,

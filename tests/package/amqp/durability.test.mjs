@@ -1,0 +1,59 @@
+// Confirmed messages survive a killed browser and a full disk.
+import assert from 'node:assert/strict'
+import { openChromium, temporaryProfile, until } from '../../support/browser.mjs'
+import { ownProcesses } from '../../support/processes.mjs'
+import { testMore } from '../../support/tiers.mjs'
+import { numbers, openTab, startShopSite } from './tools.mjs'
+
+const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 10)
+
+testMore(
+  `after kill -9 of the whole browser each confirmed message is there, once and in order (${ROUNDS} rounds)`,
+  { timeout: 60_000 + ROUNDS * 60_000 },
+  async (t) => {
+    const [site, profile] = [await startShopSite(t), await temporaryProfile(t)]
+    let next = 0
+    for (let round = 0; ; round++) {
+      const tab = await openTab(await openChromium(t, { profile }), site)
+      await tab.openAll()
+      // Also those whose confirm had not come.
+      const stored = await tab.ready()
+      assert.ok(stored >= next, `round ${round}: ${stored} of ${next} confirmed messages`)
+      if (round === ROUNDS) {
+        assert.deepEqual(await tab.drain(), numbers(stored))
+        return t.diagnostic(`${ROUNDS} kills, ${stored} messages, none lost`)
+      }
+      // The page's memory is lost in the crash.
+      await tab.page.exposeFunction('confirmedUpTo', (/** @type {number} */ number) => (next = number + 1))
+      const pids = ownProcesses(`--user-data-dir=${profile}`)
+      const publishing = tab.publishForever(stored).catch(() => {})
+      await until('messages are confirmed', () => next > stored + 30 + round * 7)
+      // The browser leads a group of processes.
+      process.kill(-pids[0], 'SIGKILL')
+      await publishing
+    }
+  },
+)
+
+testMore('a full disk blocks publishers, until consumers have emptied the queue', { timeout: 300_000 }, async (t) => {
+  const [site, browser] = [await startShopSite(t), await openChromium(t)]
+  const tab = await openTab(browser, site)
+  const devtools = await browser.context.newCDPSession(tab.page)
+  // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
+  await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 120_000_000 })
+  await tab.openAll()
+  const count = 250
+  await tab.publishLarge(count)
+  const slowly = { timeoutMs: 120_000 }
+  await until('the publisher is blocked', async () => (await tab.status()).isBlocked && (await tab.status()).state === 'blocked', slowly)
+  const { reason, confirmed } = await tab.status()
+  assert.equal(reason, 'diskFull')
+  assert.ok(confirmed < count)
+
+  const found = []
+  await until('all are confirmed and consumed', async () => found.push(...(await tab.drain(true))) >= count, slowly)
+  assert.deepEqual(found, numbers(count).map(Number))
+  await until('the publisher is free', async () => !(await tab.status()).isBlocked)
+  const { state, isClosed } = await tab.status()
+  assert.deepEqual({ state, isClosed }, { state: 'running', isClosed: false })
+})

@@ -1,0 +1,115 @@
+// The cluster's `snapshot`, `restore` and `reset` include the queues.
+import assert from 'node:assert/strict'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
+import { checkTopicFiles } from '../../../dist/sdk/node.js'
+import { open, until } from '../../support/node.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
+import { ONE_BROKER, channelOf, counts, drain, numbers, openShop, publish } from './tools.mjs'
+
+test('reset leaves only the given definitions, and restore brings queues and messages back', async (t) => {
+  const { cluster, queues } = await openShop(t)
+  const channel = await channelOf(t, queues)
+  await channel.assertQueue('invoices')
+  await publish(channel, 'orders', numbers(3))
+  await publish(channel, 'invoices', ['a'])
+  const file = await cluster.snapshot()
+  await publish(channel, 'orders', ['after the snapshot'])
+  await assert.rejects(cluster.restore(file), { why: 'topicsExist', names: ['__queues'] })
+  assert.equal((await channel.checkQueue('orders')).messageCount, 4, 'a refusal leaves the connection open')
+
+  await cluster.reset()
+  assert.equal(queues.state, 'running')
+  assert.deepEqual(await counts(queues), { orders: 0 })
+  await channel.closed
+
+  await queues.api('PUT', '/api/queues/%2F/own', { durable: true })
+  assert.deepEqual(await cluster.restore(file), { topics: 0, records: 0, groups: 0, renumbered: [] })
+  assert.equal(queues.state, 'running')
+  assert.deepEqual(await counts(queues), { invoices: 1, orders: 3, own: 0 })
+  assert.deepEqual(await drain(await channelOf(t, queues), 'orders'), numbers(3))
+
+  await queues.kill()
+  await cluster.reset()
+  assert.deepEqual(await counts(queues), { orders: 0 })
+})
+
+test('the journal is an internal topic', async (t) => {
+  const { cluster } = await openShop(t)
+  const admin = cluster.kafka().admin()
+  assert.deepEqual(await admin.listTopics(), [])
+  for (const { topics } of [await admin.describeTopics(), await admin.fetchTopicMetadata()])
+    assert.equal(topics.find(({ name }) => name === '__queues').internal, true)
+})
+
+testMore('a compacted journal of three brokers is restored on one, before any queue server runs', async (t) => {
+  const { cluster, queues } = await openShop(t, {})
+  const admin = cluster.kafka().admin()
+  const configs = { 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0', 'delete.retention.ms': '0' }
+  const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+  await admin.alterConfigs({ resources: [{ type: 2, name: '__queues', configEntries }] })
+  const channel = await channelOf(t, queues)
+  await channel.assertQueue('busy')
+  await channel.consume('busy', (message) => channel.ack(message))
+  const kept = []
+  await until('the journal has gaps', async () => {
+    await publish(channel, 'busy', numbers(20))
+    await publish(channel, 'orders', [String(kept.push(String(kept.length)) - 1)])
+    const files = await cluster.exportTopic('__queues').catch(() => null)
+    const [{ low, high }] = await admin.fetchTopicOffsets('__queues')
+    return files && (await checkTopicFiles(files)).records < (Number(high) - Number(low)) / 2
+  })
+  await publish(channel, 'busy', numbers(20))
+  await until('all are acked', async () => (await counts(queues)).busy === 0)
+  await publish(channel, 'orders', ['last'])
+  const file = await cluster.snapshot()
+
+  const other = await open(t, ONE_BROKER)
+  await other.restore(file)
+  await assert.rejects(other.restore(file), { why: 'topicsExist' })
+  const restored = await openQueues(other)
+  assert.deepEqual(await counts(restored), { busy: 0, orders: kept.length + 1 })
+  const reader = await channelOf(t, restored)
+  await publish(reader, 'orders', ['new'])
+  assert.deepEqual(await drain(reader, 'orders'), [...kept, 'last', 'new'])
+})
+
+testMore('snapshots under load have each message that was confirmed before them', async (t) => {
+  const { cluster, queues } = await openShop(t)
+  const channel = await channelOf(t, queues)
+  await channel.assertQueue('busy')
+  await channel.consume('busy', (message) => channel.ack(message))
+  let [confirmed, isOver] = [0, false]
+  const load = (async () => {
+    for (; !isOver; confirmed++) {
+      await publish(channel, 'busy', Array(20).fill('x'.repeat(10_000)))
+      await publish(channel, 'orders', [String(confirmed)])
+    }
+  })()
+  const saved = []
+  for (const least of [5, 25, 50]) {
+    await until('more are confirmed', () => confirmed >= least)
+    const before = confirmed
+    for (const file of await Promise.all([cluster.snapshot(), cluster.snapshot()])) saved.push({ before, file })
+  }
+  isOver = true
+  await load
+  for (const { before, file } of saved) {
+    await cluster.reset()
+    await cluster.restore(file)
+    const found = await drain(await channelOf(t, queues), 'orders')
+    assert.deepEqual(found, numbers(Math.max(before, found.length)))
+  }
+})
+
+testMore('a restore that is aborted leaves the queues as they were', async (t) => {
+  const { cluster, queues } = await openShop(t)
+  await cluster.kafka().producer().send({ topic: 'log', messages: [{ value: '1' }] })
+  await publish(await channelOf(t, queues), 'orders', ['saved'])
+  const file = await cluster.snapshot()
+  await cluster.reset()
+  await queues.api('PUT', '/api/queues/%2F/own', { durable: true })
+  const aborting = new AbortController()
+  const onProgress = ({ phase, topic }) => phase === 'writing' && topic === 'log' && aborting.abort()
+  await assert.rejects(cluster.restore(file, { signal: aborting.signal, onProgress }), { name: 'AbortError' })
+  assert.deepEqual(await counts(queues), { orders: 0, own: 0 })
+})
