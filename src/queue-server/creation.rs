@@ -11,6 +11,17 @@ use crate::retry::Answer;
 
 const REPLICAS_MAX: usize = 3;
 
+/// What a response has achieved.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Progress {
+    /// There is another request to send.
+    Counted,
+    /// The topic is new.
+    Created,
+    /// No topic was created, and none need be.
+    Unchanged,
+}
+
 /// See the file's head. Each attempt counts the brokers, and then creates the topic.
 #[derive(Debug, Clone)]
 pub struct Creation {
@@ -43,18 +54,19 @@ impl Creation {
         net.send_to_any(now, body, 7, 2 * REQUEST_TIMEOUT)
     }
 
-    /// Takes a response. True if the topic exists; false if there is another request to send.
-    pub fn answered(&mut self, answer: Answer) -> Result<bool, Failure> {
+    /// Takes a response.
+    pub fn answered(&mut self, answer: Answer) -> Result<Progress, Failure> {
         self.replicas = None;
         match answer? {
             Response::DescribeCluster(body) => {
                 Failure::check(body.error_code)?;
                 self.replicas = Some(body.brokers.len().clamp(1, REPLICAS_MAX) as i16);
-                Ok(false)
+                Ok(Progress::Counted)
             }
             Response::CreateTopics(body) => {
                 match Failure::check(body.topics.first().ok_or_else(Failure::incomplete)?.error_code) {
-                    Ok(()) | Err(Failure::Code(ErrorCode::TopicAlreadyExists)) => Ok(true),
+                    Ok(()) => Ok(Progress::Created),
+Err(Failure::Code(ErrorCode::TopicAlreadyExists)) => Ok(Progress::Unchanged),
                     // All brokers are fenced, or one has just left.
                     Err(Failure::Code(ErrorCode::InvalidReplicationFactor)) => {
                         Err(Failure::Code(ErrorCode::ReplicaNotAvailable))

@@ -11,6 +11,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod brokers;
 mod creation;
 mod host;
 mod journal;
@@ -20,6 +21,7 @@ mod requests;
 mod retry;
 mod server;
 mod sockets;
+mod topics;
 
 pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BYTES};
 pub use server::Server;

@@ -27,6 +27,11 @@ impl Retry {
         self.tag = tag;
     }
 
+    /// True if this is the request in flight.
+    pub fn has_sent(&self, tag: Tag) -> bool {
+        self.tag == Some(tag)
+    }
+
     /// True if this is the request in flight, which has now ended.
     pub fn ends(&mut self, tag: Tag) -> bool {
         self.tag.take_if(|own| *own == tag).is_some()

@@ -7,14 +7,17 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
 use tabmq_queues::{ConnectionId, Queues};
 
+use crate::brokers::{Brokers, Owner, renumbered};
 use crate::host::{Input, Options, Output, SocketId, State};
 use crate::journal::{End, Journal, Stall};
 use crate::protocol::Block;
 use crate::requests::{Requests, unavailable};
 use crate::sockets::Sockets;
+use crate::topics::Topics;
 
 /// Above this many uncommitted bytes, publishers wait for the journal.
 const UNCOMMITTED_BYTES_MAX: usize = 8 << 20;
@@ -37,8 +40,11 @@ pub struct Server {
     state: State,
     /// After `ShutDown`, when the server ends at the latest.
     stop_at: Option<Instant>,
+    brokers: Brokers,
+    /// The connections of the journal.
     net: Net,
     journal: Journal,
+    topics: Topics,
     queues: Option<Queues>,
     sockets: Sockets,
     requests: Requests,
@@ -54,7 +60,8 @@ impl Server {
     /// A server that begins to load in its first turn.
     pub fn new(now: Instant, options: Options) -> Self {
         let Options { bootstrap, seed, cache_bytes } = options;
-        let mut net = Net::new("tabmq-queues".to_owned(), bootstrap, BROKER_TIMEOUT);
+        let mut net = Net::new("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT);
+        let streams = ClientOptions { client_id: "tabmq-streams".to_owned(), bootstrap, request_timeout: BROKER_TIMEOUT };
         net.forbid_creation();
         Self {
             now,
@@ -63,6 +70,8 @@ impl Server {
             stop_at: None,
             journal: Journal::new(now, &mut net, tabmq_queues::Options { seed, cache_bytes }),
             net,
+            brokers: Brokers::default(),
+            topics: Topics::new(streams, seed),
             queues: None,
             sockets: Sockets::default(),
             requests: Requests::default(),
@@ -78,7 +87,12 @@ impl Server {
         self.set_time(now);
         let is_open = self.stop_at.is_none() && !self.has_ended();
         match input {
-            Input::Kafka(input) => drop(self.net.take(now, input)),
+            Input::Kafka(input) => match self.brokers.route(&input) {
+                Some((Owner::Journal, conn)) => drop(self.net.take::<()>(now, renumbered(input, conn))),
+                Some((Owner::Topics, conn)) => self.topics.take(now, renumbered(input, conn)),
+                Some((Owner::Producer, conn)) => self.topics.take_for_producer(now, renumbered(input, conn)),
+                None => {}
+            },
             Input::Accepted(id, name) => {
                 self.connections += 1;
                 if !(is_open && self.sockets.accept(id, ConnectionId(2 * self.connections - 1), name)) {
@@ -134,7 +148,7 @@ impl Server {
 
     /// The next output.
     pub fn poll_output(&mut self) -> Output {
-        let kafka = self.net.pop_output().map(Output::Kafka);
+        let kafka = self.brokers.pop().map(Output::Kafka);
         kafka.or_else(|| self.outputs.pop_front()).unwrap_or(Output::Wait(self.wake_at))
     }
 
@@ -200,6 +214,9 @@ impl Server {
             }
             self.serve()?;
             self.requests.flush(now, &mut self.outputs);
+            while let Some(output) = self.net.pop_output() {
+                self.brokers.push(Owner::Journal, output);
+            }
             // A request that can't be sent has its result at once.
             if !self.net.has_results() {
                 return Ok(());
@@ -222,6 +239,7 @@ impl Server {
         }
         self.sockets.tick(now, queues);
         loop {
+            self.topics.advance(now, queues, &mut self.brokers);
             while let Some(output) = queues.pop_output() {
                 match connection_of(&output) {
                     connection if connection.0 % 2 == 1 => {
@@ -235,6 +253,9 @@ impl Server {
                 && let Some(alarm) = alarm
             {
                 self.sockets.block_all(now, alarm, queues);
+            }
+            if self.topics.serve(now, queues) {
+                continue;
             }
             // Each may have a window of publishes waiting, so they go on one by one.
             let has_unblocked =
@@ -250,7 +271,7 @@ impl Server {
 
     fn may_stop(&self) -> bool {
         let Some(stop_at) = self.stop_at else { return false };
-        let is_committed = |queues: &Queues| queues.uncommitted_bytes() == 0 && self.journal.is_idle();
+        let is_committed = |queues: &Queues| queues.uncommitted_bytes() == 0 && self.journal.is_idle() && self.topics.is_idle();
         stop_at <= self.now || self.journal.stall().is_some() || self.queues.as_ref().is_none_or(is_committed)
     }
 
@@ -262,7 +283,7 @@ impl Server {
     fn end(&mut self, state: State) {
         self.close_sockets();
         self.requests.refuse_all(ENDED, &mut self.outputs);
-        self.net.close();
+        self.brokers.close();
         (self.queues, self.wake_at, self.state) = (None, None, state.clone());
         self.outputs.push_back(Output::State(state));
     }
@@ -272,6 +293,7 @@ impl Server {
             self.net.next_deadline(),
             self.journal.deadline(self.now),
             self.queues.as_ref().and_then(Queues::deadline),
+            self.queues.as_ref().and_then(|_| self.topics.deadline(self.now)),
             self.sockets.deadline(),
             self.requests.deadline(),
         ];

@@ -9,7 +9,7 @@ use tabmq_protocol::{ErrorCode, Response};
 
 use super::end::End;
 use crate::JOURNAL_TOPIC;
-use crate::creation::Creation;
+use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, Partition, REQUEST_TIMEOUT};
 use crate::retry::{Answer, Retry};
 
@@ -118,8 +118,8 @@ impl Topic {
                 failure
             }
             answer => match self.creation.answered(answer) {
-                Ok(false) => return Ok(()),
-                Ok(true) => {
+                Ok(Progress::Counted) => return Ok(()),
+                Ok(Progress::Created | Progress::Unchanged) => {
                     self.unknown_since = None;
                     net.refresh(now);
                     return Ok(());

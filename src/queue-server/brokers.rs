@@ -1,0 +1,73 @@
+//! The server's connections to brokers. Three clients number their own; the host sees one range of numbers.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::convert::Infallible;
+
+use tabmq_client::{ClientInput, ConnId, NetOutput};
+
+/// The client that a connection belongs to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Owner {
+    /// The journal.
+    Journal,
+    /// The readers, the catalog, creations and deletions.
+    Topics,
+    /// The producer of streams.
+    Producer,
+}
+
+const OWNERS: [Owner; 3] = [Owner::Journal, Owner::Topics, Owner::Producer];
+const COUNT: u64 = OWNERS.len() as u64;
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Brokers {
+    /// By the host's numbers.
+    open: BTreeSet<ConnId>,
+    outputs: VecDeque<NetOutput>,
+}
+
+impl Brokers {
+    /// Queues a client's operation for the host.
+    pub fn push(&mut self, owner: Owner, mut output: NetOutput) {
+        let (NetOutput::Connect { conn, .. } | NetOutput::Send { conn, .. } | NetOutput::Disconnect(conn)) = &mut output;
+        conn.0 = conn.0 * COUNT + owner as u64;
+        match &output {
+            NetOutput::Connect { conn, .. } => drop(self.open.insert(*conn)),
+            NetOutput::Disconnect(conn) => drop(self.open.remove(conn)),
+            NetOutput::Send { .. } => {}
+        }
+        self.outputs.push_back(output);
+    }
+
+    /// The owner of an input's connection, and that owner's number of it. `None` for a tick.
+    pub fn route(&mut self, input: &ClientInput<Infallible>) -> Option<(Owner, ConnId)> {
+        let (ClientInput::Opened(conn) | ClientInput::Closed(conn) | ClientInput::Bytes(conn, _)) = input else {
+            return None;
+        };
+        if matches!(input, ClientInput::Closed(_)) {
+            self.open.remove(conn);
+        }
+        Some((OWNERS[(conn.0 % COUNT) as usize], ConnId(conn.0 / COUNT)))
+    }
+
+    /// Closes all connections.
+    pub fn close(&mut self) {
+        self.outputs.extend(std::mem::take(&mut self.open).into_iter().map(NetOutput::Disconnect));
+    }
+
+    /// The next operation for the host.
+    pub fn pop(&mut self) -> Option<NetOutput> {
+        self.outputs.pop_front()
+    }
+}
+
+/// An input of the host, for the connection's owner.
+pub fn renumbered<C>(input: ClientInput<Infallible>, conn: ConnId) -> ClientInput<C> {
+    match input {
+        ClientInput::Opened(_) => ClientInput::Opened(conn),
+        ClientInput::Closed(_) => ClientInput::Closed(conn),
+        ClientInput::Bytes(_, bytes) => ClientInput::Bytes(conn, bytes),
+        ClientInput::Tick => ClientInput::Tick,
+    }
+}

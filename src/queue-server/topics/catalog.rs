@@ -1,0 +1,164 @@
+//! Tells the queues which topics exist, and how many records each has: every few seconds, and on request.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::BrokerId;
+use tabmq_client::net::{Lane, Net, Tag};
+use tabmq_client::{EARLIEST, LATEST};
+use tabmq_protocol::Response;
+use tabmq_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use tabmq_protocol::messages::{MetadataRequest, MetadataResponse};
+use tabmq_queues::{Name, Queues};
+
+use crate::JOURNAL_TOPIC;
+use crate::partition::{LIST_OFFSETS_VERSION, list_offsets};
+use crate::retry::{Answer, Retry};
+
+/// The time between two rounds that nobody has asked for.
+const INTERVAL: Duration = Duration::from_secs(5);
+/// With many partitions, that time is this for each.
+const INTERVAL_EACH: Duration = Duration::from_millis(10);
+/// The time for each request of a round. A client may be waiting.
+const TIMEOUT: Duration = Duration::from_secs(1);
+/// A waiter that has seen no round for this long goes on with the last list.
+const WAIT_MAX: Duration = Duration::from_secs(3);
+
+/// A call of `Queues::topic_done` that waits for a round.
+#[derive(Debug, Clone)]
+struct Waiter {
+    id: u64,
+    has_created: bool,
+    /// The first round that begins after the request.
+    round: u64,
+    until: Instant,
+}
+
+/// A topic in a round.
+#[derive(Debug, Clone, Default)]
+struct Count {
+    /// The ends of its partitions minus their starts.
+    records: i64,
+    offsets_missing: usize,
+}
+
+/// See the file's head. A round is one Metadata, and then two ListOffsets for each leader.
+#[derive(Debug, Clone, Default)]
+pub struct Catalog {
+    /// What the queues were told.
+    topics: BTreeMap<Name, u64>,
+    /// The number of the last round that has begun.
+    round: u64,
+    due_at: Instant,
+    metadata: Retry,
+    /// False after a failure, when any broker is asked.
+    asks_any: bool,
+    /// The round whose offsets are awaited.
+    counts: Option<BTreeMap<Name, Count>>,
+    /// Its requests, each with the sign of its offsets.
+    lookups: BTreeMap<Tag, i64>,
+    waiters: VecDeque<Waiter>,
+}
+
+impl Catalog {
+    /// Calls `Queues::topic_done` after the next round.
+    pub fn finish_after_round(&mut self, now: Instant, id: u64, has_created: bool) {
+        self.waiters.push_back(Waiter { id, has_created, round: self.round + 1, until: now + WAIT_MAX });
+    }
+
+    /// Ends a round that is complete, and begins one that is due.
+    pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
+        let counts = self.counts.take_if(|_| self.lookups.is_empty());
+        let done = counts.map_or(0, |counts| self.publish(counts, queues));
+        while let Some(waiter) = self.waiters.pop_front_if(|waiter| waiter.round <= done || waiter.until <= now) {
+            queues.topic_done(waiter.id, Ok(waiter.has_created));
+        }
+        if self.counts.is_some() || !self.metadata.is_free(now) || (self.due_at > now && self.waiters.is_empty()) {
+            return;
+        }
+        self.round += 1;
+        let body = MetadataRequest::default().with_topics(None).with_allow_auto_topic_creation(false).into();
+        // The controller is the first to know of a new topic.
+        self.metadata.sent(Some(match net.controller().filter(|_| !self.asks_any) {
+            Some(controller) => net.send(now, controller, Lane::Group, body, 12, TIMEOUT),
+            None => net.send_to_any(now, body, 12, TIMEOUT),
+        }));
+    }
+
+    /// Returns the round.
+    fn publish(&mut self, counts: BTreeMap<Name, Count>, queues: &mut Queues) -> u64 {
+        let mut topics = BTreeMap::new();
+        for (name, count) in counts {
+            let last = self.topics.get(&name).copied().unwrap_or(0);
+            topics.insert(name, if count.offsets_missing == 0 { count.records.max(0) as u64 } else { last });
+        }
+        // The queues may have forgotten a topic that they have deleted, and that is back.
+        if topics != self.topics || !self.waiters.is_empty() {
+            queues.set_topics(topics.iter().map(|(name, records)| (name.clone(), *records)).collect());
+            self.topics = topics;
+        }
+        self.round
+    }
+
+    /// True if `answered` takes the response to this request.
+    pub fn has_sent(&self, tag: Tag) -> bool {
+        self.metadata.has_sent(tag) || self.lookups.contains_key(&tag)
+    }
+
+    /// Takes a response.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer) {
+        let sign = self.lookups.remove(&tag);
+        if self.metadata.ends(tag) {
+            self.asks_any = answer.is_err();
+        }
+        match (answer, sign, &mut self.counts) {
+            (Ok(Response::Metadata(body)), ..) if !body.brokers.is_empty() => self.count(now, net, body),
+            (Ok(Response::ListOffsets(body)), Some(sign), Some(counts)) => {
+                for topic in body.topics {
+                    let Some(count) = counts.get_mut(topic.name.as_str()) else { continue };
+                    for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                        count.records = count.records.saturating_add(partition.offset.saturating_mul(sign));
+                        count.offsets_missing = count.offsets_missing.saturating_sub(1);
+                    }
+                }
+            }
+            (_, None, _) => self.metadata.failed(now, net),
+            _ => {}
+        }
+    }
+
+    fn count(&mut self, now: Instant, net: &mut Net, mut body: MetadataResponse) {
+        let (mut counts, mut partitions) = (BTreeMap::new(), 0);
+        let mut by_leader: BTreeMap<BrokerId, Vec<ListOffsetsTopic>> = BTreeMap::new();
+        for topic in std::mem::take(&mut body.topics) {
+            let is_listed = topic.error_code == 0 && !topic.is_internal;
+            let Some(name) = topic.name.filter(|name| is_listed && name.as_str() != JOURNAL_TOPIC) else { continue };
+            counts.insert(name.as_str().into(), Count { records: 0, offsets_missing: 2 * topic.partitions.len() });
+            for partition in topic.partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
+                let topics = by_leader.entry(BrokerId(partition.leader_id.0)).or_default();
+                if topics.last().is_none_or(|last| last.name != name) {
+                    topics.push(ListOffsetsTopic::default().with_name(name.clone()));
+                }
+                let asked = ListOffsetsPartition::default().with_partition_index(partition.partition_index);
+                topics.last_mut().into_iter().for_each(|last| last.partitions.push(asked.clone()));
+                partitions += 1;
+            }
+        }
+        net.learn(now, body);
+        for (leader, mut topics) in by_leader {
+            for (timestamp, sign) in [(EARLIEST, -1), (LATEST, 1)] {
+                topics.iter_mut().flat_map(|topic| &mut topic.partitions).for_each(|one| one.timestamp = timestamp);
+                let body = list_offsets(topics.clone());
+                self.lookups.insert(net.send(now, leader, Lane::Group, body, LIST_OFFSETS_VERSION, TIMEOUT), sign);
+            }
+        }
+        self.counts = Some(counts);
+        self.due_at = now + INTERVAL.max(INTERVAL_EACH * partitions);
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let round = earliest(Some(self.due_at).filter(|at| *at > now), self.metadata.deadline(now));
+        earliest(round, self.waiters.front().map(|waiter| waiter.until))
+    }
+}

@@ -1,0 +1,206 @@
+//! Creates and deletes the topics of streams, and appends to them. The changes of one topic take effect in order.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::Compression;
+use tabmq_client::net::{Net, Tag};
+use tabmq_client::{
+    CallId, Client, ClientInput, ClientOptions, ClientOutput, NetOutput, Partitioner, Producer, ProducerCall,
+    ProducerOptions,
+};
+use tabmq_protocol::messages::DeleteTopicsRequest;
+use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
+use tabmq_protocol::{ErrorCode, Response};
+use tabmq_queues::{Message, Name, Queues};
+
+use super::catalog::Catalog;
+use super::convert::to_record;
+use crate::creation::{Creation, Progress};
+use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
+use crate::retry::{Answer, Retry};
+
+/// After this long, a change fails. It may still take effect.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A change of a topic.
+#[derive(Debug, Clone)]
+pub enum Change {
+    /// Create it unless it exists.
+    Create(Creation),
+    /// Delete it if it exists.
+    Delete,
+    /// Append a message.
+    Append(Arc<Message>),
+}
+
+/// The changes of one topic, each with its id for `Queues::topic_done`.
+#[derive(Debug, Clone, Default)]
+struct Topic {
+    /// Those that the producer does not have. The first is a creation or a deletion.
+    waiting: VecDeque<(u64, Change)>,
+    /// The number of appends that the producer has.
+    appending: usize,
+    /// The request of the first in `waiting`.
+    retry: Retry,
+    /// When that change fails; `None` until it has begun.
+    until: Option<Instant>,
+}
+
+/// See the file's head.
+#[derive(Clone)]
+pub struct Changes {
+    topics: BTreeMap<Name, Topic>,
+    /// The topics whose `waiting` is not empty.
+    busy: BTreeSet<Name>,
+    requests: BTreeMap<Tag, Name>,
+    /// The topic of each append that the producer has.
+    appends: BTreeMap<u64, Name>,
+    producer: Producer,
+    /// When the producer needs a turn.
+    producer_at: Option<Instant>,
+}
+
+impl std::fmt::Debug for Changes {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Changes").field("topics", &self.topics).finish_non_exhaustive()
+    }
+}
+
+impl Changes {
+    /// No changes. The producer connects with the first append.
+    pub fn new(client: ClientOptions, seed: u64) -> Self {
+        let options = ProducerOptions {
+            client,
+            idempotent: true,
+            partitioner: Partitioner::Sticky,
+            linger: Duration::ZERO,
+            batch_bytes: 512 << 10,
+            buffer_bytes: 32 << 20,
+            delivery_timeout: TIMEOUT,
+            transactional: None,
+            create_topics: false,
+        };
+        let (topics, busy, requests, appends) = Default::default();
+        Self { topics, busy, requests, appends, producer: Producer::new(options, seed), producer_at: None }
+    }
+
+    /// Adds a change.
+    pub fn push(&mut self, now: Instant, id: u64, name: Name, change: Change) {
+        let topic = self.topics.entry(name.clone()).or_default();
+        match change {
+            Change::Append(message) if topic.waiting.is_empty() => {
+                topic.appending += 1;
+                let topics = vec![((*name).into(), vec![to_record(&message)])];
+                let call = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
+                self.appends.insert(id, name);
+                self.take(now, ClientInput::Call(CallId(id), call));
+            }
+            change => {
+                topic.waiting.push_back((id, change));
+                self.busy.insert(name);
+            }
+        }
+    }
+
+    /// True while this topic is about to be created or deleted.
+    pub fn is_busy(&self, topic: &str) -> bool {
+        self.busy.contains(topic)
+    }
+
+    /// The number of appends that may take effect.
+    pub fn appends(&self) -> usize {
+        self.appends.len()
+    }
+
+    /// An input for the producer.
+    pub fn take(&mut self, now: Instant, input: ClientInput<ProducerCall>) {
+        self.producer.take(now, input);
+        self.producer_at = Some(now);
+    }
+
+    /// Gives the producer a turn if it needs one. `send` gets its operations on connections.
+    pub fn produce(&mut self, now: Instant, queues: &mut Queues, mut send: impl FnMut(NetOutput)) {
+        if self.producer_at.is_none_or(|at| at > now) {
+            return;
+        }
+        self.producer.turn(now);
+        self.producer_at = loop {
+            match self.producer.poll_output() {
+                ClientOutput::Net(output) => send(output),
+                ClientOutput::Reply(CallId(id), result) => {
+                    let Some(name) = self.appends.remove(&id) else { continue };
+                    self.topics.get_mut(&name).into_iter().for_each(|topic| topic.appending -= 1);
+                    self.forget_if_idle(&name);
+                    queues.topic_done(id, result.map(|_| false).map_err(|error| error.message));
+                }
+                ClientOutput::Event(()) => {}
+                ClientOutput::Wait(at) => break at,
+            }
+        };
+    }
+
+    fn forget_if_idle(&mut self, name: &Name) {
+        if self.topics.get(name).is_some_and(|topic| topic.appending == 0 && topic.waiting.is_empty()) {
+            self.topics.remove(name);
+        }
+    }
+
+    /// Sends the requests of creations and deletions that are due.
+    pub fn advance(&mut self, now: Instant, net: &mut Net) {
+        for name in &self.busy {
+            let topic = self.topics.get_mut(name).filter(|topic| topic.appending == 0 && topic.retry.is_free(now));
+            let Some(topic) = topic else { continue };
+            let tag = match topic.waiting.front() {
+                Some((_, Change::Create(creation))) => creation.send(now, net),
+                _ => {
+                    let body = DeleteTopicsRequest::default()
+                        .with_topics(vec![DeleteTopicState::default().with_name(Some(wire_topic(name)))])
+                        .with_timeout_ms(REQUEST_TIMEOUT.as_millis() as i32);
+                    net.send_to_any(now, body.into(), 6, 2 * REQUEST_TIMEOUT)
+                }
+            };
+            topic.retry.sent(Some(tag));
+            topic.until.get_or_insert(now + TIMEOUT);
+            self.requests.insert(tag, name.clone());
+        }
+    }
+
+    /// Takes the response to a request of `advance`. A change is done when the catalog shows it.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, (tag, answer): (Tag, Answer), catalog: &mut Catalog, queues: &mut Queues) {
+        let Some(name) = self.requests.remove(&tag) else { return };
+        let Some(topic) = self.topics.get_mut(&name) else { return };
+        topic.retry.ends(tag);
+        let (id, result) = match topic.waiting.front_mut() {
+            Some((id, Change::Create(creation))) => (*id, creation.answered(answer)),
+            Some((id, _)) => (*id, deleted(answer).map(|()| Progress::Unchanged)),
+            None => return,
+        };
+        match result {
+            Ok(Progress::Counted) => return,
+            Ok(progress) => catalog.finish_after_round(now, id, progress == Progress::Created),
+            Err(failure) if failure.is_retriable() && topic.until > Some(now) => return topic.retry.failed(now, net),
+            Err(failure) => queues.topic_done(id, Err(failure.to_string())),
+        }
+        topic.waiting.pop_front();
+        let later = std::mem::take(topic).waiting;
+        self.busy.remove(&name);
+        later.into_iter().for_each(|(id, change)| self.push(now, id, name.clone(), change));
+        self.forget_if_idle(&name);
+    }
+
+    /// When `produce` or `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let retries = self.busy.iter().map(|name| self.topics.get(name)?.retry.deadline(now));
+        retries.fold(self.producer_at, earliest)
+    }
+}
+
+fn deleted(answer: Answer) -> Result<(), Failure> {
+    let Response::DeleteTopics(body) = answer? else { return Err(Failure::incomplete()) };
+    match Failure::check(body.responses.first().ok_or_else(Failure::incomplete)?.error_code) {
+        Err(Failure::Code(ErrorCode::UnknownTopicOrPartition)) => Ok(()),
+        result => result,
+    }
+}

@@ -1,0 +1,124 @@
+//! Serves the queues' `TopicRequest`s: streams, and queues that take their work from a topic. It has connections of its own,
+//! so that no topic delays the journal.
+
+mod catalog;
+mod changes;
+mod convert;
+mod reader;
+mod readers;
+
+use std::convert::Infallible;
+
+use tabmq_base::config::InternalTopic;
+use tabmq_base::time::{Instant, earliest};
+use tabmq_client::net::Net;
+use tabmq_client::{ClientInput, ClientOptions};
+use tabmq_protocol::ApiKey;
+use tabmq_queues::{Queues, ReaderId, TopicRequest};
+
+use crate::JOURNAL_TOPIC;
+use crate::brokers::{Brokers, Owner};
+use crate::creation::Creation;
+use catalog::Catalog;
+use changes::{Change, Changes};
+use readers::Readers;
+
+/// See the module's head.
+#[derive(Debug, Clone)]
+pub struct Topics {
+    net: Net,
+    catalog: Catalog,
+    changes: Changes,
+    readers: Readers,
+}
+
+impl Topics {
+    /// It connects in its first `advance`.
+    pub fn new(client: ClientOptions, seed: u64) -> Self {
+        let mut net = Net::new(client.client_id.clone(), client.bootstrap.clone(), client.request_timeout);
+        net.forbid_creation();
+        Self { net, catalog: Catalog::default(), changes: Changes::new(client, seed), readers: Readers::default() }
+    }
+
+    /// An input for a connection of `Owner::Topics`.
+    pub fn take(&mut self, now: Instant, input: ClientInput<Infallible>) {
+        self.net.take(now, input);
+    }
+
+    /// An input for a connection of `Owner::Producer`.
+    pub fn take_for_producer(&mut self, now: Instant, input: ClientInput<tabmq_client::ProducerCall>) {
+        self.changes.take(now, input);
+    }
+
+    /// Takes the requests of the queues. True if there were any.
+    pub fn serve(&mut self, now: Instant, queues: &mut Queues) -> bool {
+        let mut has_served = false;
+        while let Some(request) = queues.pop_topic_request() {
+            has_served = true;
+            self.request(now, request, queues);
+        }
+        has_served
+    }
+
+    fn request(&mut self, now: Instant, request: TopicRequest, queues: &mut Queues) {
+        match request {
+            TopicRequest::Create { id, topic, .. }
+            | TopicRequest::Delete { id, topic }
+            | TopicRequest::Append { id, topic, .. }
+            | TopicRequest::Open { reader: ReaderId(id), topic, .. }
+                if *topic == *JOURNAL_TOPIC || InternalTopic::named(&topic).is_some() =>
+            {
+                queues.topic_done(id, Err(format!("the topic '{topic}' is internal")));
+            }
+            TopicRequest::Create { id, topic, configs } => {
+                let creation = Creation::new(&topic, configs);
+                self.changes.push(now, id, topic, Change::Create(creation));
+            }
+            TopicRequest::Delete { id, topic } => self.changes.push(now, id, topic, Change::Delete),
+            TopicRequest::Append { id, topic, message } => self.changes.push(now, id, topic, Change::Append(message)),
+            TopicRequest::List { id } => self.catalog.finish_after_round(now, id, false),
+            TopicRequest::Open { reader, topic, from, positions } => {
+                self.readers.open(now, reader, (*topic).into(), from, positions);
+            }
+            TopicRequest::Credit { reader, records } => self.readers.credit(now, reader, records, queues),
+            TopicRequest::Close(reader) => self.readers.close(&mut self.net, reader, queues),
+        }
+    }
+
+    /// Takes the brokers' responses, and sends what is due.
+    pub fn advance(&mut self, now: Instant, queues: &mut Queues, brokers: &mut Brokers) {
+        let Self { net, catalog, changes, readers } = self;
+        net.tick(now);
+        loop {
+            while let Some((tag, answer)) = net.pop_result(now) {
+                match tag.api {
+                    _ if catalog.has_sent(tag) => catalog.answered(now, net, tag, answer),
+                    ApiKey::Fetch | ApiKey::ListOffsets => readers.answered(now, net, tag, answer, queues),
+                    _ => {
+                        changes.answered(now, net, (tag, answer), catalog, queues);
+                        readers.wake(now);
+                    }
+                }
+            }
+            changes.produce(now, queues, |output| brokers.push(Owner::Producer, output));
+            changes.advance(now, net);
+            catalog.advance(now, net, queues);
+            readers.advance(now, net, queues, |topic| changes.is_busy(topic));
+            if !net.has_results() {
+                break;
+            }
+        }
+        std::iter::from_fn(|| net.pop_output()).for_each(|output| brokers.push(Owner::Topics, output));
+    }
+
+    /// True if no append is under way.
+    pub fn is_idle(&self) -> bool {
+        self.changes.appends() == 0
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let parts = [self.catalog.deadline(now), self.changes.deadline(now), self.readers.deadline()];
+        parts.into_iter().fold(self.net.next_deadline(), earliest)
+    }
+}

@@ -1,0 +1,174 @@
+//! One reader of a topic: its position in each partition, and the records that wait for its credit.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{TopicName, Uuid};
+use tabmq_client::net::TopicMeta;
+use tabmq_client::{EARLIEST, LATEST};
+use tabmq_protocol::records::{Record, decode_records};
+use tabmq_queues::{Queues, ReaderId, StreamOffset};
+
+use super::convert::to_message;
+use crate::partition::Fetched;
+
+/// The pause before a batch that can't be decoded is fetched again.
+const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
+
+/// Where a reader is in a partition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Position {
+    /// The offset must be looked up.
+    Sought(StreamOffset),
+    /// The offset to fetch next.
+    At(i64),
+}
+
+/// A reader's part in one partition.
+#[derive(Debug, Clone)]
+pub struct Cursor {
+    /// See `Position`.
+    pub position: Position,
+    /// True if the last fetch has reached the end of the log.
+    pub is_at_end: bool,
+    /// True while a request concerns it.
+    pub is_asking: bool,
+    /// The end of the pause after a failure.
+    pub not_before: Instant,
+    /// The records before this offset are not given to the queues.
+    given_to: i64,
+    /// Fetched batches with their base offsets. Each is decoded when it is needed, since it may grow to 64 MiB.
+    batches: VecDeque<(i64, Bytes)>,
+}
+
+impl Cursor {
+    fn new(position: Position) -> Self {
+        let given_to = if let Position::At(offset) = position { offset } else { 0 };
+        Self { position, is_at_end: false, is_asking: false, not_before: Instant::default(), given_to, batches: VecDeque::new() }
+    }
+
+    /// True if it needs a request, and may send one.
+    pub fn is_free(&self, now: Instant) -> bool {
+        !self.is_asking && self.batches.is_empty() && self.not_before <= now
+    }
+
+    /// Takes the offset for the timestamp that `timestamp_of` has given.
+    pub fn located(&mut self, found: i64) {
+        let Position::Sought(start) = self.position else { return };
+        let (position, given_to) = match start {
+            StreamOffset::Time(_) if found < 0 => (Position::Sought(StreamOffset::Next), 0),
+            // The whole last batch.
+            StreamOffset::Last => (Position::At((found - 1).max(0)), 0),
+            StreamOffset::Offset(offset) => (Position::At(offset.min(found).max(0)), offset.min(found)),
+            _ => (Position::At(found), found),
+        };
+        (self.position, self.given_to) = (position, given_to);
+    }
+}
+
+/// The timestamp of the ListOffsets for a start.
+pub fn timestamp_of(start: StreamOffset) -> i64 {
+    match start {
+        StreamOffset::First => EARLIEST,
+        StreamOffset::Time(at) => at.as_timestamp().max(0),
+        StreamOffset::Last | StreamOffset::Next | StreamOffset::Offset(_) => LATEST,
+    }
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub struct Reader {
+    /// The topic's name.
+    pub topic: TopicName,
+    /// The id of the topic that `cursors` belong to; `None` until there is one.
+    pub topic_id: Option<Uuid>,
+    /// By partition.
+    pub cursors: BTreeMap<i32, Cursor>,
+    /// Until its starts are known, when it gives up waiting for them.
+    pub opens_until: Option<Instant>,
+    /// The id of the topic that had the name before. A broker that lags behind may still name it.
+    deleted_id: Option<Uuid>,
+    /// The start in partitions that it has no cursor for yet.
+    from: StreamOffset,
+    credit: u64,
+    /// The partitions with fetched batches, which take turns.
+    ready: VecDeque<i32>,
+    /// The rest of the batch that is being given, and its partition.
+    decoded: (i32, VecDeque<Record>),
+}
+
+impl Reader {
+    /// A reader of all partitions: those in `positions` at these offsets, the others at `from`.
+    pub fn new(topic: TopicName, from: StreamOffset, positions: Vec<(i32, i64)>, opens_until: Instant) -> Self {
+        let mut cursors = BTreeMap::new();
+        cursors.extend(positions.into_iter().map(|(index, offset)| (index, Cursor::new(Position::At(offset)))));
+        let (ready, decoded) = Default::default();
+        Self { topic, topic_id: None, cursors, opens_until: Some(opens_until), deleted_id: None, from, credit: 0, ready, decoded }
+    }
+
+    /// Follows the topic's metadata. A partition or a topic that appears later is read from its start.
+    pub fn follow(&mut self, meta: &TopicMeta) {
+        if meta.error.is_none() && self.deleted_id != Some(meta.id) {
+            if let Some(deleted) = self.topic_id.replace(meta.id).filter(|id| *id != meta.id) {
+                self.deleted_id = Some(deleted);
+                self.cursors.clear();
+                self.ready.clear();
+                self.decoded.1.clear();
+            }
+            if self.cursors.len() != meta.partitions.len() || self.opens_until.is_some() {
+                self.cursors.retain(|index, cursor| meta.partitions.contains_key(index) || cursor.given_to > 0);
+                for index in meta.partitions.keys() {
+                    self.cursors.entry(*index).or_insert_with(|| Cursor::new(Position::Sought(self.from)));
+                }
+            }
+        }
+        self.from = StreamOffset::First;
+    }
+
+    /// Takes what was fetched of a partition.
+    pub fn fetched(&mut self, index: i32, fetched: &Fetched) {
+        let Some(cursor) = self.cursors.get_mut(&index) else { return };
+        let Position::At(at) = cursor.position else { return };
+        let new = fetched.batches.iter().filter(|(header, _)| header.next_offset().0 > at);
+        cursor.batches.extend(new.map(|(header, batch)| (header.base_offset.0, batch.clone())));
+        cursor.position = Position::At(at.max(fetched.next));
+        // An open transaction ends the readable records before the high watermark.
+        cursor.is_at_end = fetched.next <= at || fetched.next >= fetched.high_watermark;
+        self.ready.extend((!cursor.batches.is_empty()).then_some(index));
+    }
+
+    /// The queues take this many more records.
+    pub fn add_credit(&mut self, records: u32) {
+        self.credit += u64::from(records);
+    }
+
+    /// Gives the queues what they have credit for. True if a cursor has become free.
+    pub fn give(&mut self, now: Instant, id: ReaderId, queues: &mut Queues) -> bool {
+        let mut has_freed = false;
+        while self.credit > 0 && self.opens_until.is_none() {
+            if let Some(record) = self.decoded.1.pop_front() {
+                self.credit -= 1;
+                queues.topic_record(id, self.decoded.0, record.offset.0, to_message(record));
+                continue;
+            }
+            let Some(index) = self.ready.pop_front() else { break };
+            let Some(cursor) = self.cursors.get_mut(&index) else { continue };
+            let Some((base_offset, batch)) = cursor.batches.pop_front() else { continue };
+            match decode_records(&batch) {
+                Ok(mut records) => {
+                    records.retain(|record| record.offset.0 >= cursor.given_to);
+                    cursor.given_to = records.last().map_or(cursor.given_to, |last| last.offset.0 + 1);
+                    self.decoded = (index, records.into());
+                }
+                Err(_) => {
+                    cursor.batches.clear();
+                    (cursor.position, cursor.not_before) = (Position::At(base_offset), now + UNREADABLE_PAUSE);
+                }
+            }
+            has_freed |= cursor.batches.is_empty();
+            self.ready.extend((!cursor.batches.is_empty()).then_some(index));
+        }
+        has_freed
+    }
+}

@@ -1,0 +1,256 @@
+//! The requests of all readers. They read committed records only.
+//!
+//! Each leader has at most two Fetches in flight, on two connections: one that waits for new records, for the cursors at the
+//! end of their logs, and one that does not wait, for the others. A Fetch names a partition once, so the cursors at the same
+//! offset share it, and the others take turns.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::types::{BrokerId, TopicName};
+use tabmq_client::net::{Lane, Net, Tag};
+use tabmq_protocol::messages::FetchRequest;
+use tabmq_protocol::messages::fetch_request::FetchTopic;
+use tabmq_protocol::{ErrorCode, Response};
+use tabmq_queues::{Queues, ReaderId, StreamOffset};
+
+use super::reader::{Cursor, Position, Reader, timestamp_of};
+use crate::partition::{Failure, Fetched, Partition, REQUEST_TIMEOUT, TOPIC_ID_VERSION, listed};
+use crate::retry::Answer;
+
+/// How long a leader holds a Fetch without records. A cursor that reaches the end joins the next one.
+const FETCH_WAIT: Duration = Duration::from_millis(250);
+const PARTITION_BYTES: i32 = 512 << 10;
+const FETCH_BYTES: i32 = 4 << 20;
+const FAILURE_PAUSE: Duration = Duration::from_millis(100);
+/// After this long without its start offsets, a reader reports a failure.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A leader, and true for the Fetch that waits.
+type Route = (BrokerId, bool);
+
+/// One partition in a request.
+#[derive(Debug, Clone)]
+struct Asked {
+    partition: Partition,
+    position: Position,
+    readers: Vec<ReaderId>,
+}
+
+type Plan = BTreeMap<(TopicName, i32), Asked>;
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub struct Readers {
+    readers: BTreeMap<ReaderId, Reader>,
+    /// The number of readers of each topic.
+    topics: BTreeMap<TopicName, usize>,
+    lookups: BTreeMap<Tag, Asked>,
+    fetches: BTreeMap<Tag, (Route, Plan)>,
+    /// When the cursors are looked at next.
+    due_at: Option<Instant>,
+    metadata_version: u64,
+    /// The reader that comes first in the next plans.
+    first: u64,
+}
+
+impl Readers {
+    /// Adds a reader. `Queues::topic_done` follows when its starts are known.
+    pub fn open(&mut self, now: Instant, id: ReaderId, topic: TopicName, from: StreamOffset, positions: Vec<(i32, i64)>) {
+        *self.topics.entry(topic.clone()).or_default() += 1;
+        self.readers.insert(id, Reader::new(topic, from, positions, now + OPEN_TIMEOUT));
+        self.wake(now);
+    }
+
+    /// A reader takes this many more records.
+    pub fn credit(&mut self, now: Instant, id: ReaderId, records: u32, queues: &mut Queues) {
+        let Some(reader) = self.readers.get_mut(&id) else { return };
+        reader.add_credit(records);
+        if reader.give(now, id, queues) {
+            self.wake(now);
+        }
+    }
+
+    /// Removes a reader.
+    pub fn close(&mut self, net: &mut Net, id: ReaderId, queues: &mut Queues) {
+        let Some(reader) = self.readers.remove(&id) else { return };
+        if reader.opens_until.is_some() {
+            queues.topic_done(id.0, Ok(false));
+        }
+        let count = self.topics.entry(reader.topic.clone()).or_insert(1);
+        *count -= 1;
+        if *count == 0 {
+            self.topics.remove(&reader.topic);
+            net.forget_topic(&reader.topic);
+        }
+    }
+
+    /// The next `advance` looks at all cursors.
+    pub fn wake(&mut self, now: Instant) {
+        self.due_at = Some(now);
+    }
+
+    /// Sends the requests that are due. A reader does not begin while its topic `is_busy`.
+    pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues, is_busy: impl Fn(&str) -> bool) {
+        let version = std::mem::replace(&mut self.metadata_version, net.metadata_version());
+        if version == self.metadata_version && self.due_at.is_none_or(|at| at > now) {
+            return;
+        }
+        self.due_at = None;
+        let mut plans = BTreeMap::new();
+        let taken: BTreeSet<Route> = self.fetches.values().map(|(route, _)| *route).collect();
+        let (later, earlier) = (self.readers.range(ReaderId(self.first)..), self.readers.range(..ReaderId(self.first)));
+        let mut left_out = None;
+        for id in later.chain(earlier).map(|(id, _)| *id).collect::<Vec<_>>() {
+            if self.follow(now, net, id, queues, &is_busy) && !self.plan(now, net, id, &taken, &mut plans) {
+                left_out.get_or_insert(id.0);
+            }
+        }
+        self.first = left_out.unwrap_or(self.first);
+        for (route, plan) in plans {
+            self.fetch(now, net, route, plan);
+        }
+    }
+
+    /// Follows the metadata, and reports a reader that is open. True if it has a topic to read.
+    fn follow(&mut self, now: Instant, net: &mut Net, id: ReaderId, queues: &mut Queues, is_busy: impl Fn(&str) -> bool) -> bool {
+        let Some(reader) = self.readers.get_mut(&id) else { return false };
+        if reader.topic_id.is_none() && is_busy(reader.topic.as_str()) {
+            return false;
+        }
+        if net.topic(&reader.topic).is_none() {
+            net.want_topic(now, &reader.topic);
+        }
+        let meta = net.topic(&reader.topic);
+        meta.into_iter().for_each(|meta| reader.follow(meta));
+        if let Some(until) = reader.opens_until {
+            let is_located = |cursor: &Cursor| matches!(cursor.position, Position::At(_));
+            let result = match meta.map(|meta| meta.error) {
+                Some(Some(error)) if !error.is_retriable() => Some(Err(Failure::Code(error).to_string())),
+                Some(_) if reader.cursors.values().all(is_located) => Some(Ok(false)),
+                _ => (until <= now).then(|| Err("a partition has had no leader for 30 s".to_owned())),
+            };
+            match result {
+                Some(result) => {
+                    reader.opens_until = None;
+                    queues.topic_done(id.0, result);
+                    reader.give(now, id, queues);
+                }
+                None => self.due_at = earliest(self.due_at, Some(until)),
+            }
+        }
+        meta.is_some_and(|meta| meta.error.is_none())
+    }
+
+    /// Looks up a reader's starts, and adds its other free cursors to `plans`. False if one must wait for its turn.
+    fn plan(&mut self, now: Instant, net: &mut Net, id: ReaderId, taken: &BTreeSet<Route>, plans: &mut BTreeMap<Route, Plan>) -> bool {
+        let Some(reader) = self.readers.get_mut(&id) else { return true };
+        let Some(topic_id) = reader.topic_id else { return true };
+        let mut is_planned = true;
+        for (&index, cursor) in &mut reader.cursors {
+            self.due_at = earliest(self.due_at, Some(cursor.not_before).filter(|at| *at > now));
+            let Some(leader) = net.leader(&reader.topic, index).filter(|_| cursor.is_free(now)) else { continue };
+            let partition = Partition { topic: reader.topic.clone(), topic_id, index };
+            let asked = Asked { partition, position: cursor.position, readers: Vec::new() };
+            if let Position::Sought(start) = cursor.position {
+                let Some(tag) = asked.partition.list_offset(now, net, timestamp_of(start)) else { continue };
+                self.lookups.insert(tag, Asked { readers: vec![id], ..asked });
+                cursor.is_asking = true;
+            } else if !taken.contains(&(leader, cursor.is_at_end)) {
+                let plan = plans.entry((leader, cursor.is_at_end)).or_default();
+                let asked = plan.entry((reader.topic.clone(), index)).or_insert(asked);
+                cursor.is_asking = asked.position == cursor.position && asked.partition.topic_id == topic_id;
+                asked.readers.extend(cursor.is_asking.then_some(id));
+                if !cursor.is_asking {
+                    // Of two offsets, at most one is the end.
+                    (is_planned, cursor.is_at_end) = (false, false);
+                }
+            }
+        }
+        is_planned
+    }
+
+    fn fetch(&mut self, now: Instant, net: &mut Net, route: Route, plan: Plan) {
+        let mut topics: Vec<FetchTopic> = Vec::new();
+        for Asked { partition, position, .. } in plan.values() {
+            let Position::At(offset) = *position else { continue };
+            let topic = partition.fetch_topic(net.leader_epoch(&partition.topic, partition.index), offset, PARTITION_BYTES);
+            match topics.last_mut().filter(|last| last.topic == topic.topic) {
+                Some(last) => last.partitions.extend(topic.partitions),
+                None => topics.push(topic),
+            }
+        }
+        let (lane, wait) = if route.1 { (Lane::Join, FETCH_WAIT) } else { (Lane::Fetch, Duration::ZERO) };
+        let body = FetchRequest::default()
+            .with_max_wait_ms(wait.as_millis() as i32)
+            .with_min_bytes(1)
+            .with_max_bytes(FETCH_BYTES)
+            .with_isolation_level(1)
+            .with_topics(topics);
+        let tag = net.send(now, route.0, lane, body.into(), TOPIC_ID_VERSION, wait + REQUEST_TIMEOUT);
+        self.fetches.insert(tag, (route, plan));
+    }
+
+    /// Takes the response to a ListOffsets or a Fetch.
+    pub fn answered(&mut self, now: Instant, net: &mut Net, tag: Tag, answer: Answer, queues: &mut Queues) {
+        self.wake(now);
+        if let Some(asked) = self.lookups.remove(&tag) {
+            let found = listed(answer);
+            return self.each_cursor(now, net, &asked, found.as_ref().err(), |reader, _| {
+                let cursor = reader.cursors.get_mut(&asked.partition.index);
+                cursor.into_iter().zip(&found).for_each(|(cursor, found)| cursor.located(*found));
+            });
+        }
+        let Some((_, mut plan)) = self.fetches.remove(&tag) else { return };
+        let mut names = BTreeMap::new();
+        names.extend(plan.values().map(|asked| (asked.partition.topic_id, asked.partition.topic.clone())));
+        let topics = if let Ok(Response::Fetch(body)) = answer { body.responses } else { Vec::new() };
+        for topic in topics {
+            // A response has the id or the name.
+            let name = names.get(&topic.topic_id).filter(|_| topic.topic.is_empty());
+            let name = name.cloned().unwrap_or_else(|| topic.topic.as_str().into());
+            for data in topic.partitions {
+                let Some(asked) = plan.remove(&(name.clone(), data.partition_index)) else { continue };
+                let from = if let Position::At(offset) = asked.position { offset } else { 0 };
+                let fetched = Fetched::new(data, from);
+                self.each_cursor(now, net, &asked, fetched.as_ref().err(), |reader, id| {
+                    fetched.iter().for_each(|fetched| reader.fetched(asked.partition.index, fetched));
+                    reader.give(now, id, queues);
+                });
+            }
+        }
+        for asked in plan.values() {
+            self.each_cursor(now, net, asked, Some(&Failure::incomplete()), |_, _| ());
+        }
+    }
+
+    /// Ends a request for the cursors that are still its own. Without a failure, calls `succeeded` for each.
+    fn each_cursor(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        asked: &Asked,
+        failure: Option<&Failure>,
+        mut succeeded: impl FnMut(&mut Reader, ReaderId),
+    ) {
+        for id in &asked.readers {
+            let reader = self.readers.get_mut(id).filter(|reader| reader.topic_id == Some(asked.partition.topic_id));
+            let Some(reader) = reader else { continue };
+            let Some(cursor) = reader.cursors.get_mut(&asked.partition.index) else { continue };
+            cursor.is_asking = false;
+            match failure {
+                None => succeeded(reader, *id),
+                Some(Failure::Code(ErrorCode::OffsetOutOfRange)) => cursor.position = Position::Sought(StreamOffset::First),
+                Some(_) => {
+                    cursor.not_before = now + FAILURE_PAUSE;
+                    net.refresh(now);
+                }
+            }
+        }
+    }
+
+    /// When `advance` is due.
+    pub fn deadline(&self) -> Option<Instant> {
+        self.due_at
+    }
+}
