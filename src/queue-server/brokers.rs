@@ -30,7 +30,8 @@ pub struct Brokers {
 impl Brokers {
     /// Queues a client's operation for the host.
     pub fn push(&mut self, owner: Owner, mut output: NetOutput) {
-        let (NetOutput::Connect { conn, .. } | NetOutput::Send { conn, .. } | NetOutput::Disconnect(conn)) = &mut output;
+        let (NetOutput::Connect { conn, .. } | NetOutput::Send { conn, .. } | NetOutput::Disconnect(conn)) =
+            &mut output;
         conn.0 = conn.0 * COUNT + owner as u64;
         match &output {
             NetOutput::Connect { conn, .. } => drop(self.open.insert(*conn)),
@@ -42,7 +43,8 @@ impl Brokers {
 
     /// The owner of an input's connection, and that owner's number of it. `None` for a tick.
     pub fn route(&mut self, input: &ClientInput<Infallible>) -> Option<(Owner, ConnId)> {
-        let (ClientInput::Opened(conn) | ClientInput::Closed(conn) | ClientInput::Bytes(conn, _)) = input else {
+        let (ClientInput::Opened(conn) | ClientInput::Closed(conn) | ClientInput::Bytes(conn, _)) = input
+        else {
             return None;
         };
         if matches!(input, ClientInput::Closed(_)) {

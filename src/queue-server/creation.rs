@@ -66,7 +66,7 @@ impl Creation {
             Response::CreateTopics(body) => {
                 match Failure::check(body.topics.first().ok_or_else(Failure::incomplete)?.error_code) {
                     Ok(()) => Ok(Progress::Created),
-Err(Failure::Code(ErrorCode::TopicAlreadyExists)) => Ok(Progress::Unchanged),
+                    Err(Failure::Code(ErrorCode::TopicAlreadyExists)) => Ok(Progress::Unchanged),
                     // All brokers are fenced, or one has just left.
                     Err(Failure::Code(ErrorCode::InvalidReplicationFactor)) => {
                         Err(Failure::Code(ErrorCode::ReplicaNotAvailable))

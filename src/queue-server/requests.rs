@@ -26,10 +26,9 @@ pub struct Requests {
     begun: usize,
 }
 
-/// The response of a server that can't serve a request. `reason` needs no escapes in JSON.
+/// The response of a server that can't serve a request.
 pub fn unavailable(call: CallId, reason: &str) -> Output {
-    let body = format!(r#"{{"error":"service_unavailable","reason":"{reason}"}}"#);
-    Output::Response(call, Response { status: 503, body })
+    Output::Response(call, Response::error(503, "service_unavailable", reason))
 }
 
 impl Requests {
@@ -49,6 +48,11 @@ impl Requests {
             self.begun += 1;
             self.management.request(now, connection, request, queues);
         }
+    }
+
+    /// Why the journal takes no writes, for health checks.
+    pub fn set_blocked(&mut self, reason: Option<&'static str>) {
+        self.management.set_blocked(reason);
     }
 
     /// Takes an output of the queues for a request.

@@ -61,7 +61,11 @@ impl Server {
     pub fn new(now: Instant, options: Options) -> Self {
         let Options { bootstrap, seed, cache_bytes } = options;
         let mut net = Net::new("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT);
-        let streams = ClientOptions { client_id: "tabmq-streams".to_owned(), bootstrap, request_timeout: BROKER_TIMEOUT };
+        let streams = ClientOptions {
+            client_id: "tabmq-streams".to_owned(),
+            bootstrap,
+            request_timeout: BROKER_TIMEOUT,
+        };
         net.forbid_creation();
         Self {
             now,
@@ -228,11 +232,12 @@ impl Server {
     fn serve(&mut self) -> Result<(), End> {
         let (now, Some(queues)) = (self.now, &mut self.queues) else { return Ok(()) };
         self.journal.commit(now, &mut self.net, queues)?;
-        let state = match self.journal.stall() {
-            None => State::Running,
-            Some(Stall::DiskFull) => State::Blocked("diskFull"),
-            Some(Stall::Unavailable) => State::Blocked("unavailable"),
-        };
+        let stall = self.journal.stall().map(|stall| match stall {
+            Stall::DiskFull => "diskFull",
+            Stall::Unavailable => "unavailable",
+        });
+        self.requests.set_blocked(stall);
+        let state = stall.map_or(State::Running, State::Blocked);
         if self.state != state {
             self.state = state.clone();
             self.outputs.push_back(Output::State(state));
@@ -271,7 +276,9 @@ impl Server {
 
     fn may_stop(&self) -> bool {
         let Some(stop_at) = self.stop_at else { return false };
-        let is_committed = |queues: &Queues| queues.uncommitted_bytes() == 0 && self.journal.is_idle() && self.topics.is_idle();
+        let is_committed = |queues: &Queues| {
+            queues.uncommitted_bytes() == 0 && self.journal.is_idle() && self.topics.is_idle()
+        };
         stop_at <= self.now || self.journal.stall().is_some() || self.queues.as_ref().is_none_or(is_committed)
     }
 

@@ -11,9 +11,6 @@ use crate::protocol::{Block, Protocol};
 
 /// The most sockets. Another one is closed at once.
 pub const CONNECTIONS_MAX: usize = 10_000;
-/// While a client has more than this many bytes still to read, it gets no `Output::Read`. So a client that only sends
-/// requests can't pile up their replies.
-const UNWRITTEN_BYTES_MAX: usize = 4 * WINDOW_BYTES;
 
 #[derive(Debug, Clone)]
 struct Socket {
@@ -196,7 +193,7 @@ impl Sockets {
         for connection in std::mem::take(&mut self.touched) {
             let Some(socket) = self.open.get_mut(&connection) else { continue };
             socket.is_touched = false;
-            socket.flush(outputs);
+            socket.flush(socket.protocol.is_closed(), outputs);
             if socket.protocol.is_closed() {
                 let id = socket.id;
                 outputs.push_back(Output::Close(id));
@@ -229,7 +226,7 @@ impl Sockets {
             for (&connection, socket) in &mut all.open {
                 let evicted = tabmq_queues::Output::Evicted { connection, reason: reason.to_owned() };
                 socket.protocol.output(now, evicted, queues);
-                socket.flush(outputs);
+                socket.flush(true, outputs);
                 queues.disconnect(connection);
             }
         }
@@ -257,15 +254,14 @@ impl Socket {
         }
     }
 
-    fn flush(&mut self, outputs: &mut VecDeque<Output>) {
-        if self.protocol.unsent_bytes() > 0 {
+    /// Beyond the window the bytes stay with the protocol, which stops reading a client that only sends requests.
+    fn flush(&mut self, is_last: bool, outputs: &mut VecDeque<Output>) {
+        if self.protocol.unsent_bytes() > 0 && (is_last || self.unwritten < WINDOW_BYTES) {
             let bytes = self.protocol.take_bytes();
             self.unwritten += bytes.len();
             outputs.push_back(Output::Send(self.id, bytes));
         }
-        if self.unwritten <= UNWRITTEN_BYTES_MAX
-            && let read @ 1.. = self.protocol.take_read()
-        {
+        if let read @ 1.. = self.protocol.take_read() {
             outputs.push_back(Output::Read(self.id, read));
         }
     }

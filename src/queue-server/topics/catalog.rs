@@ -70,10 +70,15 @@ impl Catalog {
     pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues) {
         let counts = self.counts.take_if(|_| self.lookups.is_empty());
         let done = counts.map_or(0, |counts| self.publish(counts, queues));
-        while let Some(waiter) = self.waiters.pop_front_if(|waiter| waiter.round <= done || waiter.until <= now) {
+        while let Some(waiter) =
+            self.waiters.pop_front_if(|waiter| waiter.round <= done || waiter.until <= now)
+        {
             queues.topic_done(waiter.id, Ok(waiter.has_created));
         }
-        if self.counts.is_some() || !self.metadata.is_free(now) || (self.due_at > now && self.waiters.is_empty()) {
+        if self.counts.is_some()
+            || !self.metadata.is_free(now)
+            || (self.due_at > now && self.waiters.is_empty())
+        {
             return;
         }
         self.round += 1;
@@ -132,8 +137,13 @@ impl Catalog {
         let mut by_leader: BTreeMap<BrokerId, Vec<ListOffsetsTopic>> = BTreeMap::new();
         for topic in std::mem::take(&mut body.topics) {
             let is_listed = topic.error_code == 0 && !topic.is_internal;
-            let Some(name) = topic.name.filter(|name| is_listed && name.as_str() != JOURNAL_TOPIC) else { continue };
-            counts.insert(name.as_str().into(), Count { records: 0, offsets_missing: 2 * topic.partitions.len() });
+            let Some(name) = topic.name.filter(|name| is_listed && name.as_str() != JOURNAL_TOPIC) else {
+                continue;
+            };
+            counts.insert(
+                name.as_str().into(),
+                Count { records: 0, offsets_missing: 2 * topic.partitions.len() },
+            );
             for partition in topic.partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
                 let topics = by_leader.entry(BrokerId(partition.leader_id.0)).or_default();
                 if topics.last().is_none_or(|last| last.name != name) {
@@ -147,9 +157,13 @@ impl Catalog {
         net.learn(now, body);
         for (leader, mut topics) in by_leader {
             for (timestamp, sign) in [(EARLIEST, -1), (LATEST, 1)] {
-                topics.iter_mut().flat_map(|topic| &mut topic.partitions).for_each(|one| one.timestamp = timestamp);
+                topics
+                    .iter_mut()
+                    .flat_map(|topic| &mut topic.partitions)
+                    .for_each(|one| one.timestamp = timestamp);
                 let body = list_offsets(topics.clone());
-                self.lookups.insert(net.send(now, leader, Lane::Group, body, LIST_OFFSETS_VERSION, TIMEOUT), sign);
+                self.lookups
+                    .insert(net.send(now, leader, Lane::Group, body, LIST_OFFSETS_VERSION, TIMEOUT), sign);
             }
         }
         self.counts = Some(counts);

@@ -93,7 +93,8 @@ impl Changes {
             Change::Append(message) if topic.waiting.is_empty() => {
                 topic.appending += 1;
                 let topics = vec![((*name).into(), vec![to_record(&message)])];
-                let call = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
+                let call =
+                    ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
                 self.appends.insert(id, name);
                 self.take(now, ClientInput::Call(CallId(id), call));
             }
@@ -150,11 +151,13 @@ impl Changes {
     /// Sends the requests of creations and deletions that are due.
     pub fn advance(&mut self, now: Instant, net: &mut Net) {
         for name in &self.busy {
-            let topic = self.topics.get_mut(name).filter(|topic| topic.appending == 0 && topic.retry.is_free(now));
+            let topic =
+                self.topics.get_mut(name).filter(|topic| topic.appending == 0 && topic.retry.is_free(now));
             let Some(topic) = topic else { continue };
             let tag = match topic.waiting.front() {
                 Some((_, Change::Create(creation))) => creation.send(now, net),
-                _ => {
+                Some((_, Change::Append(_))) | None => continue,
+                Some((_, Change::Delete)) => {
                     let body = DeleteTopicsRequest::default()
                         .with_topics(vec![DeleteTopicState::default().with_name(Some(wire_topic(name)))])
                         .with_timeout_ms(REQUEST_TIMEOUT.as_millis() as i32);
@@ -168,7 +171,14 @@ impl Changes {
     }
 
     /// Takes the response to a request of `advance`. A change is done when the catalog shows it.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, (tag, answer): (Tag, Answer), catalog: &mut Catalog, queues: &mut Queues) {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        (tag, answer): (Tag, Answer),
+        catalog: &mut Catalog,
+        queues: &mut Queues,
+    ) {
         let Some(name) = self.requests.remove(&tag) else { return };
         let Some(topic) = self.topics.get_mut(&name) else { return };
         topic.retry.ends(tag);
@@ -180,7 +190,9 @@ impl Changes {
         match result {
             Ok(Progress::Counted) => return,
             Ok(progress) => catalog.finish_after_round(now, id, progress == Progress::Created),
-            Err(failure) if failure.is_retriable() && topic.until > Some(now) => return topic.retry.failed(now, net),
+            Err(failure) if failure.is_retriable() && topic.until > Some(now) => {
+                return topic.retry.failed(now, net);
+            }
             Err(failure) => queues.topic_done(id, Err(failure.to_string())),
         }
         topic.waiting.pop_front();

@@ -54,7 +54,8 @@ pub fn to_record(message: &Message) -> ProducerRecord {
         headers.push((String::from_utf8_lossy(&name).into_owned(), bytes));
         types.push(letter);
     }
-    let mut add = |name: &str, value: Option<Bytes>| headers.extend(value.map(|value| (name.to_owned(), Some(value))));
+    let mut add =
+        |name: &str, value: Option<Bytes>| headers.extend(value.map(|value| (name.to_owned(), Some(value))));
     add(EXCHANGE, text(&message.exchange));
     add(DELIVERY_MODE, properties.delivery_mode.and_then(text));
     add(PRIORITY, properties.priority.and_then(text));
@@ -76,7 +77,9 @@ pub fn to_message(record: Record) -> Message {
     let (mut table, mut is_of_amqp) = (Table::default(), false);
     for (at, (name, value)) in headers.into_iter().enumerate() {
         let (letter, value) = (types.as_ref().and_then(|types| types.get(at)), value.as_deref().map(copy));
-        if letter.is_none() && value.as_ref().is_some_and(|value| set_property(&mut message, &name, value).is_some()) {
+        if letter.is_none()
+            && value.as_ref().is_some_and(|value| set_property(&mut message, &name, value).is_some())
+        {
             is_of_amqp |= name == EXCHANGE;
             continue;
         }
@@ -159,7 +162,9 @@ fn read_value(letter: u8, bytes: &Bytes) -> Option<Value> {
         b'T' => Value::Timestamp(parse(bytes)?),
         b'S' => Value::Text(bytes.clone()),
         b'x' => Value::Binary(bytes.clone()),
-        b'A' | b'F' => codec::read_fields([&[0, letter][..], bytes].concat().into()).ok()?.0.into_iter().next()?.1,
+        b'A' | b'F' => {
+            codec::read_fields([&[0, letter][..], bytes].concat().into()).ok()?.0.into_iter().next()?.1
+        }
         _ => return None,
     })
 }
@@ -187,7 +192,13 @@ mod tests {
     use super::*;
 
     fn stored(record: ProducerRecord) -> Record {
-        Record { offset: Offset(0), timestamp: 5_000, key: record.key, value: record.value, headers: record.headers }
+        Record {
+            offset: Offset(0),
+            timestamp: 5_000,
+            key: record.key,
+            value: record.value,
+            headers: record.headers,
+        }
     }
 
     fn with_headers(headers: Option<Table>) -> Message {
@@ -220,9 +231,12 @@ mod tests {
         let mut messages = vec![with_headers(None), with_headers(Some(Table::default()))];
         for name in ["plain", EXCHANGE, TYPES, PRIORITY] {
             messages.push(with_headers(Some(values.iter().map(|value| (name, value.clone())).collect())));
-            messages.extend(values.iter().map(|value| with_headers(Some([(name, value.clone())].into_iter().collect()))));
+            messages.extend(
+                values.iter().map(|value| with_headers(Some([(name, value.clone())].into_iter().collect()))),
+            );
         }
-        let mut full = Message { exchange: "x".into(), routing_key: "k".into(), body: "b".into(), ..with_headers(None) };
+        let mut full =
+            Message { exchange: "x".into(), routing_key: "k".into(), body: "b".into(), ..with_headers(None) };
         let properties = &mut full.properties;
         (properties.delivery_mode, properties.priority, properties.timestamp) = (Some(1), Some(9), Some(3));
         for (at, (_, value)) in strings(properties).into_iter().enumerate() {
@@ -252,7 +266,8 @@ mod tests {
             (PRIORITY.to_owned(), text(4)),
             (TYPES.to_owned(), text("I")),
         ];
-        let message = to_message(stored(ProducerRecord { key: text(&long), headers, ..ProducerRecord::default() }));
+        let message =
+            to_message(stored(ProducerRecord { key: text(&long), headers, ..ProducerRecord::default() }));
         let headers = [
             ("bad", Value::text("seven")),
             (&long[..255], Value::Void),

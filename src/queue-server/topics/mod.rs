@@ -37,7 +37,12 @@ impl Topics {
     pub fn new(client: ClientOptions, seed: u64) -> Self {
         let mut net = Net::new(client.client_id.clone(), client.bootstrap.clone(), client.request_timeout);
         net.forbid_creation();
-        Self { net, catalog: Catalog::default(), changes: Changes::new(client, seed), readers: Readers::default() }
+        Self {
+            net,
+            catalog: Catalog::default(),
+            changes: Changes::new(client, seed),
+            readers: Readers::default(),
+        }
     }
 
     /// An input for a connection of `Owner::Topics`.
@@ -75,8 +80,9 @@ impl Topics {
                 self.changes.push(now, id, topic, Change::Create(creation));
             }
             TopicRequest::Delete { id, topic } => self.changes.push(now, id, topic, Change::Delete),
-            TopicRequest::Append { id, topic, message } => self.changes.push(now, id, topic, Change::Append(message)),
-            TopicRequest::List { id } => self.catalog.finish_after_round(now, id, false),
+            TopicRequest::Append { id, topic, message } => {
+                self.changes.push(now, id, topic, Change::Append(message))
+            }
             TopicRequest::Open { reader, topic, from, positions } => {
                 self.readers.open(now, reader, (*topic).into(), from, positions);
             }

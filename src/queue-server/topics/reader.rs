@@ -45,7 +45,14 @@ pub struct Cursor {
 impl Cursor {
     fn new(position: Position) -> Self {
         let given_to = if let Position::At(offset) = position { offset } else { 0 };
-        Self { position, is_at_end: false, is_asking: false, not_before: Instant::default(), given_to, batches: VecDeque::new() }
+        Self {
+            position,
+            is_at_end: false,
+            is_asking: false,
+            not_before: Instant::default(),
+            given_to,
+            batches: VecDeque::new(),
+        }
     }
 
     /// True if it needs a request, and may send one.
@@ -100,11 +107,27 @@ pub struct Reader {
 
 impl Reader {
     /// A reader of all partitions: those in `positions` at these offsets, the others at `from`.
-    pub fn new(topic: TopicName, from: StreamOffset, positions: Vec<(i32, i64)>, opens_until: Instant) -> Self {
+    pub fn new(
+        topic: TopicName,
+        from: StreamOffset,
+        positions: Vec<(i32, i64)>,
+        opens_until: Instant,
+    ) -> Self {
         let mut cursors = BTreeMap::new();
-        cursors.extend(positions.into_iter().map(|(index, offset)| (index, Cursor::new(Position::At(offset)))));
+        cursors
+            .extend(positions.into_iter().map(|(index, offset)| (index, Cursor::new(Position::At(offset)))));
         let (ready, decoded) = Default::default();
-        Self { topic, topic_id: None, cursors, opens_until: Some(opens_until), deleted_id: None, from, credit: 0, ready, decoded }
+        Self {
+            topic,
+            topic_id: None,
+            cursors,
+            opens_until: Some(opens_until),
+            deleted_id: None,
+            from,
+            credit: 0,
+            ready,
+            decoded,
+        }
     }
 
     /// Follows the topic's metadata. A partition or a topic that appears later is read from its start.
@@ -117,7 +140,6 @@ impl Reader {
                 self.decoded.1.clear();
             }
             if self.cursors.len() != meta.partitions.len() || self.opens_until.is_some() {
-                self.cursors.retain(|index, cursor| meta.partitions.contains_key(index) || cursor.given_to > 0);
                 for index in meta.partitions.keys() {
                     self.cursors.entry(*index).or_insert_with(|| Cursor::new(Position::Sought(self.from)));
                 }
@@ -163,7 +185,8 @@ impl Reader {
                 }
                 Err(_) => {
                     cursor.batches.clear();
-                    (cursor.position, cursor.not_before) = (Position::At(base_offset), now + UNREADABLE_PAUSE);
+                    (cursor.position, cursor.not_before) =
+                        (Position::At(base_offset), now + UNREADABLE_PAUSE);
                 }
             }
             has_freed |= cursor.batches.is_empty();

@@ -56,7 +56,14 @@ pub struct Readers {
 
 impl Readers {
     /// Adds a reader. `Queues::topic_done` follows when its starts are known.
-    pub fn open(&mut self, now: Instant, id: ReaderId, topic: TopicName, from: StreamOffset, positions: Vec<(i32, i64)>) {
+    pub fn open(
+        &mut self,
+        now: Instant,
+        id: ReaderId,
+        topic: TopicName,
+        from: StreamOffset,
+        positions: Vec<(i32, i64)>,
+    ) {
         *self.topics.entry(topic.clone()).or_default() += 1;
         self.readers.insert(id, Reader::new(topic, from, positions, now + OPEN_TIMEOUT));
         self.wake(now);
@@ -91,7 +98,13 @@ impl Readers {
     }
 
     /// Sends the requests that are due. A reader does not begin while its topic `is_busy`.
-    pub fn advance(&mut self, now: Instant, net: &mut Net, queues: &mut Queues, is_busy: impl Fn(&str) -> bool) {
+    pub fn advance(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        queues: &mut Queues,
+        is_busy: impl Fn(&str) -> bool,
+    ) {
         let version = std::mem::replace(&mut self.metadata_version, net.metadata_version());
         if version == self.metadata_version && self.due_at.is_none_or(|at| at > now) {
             return;
@@ -99,7 +112,8 @@ impl Readers {
         self.due_at = None;
         let mut plans = BTreeMap::new();
         let taken: BTreeSet<Route> = self.fetches.values().map(|(route, _)| *route).collect();
-        let (later, earlier) = (self.readers.range(ReaderId(self.first)..), self.readers.range(..ReaderId(self.first)));
+        let (later, earlier) =
+            (self.readers.range(ReaderId(self.first)..), self.readers.range(..ReaderId(self.first)));
         let mut left_out = None;
         for id in later.chain(earlier).map(|(id, _)| *id).collect::<Vec<_>>() {
             if self.follow(now, net, id, queues, &is_busy) && !self.plan(now, net, id, &taken, &mut plans) {
@@ -113,7 +127,14 @@ impl Readers {
     }
 
     /// Follows the metadata, and reports a reader that is open. True if it has a topic to read.
-    fn follow(&mut self, now: Instant, net: &mut Net, id: ReaderId, queues: &mut Queues, is_busy: impl Fn(&str) -> bool) -> bool {
+    fn follow(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        id: ReaderId,
+        queues: &mut Queues,
+        is_busy: impl Fn(&str) -> bool,
+    ) -> bool {
         let Some(reader) = self.readers.get_mut(&id) else { return false };
         if reader.topic_id.is_none() && is_busy(reader.topic.as_str()) {
             return false;
@@ -143,13 +164,22 @@ impl Readers {
     }
 
     /// Looks up a reader's starts, and adds its other free cursors to `plans`. False if one must wait for its turn.
-    fn plan(&mut self, now: Instant, net: &mut Net, id: ReaderId, taken: &BTreeSet<Route>, plans: &mut BTreeMap<Route, Plan>) -> bool {
+    fn plan(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        id: ReaderId,
+        taken: &BTreeSet<Route>,
+        plans: &mut BTreeMap<Route, Plan>,
+    ) -> bool {
         let Some(reader) = self.readers.get_mut(&id) else { return true };
         let Some(topic_id) = reader.topic_id else { return true };
         let mut is_planned = true;
         for (&index, cursor) in &mut reader.cursors {
             self.due_at = earliest(self.due_at, Some(cursor.not_before).filter(|at| *at > now));
-            let Some(leader) = net.leader(&reader.topic, index).filter(|_| cursor.is_free(now)) else { continue };
+            let Some(leader) = net.leader(&reader.topic, index).filter(|_| cursor.is_free(now)) else {
+                continue;
+            };
             let partition = Partition { topic: reader.topic.clone(), topic_id, index };
             let asked = Asked { partition, position: cursor.position, readers: Vec::new() };
             if let Position::Sought(start) = cursor.position {
@@ -161,9 +191,10 @@ impl Readers {
                 let asked = plan.entry((reader.topic.clone(), index)).or_insert(asked);
                 cursor.is_asking = asked.position == cursor.position && asked.partition.topic_id == topic_id;
                 asked.readers.extend(cursor.is_asking.then_some(id));
-                if !cursor.is_asking {
-                    // Of two offsets, at most one is the end.
-                    (is_planned, cursor.is_at_end) = (false, false);
+                is_planned &= cursor.is_asking;
+                // Of two offsets, at most one is the end.
+                if !cursor.is_asking && std::mem::take(&mut cursor.is_at_end) {
+                    self.due_at = Some(now);
                 }
             }
         }
@@ -174,7 +205,11 @@ impl Readers {
         let mut topics: Vec<FetchTopic> = Vec::new();
         for Asked { partition, position, .. } in plan.values() {
             let Position::At(offset) = *position else { continue };
-            let topic = partition.fetch_topic(net.leader_epoch(&partition.topic, partition.index), offset, PARTITION_BYTES);
+            let topic = partition.fetch_topic(
+                net.leader_epoch(&partition.topic, partition.index),
+                offset,
+                PARTITION_BYTES,
+            );
             match topics.last_mut().filter(|last| last.topic == topic.topic) {
                 Some(last) => last.partitions.extend(topic.partitions),
                 None => topics.push(topic),
@@ -234,13 +269,16 @@ impl Readers {
         mut succeeded: impl FnMut(&mut Reader, ReaderId),
     ) {
         for id in &asked.readers {
-            let reader = self.readers.get_mut(id).filter(|reader| reader.topic_id == Some(asked.partition.topic_id));
+            let reader =
+                self.readers.get_mut(id).filter(|reader| reader.topic_id == Some(asked.partition.topic_id));
             let Some(reader) = reader else { continue };
             let Some(cursor) = reader.cursors.get_mut(&asked.partition.index) else { continue };
             cursor.is_asking = false;
             match failure {
                 None => succeeded(reader, *id),
-                Some(Failure::Code(ErrorCode::OffsetOutOfRange)) => cursor.position = Position::Sought(StreamOffset::First),
+                Some(Failure::Code(ErrorCode::OffsetOutOfRange)) => {
+                    cursor.position = Position::Sought(StreamOffset::First)
+                }
                 Some(_) => {
                     cursor.not_before = now + FAILURE_PAUSE;
                     net.refresh(now);
