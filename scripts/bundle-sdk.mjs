@@ -100,7 +100,10 @@ const forBrowser = {
 async function bundle(name, { format, texts = {}, source = name, node = false, external }) {
   // Jest has no `import()` in a CommonJS file.
   const load = format === 'cjs' ? 'require' : 'import'
-  const replaced = replacing({ 'amqp-import.js': `export const importAmqp = async () => ${load}('tabmq/amqp')`, ...texts })
+  const replaced = replacing({
+    'amqp-import.js': `export const importAmqp = async () => ${load}('tabmq/amqp')`,
+    ...texts,
+  })
   const { outputFiles } = await build({
     entryPoints: [join(sources, source)],
     outfile: join(out, name),

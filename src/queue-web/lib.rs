@@ -34,7 +34,14 @@ pub struct QueueServer {
 impl QueueServer {
     /// A server that begins to load in its first turn. `hosts` and `ports` are the addresses of brokers.
     #[wasm_bindgen(constructor)]
-    pub fn new(now: f64, hosts: Vec<String>, ports: Vec<u16>, seed: f64, cache_bytes: usize, sink: Sink) -> Self {
+    pub fn new(
+        now: f64,
+        hosts: Vec<String>,
+        ports: Vec<u16>,
+        seed: f64,
+        cache_bytes: usize,
+        sink: Sink,
+    ) -> Self {
         let bootstrap = hosts.into_iter().zip(ports).collect();
         let options = Options { bootstrap, seed: seed as u64, cache_bytes };
         Self { server: Server::new(instant(now), options), sink }
@@ -84,7 +91,15 @@ impl QueueServer {
     }
 
     /// A request of the management API. `login` is a user and a password, or empty.
-    pub fn request(&mut self, now: f64, call: f64, method: String, path: String, body: String, login: Vec<String>) {
+    pub fn request(
+        &mut self,
+        now: f64,
+        call: f64,
+        method: String,
+        path: String,
+        body: String,
+        login: Vec<String>,
+    ) {
         let login = <[String; 2]>::try_from(login).ok().map(|[user, password]| (user, password));
         self.take(now, Input::Request(CallId(call as u64), Request { method, path, body, login }));
     }
@@ -114,7 +129,9 @@ impl QueueServer {
                 Output::Send(socket, bytes) => sends.entry(socket).or_default().push(bytes),
                 Output::Read(socket, bytes) => self.sink.read(socket.0, bytes),
                 Output::Close(socket) => closes.push(socket),
-                Output::Response(call, response) => self.sink.respond(call.0 as f64, response.status, &response.body),
+                Output::Response(call, response) => {
+                    self.sink.respond(call.0 as f64, response.status, &response.body)
+                }
                 Output::State(state) => states.push(state),
                 Output::Event(event) => events.push(event),
                 Output::Wait(deadline) => break deadline,

@@ -11,7 +11,9 @@ const DEPTH_MAX = 3
 export async function typeNames(root) {
   const declarations = new Map()
   const exported = []
-  for (const file of ['index.d.ts', 'events.d.ts', 'amqp.d.ts'].map((name) => join(root, 'www/sdk', name)).filter(existsSync)) {
+  for (const file of ['index.d.ts', 'events.d.ts', 'amqp.d.ts']
+    .map((name) => join(root, 'www/sdk', name))
+    .filter(existsSync)) {
     const { body } = await parsers.typescript.parse(
       readFileSync(file, 'utf8'),
       /** @type {never} */ ({ filepath: file }),

@@ -67,8 +67,11 @@ export interface Login {
 export interface Queues extends AsyncDisposable {
   readonly state: QueuesState
   readonly reason: string | undefined
-  /** A class whose sockets lead to this server, whatever their URL. @cloudamqp/amqp-client needs it as the global one. */
-  readonly WebSocket: typeof WebSocket
+  /**
+   * A class whose sockets lead to this server, whatever their URL. The package `@cloudamqp/amqp-client` calls the global
+   * `WebSocket`: `install` makes that one use this class for one URL, by default `ws://tabmq`, and returns its undo.
+   */
+  readonly WebSocket: WebSocketClass & { install(url?: string | URL): () => void }
   /**
    * A connection for AMQP 0-9-1. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more bytes
    * that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
@@ -101,6 +104,11 @@ export interface Queues extends AsyncDisposable {
    */
   close(): Promise<void>
 }
+
+/** The types of Node 20 have no `WebSocket`. */
+type WebSocketClass = typeof globalThis extends { WebSocket: infer Class }
+  ? Class
+  : new (url: string | URL) => EventTarget
 
 export type DeathReason = 'rejected' | 'expired' | 'maxlen' | 'delivery_limit'
 

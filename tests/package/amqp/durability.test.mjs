@@ -45,7 +45,11 @@ testMore('a full disk blocks publishers, until consumers have emptied the queue'
   const count = 250
   await tab.publishLarge(count)
   const slowly = { timeoutMs: 120_000 }
-  await until('the publisher is blocked', async () => (await tab.status()).isBlocked && (await tab.status()).state === 'blocked', slowly)
+  await until(
+    'the publisher is blocked',
+    async () => (await tab.status()).isBlocked && (await tab.status()).state === 'blocked',
+    slowly,
+  )
   const { reason, confirmed } = await tab.status()
   assert.equal(reason, 'diskFull')
   assert.ok(confirmed < count)

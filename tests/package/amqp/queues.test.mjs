@@ -59,7 +59,10 @@ test('wrong options, definitions, files and arguments are named, and the next ca
     ['journal', { journal: 'localhost:9092' }],
   ]
   for (const [option, options] of wrong)
-    await assert.rejects(openQueues(cluster, options), (error) => error instanceof TabmqOptionError && error.option === option)
+    await assert.rejects(
+      openQueues(cluster, options),
+      (error) => error instanceof TabmqOptionError && error.option === option,
+    )
   await assert.rejects(openQueues({}), { option: 'cluster' })
   await assert.rejects(openQueues({ journal: 'localhost' }), { option: 'journal' })
   await assert.rejects(openQueues(cluster, { signal: AbortSignal.abort() }), { name: 'AbortError' })
@@ -84,31 +87,37 @@ test('wrong options, definitions, files and arguments are named, and the next ca
   assert.deepEqual(await counts(await openQueues(cluster)), { a: 0 })
 })
 
-testMore('connections stay open while the leader of the journal is killed, and each message arrives once', async (t) => {
-  const { cluster, queues } = await openShop(t, {})
-  const [publisher, consumer] = [await channelOf(t, queues), await channelOf(t, queues)]
-  const got = []
-  await consumer.consume('orders', (message) => {
-    got.push(String(message.content))
-    consumer.ack(message)
-  })
-  const admin = cluster.kafka().admin()
-  for (let round = 0; round < 2; round++) {
-    const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: ['__queues'] })).topics
-    const publishing = publish(publisher, 'orders', numbers(500, round * 1000))
-    await cluster.kill(partitions[0].leader)
-    await publishing
-    await publish(publisher, 'orders', numbers(500, round * 1000 + 500))
-    await cluster.start(partitions[0].leader)
-  }
-  await until('all have arrived', () => got.length >= 2000)
-  assert.deepEqual(got, numbers(2000))
-})
+testMore(
+  'connections stay open while the leader of the journal is killed, and each message arrives once',
+  async (t) => {
+    const { cluster, queues } = await openShop(t, {})
+    const [publisher, consumer] = [await channelOf(t, queues), await channelOf(t, queues)]
+    const got = []
+    await consumer.consume('orders', (message) => {
+      got.push(String(message.content))
+      consumer.ack(message)
+    })
+    const admin = cluster.kafka().admin()
+    for (let round = 0; round < 2; round++) {
+      const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: ['__queues'] })).topics
+      const publishing = publish(publisher, 'orders', numbers(500, round * 1000))
+      await cluster.kill(partitions[0].leader)
+      await publishing
+      await publish(publisher, 'orders', numbers(500, round * 1000 + 500))
+      await cluster.start(partitions[0].leader)
+    }
+    await until('all have arrived', () => got.length >= 2000)
+    assert.deepEqual(got, numbers(2000))
+  },
+)
 
 testMore('a server without brokers is not ready in time, and says so', async (t) => {
   const cluster = await open(t, ONE_BROKER)
   await cluster.kill(1)
-  await assert.rejects(openQueues(cluster, { timeout: 500 }), { name: 'TabmqStartError', message: /not ready within 0.5 s/ })
+  await assert.rejects(openQueues(cluster, { timeout: 500 }), {
+    name: 'TabmqStartError',
+    message: /not ready within 0.5 s/,
+  })
   const opening = openQueues(cluster)
   await cluster.start(1)
   assert.equal((await opening).state, 'running')
@@ -123,7 +132,10 @@ testMore('a server that runs out of memory starts again with its durable message
     const channel = await channelOf(t, queues)
     await channel.assertQueue('scratch', { durable: false })
     await assert.rejects(publish(channel, 'scratch', Array(16).fill('x'.repeat(1 << 20))))
-    await until('it runs or has failed', async () => (await queues.api('GET', '/api/vhosts')).status === 200 || queues.state === 'failed')
+    await until(
+      'it runs or has failed',
+      async () => (await queues.api('GET', '/api/vhosts')).status === 200 || queues.state === 'failed',
+    )
   }
   assert.equal(reasons.length, 6)
   assert.match(reasons[0], /^it has crashed: it has run out of memory at \d+ MB$/)
@@ -135,7 +147,10 @@ testMore('a server that runs out of memory starts again with its durable message
 testMore('a server whose journal is deleted starts again, empty', async (t) => {
   const { cluster, queues } = await openShop(t)
   const channel = await channelOf(t, queues)
-  await cluster.kafka().admin().deleteTopics({ topics: ['__queues'] })
+  await cluster
+    .kafka()
+    .admin()
+    .deleteTopics({ topics: ['__queues'] })
   await assert.rejects(publish(channel, 'orders', ['lost']))
   await until('it runs again', async () => (await queues.api('GET', '/api/vhosts')).status === 200)
   assert.deepEqual(await counts(queues), {})
@@ -145,7 +160,12 @@ testMore("a program that has joined a cluster starts that process's server, and 
   const cluster = await open(t, ONE_BROKER)
   const joined = await joinCluster(await cluster.ui())
   // More than one message of the WebSocket takes.
-  const many = numbers(400).map((name) => ({ name: name.padEnd(250, '.'), vhost: '/', type: 'direct', arguments: { note: '한'.repeat(300) } }))
+  const many = numbers(400).map((name) => ({
+    name: name.padEnd(250, '.'),
+    vhost: '/',
+    type: 'direct',
+    arguments: { note: '한'.repeat(300) },
+  }))
   const far = await openQueues(joined, { definitions: { ...DEFINITIONS, exchanges: many } })
   const near = await openQueues(cluster)
   assert.ok((await near.api('GET', '/api/exchanges')).body.length > 400)
@@ -167,24 +187,30 @@ testMore("a program that has joined a cluster starts that process's server, and 
   await until('the other side hears of it', () => last.state === 'closed')
 })
 
-testMore('the journal can be in a Kafka cluster that is reached by TCP, where the newer of two servers wins', async (t) => {
-  const cluster = await open(t, ONE_BROKER)
-  const [journal] = await cluster.listen()
-  const first = await openQueues({ journal, definitions: DEFINITIONS })
-  defer(t, () => first.close())
-  const channel = await channelOf(t, first)
-  const texts = numbers(40).map((number) => number.padEnd(100_000))
-  await publish(channel, 'orders', texts)
-  const second = await openQueues({ journal: [journal] })
-  defer(t, () => second.close())
-  await assert.rejects(publish(channel, 'orders', ['late']))
-  await until('the first has failed', () => first.state === 'failed')
-  assert.match(first.reason, /another queue server has the journal/)
-  assert.deepEqual(await drain(await channelOf(t, second), 'orders'), texts)
+testMore(
+  'the journal can be in a Kafka cluster that is reached by TCP, where the newer of two servers wins',
+  async (t) => {
+    const cluster = await open(t, ONE_BROKER)
+    const [journal] = await cluster.listen()
+    const first = await openQueues({ journal, definitions: DEFINITIONS })
+    defer(t, () => first.close())
+    const channel = await channelOf(t, first)
+    const texts = numbers(40).map((number) => number.padEnd(100_000))
+    await publish(channel, 'orders', texts)
+    const second = await openQueues({ journal: [journal] })
+    defer(t, () => second.close())
+    await assert.rejects(publish(channel, 'orders', ['late']))
+    await until('the first has failed', () => first.state === 'failed')
+    assert.match(first.reason, /another queue server has the journal/)
+    assert.deepEqual(await drain(await channelOf(t, second), 'orders'), texts)
 
-  const port = await freePorts(1)
-  await assert.rejects(openQueues({ journal: `127.0.0.1:${port}` }), { name: 'TabmqStartError', message: /ECONNREFUSED/ })
-})
+    const port = await freePorts(1)
+    await assert.rejects(openQueues({ journal: `127.0.0.1:${port}` }), {
+      name: 'TabmqStartError',
+      message: /ECONNREFUSED/,
+    })
+  },
+)
 
 testMore('a program ends by itself while its queue server is idle, also with require', async () => {
   const program = `

@@ -103,7 +103,10 @@ testMore('snapshots under load have each message that was confirmed before them'
 
 testMore('a restore that is aborted leaves the queues as they were', async (t) => {
   const { cluster, queues } = await openShop(t)
-  await cluster.kafka().producer().send({ topic: 'log', messages: [{ value: '1' }] })
+  await cluster
+    .kafka()
+    .producer()
+    .send({ topic: 'log', messages: [{ value: '1' }] })
   await publish(await channelOf(t, queues), 'orders', ['saved'])
   const file = await cluster.snapshot()
   await cluster.reset()

@@ -21,7 +21,8 @@ async function openTabs(t, count) {
 
 /** True if the queue server's wasm was loaded in the tab. */
 const hasHosted = async (tab) => (await tab.files()).includes('queues_bg.wasm')
-const disconnected = (tab) => until('the connection is closed', async () => (await tab.status()).isClosed, { timeoutMs: 60_000 })
+const disconnected = (tab) =>
+  until('the connection is closed', async () => (await tab.status()).isClosed, { timeoutMs: 60_000 })
 
 testMore('tabs share one server while the owner uses only Kafka, and take over from each other', LIMIT, async (t) => {
   const [owner, host, second, third] = await openTabs(t, 4)
@@ -44,7 +45,10 @@ testMore('tabs share one server while the owner uses only Kafka, and take over f
   assert.equal(await second.ready(), 2)
   assert.deepEqual((await host.status()).states.slice(0, 3), ['killed', 'loading', 'running'])
   assert.deepEqual([await hasHosted(host), await hasHosted(second)], [true, false])
-  assert.deepEqual((await owner.files()).filter((name) => /amqp|queues/.test(name)), [])
+  assert.deepEqual(
+    (await owner.files()).filter((name) => /amqp|queues/.test(name)),
+    [],
+  )
 
   await second.connect()
   await host.page.close()

@@ -10,7 +10,9 @@ import { defer, fromRoot, open } from '../../support/node.mjs'
 /** @typedef {import('../../../www/sdk/amqp.js').Queues} Queues */
 
 export const ONE_BROKER = { brokers: 1, config: {} }
-export const DEFINITIONS = { queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }] }
+export const DEFINITIONS = {
+  queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }],
+}
 
 /**
  * A cluster in Node whose queue server has the durable queue `orders`.
@@ -56,7 +58,7 @@ export async function publish(channel, queue, texts) {
 /** Takes all messages of a queue. @param {string} queue @returns {Promise<string[]>} */
 export async function drain(channel, queue) {
   const texts = []
-  for (let message; (message = await channel.get(queue, { noAck: true })); ) texts.push(String(message.content))
+  for (let message; (message = await channel.get(queue, { noAck: true }));) texts.push(String(message.content))
   return texts
 }
 
@@ -77,7 +79,8 @@ export function statesOf(queues) {
 export const numbers = (count, first = 0) => Array.from({ length: count }, (_, at) => String(first + at))
 
 /** The test site, with @cloudamqp/amqp-client. @param {TestContext} t */
-export const startShopSite = (t) => startSite(t, { '/cloudamqp/': fromRoot('node_modules/@cloudamqp/amqp-client/dist') })
+export const startShopSite = (t) =>
+  startSite(t, { '/cloudamqp/': fromRoot('node_modules/@cloudamqp/amqp-client/dist') })
 
 /**
  * A new tab. `tab.name(…)` calls a function of tests/support/pages/queues.js in it.

@@ -21,13 +21,13 @@ export async function openCluster(options) {
 export async function openQueues(from = '/sdk/amqp.js', options = {}) {
   queues = await (await import(from)).openQueues(cluster, { definitions: DEFINITIONS, ...options })
   queues.on('state', ({ state }) => seen.states.push(state))
+  queues.WebSocket.install()
   return queues.state
 }
 
 /** Waits for the server, and opens a confirm channel. */
 export async function connect() {
   await until('the server runs', () => ['running', 'blocked'].includes(queues.state))
-  globalThis.WebSocket = queues.WebSocket
   const { AMQPWebSocketClient } = await import(CLIENT)
   client = new AMQPWebSocketClient({ url: 'ws://tabmq', frameMax: 131072 })
   client.onerror = () => {}
@@ -72,7 +72,7 @@ export async function drain(isLarge = false) {
   const own = await new client.constructor({ url: 'ws://tabmq', frameMax: 131072 }).connect()
   const reader = await own.channel()
   const found = []
-  for (let message; (message = await reader.basicGet('orders', { noAck: false })); ) {
+  for (let message; (message = await reader.basicGet('orders', { noAck: false }));) {
     found.push(isLarge ? message.body[0] : message.bodyToString())
     await message.ack()
   }

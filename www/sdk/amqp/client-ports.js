@@ -1,11 +1,9 @@
 // The connections of clients, in the queue server's worker. Each is a MessagePort that carries, both ways: an
 // ArrayBuffer of bytes; a number, for so many more bytes that were read; and `null`, which closes it.
 
-/** A sender waits while so many of its bytes are not reported as read, as in src/queue-server/lib.rs. */
-export const WINDOW_BYTES = 1 << 20
 /** The server reports after it has read so many bytes. */
 const REPORT_BYTES = 64 << 10
-/** A client is cut off when it is so far ahead: it ignores the window, and its bytes would fill the memory. */
+/** A client is cut off when it is so far ahead: it ignores the window of 1 MiB, and its bytes would fill the memory. */
 const AHEAD_BYTES_MAX = 64 << 20
 
 /**

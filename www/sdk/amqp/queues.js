@@ -5,6 +5,7 @@ import { Connections } from './connections.js'
 import { checkRequest } from './options.js'
 import { importing, reasonOf } from './protocol.js'
 import { Route } from './route.js'
+import { webSocketClass } from './websocket.js'
 
 /** The most characters of a connection's name. */
 const NAME_LENGTH_MAX = 255
@@ -13,6 +14,7 @@ const NAME_LENGTH_MAX = 255
 /** @typedef {import('../amqp.js').StateChange} StateChange */
 
 export class Queues {
+  WebSocket = webSocketClass(() => this.connect())
   #link
   #route
   #timeout
