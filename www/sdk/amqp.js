@@ -1,10 +1,14 @@
 // tabmq/amqp: a RabbitMQ-compatible queue server on a cluster. Importing this file does nothing else.
 import { linkOf, openOnCluster } from './amqp/index.js'
+import { serveAttached } from './net/index.js'
+
+// For `attach`. It is no part of the package's API.
+export { serveAttached }
 
 /** @param {unknown} cluster @param {unknown} [options] */
 export function openQueues(cluster, options) {
   // For `attach`: a bundler has renamed this file, so the cluster could not import it.
   const link = linkOf(cluster)
-  if (link) link.module ??= { openQueues }
+  if (link) link.module ??= { openQueues, serveAttached }
   return openOnCluster(cluster, options)
 }

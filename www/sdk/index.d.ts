@@ -125,6 +125,23 @@ export interface ListenOptions {
    * addresses; a client is told the one that it has used.
    */
   host?: string
+  /**
+   * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has the
+   * user guest with the password guest. Default: no such port, or a free one with `definitions`.
+   */
+  amqpPort?: number
+  /** A port for RabbitMQ's management API, always on 127.0.0.1; 0: a free one. Default: no such port. */
+  managementPort?: number
+  /** RabbitMQ's definitions, as an object or as the text of definitions.json: see `openQueues`. */
+  definitions?: object | string
+}
+
+/** The addresses of the brokers, and the URLs of the ports for RabbitMQ's clients that were asked for. */
+export type Addresses = string[] & {
+  /** Such as 'amqp://127.0.0.1:5672'. */
+  amqpUrl?: string
+  /** Such as 'http://127.0.0.1:15672'. */
+  managementUrl?: string
 }
 
 export interface LinkFaults {
@@ -247,7 +264,7 @@ export interface Cluster extends AsyncDisposable {
    * Rejects with TabmqListenError if a port is in use. A cluster that listens keeps the process alive until `close`,
    * like a `net.Server`.
    */
-  listen(options?: ListenOptions): Promise<string[]>
+  listen(options?: ListenOptions): Promise<Addresses>
   /**
    * Node only: serves tabmq's page for this cluster: its topics, records, groups and brokers, and buttons that change
    * them. Resolves with the page's address, which contains a secret: whoever knows it can use the cluster. Rejects with
@@ -267,8 +284,11 @@ export interface Cluster extends AsyncDisposable {
    * Lasts until `detach`, until the command ends, or until the brokers no longer run in their tab; the event `detached`
    * has the reason. Rejects with TabmqListenError if a port is in use, and with KafkaJSConnectionError if the command
    * does not answer or refuses this page.
+   *
+   * A command with --amqp-port or --management-port also starts the queue server. In a bundled app, call `openQueues`
+   * first, in the tab that owns the cluster.
    */
-  attach(url: string | URL): Promise<string[]>
+  attach(url: string | URL): Promise<Addresses>
   /** Ends what `attach` has begun, and closes the connections of the clients. */
   detach(): Promise<void>
   /** The addresses from `attach` while it lasts, also if another tab has called it; otherwise null. */

@@ -1,6 +1,6 @@
 // Kafka clients outside the browser reach this page's brokers through `npx tabmq attach`. The command has the TCP ports
 // (node/gate.js); this page tells it which to open, and passes its connections to the brokers.
-import { KafkaJSConnectionError, TabmqListenError, coded } from '../base/index.js'
+import { KafkaJSConnectionError, TabmqListenError, TabmqStartError, coded } from '../base/index.js'
 import { Listening, dial, relay } from '../net/index.js'
 
 /**
@@ -13,16 +13,21 @@ export async function attach(door, url, detached) {
   /** Ports that the command is opening. @type {Map<number, (answer: any) => void>} */
   const calls = new Map()
   let next = 0
+  /** Why the command is gone. @type {Error | undefined} */ let ended
   let isAttached = false
+  /** Takes the connections and requests of RabbitMQ's clients. @type {(message: any) => void} */
+  let forQueues = () => {}
   const { tunnel, hello, hangUp } = await dial(
     'attach',
     url,
     (message) => {
       if (message.type === 'connect') connected(message)
+      else if (message.type === 'amqp' || message.type === 'request') forQueues(message)
       else calls.get(message.call)?.(message)
     },
     (reason) => {
       const error = new KafkaJSConnectionError(coded('ended', '{cause} (npx tabmq attach)', { cause: reason }))
+      ended = error
       for (const answer of [...calls.values()]) answer({ error })
       listening.end()
       door.closed.removeEventListener('abort', over)
@@ -31,6 +36,18 @@ export async function attach(door, url, detached) {
   )
   /** By broker. @type {Map<number, import('../net/listeners.js').Connect>} */
   const connects = new Map()
+
+  /** Resolves with the command's answer, or with `{ error }`. @param {object} message */
+  async function call(message) {
+    if (ended) return { error: ended }
+    const call = ++next
+    const answer = await new Promise((resolve) => {
+      calls.set(call, resolve)
+      tunnel.say({ ...message, call })
+    })
+    calls.delete(call)
+    return answer
+  }
 
   /**
    * A client has reached a broker's port.
@@ -59,12 +76,7 @@ export async function attach(door, url, detached) {
       /** @param {number} port */
       async open(port, patience = 0) {
         gate.isOpen = true
-        const call = ++next
-        const { error, ...answer } = await new Promise((resolve) => {
-          calls.set(call, resolve)
-          tunnel.say({ type: 'open', call, broker: id, port, patience })
-        })
-        calls.delete(call)
+        const { error, ...answer } = await call({ type: 'open', broker: id, port, patience })
         if (!error) return void (gate.port = answer.port)
         gate.isOpen = false
         throw error instanceof Error ? error : new TabmqListenError(hello.host, port, error)
@@ -82,6 +94,15 @@ export async function attach(door, url, detached) {
   door.closed.addEventListener('abort', over)
   try {
     await listening.open()
+    if (hello.queues) {
+      const { module, tab } = await door.loadQueues().catch((cause) => {
+        throw new TabmqStartError("tabmq/amqp could not be loaded: call openQueues(cluster) first, in the tab that owns the cluster", { cause })
+      })
+      forQueues = module.serveAttached(tunnel, await module.openQueues(tab))
+      const { error } = await call({ type: 'queues' })
+      if (error) throw error
+      listening.urls = hello.queues
+    }
   } catch (error) {
     tunnel.close(error.message)
     throw error

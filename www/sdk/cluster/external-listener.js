@@ -16,13 +16,14 @@ export class ExternalListener {
   #workers
   #feed
   #closed
+  #loadQueues
 
   /**
    * @param {import('./workers.js').Workers} workers @param {import('../events/feed.js').Feed} feed
    * @param {AbortSignal} closed @param {LoadQueues} loadQueues
    */
   constructor(workers, feed, closed, loadQueues) {
-    this.loadQueues = loadQueues
+    this.#loadQueues = loadQueues
     this.#workers = workers
     this.#feed = feed
     this.#closed = closed
@@ -67,6 +68,7 @@ export class ExternalListener {
       accept: (id, from, reached) => this.#workers.connect(HOST_PREFIX + id, PORT, { from, reached }),
       advertise: (ports) => this.#workers.advertise(ports),
       closed: this.#closed,
+      loadQueues: this.#loadQueues,
     }
   }
 

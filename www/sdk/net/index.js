@@ -2,6 +2,7 @@
 export { clientPort } from './client-port.js'
 export { PortSocket } from './kafkajs-socket.js'
 export { Listening } from './listeners.js'
+export { queuesOver, serveAttached } from './queue-tunnel.js'
 export {
   AHEAD_BYTES,
   COMMAND_ENDED,

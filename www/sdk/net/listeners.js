@@ -17,6 +17,7 @@ const PORT_WAIT_MS = 2000
  * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of Gate
  * @property {(ports: [number, number][]) => void} advertise tells the brokers the port of each broker
  * @property {AbortSignal} closed
+ * @property {import('../cluster/external-listener.js').LoadQueues} loadQueues
  */
 
 /**
@@ -35,6 +36,8 @@ export class Listening {
   #end = () => {}
   /** By broker. @type {Map<number, BrokerGate>} */ #gates = new Map()
   /** Ports that are being opened, by broker. @type {Map<number, Promise<void>>} */ #opening = new Map()
+
+  /** Of the ports for RabbitMQ's clients. @type {{ amqpUrl?: string, managementUrl?: string }} */ urls = {}
 
   /**
    * @param {Door} door @param {number} first @param {string} host
@@ -76,9 +79,9 @@ export class Listening {
     this.#end()
   }
 
-  /** The address of each broker. */
+  /** The address of each broker, with `urls` as properties of the list. */
   addresses() {
-    return [...this.#gates.values()].map(({ port }) => addressOf(this.#host, port))
+    return Object.assign([...this.#gates.values()].map(({ port }) => addressOf(this.#host, port)), this.urls)
   }
 
   /** Resolves when the ports of all running brokers are open. Rejects if one can't be opened. */

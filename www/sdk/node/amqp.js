@@ -2,6 +2,10 @@
 import { restored } from '../index.js'
 import { linkOf, openOnCluster, openOnJournal } from '../amqp/index.js'
 
+// For `listen`, `attach` and the command. They are no part of the package's API.
+export { serveAttached } from '../net/index.js'
+export { openQueuePorts } from './queue-ports.js'
+
 /** @param {unknown} cluster or the options, with `journal` @param {unknown} [options] */
 export function openQueues(cluster, options) {
   const isJournal = !linkOf(cluster) && 'journal' in Object(cluster)

@@ -10,6 +10,12 @@ export const FOR_PAGES = /** @type {const} */ ({
   help: { type: 'boolean', short: 'h' },
 })
 
+/** The options of the commands that have ports for RabbitMQ's clients. */
+export const FOR_QUEUES = /** @type {const} */ ({
+  'amqp-port': { type: 'string' },
+  'management-port': { type: 'string' },
+})
+
 /** Ends with a sentence about what is wrong. @param {string} sentence @param {number} code @returns {never} */
 export function refuse(sentence, code) {
   console.error(`tabmq: ${sentence}`)
@@ -22,12 +28,27 @@ export function refuse(sentence, code) {
  */
 const LOOK_MS = 500
 
-/** Ends the process with Ctrl-C, and when npx has been asked to end. */
-export function endWhenAsked() {
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit())
+/** The time that a command gets to close its connections, in ms. */
+const CLOSE_WAIT_MS = 5000
+
+/**
+ * Ends the process with Ctrl-C, and when npx has been asked to end.
+ * @param {() => Promise<unknown> | undefined} [close] runs first
+ */
+export function endWhenAsked(close) {
+  let isEnding = false
+  async function end() {
+    // npx passes on the Ctrl-C that this process has got from the terminal, too.
+    if (isEnding) return
+    isEnding = true
+    setTimeout(() => process.exit(), CLOSE_WAIT_MS)
+    await close?.()?.catch(() => {})
+    process.exit()
+  }
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, end)
   if (process.env.npm_command !== 'exec') return
   const shell = process.ppid
-  setInterval(() => process.ppid === shell || process.exit(), LOOK_MS).unref()
+  setInterval(() => process.ppid === shell || end(), LOOK_MS).unref()
 }
 
 /** An option that must be a number; functions of the package check the rest. @param {string} text */
@@ -38,6 +59,27 @@ export function portOf(text, option, help) {
   const port = number(text)
   if (port <= PORT_MAX) return port
   return refuse(`--${option}: must be a whole number from 0 to ${PORT_MAX}. See ${help} --help`, 2)
+}
+
+/**
+ * The ports of FOR_QUEUES that were given.
+ * @param {{ 'amqp-port'?: string, 'management-port'?: string }} values @param {string} help as in `portOf`
+ */
+export function queuePortsOf(values, help) {
+  const [amqpPort, managementPort] = /** @type {const} */ (['amqp-port', 'management-port']).map((option) => {
+    const text = values[option]
+    return text === undefined ? undefined : portOf(text, option, help)
+  })
+  return { amqpPort, managementPort }
+}
+
+/** The flag for an option of the package: `--amqp-port` for `amqpPort`. */
+export const flagOf = (option = 'port') => `--${option.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`)}`
+
+/** Prints where the queue server is. @param {import('./queue-ports.js').QueuePorts['urls']} urls */
+export function printQueueUrls({ amqpUrl, managementUrl }) {
+  if (amqpUrl) console.log(`the queue server is at ${amqpUrl}`)
+  if (managementUrl) console.log(`the management API is at ${managementUrl}`)
 }
 
 /**

@@ -1,18 +1,25 @@
 // `npx tabmq attach`: Kafka clients outside the browser reach a cluster that runs in a page. This process has the TCP
 // ports, and a page has the brokers. It says which ports to open (cluster/attach.js), and gets the bytes of their
 // connections. So this process knows nothing of Kafka but the lengths of frames.
+//
+// The ports for RabbitMQ's clients are open from the start, and lead to the queue server of whichever page is attached.
 import { addressOf } from '../base/index.js'
-import { Tunnel, VERSION } from '../net/index.js'
-import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
-import { Entrance, isLoopback, whyClosed } from './entrance.js'
+import { Tunnel, VERSION, queuesOver } from '../net/index.js'
+import { FOR_PAGES, FOR_QUEUES, endWhenAsked, flagOf, portOf, printQueueUrls, queuePortsOf, read, refuse } from './arguments.js'
+import { Entrance, whyClosed } from './entrance.js'
 import { frames } from './frames.js'
 import { Gate } from './gate.js'
+import { isLoopback } from './hosts.js'
+import { openQueuePorts } from './queue-ports.js'
 
-const HELP = `Lets Kafka clients on this machine reach a cluster that runs in a page.
+const HELP = `Lets Kafka and RabbitMQ clients on this machine reach a cluster that runs in a page.
 
     npx tabmq attach [options]
 
     --port P           the port of the first broker; the others get the next ones (default 9092; 0: free ports)
+    --amqp-port P      a port for RabbitMQ's clients, such as 5672
+    --management-port P
+                       a port for RabbitMQ's management API, such as 15672; only this machine reaches it
     --host ADDRESS     the address to listen on (default 127.0.0.1, which only this machine reaches)
     --origin URL       a site whose pages may join, such as https://example.com; can be repeated. Pages that come from
                        this machine (http://localhost:5173) always may
@@ -22,6 +29,7 @@ const HELP = `Lets Kafka clients on this machine reach a cluster that runs in a 
 
 const OPTIONS = /** @type {const} */ ({
   port: { type: 'string' },
+  ...FOR_QUEUES,
   ...FOR_PAGES,
 })
 
@@ -30,6 +38,12 @@ const CONNECTIONS_MAX = 1000
 /** The most brokers of one page: those of a cluster, and as many that were replaced. */
 const GATES_MAX = 18
 
+/**
+ * The ports for RabbitMQ's clients. `urls`: null without such ports; `server`: null while no page offers its queues.
+ * @typedef {{ urls: import('./queue-ports.js').QueuePorts['urls'] | null,
+ *   server: import('../net/queue-tunnel.js').QueueServer | null }} Queues
+ */
+
 /** @param {string[]} args */
 export async function run(args) {
   const values = read(OPTIONS, 'npx tabmq attach', args)
@@ -37,7 +51,9 @@ export async function run(args) {
   const { host = '127.0.0.1', origin: origins = [] } = values
   const port = portOf(values.port ?? '9092', 'port', 'npx tabmq attach')
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port', 'npx tabmq attach')
+  const queuePorts = queuePortsOf(values, 'npx tabmq attach')
   endWhenAsked()
+  /** @type {Queues} */ const queues = { urls: null, server: null }
   /** The page that is attached. @type {import('ws').WebSocket | null} */
   let attached = null
   const entrance = new Entrance({
@@ -49,7 +65,7 @@ export async function run(args) {
       // One page has the address, and another one can't use it.
       entrance.renew()
       attached = socket
-      serve(socket, host, port)
+      serve(socket, host, port, queues)
       socket.on('close', (code, reason) => {
         if (attached !== socket) return
         attached = null
@@ -63,15 +79,26 @@ export async function run(args) {
     const probe = new Gate(host, () => refuse('no page yet', 1))
     await probe.open(port)
     probe.shut()
-    await entrance.open(pagePort)
+    if (Object.values(queuePorts).some((given) => given !== undefined))
+      queues.urls = (await openQueuePorts(whileAttached(queues), { host, ...queuePorts })).urls
+    await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
   } catch (error) {
-    refuse(`${error.message} (--port)`, 1)
+    refuse(`${error.message} (${flagOf(error.option)})`, 1)
   }
   if (!isLoopback(host))
     console.error(
       `tabmq: warning: with --host ${host}, whoever reaches this machine can read and change the cluster in the page`,
     )
   invite(entrance.url)
+}
+
+/** @param {Queues} queues @returns {import('../net/queue-tunnel.js').QueueServer} */
+function whileAttached(queues) {
+  function server() {
+    if (!queues.server) throw new Error('No page with a queue server is attached.')
+    return queues.server
+  }
+  return { connect: (name) => server().connect(name), request: (request) => server().request(request) }
 }
 
 /** @param {string} url */
@@ -88,15 +115,39 @@ The address works once. Ctrl-C ends the command.`)
 /**
  * Opens the ports that the page wants, and passes their connections to it.
  * @param {import('ws').WebSocket} socket @param {string} host @param {number} first the port of broker 1; 0 for free ports
+ * @param {Queues} queues
  */
-function serve(socket, host, first) {
+function serve(socket, host, first, queues) {
   /** By broker. @type {Map<number, Gate>} */ const gates = new Map()
   let isFull = false
+  /** Set when the page offers its queues. @type {Queues['server']} */ let server = null
   const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
     if (message.type === 'open') open(message)
     else if (message.type === 'shut') gates.get(message.broker)?.shut()
+    else if (message.type === 'queues') offered(message.call)
     else if (message.type === 'ready') ready()
   })
+
+  /** Throws if no further connection may be opened. */
+  function admit() {
+    const wasFull = isFull
+    isFull = tunnel.size >= CONNECTIONS_MAX
+    if (isFull && !wasFull) console.error(`tabmq: clients are refused: ${CONNECTIONS_MAX} connections are open`)
+    if (isFull) throw new Error('too many connections')
+  }
+
+  /** The page's queue server runs. @param {number} call */
+  function offered(call) {
+    const { connect, request } = queuesOver(tunnel)
+    queues.server = server = {
+      connect(name) {
+        admit()
+        return connect(name)
+      },
+      request,
+    }
+    tunnel.say({ type: 'opened', call })
+  }
 
   /** @param {{ call: number, broker: number, port: number, patience: number }} message */
   async function open({ call, broker, port, patience }) {
@@ -118,12 +169,7 @@ function serve(socket, host, first) {
     const gate = new Gate(
       host,
       (client, reached) => {
-        if (tunnel.size >= CONNECTIONS_MAX) {
-          if (!isFull) console.error(`tabmq: clients are refused: ${CONNECTIONS_MAX} connections are open`)
-          isFull = true
-          throw new Error('too many connections')
-        }
-        isFull = false
+        admit()
         const { id, line } = tunnel.open()
         tunnel.say({ type: 'connect', id, broker, client, reached })
         return line
@@ -138,6 +184,9 @@ function serve(socket, host, first) {
     console.log('\na page has joined')
     const addresses = [...gates].map(([broker, { port }]) => ({ broker, address: addressOf(host, port) }))
     for (const { broker, address } of addresses) console.log(`broker ${broker} is at ${address}`)
+    if (queues.urls && server) printQueueUrls(queues.urls)
+    else if (queues.urls)
+      console.error("tabmq: RabbitMQ's clients are refused: this page has an older tabmq, without queues. Update it")
     console.log(`ready
 
 Try it with kcat, in another terminal:
@@ -146,8 +195,9 @@ Try it with kcat, in another terminal:
   }
 
   socket.on('close', () => {
+    if (queues.server === server) queues.server = null
     tunnel.ended()
     for (const gate of gates.values()) gate.shut()
   })
-  tunnel.say({ type: 'hello', version: VERSION, host, port: first })
+  tunnel.say({ type: 'hello', version: VERSION, host, port: first, ...(queues.urls && { queues: queues.urls }) })
 }

@@ -1,7 +1,10 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
-import { TabmqFileError, TabmqListenError, TabmqOptionError, TabmqSnapshotError, createCluster } from '../index.js'
-import { endWhenAsked, number, read, refuse } from './arguments.js'
+import { TabmqFileError, TabmqOptionError, TabmqSnapshotError, createCluster } from '../index.js'
+import { placeAt } from '../base/index.js'
+import { FOR_QUEUES, endWhenAsked, flagOf, number, printQueueUrls, queuePortsOf, read, refuse } from './arguments.js'
+import { readDefinitions, refuseOpenGuest, startQueues } from './cli-queues.js'
+import { openQueuePorts } from './queue-ports.js'
 
 const HELP = `A Kafka-compatible cluster on this machine. Its data is in memory, and ends with it.
 
@@ -18,9 +21,18 @@ const HELP = `A Kafka-compatible cluster on this machine. Its data is in memory,
     --version          prints the version
     --help             prints this
 
+For RabbitMQ's clients, as guest with the password guest:
+
+    --amqp-port P      the port for AMQP 0-9-1, such as 5672
+    --management-port P
+                       the port of the management API, such as 15672; only this machine reaches it
+    --definitions FILE begins with the exchanges, queues, bindings, users and policies of RabbitMQ's definitions.json
+    --journal ADDRESS  starts no brokers, and stores the queues in the Kafka cluster at HOST:PORT[,HOST:PORT]
+                       (with these two, --amqp-port is 5672 by default)
+
 Two commands connect a page with the world outside it; add --help to each:
 
-    npx tabmq attach   lets Kafka clients on this machine reach a cluster that runs in a page
+    npx tabmq attach   lets Kafka and RabbitMQ clients on this machine reach a cluster that runs in a page
     npx tabmq pipe     lets a page reach a Kafka cluster
 `
 
@@ -32,11 +44,26 @@ const OPTIONS = /** @type {const} */ ({
   config: { type: 'string', multiple: true },
   ui: { type: 'boolean' },
   load: { type: 'string' },
+  ...FOR_QUEUES,
+  definitions: { type: 'string' },
+  journal: { type: 'string' },
   version: { type: 'boolean', short: 'v' },
   help: { type: 'boolean', short: 'h' },
 })
 
-const { brokers = '1', port = '9092', host, profile, config = [], ui, load, help, version } = read(OPTIONS, 'npx tabmq')
+/** The options that mean nothing with --journal. */
+const FOR_BROKERS = ['brokers', 'port', 'profile', 'config', 'ui', 'load']
+const AMQP_PORT = 5672
+/** For ports that are opened only to see whether they are free. @type {import('../net/queue-tunnel.js').QueueServer} */
+const NO_SERVER = {
+  connect() {
+    throw new Error('The queue server is starting.')
+  },
+  request: () => Promise.reject(new Error('The queue server is starting.')),
+}
+
+const values = read(OPTIONS, 'npx tabmq')
+const { brokers = '1', port = '9092', host = '127.0.0.1', profile, config = [], ui, load, journal, help, version } = values
 if (help) {
   process.stdout.write(HELP)
   process.exit()
@@ -61,8 +88,26 @@ function contentsOf(path) {
   }
 }
 
-endWhenAsked()
+const definitions = values.definitions === undefined ? undefined : readDefinitions(values.definitions)
+const queuePorts = queuePortsOf(values, 'npx tabmq')
+if (definitions || journal !== undefined) queuePorts.amqpPort ??= AMQP_PORT
+
+/** Closes the connections of RabbitMQ's clients with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
+let closeQueues
+endWhenAsked(() => closeQueues?.())
 try {
+  await (journal === undefined ? runCluster() : runOnJournal(journal))
+} catch (error) {
+  if (error instanceof TabmqOptionError) refuse(`--${error.message}. See npx tabmq --help`, 2)
+  if (error instanceof TabmqSnapshotError || error instanceof TabmqFileError)
+    refuse(`--load: ${load}: ${error.message}`, 2)
+  // A broker's own words about its configs.
+  const [, config] = /: (Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
+  if (config) refuse(`--config: ${config}`, 2)
+  refuse(error.name === 'TabmqListenError' ? `${error.message} (${flagOf(error.option)})` : error.message, 1)
+}
+
+async function runCluster() {
   const cluster = await createCluster({
     brokers: number(brokers),
     profile: /** @type {any} */ (profile),
@@ -70,11 +115,14 @@ try {
   })
   const loaded = snapshot && (await cluster.restore(snapshot))
   const addresses = await cluster.listen({ port: number(port), host })
+  const hasQueues = Object.values(queuePorts).some((given) => given !== undefined)
+  const urls = hasQueues ? await serveQueues(await startQueues(cluster, definitions)) : {}
   cluster.on('event', (event) => {
     if (event.type === 'workerState' && event.facts.state === 'crashed')
       console.error(`tabmq: broker ${event.broker} has crashed: ${event.facts.reason}`)
   })
   addresses.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
+  printQueueUrls(urls)
   if (loaded)
     console.log(`loaded ${load} (topics: ${loaded.topics}, records: ${loaded.records}, groups: ${loaded.groups})`)
   if (ui) console.log(`the page is at ${await cluster.ui()}`)
@@ -84,12 +132,29 @@ Try it with kcat, in another terminal:
     echo hello | kcat -b ${addresses[0]} -P -t greetings
     kcat -b ${addresses[0]} -C -t greetings -e
 Ctrl-C ends the cluster.`)
-} catch (error) {
-  if (error instanceof TabmqOptionError) refuse(`--${error.message}. See npx tabmq --help`, 2)
-  if (error instanceof TabmqSnapshotError || error instanceof TabmqFileError)
-    refuse(`--load: ${load}: ${error.message}`, 2)
-  // A broker's own words about its configs.
-  const [, config] = /: (Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
-  if (config) refuse(`--config: ${config}`, 2)
-  refuse(error instanceof TabmqListenError ? `${error.message} (--port)` : error.message, 1)
+}
+
+/** @param {string} journal */
+async function runOnJournal(journal) {
+  const needless = FOR_BROKERS.find((option) => option in values)
+  if (needless) refuse(`--${needless}: can't be used with --journal, which starts no brokers`, 2)
+  if (!journal.split(',').every((address) => placeAt(address.trim())))
+    refuse('--journal: must be the address of a Kafka broker, such as localhost:9092. See npx tabmq --help', 2)
+  // Before the server starts, which fences the one that has the journal: a second start by mistake must not end the first.
+  const probe = await openQueuePorts(NO_SERVER, { host, ...queuePorts })
+  await probe.close()
+  const queues = await startQueues({ journal }, definitions).catch((error) => refuse(`${error.message} (--journal)`, 1))
+  await refuseOpenGuest(queues, host)
+  printQueueUrls(await serveQueues(queues))
+  console.log(`the journal is the topic __queues at ${journal}
+ready
+
+Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
+}
+
+/** Opens the ports, and resolves with their URLs. @param {import('../amqp.js').Queues} queues */
+async function serveQueues(queues) {
+  const ports = await openQueuePorts(queues, { host, ...queuePorts })
+  closeQueues = () => queues.close().finally(ports.close)
+  return ports.urls
 }

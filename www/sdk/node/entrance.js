@@ -9,22 +9,16 @@ import { hostname } from 'node:os'
 import { WebSocketServer } from 'ws'
 import { TabmqListenError, inUrl } from '../base/index.js'
 import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../net/index.js'
+import { EVERYWHERE, LOOPBACK, isLocalName, nameIn } from './hosts.js'
 
 /** A page that has not answered for this time is gone, in ms. */
 const SILENCE_MS = 20000
 /** The time in which a page must agree that its connection closes, in ms. A frozen page does not. */
 const CLOSE_WAIT_MS = 1000
-/** Addresses that only this machine can reach. */
-const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 /** The most pages that are connected at the same time. */
 const PAGES_MAX = 100
 /** The most TCP connections, also those that load the page's files or have not said what they want. */
 const SOCKETS_MAX = 1000
-/** With these, the command listens on all addresses of the machine. */
-const EVERYWHERE = ['0.0.0.0', '::']
-
-/** @param {string} host */
-export const isLoopback = (host) => LOOPBACK.includes(host) || host === '::1'
 
 export class Entrance {
   #command
@@ -131,8 +125,7 @@ export class Entrance {
       if (isIP(name.replace(/^\[|]$/g, ''))) return null
       own.push(hostname(), `${hostname()}.local`)
     }
-    const isLocal = LOOPBACK.includes(name) || name.endsWith('.localhost') || (isIP(name) && name.startsWith('127.'))
-    if (isLocal || (name && own.map(nameIn).includes(name))) return null
+    if (isLocalName(name) || (name && own.map(nameIn).includes(name))) return null
     return `this host name is not admitted: use the printed address, or start it with --host ${name || 'NAME'}`
   }
 
@@ -174,12 +167,6 @@ export class Entrance {
     })
     this.#onPage(socket)
   }
-}
-
-/** The host name in its usual form, without the port; '' if it is none. @param {string} host as in the header */
-function nameIn(host) {
-  const isHost = /^[\w.:[\]-]+$/.test(host) && URL.canParse(`http://${host}`)
-  return isHost ? new URL(`http://${host}`).hostname.replace(/\.$/, '') : ''
 }
 
 /** Why a page's WebSocket was closed. @param {number} code @param {string} reason */

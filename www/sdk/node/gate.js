@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { TabmqListenError } from '../base/index.js'
+import { plain } from './bind.js'
 import { splice } from './splice.js'
 
 /** The pause before another attempt to open a port that is in use, in ms. */
@@ -83,6 +84,3 @@ export class Gate {
     splice(socket, broker, { reports: true, accepts: this.#accepts?.() })
   }
 }
-
-/** A port for both kinds of addresses reports those of IPv4 as `::ffff:127.0.0.1`. */
-const plain = (address = '') => address.replace(/^::ffff:/, '')

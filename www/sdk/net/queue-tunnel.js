@@ -1,0 +1,69 @@
+// The queue server of a page, for `npx tabmq attach`: both ends of what they add to the tunnel (tunnel.js).
+//
+//   { type: 'amqp', id, name }        connection `id` carries the bytes of an AMQP client
+//   { type: 'request', id, length }   connection `id` carries a request of the management API, `length` bytes of JSON;
+//                                     then the response as JSON, and its end. Both can be larger than a message
+import { relay } from './tunnel.js'
+
+/**
+ * What the ports need of a queue server.
+ * @typedef {{ method: string, path: string, body: string, login?: { user: string, password: string } }} ApiRequest
+ * @typedef {Object} QueueServer
+ * @property {(name: string) => import('../node/splice.js').PortLike} connect name: the addresses of both ends
+ * @property {(request: ApiRequest) => Promise<{ status: number, body: string }>} request
+ */
+
+/** The command's end. @param {import('./tunnel.js').Tunnel} tunnel @returns {QueueServer} */
+export function queuesOver(tunnel) {
+  return {
+    connect(name) {
+      const { id, line } = tunnel.open()
+      tunnel.say({ type: 'amqp', id, name })
+      return line
+    },
+    async request(request) {
+      const bytes = encoded(request)
+      const { id, line } = tunnel.open()
+      tunnel.say({ type: 'request', id, length: bytes.byteLength })
+      line.postMessage(bytes)
+      return JSON.parse(await textOf(line))
+    },
+  }
+}
+
+/**
+ * The page's end. Returns the function that takes the command's messages of the two types.
+ * @param {import('./tunnel.js').Tunnel} tunnel @param {QueueServer} queues
+ * @returns {(message: { type: string, id: number, name: string, length: number }) => Promise<void>}
+ */
+export function serveAttached(tunnel, queues) {
+  return async ({ type, id, name, length }) => {
+    const line = tunnel.line(id)
+    try {
+      if (type === 'amqp') return relay(line, /** @type {MessagePort} */ (queues.connect(name)))
+      line.postMessage(encoded(await queues.request(JSON.parse(await textOf(line, length)))))
+    } catch {
+      // The queue server has just ended. The command tells its client.
+    }
+    line.close()
+  }
+}
+
+/** @param {object} value */
+const encoded = (value) => new TextEncoder().encode(JSON.stringify(value)).buffer
+
+/**
+ * The text of a connection, up to its end or to `length` bytes. Rejects if it ends without a byte.
+ * @param {import('./tunnel.js').Line} line @returns {Promise<string>}
+ */
+function textOf(line, length = Infinity) {
+  const decoder = new TextDecoder()
+  let text = ''
+  return new Promise((resolve, reject) => {
+    line.onmessage = ({ data }) => {
+      if (data === null) return text ? resolve(text) : reject(new Error('The page or its queue server has ended.'))
+      text += decoder.decode(data, { stream: true })
+      if ((length -= data.byteLength) <= 0) resolve(text)
+    }
+  })
+}
