@@ -7,7 +7,7 @@ use tabmq_queues::policy::Policy;
 use tabmq_queues::{Error, Name, Queues, VhostSpec};
 
 use crate::call::Call;
-use crate::json::{Fields, invalid, key_missing, merged, short, table_json};
+use crate::json::{Fields, invalid, merged, short, table_json};
 use crate::login::allowed;
 use crate::response::{Reply, Response, bad_request, missing, not_found};
 use crate::status;
@@ -23,7 +23,7 @@ pub fn delete(call: &mut Call, delete: impl FnOnce(&mut Queues) -> Result<(), Er
 }
 
 pub fn vhosts(call: &Call) -> Reply<Json> {
-    call.vhosts(None)?.iter().map(|name| vhost_with_totals(call.queues, name)).collect()
+    call.visible_vhosts().iter().map(|name| vhost_with_totals(call.queues, name)).collect()
 }
 
 pub fn vhost(call: &Call, name: &str) -> Reply<Json> {
@@ -136,7 +136,9 @@ pub fn user_of(fields: Fields, queues: &mut Queues) -> Result<User, Error> {
 
 pub fn delete_users(call: &mut Call) -> Reply {
     call.administrator()?;
-    for name in Fields(&call.json()?).tags("users")?.ok_or_else(|| key_missing("users"))? {
+    let body = call.json()?;
+    Fields(&body).require(&["users"])?;
+    for name in Fields(&body).tags("users")?.unwrap_or_default() {
         // A user who is missing is as good as deleted.
         let _ = call.queues.delete_user(&name);
     }
@@ -183,6 +185,7 @@ pub fn put_permission(call: &mut Call, vhost: &str, user: &str) -> Reply {
 }
 
 pub fn permission_of(fields: Fields) -> Result<Permission, Error> {
+    fields.require(&["configure", "write", "read"])?;
     Permission::new(fields.required("configure")?, fields.required("write")?, fields.required("read")?)
 }
 
@@ -218,8 +221,8 @@ pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
 }
 
 pub fn policy_of(fields: Fields) -> Result<Policy, Error> {
+    fields.require(&["pattern", "definition"])?;
     let pattern = fields.required("pattern")?;
-    fields.get("definition").ok_or_else(|| key_missing("definition"))?;
     let (apply_to, priority) = (fields.text("apply-to")?, fields.integer("priority")?);
     Policy::new(pattern, apply_to.unwrap_or("all"), priority.unwrap_or(0), fields.table("definition")?)
 }

@@ -52,7 +52,8 @@ pub fn post(call: &mut Call, ends: &Ends) -> Reply {
     call.open(ends.vhost)?;
     let binding = binding_of(Fields(&call.json()?), ends.destination.clone())?;
     // Relative to the request's path, which ends with the destination.
-    let location = format!("{}/{}", escaped(parts(&ends.destination).1), escaped(properties_key(&binding)));
+    let key = escaped(properties_key(&binding)).replace("%7E", "~");
+    let location = format!("{}/{key}", escaped(parts(&ends.destination).1));
     call.queues.bind(call.session, ends.source, binding)?;
     Ok(Response::json(201, &object! { "location": location }))
 }

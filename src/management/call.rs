@@ -51,16 +51,16 @@ impl Call<'_> {
         allowed(self.caller.is_monitor(), "Not monitor user")
     }
 
-    /// Refuses a virtual host that is missing or that the caller may not look into.
+    /// Refuses a virtual host that is missing or not the caller's, for a request that looks something up in it.
     pub fn see(&self, vhost: &str) -> Reply<()> {
         self.queues.vhost(vhost).ok_or_else(not_found)?;
-        allowed(self.caller.is_monitor() || self.caller.has_access(vhost, self.queues), NO_ACCESS)
+        allowed(self.caller.is_administrator() || self.caller.has_access(vhost, self.queues), NO_ACCESS)
     }
 
-    /// Refuses a virtual host that is missing or that the caller may not work in.
-    pub fn enter(&self, vhost: &str) -> Reply<()> {
-        self.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
-        allowed(self.caller.is_administrator() || self.caller.has_access(vhost, self.queues), NO_ACCESS)
+    /// The virtual hosts whose names and totals the caller may know.
+    pub fn visible_vhosts(&self) -> Vec<Name> {
+        let names = self.queues.vhosts().map(|(name, _)| name.clone());
+        names.filter(|name| self.caller.is_monitor() || self.see(name).is_ok()).collect()
     }
 
     /// The virtual hosts of a list: the one of the path, or without one all that the caller may look into.
@@ -78,7 +78,8 @@ impl Call<'_> {
 
     /// Opens the session in a virtual host. The caller's permissions apply to it.
     pub fn open(&mut self, vhost: &str) -> Reply<()> {
-        self.enter(vhost)?;
+        self.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
+        self.see(vhost)?;
         Ok(open_session(self.queues, self.session, vhost, self.caller.user.clone())?)
     }
 }

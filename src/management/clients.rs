@@ -80,7 +80,10 @@ pub fn listed(queues: &Queues) -> impl Iterator<Item = ConnectionView<'_>> {
 }
 
 fn visible<'a>(call: &'a Call, vhost: Option<&str>) -> Reply<Vec<ConnectionView<'a>>> {
-    vhost.map_or(Ok(()), |vhost| call.see(vhost))?;
+    if let Some(vhost) = vhost.filter(|vhost| !call.caller.is_monitor() || call.queues.vhost(vhost).is_none())
+    {
+        call.see(vhost)?;
+    }
     let all = listed(call.queues).filter(|it| vhost.is_none_or(|vhost| *it.client.vhost == *vhost));
     Ok(all.filter(|it| call.caller.is_monitor() || call.caller.is(&it.client.user)).collect())
 }

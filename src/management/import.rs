@@ -298,7 +298,7 @@ fn label(list: &str, at: usize, item: &Json) -> String {
 fn one_line(error: &Error) -> String {
     let text = &error.text;
     match text.strip_prefix("[{key_missing,").and_then(|rest| rest.strip_suffix("}]")) {
-        Some(field) => format!("'{field}' is missing"),
+        Some(field) => format!("'{}' is missing", field.replace("},{key_missing,", "' is missing, and '")),
         None if text == "tags_not_present" => "'tags' is missing".into(),
         None if text == "null_not_allowed" => "an argument is null. Leave it out".into(),
         None => text.trim().replace("\n\n", ": "),

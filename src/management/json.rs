@@ -91,7 +91,15 @@ impl<'a> Fields<'a> {
     }
 
     pub fn required(self, name: &str) -> Result<&'a str, Error> {
-        self.text(name)?.ok_or_else(|| key_missing(name))
+        self.require(&[name])?;
+        Ok(self.text(name)?.unwrap_or_default())
+    }
+
+    /// The error lists all of these fields that are missing, in RabbitMQ's form.
+    pub fn require(self, names: &[&str]) -> Result<(), Error> {
+        let missing = names.iter().filter(|name| self.get(name).is_none());
+        let missing: Vec<_> = missing.map(|name| format!("{{key_missing,{name}}}")).collect();
+        if missing.is_empty() { Ok(()) } else { Err(invalid(format!("[{}]", missing.join(",")))) }
     }
 
     /// A required text of at most `SHORT_BYTES_MAX`.
@@ -149,10 +157,6 @@ impl<'a> Fields<'a> {
     pub fn table(self, name: &str) -> Result<Table, Error> {
         self.object(name)?.0.as_object().map_or(Ok(Table::default()), |fields| table_of(fields, 1))
     }
-}
-
-pub fn key_missing(name: &str) -> Error {
-    invalid(format!("[{{key_missing,{name}}}]"))
 }
 
 pub fn wrong(name: &str, wanted: &str, value: &Json) -> Error {

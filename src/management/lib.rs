@@ -92,14 +92,7 @@ impl Management {
 
     /// An output of the queues for the connection of a request.
     pub fn output(&mut self, output: Output, queues: &mut Queues) {
-        let id = match &output {
-            Output::Barrier(session)
-            | Output::Delivery(session, _)
-            | Output::Cancelled(session, _)
-            | Output::Failed(session, _)
-            | Output::Confirm { session, .. } => session.connection,
-            Output::Evicted { connection, .. } => *connection,
-        };
+        let id = connection_of(&output);
         match self.waiting.get_mut(&id) {
             Some(Waiting::Transfer(transfer)) => {
                 if let Some(response) = transfer.output(session_of(id), output, queues) {
@@ -141,6 +134,17 @@ impl Management {
         queues.disconnect(id);
         queues.sync(commit_of(id));
         self.waiting.insert(id, Waiting::Commit(response));
+    }
+}
+
+fn connection_of(output: &Output) -> ConnectionId {
+    match output {
+        Output::Barrier(session)
+        | Output::Delivery(session, _)
+        | Output::Cancelled(session, _)
+        | Output::Failed(session, _)
+        | Output::Confirm { session, .. } => session.connection,
+        Output::Evicted { connection, .. } => *connection,
     }
 }
 

@@ -49,9 +49,8 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
         (page.parse::<u32>(), size.map_or(Ok(PAGE_SIZE), str::parse))
     else {
         let size = size.unwrap_or("undefined");
-        return Err(bad_request(format!(
-            "Invalid pagination parameters: page number {page}, page size {size}"
-        )));
+        let reason = format!("Invalid pagination parameters: page number {page}, page size {size}");
+        return Err(Response::error(400, "invalid_pagination_parameters", reason));
     };
     let total = items.len();
     if let Some(name) = url.get("name") {

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `management` | use the virtual hosts in which the user has permissions, and see the user's own connections |
 //! | `policymaker` | also manage the policies of these |
-//! | `monitoring` | as `management`, and also see all virtual hosts, connections and the node |
+//! | `monitoring` | as `management`, and also see the node, all connections, and the totals of all virtual hosts |
 //! | `administrator` | all of that, manage virtual hosts, users, permissions and definitions, and close any connection |
 
 use tabmq_queues::{Name, Queues};

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use serde_json::Value as Json;
 use tabmq_queues::{Delivery, Error, Message, Properties};
 
-use crate::json::{Fields, invalid, key_missing, merged, short, table_json, text_json};
+use crate::json::{Fields, invalid, merged, short, table_json, text_json};
 
 /// The most bytes of a message's properties. They must fit into one frame of a consumer, which has 128 KiB by default.
 const PROPERTIES_BYTES_MAX: usize = 128_000;
@@ -21,10 +21,9 @@ pub struct Format {
 
 /// The message of a request to publish.
 pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
+    fields.require(&["routing_key", "properties", "payload", "payload_encoding"])?;
     let routing_key = fields.name("routing_key")?.to_owned().into();
-    fields.get("properties").ok_or_else(|| key_missing("properties"))?;
-    let payload = fields.get("payload").ok_or_else(|| key_missing("payload"))?;
-    let payload = payload.as_str().ok_or_else(|| invalid("payload_not_string"))?;
+    let payload = fields.0["payload"].as_str().ok_or_else(|| invalid("payload_not_string"))?;
     let body = match fields.required("payload_encoding")? {
         "string" => payload.as_bytes().to_vec(),
         "base64" => {
@@ -32,7 +31,7 @@ pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
             let digits: Vec<u8> = payload.bytes().filter(|byte| !byte.is_ascii_whitespace()).collect();
             BASE64_STANDARD.decode(digits).map_err(|_| invalid("'payload' is not base64"))?
         }
-        other => return Err(invalid(format!("{{unsupported_encoding,<<\"{other}\">>}}"))),
+        other => return Err(invalid(format!("'payload_encoding' must be string or base64, not {other}"))),
     };
     let properties = properties_of(fields.object("properties")?)?;
     let mut encoded = Vec::new();
@@ -109,6 +108,10 @@ fn properties_json(delivery: &Delivery) -> Json {
     };
     if let Json::Object(fields) = &mut json {
         fields.retain(|_, value| !value.is_null());
+        // As RabbitMQ writes an empty object here.
+        if fields.is_empty() {
+            return Json::Array(Vec::new());
+        }
     }
     json
 }

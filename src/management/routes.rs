@@ -52,7 +52,7 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         ["nodes"] => status::node(call, status::NODE).map(|node| vec![node].into()),
         ["nodes", name] => status::node(call, name),
         ["whoami"] => Ok(status::whoami(call)),
-        ["feature-flags"] => status::feature_flags(call),
+        ["feature-flags"] => Ok(status::feature_flags()),
         ["aliveness-test", vhost] => status::aliveness(call, vhost),
         ["healthchecks", "node", ..] => status::health(call, &["is-in-service"]),
         ["health", "checks", ref check @ ..] => status::health(call, check),

@@ -5,6 +5,7 @@ use tabmq_queues::{Counters, Name, Queues};
 
 use crate::call::Call;
 use crate::json::merged;
+use crate::login::allowed;
 use crate::response::{Reply, Response, not_found};
 
 /// The version of RabbitMQ whose API this is. Tools choose their requests by it.
@@ -23,7 +24,7 @@ const FEATURE_FLAGS: [&str; 6] = [
 ];
 
 pub fn overview(call: &Call) -> Reply<Json> {
-    let (queues, vhosts) = (&*call.queues, call.vhosts(None)?);
+    let (queues, vhosts) = (&*call.queues, call.visible_vhosts());
     let is_visible = |user: &str| call.caller.is_monitor() || call.caller.is(user);
     let connections =
         queues.connections().filter(|it| it.client.protocol.is_some() && is_visible(&it.client.user));
@@ -103,8 +104,7 @@ pub fn whoami(call: &Call) -> Json {
     object! { "name": name, "tags": call.caller.tags.clone(), "is_internal_user": true }
 }
 
-pub fn feature_flags(call: &Call) -> Reply<Json> {
-    call.administrator()?;
+pub fn feature_flags() -> Json {
     let flag = |name: &str| {
         object! {
             "name": name,
@@ -115,12 +115,12 @@ pub fn feature_flags(call: &Call) -> Reply<Json> {
             "provided_by": "rabbit",
         }
     };
-    Ok(FEATURE_FLAGS.map(flag).into())
+    FEATURE_FLAGS.map(flag).into()
 }
 
 pub fn aliveness(call: &Call, vhost: &str) -> Reply<Json> {
     call.see(vhost)?;
-    call.enter(vhost)?;
+    allowed(call.caller.has_access(vhost, call.queues), "Access refused.")?;
     Ok(object! { "status": "ok" })
 }
 
@@ -139,7 +139,7 @@ pub fn health(call: &Call, check: &[&str]) -> Reply<Json> {
             let is_served = |name: &&str| matches!(&*name.to_lowercase(), "amqp" | "amqp091" | "http");
             let missing: Vec<&str> = protocols.split(',').filter(|name| !is_served(name)).collect();
             if missing.is_empty() {
-                return Ok(ok);
+                return Ok(merged(ok, object! { "protocols": ["amqp", "http"] }));
             }
             failed(
                 object! { "reason": "No active listener", "missing": missing, "protocols": ["amqp", "http"] },

@@ -7,7 +7,7 @@ use tabmq_queues::access::Access;
 use tabmq_queues::{Delivery, DeliveryId, Message, Name, Outcome, Output, Queues, SessionId, Value};
 
 use crate::call::Call;
-use crate::json::{Fields, key_missing};
+use crate::json::Fields;
 use crate::message::{Format, delivery_json, message_of};
 use crate::response::{Reply, Response, bad_request, channel_error, missing, not_found};
 
@@ -75,6 +75,7 @@ impl Transfer {
         call.queues.queue(vhost, queue).ok_or_else(|| missing("queue_not_found"))?;
         let body = call.json()?;
         let fields = Fields(&body);
+        fields.require(&["ackmode", "count", "encoding"])?;
         let outcome = match fields.required("ackmode")? {
             "ack_requeue_false" => Outcome::Ack,
             "ack_requeue_true" | "reject_requeue_true" => Outcome::Requeue,
@@ -86,7 +87,7 @@ impl Transfer {
                 )));
             }
         };
-        let wanted = fields.natural("count", i64::MAX as u64)?.ok_or_else(|| key_missing("count"))?;
+        let wanted = fields.natural("count", i64::MAX as u64)?.unwrap_or(0);
         let list = List::new(fields.required("encoding")?, fields.natural("truncate", i64::MAX as u64)?)?;
         let mut get = Get { queue: queue.into(), wanted, outcome, held: Vec::new(), list };
         get.ask(call.session, call.queues).map_err(channel_error)?;

@@ -96,9 +96,13 @@ export async function attach(door, url, detached) {
     await listening.open()
     if (hello.queues) {
       const { module, tab } = await door.loadQueues().catch((cause) => {
-        throw new TabmqStartError("tabmq/amqp could not be loaded: call openQueues(cluster) first, in the tab that owns the cluster", { cause })
+        throw new TabmqStartError(
+          'tabmq/amqp could not be loaded: call openQueues(cluster) first, in the tab that owns the cluster',
+          { cause },
+        )
       })
-      forQueues = module.serveAttached(tunnel, await module.openQueues(tab))
+      const { serveAttached } = /** @type {typeof module & typeof import('../net/queue-tunnel.js')} */ (module)
+      forQueues = serveAttached(tunnel, await module.openQueues(tab))
       const { error } = await call({ type: 'queues' })
       if (error) throw error
       listening.urls = hello.queues

@@ -81,7 +81,10 @@ export class Listening {
 
   /** The address of each broker, with `urls` as properties of the list. */
   addresses() {
-    return Object.assign([...this.#gates.values()].map(({ port }) => addressOf(this.#host, port)), this.urls)
+    return Object.assign(
+      [...this.#gates.values()].map(({ port }) => addressOf(this.#host, port)),
+      this.urls,
+    )
   }
 
   /** Resolves when the ports of all running brokers are open. Rejects if one can't be opened. */

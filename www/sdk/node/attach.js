@@ -5,7 +5,17 @@
 // The ports for RabbitMQ's clients are open from the start, and lead to the queue server of whichever page is attached.
 import { addressOf } from '../base/index.js'
 import { Tunnel, VERSION, queuesOver } from '../net/index.js'
-import { FOR_PAGES, FOR_QUEUES, endWhenAsked, flagOf, portOf, printQueueUrls, queuePortsOf, read, refuse } from './arguments.js'
+import {
+  FOR_PAGES,
+  FOR_QUEUES,
+  endWhenAsked,
+  flagOf,
+  portOf,
+  printQueueUrls,
+  queuePortsOf,
+  read,
+  refuse,
+} from './arguments.js'
 import { Entrance, whyClosed } from './entrance.js'
 import { frames } from './frames.js'
 import { Gate } from './gate.js'

@@ -29,7 +29,8 @@ export function readDefinitions(path) {
 export async function startQueues(on, definitions) {
   const queues = await ('journal' in on ? onJournal(on.journal) : (await importAmqp()).openQueues(on))
   queues.on('state', ({ state, reason }) => {
-    if (state === 'blocked') console.error(`tabmq: publishers are blocked, because the journal takes no writes: ${reason}`)
+    if (state === 'blocked')
+      console.error(`tabmq: publishers are blocked, because the journal takes no writes: ${reason}`)
     // A cluster goes on for Kafka's clients.
     else if (state === 'failed' && 'journal' in on) refuse(`the queue server has failed: ${reason}`, 1)
     else if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
@@ -47,7 +48,7 @@ async function onJournal(journal) {
   await admin.describeCluster()
   await admin.disconnect()
   const notice = setTimeout(() => console.error(`tabmq: loading the journal from ${journal}`), NOTICE_MS)
-  const { openQueues } = /** @type {typeof import('./amqp.js')} */ (/** @type {unknown} */ (await importAmqp()))
+  const { openQueues } = await importAmqp()
   return openQueues({ journal: brokers, timeout: LOAD_WAIT_MS }).finally(() => clearTimeout(notice))
 }
 

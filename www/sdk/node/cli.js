@@ -63,7 +63,18 @@ const NO_SERVER = {
 }
 
 const values = read(OPTIONS, 'npx tabmq')
-const { brokers = '1', port = '9092', host = '127.0.0.1', profile, config = [], ui, load, journal, help, version } = values
+const {
+  brokers = '1',
+  port = '9092',
+  host = '127.0.0.1',
+  profile,
+  config = [],
+  ui,
+  load,
+  journal,
+  help,
+  version,
+} = values
 if (help) {
   process.stdout.write(HELP)
   process.exit()

@@ -37,7 +37,7 @@ export async function listen(door, given) {
 async function listenForQueues(door, { definitions, ...options }) {
   const { module, tab } = await door.loadQueues()
   const { openQueuePorts } = /** @type {typeof import('./amqp.js')} */ (/** @type {unknown} */ (module))
-  const queues = await module.openQueues(tab, { definitions: /** @type {object} */ (definitions) })
+  const queues = await module.openQueues(tab, { definitions: /** @type {string} */ (definitions) })
   if (definitions !== undefined) options.amqpPort ??= 0
   // tabmq/amqp has copies of the error classes. A program checks for the classes of this bundle.
   return openQueuePorts(queues, options).catch((error) => {

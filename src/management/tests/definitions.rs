@@ -1,0 +1,101 @@
+//! Import and export.
+
+use serde_json::{Value as Json, json};
+
+use super::Server;
+
+fn sample() -> Json {
+    json!({
+        "rabbit_version": "4.2.5",
+        // The password is test12.
+        "users": [{ "name": "ann", "password_hash": "kI3GCqW5JLMJa4iX1lo7X4D6XbYqlLgxIs30+P6tENUV2POR", "tags": "administrator" }],
+        "vhosts": [{ "name": "shop", "metadata": { "description": "orders", "default_queue_type": "quorum" } }],
+        "permissions": [{ "user": "ann", "vhost": "shop", "configure": ".*", "write": ".*", "read": ".*" }],
+        "global_parameters": [{ "name": "internal_cluster_id", "value": "id" }],
+        "parameters": [],
+        "policies": [{ "vhost": "shop", "name": "short", "pattern": ".*", "apply-to": "queues", "definition": { "max-length": 9 } }],
+        "queues": [{ "name": "orders", "vhost": "shop", "arguments": { "x-message-ttl": 1000 } }],
+        "exchanges": [{ "name": "events", "vhost": "shop", "type": "topic" }],
+        "bindings": [{ "source": "events", "vhost": "shop", "destination": "orders", "destination_type": "queue", "routing_key": "order.#" }],
+    })
+}
+
+#[test]
+fn an_export_loads_into_an_equal_server() {
+    let mut server = Server::new();
+    server.check(&format!("POST definitions \u{feff}{0} => 204\n POST definitions {0} => 204", sample()));
+    server.log_in("ann", "test12");
+    server.check(r#"GET queues/shop/orders?columns=type,policy,durable => 200 {"type":"quorum","policy":"short","durable":true}"#);
+    let exported = server.get("definitions");
+    let mut other = Server::new();
+    other.check(&format!("POST definitions {exported} => 204"));
+    assert_eq!(Server::loading(other.journal, 0).get("definitions"), exported);
+}
+
+#[test]
+fn the_export_of_one_virtual_host_loads_into_another() {
+    let mut server = Server::new();
+    server.check(&format!("POST definitions {} => 204\n PUT vhosts/copy => 201", sample()));
+    let mut exported = server.get("definitions/shop");
+    server.check(&format!("POST definitions/copy {exported} => 204\n POST definitions {exported} => 204"));
+    for (vhost, name) in [("copy", "copy"), ("%2F", "/")] {
+        exported["original_vhost_name"] = name.into();
+        assert_eq!(server.get(&format!("definitions/{vhost}")), exported);
+    }
+    server.check("GET definitions/no => 400 vhost_not_found\n POST definitions/no {} => 400 vhost_not_found");
+}
+
+#[test]
+fn a_wrong_item_is_named_and_nothing_changes() {
+    let mut server = Server::new();
+    let (before, records) = (server.get("definitions"), server.journal.len());
+    for (pointer, value, reason) in [
+        ("/users/0/password_hash", json!("x"), "users[0] 'ann': 'password_hash' must be base64"),
+        ("/users/0/tags", json!(null), "users[0] 'ann': 'tags' is missing"),
+        ("/vhosts/0/name", json!(5), "vhosts[0]: 'name' must be a string, not 5"),
+        ("/permissions/0/user", json!("bob"), "permissions[0] 'bob': there is no user 'bob'"),
+        ("/policies/0/definition", json!({ "max-length": -1 }), "policies[0] 'short': Validation failed: "),
+        ("/exchanges/0/type", json!("x-random"), "exchange type 'x-random'"),
+        ("/exchanges/0/type", json!(null), "exchanges[0] 'events': 'type' is missing"),
+        ("/queues", json!({}), "'queues' must be a list"),
+        ("/queues/0", json!("orders"), "queues[0]: must be an object"),
+        ("/queues/0/vhost", json!("shp"), "queues[0] 'orders': there is no virtual host 'shp'"),
+        ("/queues/0/arguments/x-message-ttl", json!("1"), "queues[0] 'orders': invalid arg 'x-message-ttl'"),
+        ("/bindings/0/destination", json!("ordres"), "bindings[0] 'events' -> 'ordres': no queue 'ordres'"),
+        ("/bindings/0/destination_type", json!("q"), "'destination_type' must be queue or exchange"),
+        ("/parameters", json!(1), "'parameters' must be a list"),
+        ("", json!([]), "not definitions"),
+        ("", json!({ "name": "a package" }), "not definitions"),
+    ] {
+        let mut wrong = sample();
+        *wrong.pointer_mut(pointer).unwrap() = value;
+        server.check(&format!("POST definitions {wrong} => 400 {reason}"));
+        assert_eq!((server.get("definitions"), server.journal.len()), (before.clone(), records), "{pointer}");
+    }
+    server.check("POST definitions {\"queues\":[],} => 400 not JSON: trailing comma at line 1 column 14");
+}
+
+#[test]
+fn items_may_name_what_exists_and_what_is_ignored_is_reported() {
+    let mut server = Server::new();
+    server.check("PUT queues/%2F/old => 201\n PUT exchanges/%2F/x => 201");
+    let definitions = json!({
+        "permissions": [{ "user": "guest", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*" }],
+        "queues": [{ "name": "old" }, { "name": "amq.gen-1" }],
+        "bindings": [
+            { "source": "x", "destination": "old", "destination_type": "queue" },
+            { "source": "x", "destination": "amq.gen-1", "destination_type": "queue" },
+        ],
+        "parameters": [{ "name": "copy", "component": "shovel" }],
+        "queus": [{}],
+    });
+    let ignored = json!({ "ignored": [
+        "queues[0] 'old': it exists, and stays as it is: inequivalent arg 'durable' for queue 'old' in vhost '/': received 'true' but current is 'false'",
+        "queues[1] 'amq.gen-1': names that begin with 'amq.' are reserved",
+        "bindings[1] 'x' -> 'amq.gen-1': names that begin with 'amq.' are reserved",
+        "parameters[0] 'copy': tabmq has no parameters",
+        "queus: tabmq knows no such list",
+    ]});
+    server.check(&format!("POST definitions {definitions} => 200 {ignored}"));
+    server.check(r#"GET exchanges/%2F/x/bindings/source?columns=destination => 200 [{"destination":"old"}]"#);
+}
