@@ -19,6 +19,9 @@ cp node_modules/uplot/dist/uPlot.min.css "$out/vendor/uplot/"
 # The package has its ES module only unminified.
 node_modules/.bin/esbuild node_modules/uplot/dist/uPlot.esm.js --minify --log-level=warning --outfile="$out/vendor/uplot/uplot.js"
 node_modules/.bin/esbuild uqr --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/uqr.js"
+# Play's own connections to the queue server.
+echo "export { AMQPWebSocketClient } from '@cloudamqp/amqp-client/amqp-websocket-client'" |
+  node_modules/.bin/esbuild --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/amqp-client.js"
 # What the page and the package's archive.js import.
 echo "export { Inflate, deflateSync, inflateSync } from 'fflate'" |
   node_modules/.bin/esbuild --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/fflate.js"

@@ -6,7 +6,7 @@ import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { home, navigate } from '../kit/router.js'
 import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
 import { View } from '../kit/view.js'
-import { ENTRIES, ROUTES, TABS } from './routes.js'
+import { ENTRIES, ROUTES, SWITCHES, TABS } from './routes.js'
 
 /** @typedef {import('../kit/field.js').Entered} Entered */
 
@@ -26,7 +26,8 @@ const icon = (/** @type {string} */ name) =>
 
 class Header extends View {
   static properties = { shown: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
-  /** Inspect opens at the tab at which it was left. */ #tab = TABS[0]
+  /** Play and Inspect open at the tab at which they were left. @type {Record<string, string>} */
+  #tabs = { inspect: TABS[0] }
 
   constructor() {
     super()
@@ -52,7 +53,8 @@ class Header extends View {
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    if (TABS.includes(this.shown)) this.#tab = this.shown
+    if (TABS.includes(this.shown)) this.#tabs.inspect = this.shown
+    if (SWITCHES[0].includes(this.shown)) this.#tabs.play = this.shown
     if (changed.has('readyMs') && this.readyMs !== null)
       this.own(app.store.watch(['page', 'brokers'], () => this.requestUpdate()))
   }
@@ -127,7 +129,7 @@ class Header extends View {
 
   /** @param {string} entry */
   #address(entry) {
-    return `#/${entry === 'inspect' ? this.#tab : entry}`
+    return `#/${this.#tabs[entry] ?? entry}`
   }
 
   #status() {

@@ -27,6 +27,7 @@ const learn = {
 export const ROUTES = new Map(
   Object.entries({
     play: { entry: 'play', tag: 'tabmq-play', load: () => import('../views/play/play.js'), fills: true },
+    rabbitmq: { entry: 'play', tag: 'tabmq-rabbitmq', load: () => import('../views/queues/play.js'), fills: true },
     produce: { entry: 'play', tag: 'tabmq-produce', load: () => import('../views/produce/produce.js') },
     learn,
     lessons: learn,
@@ -39,6 +40,8 @@ export const ROUTES = new Map(
       tag: 'tabmq-transactions',
       load: () => import('../views/transactions/transactions.js'),
     },
+    exchanges: { entry: 'inspect', tag: 'tabmq-exchanges', load: () => import('../views/queues/exchanges.js') },
+    queues: { entry: 'inspect', tag: 'tabmq-queues', load: () => import('../views/queues/queues.js') },
     charts: { entry: 'inspect', tag: 'tabmq-charts', load: () => import('../views/charts/charts.js') },
     // The page cannot see the links between real Kafka brokers.
     network: isKafka
@@ -48,6 +51,12 @@ export const ROUTES = new Map(
     share: { entry: 'share', tag: 'tabmq-share', load: () => import('../views/share/share.js') },
   }),
 )
+
+/** The addresses between which the switch Kafka | RabbitMQ chooses: of Play, and of Code. */
+export const SWITCHES = [
+  ['play', 'rabbitmq'],
+  ['code', 'code/rabbitmq'],
+]
 
 /** The views of Inspect, in the order of its tabs. */
 export const TABS = [...ROUTES].filter(([, { entry }]) => entry === 'inspect').map(([name]) => name)

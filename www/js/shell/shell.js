@@ -13,7 +13,7 @@ import { embed, isEmbedded } from './embedded.js'
 import './failure.js'
 import './full-storage.js'
 import './header.js'
-import { ROUTES, TABS } from './routes.js'
+import { ROUTES, SWITCHES, TABS } from './routes.js'
 import { settingsNote } from './settings-note.js'
 
 /** @typedef {HTMLElement & { pageTitle?: string }} Shown */
@@ -51,6 +51,14 @@ export class Shell extends View {
     }
     addEventListener('hashchange', changed)
     this.own(() => removeEventListener('hashchange', changed))
+    // A file that no drop zone has taken may be a definitions.json.
+    this.addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault())
+    this.addEventListener('drop', async (event) => {
+      const file = event.dataTransfer?.files[0]
+      if (!file || event.defaultPrevented) return
+      event.preventDefault()
+      ;(await import('../queues/definitions.js')).openDefinitions(file)
+    })
     this.addEventListener('tabmq-title', () => this.#title())
     if (isEmbedded) embed(this)
     this.#show(false)
@@ -66,15 +74,18 @@ export class Shell extends View {
 
   render() {
     const here = ROUTES.get(this.#shown)
-    const tab = (/** @type {string} */ name) =>
-      html`<a href="#/${name}" aria-current=${name === this.#shown ? 'page' : nothing}>${t(`nav.${name}`)}</a>`
+    const address = this.#shown === 'code' && route().param === 'rabbitmq' ? 'code/rabbitmq' : this.#shown
+    const [kafka, rabbitmq] = SWITCHES.find((pair) => pair.includes(address)) ?? []
+    const tab = (/** @type {string} */ name, /** @type {string} */ text) =>
+      html`<a href="#/${name}" aria-current=${name === address ? 'page' : nothing}>${text}</a>`
     const opening = html`<div class="opening">
       <div class="pulse" aria-hidden="true"></div>
       <p>${option('pipe') ? t('kafka.opening') : t('shell.opening')}</p>
     </div>`
     return html`<a class="skip" href="#main" @click=${this.#focusView}>${t('shell.skip')}</a>
       <tabmq-header .shown=${this.#shown} .hasFailed=${Boolean(this.failure)} .readyMs=${this.readyMs}></tabmq-header>
-      ${here?.entry === 'inspect' ? html`<nav class="inspect-tabs" aria-label=${t('nav.inspect')}>${TABS.map(tab)}</nav>` : ''}
+      ${here?.entry === 'inspect' ? html`<nav class="inspect-tabs" aria-label=${t('nav.inspect')}>${TABS.map((name) => tab(name, t(`nav.${name}`)))}</nav>` : ''}
+      ${kafka ? html`<nav class="product-tabs" aria-label="Kafka, RabbitMQ">${tab(kafka, 'Kafka')}${tab(rabbitmq, 'RabbitMQ')}</nav>` : ''}
       <main id="main" tabindex="-1" class=${here?.fills ? 'fills' : ''}>
         ${here?.isSimulated ? '' : this.#notices()} ${this.#view ?? (this.failure ? '' : opening)}
       </main>

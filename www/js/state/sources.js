@@ -14,7 +14,7 @@ import { linkWorks, tolerance } from './quorum.js'
 
 /**
  * The reason why a source can't report, and the time since when (ms since the epoch). Its text is `silent.<why>`.
- * @typedef {{ since: number, why: 'owner' | 'kafka' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator',
+ * @typedef {{ since: number, why: 'owner' | 'kafka' | 'queues' | 'majority' | 'electing' | 'leader' | 'noLeader' | 'coordinator',
  *   params: Record<string, string | number> }} Silence
  *
  * @typedef {{ voters: number[], up: number[], majority: number, controller: number | null, epoch: number }

@@ -1,5 +1,6 @@
 // The user's own code for the open cluster: an editor with snippets, and the output beside it.
 import { html, nothing } from 'lit'
+import { live } from 'lit/directives/live.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { stamp } from '../../kit/parts.js'
@@ -20,14 +21,22 @@ const DRAW_EVERY_MS = 100
 class Code extends View {
   static slices = ['page']
   static properties = { param: {}, query: { attribute: false }, chosen: { state: true } }
+  /** Loaded for `#/code/rabbitmq`. @type {typeof import('./queues/snippets.js') | null} */ #queues = null
   #timer = 0
   #follow = true
   /** The lines that are drawn. A pause keeps them. @type {import('./runner.js').Line[]} */ #shown = []
 
   constructor() {
     super()
-    const chosen = stored('code.chosen')
-    this.chosen = SNIPPETS.some(({ id }) => id === chosen) ? chosen : SNIPPETS[0].id
+    this.param = ''
+    this.chosen = stored('code.chosen')
+  }
+
+  /** @param {Map<string, unknown>} changed */
+  async willUpdate(changed) {
+    if (!changed.has('param')) return
+    this.#queues = this.param === 'rabbitmq' ? await import('./queues/snippets.js') : null
+    this.requestUpdate()
   }
 
   connectedCallback() {
@@ -46,11 +55,17 @@ class Code extends View {
     })
   }
 
+  get #snippets() {
+    return this.#queues?.SNIPPETS ?? SNIPPETS
+  }
+  get #snippet() {
+    return this.#snippets.find(({ id }) => id === this.chosen) ?? this.#snippets[0]
+  }
   get #original() {
-    return (SNIPPETS.find(({ id }) => id === this.chosen) ?? SNIPPETS[0]).code
+    return this.#snippet.code
   }
   get #code() {
-    return stored(`code.${this.chosen}`) ?? this.#original
+    return stored(`code.${this.#snippet.id}`) ?? this.#original
   }
 
   render() {
@@ -58,7 +73,7 @@ class Code extends View {
     const { state, busy, open } = runner
     return html`<div class="head">
         <h1>${t('code.title')}</h1>
-        <p class="lead">${t('code.lead')}</p>
+        <p class="lead">${this.#queues?.lead() ?? t('code.lead')}</p>
       </div>
       <div class="layout code-layout">
         <section class="panel">
@@ -66,9 +81,11 @@ class Code extends View {
             <label
               >${t('code.snippet')}
               <select name="snippet" @change=${(/** @type {Entered} */ event) => this.#choose(event.target.value)}>
-                ${SNIPPETS.map(
+                ${this.#snippets.map(
                   ({ id }) =>
-                    html`<option value=${id} .selected=${id === this.chosen}>${t(`code.snippet.${id}`)}</option>`,
+                    html`<option value=${id} .selected=${live(id === this.#snippet.id)}>
+                      ${t(`code.snippet.${id}`)}
+                    </option>`,
                 )}
               </select></label
             >
@@ -103,12 +120,12 @@ class Code extends View {
             .value=${this.#code}
             .wrong=${runner.failedAt}
             @typed=${(/** @type {CustomEvent<string>} */ event) => {
-              store(`code.${this.chosen}`, event.detail)
+              store(`code.${this.#snippet.id}`, event.detail)
               this.requestUpdate()
             }}
             @run=${() => this.#run()}
           ></tabmq-editor>
-          <p class="hint">${t('code.hint')}</p>
+          <p class="hint">${this.#queues?.hint() ?? t('code.hint')}</p>
         </section>
         <section class="panel">
           <div class="row spread">
@@ -159,7 +176,7 @@ class Code extends View {
   }
 
   #reset() {
-    store(`code.${this.chosen}`, this.#original)
+    store(`code.${this.#snippet.id}`, this.#original)
     this.requestUpdate()
   }
 }

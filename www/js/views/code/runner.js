@@ -11,6 +11,8 @@ const STOP_WAIT_MS = 4000
 const CALLS = [...SOURCE_CHANGES, 'brokers']
 /** The sandbox has kafkajs's names as globals. */
 const IMPORT = /^import\s*(\{[^}]*\})\s*from\s*['"]kafkajs['"]/m
+/** One module stands for both of RabbitMQ's clients. */
+const AMQP_IMPORT = /(from\s*)['"](amqplib|@cloudamqp\/amqp-client[\w/-]*)['"]/g
 
 /**
  * @typedef {{ at: number, level: 'log'|'info'|'warn'|'error'|'debug'|'page', text: string, line?: number | null }} Line
@@ -19,6 +21,7 @@ const IMPORT = /^import\s*(\{[^}]*\})\s*from\s*['"]kafkajs['"]/m
 export class Runner extends Notifier {
   /** @type {Worker | null} */ #worker = null
   #endLoan = () => {}
+  #ended = new AbortController()
   #timer = 0
   /**
    * `idle`: no code runs.
@@ -60,6 +63,8 @@ export class Runner extends Notifier {
     this.state = 'starting'
     this.open = []
     code = code.replace(IMPORT, (_, names) => `const ${names.replace(/\bas\b/g, ':')} = globalThis`)
+    code = code.replace(AMQP_IMPORT, `$1"${new URL('./queues/clients.js', import.meta.url)}"`)
+    this.#ended = new AbortController()
     const sandbox = new URL('./sandbox.js', import.meta.url)
     // The user's code begins in the second line. `finished` gets its own line, because the code may end with a comment.
     const url = URL.createObjectURL(
@@ -129,6 +134,13 @@ export class Runner extends Notifier {
       case 'call':
         this.#call(worker, message)
         return
+      case 'amqp': {
+        const { signal } = this.#ended
+        import('./queues/relay.js')
+          .then(({ relay }) => relay(message.port, signal))
+          .catch((error) => this.#say('error', explain(error)))
+        return
+      }
       case 'ended':
         this.#say('page', stopping ? t('code.stopped') : t('code.done'))
         this.#over()
@@ -153,6 +165,7 @@ export class Runner extends Notifier {
     this.#worker?.terminate()
     this.#worker = null
     this.#endLoan()
+    this.#ended.abort()
     this.state = 'idle'
     this.open = []
     this.changed()

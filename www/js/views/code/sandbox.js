@@ -10,6 +10,7 @@
 //   { type: 'finished' }  the code's last line has been reached
 //   { type: 'clients', open }  { type: 'ended' }
 //   { type: 'call', id, name, given }  of CALLS
+//   { type: 'amqp', port }  a connection for the queue server (queues/clients.js)
 import { CompressionTypes, ConfigResourceTypes, Partitioners, clientOf } from '../../../sdk/index.js'
 import { SOURCE_CHANGES } from '../../state/actions.js'
 
@@ -150,7 +151,7 @@ scope.clearTimeout = scope.clearInterval = (/** @type {number} */ id) => {
 }
 
 /** @param {any} client @param {string} kind */
-function kept(client, kind) {
+export function kept(client, kind) {
   open.set(client, kind)
   post({ type: 'clients', open: [...open.values()] })
   const disconnect = client.disconnect.bind(client)

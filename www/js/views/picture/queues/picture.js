@@ -38,7 +38,8 @@ export class QueuePicture extends View {
     ['scene', 'producers', 'parts', 'selection', 'filter'].map((name) => [name, { attribute: false }]),
   )
   flights = new Flights(this)
-  #sizes = new ResizeObserver(() => this.#drawLines())
+  #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()))
+  #isNarrow = false
   #layout = layoutOf(EMPTY_SCENE, '', [])
   /** The exchange to which each connection has last published. @type {Map<number, string>} */ #published = new Map()
   /** The colour of each drawn queue. It stays while others come and go. @type {Map<string, number>} */ #colours =
@@ -53,6 +54,7 @@ export class QueuePicture extends View {
     /** @type {import('./types.js').Parts} */ this.parts = {}
     /** @type {Selection | null} */ this.selection = null
     this.filter = ''
+    /** Below this width, in px, the picture is one column. */ this.narrowPx = 560
   }
 
   connectedCallback() {
@@ -131,7 +133,14 @@ export class QueuePicture extends View {
     return exchange ?? this.#published.get(connection)
   }
 
+  #resized() {
+    if (this.#isNarrow === this.clientWidth < this.narrowPx) return this.#drawLines()
+    this.#isNarrow = !this.#isNarrow
+    this.requestUpdate()
+  }
+
   willUpdate() {
+    if (!this.hasUpdated) this.#isNarrow = this.clientWidth < this.narrowPx
     const inUse = this.producers.map((one) => this.#exchangeOf(one))
     this.#layout = layoutOf(this.scene, this.filter, inUse)
     this.#consumers = groupBy(this.scene.consumers, ({ queue }) => queue)
@@ -154,7 +163,10 @@ export class QueuePicture extends View {
     const title = (/** @type {string} */ column, /** @type {string} */ text, /** @type {unknown} */ controls) =>
       html`<div class="pic-title qp-of-${column}">${term(column, text)}${controls}</div>`
     const labels = new Map(scene.connections.map(({ id, label }) => [id, label]))
-    return html`<div class="pic qp ${this.#isLarge ? 'large' : ''}" ${css({ '--height': String(this.#height()) })}>
+    return html`<div
+      class="pic qp ${this.#isLarge ? 'large' : ''} ${this.#isNarrow ? 'narrow' : ''}"
+      ${css({ '--height': String(this.#height()) })}
+    >
       <svg class="pic-lines" aria-hidden="true"></svg>
       <div class="pic-title qp-of-producer">${t('picture.producers')}</div>
       <div class="qp-producers">${this.producers.map((one) => producerCard(drawing, one))}${parts.producers?.()}</div>

@@ -100,18 +100,4 @@ export interface Parts {
   deliveries?: (consumer: Consumer) => unknown
 }
 
-/** One step of a message: `src/queues/event.rs`. */
-export type TraceEvent = { vhost: string; message: number } & (
-  | {
-      type: 'routed'
-      connection: number | null
-      cause: number | null
-      routingKey: string
-      text: string
-      exchanges: string[]
-      queues: string[]
-    }
-  | { type: 'delivered'; queue: string; connection: number; consumer: number | null; redelivered: boolean }
-  | { type: 'acked' | 'requeued'; queue: string }
-  | { type: 'deadLettered' | 'dropped'; queue: string; reason: string }
-)
+export type { TraceEvent } from '../../../../sdk/amqp.js'

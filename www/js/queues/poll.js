@@ -1,0 +1,85 @@
+// Keeps an answer of the queue server current while its view is seen. It rests while the page is hidden or paused.
+import { app } from '../app.js'
+import { server } from './server.js'
+
+const EVERY_MS = 1000
+/** The shortest rest between two requests, in ms. After a slow answer, the rest is several times as long as the answer took. */
+const REST_MS = 100
+const REST_FACTOR = 4
+/** A value whose successor takes longer than this, in ms, is only the last known. */
+const PATIENCE_MS = 2500
+
+/** @template Value */
+export class Poll {
+  #host
+  #load
+  /** When the request under way began; 0 without one. */ #askedAt = 0
+  #restsUntil = 0
+  #timer = 0
+  #isWanted = false
+  /** Counts the calls of `restart`, so that an answer about the earlier subject is dropped. */ #subject = 0
+  #json = ''
+  #loadedAt = 0
+  /** @type {Value | null} */ value = null
+  /** Of the last request. @type {(Error & { status?: number }) | null} */ error = null
+
+  /** @param {import('../kit/view.js').View} host @param {() => Promise<Value>} load */
+  constructor(host, load) {
+    this.#host = host
+    this.#load = load
+    host.addController({ hostConnected: () => this.#begin() })
+  }
+
+  #begin() {
+    const changed = () => {
+      this.#host.requestUpdate()
+      this.refresh()
+    }
+    this.#host.own(server.onChange(changed))
+    this.#host.own(app.store.every(EVERY_MS, () => (this.silence ? changed() : this.refresh())))
+    document.addEventListener('visibilitychange', changed)
+    this.#host.own(() => document.removeEventListener('visibilitychange', changed))
+    // The server's state shows a failure.
+    server.open().then(changed, () => {})
+  }
+
+  /** For `lastKnown`; null while the value is current. @returns {import('../state/sources.js').Silence | null} */
+  get silence() {
+    const isLate = this.#askedAt && Date.now() - this.#askedAt > PATIENCE_MS
+    const isSilent = this.value && (!server.isUp || this.error || isLate)
+    return isSilent ? { since: this.#loadedAt, why: 'queues', params: {} } : null
+  }
+
+  /** `load` asks for something else now. With `keepsValue`, the old value stays until the new one is there. */
+  restart({ keepsValue = false } = {}) {
+    this.#subject++
+    ;[this.value, this.error, this.#json] = [keepsValue ? this.value : null, null, '']
+    this.refresh()
+  }
+
+  /** Asks again, as soon as the rest is over. */
+  refresh() {
+    this.#isWanted = true
+    if (!this.#askedAt) this.#timer ||= window.setTimeout(() => this.#ask(), this.#restsUntil - Date.now())
+  }
+
+  async #ask() {
+    ;[this.#timer, this.#isWanted] = [0, false]
+    if (!server.isUp || document.hidden || !this.#host.isConnected || (app.store.paused && this.value)) return
+    const [subject, askedAt] = [this.#subject, (this.#askedAt = Date.now())]
+    const { value = this.value, error = null } = await this.#load().then(
+      (value) => ({ value, error: null }),
+      (error) => ({ value: undefined, error }),
+    )
+    const wasSilent = this.silence
+    this.#askedAt = 0
+    this.#restsUntil = Date.now() + Math.min(PATIENCE_MS, Math.max(REST_MS, (Date.now() - askedAt) * REST_FACTOR))
+    if (subject === this.#subject) {
+      const json = JSON.stringify([value, error?.message])
+      if (json !== this.#json || wasSilent) this.#host.requestUpdate()
+      ;[this.value, this.error, this.#json] = [value, error, json]
+      if (!error) this.#loadedAt = Date.now()
+    }
+    if (this.#isWanted) this.refresh()
+  }
+}

@@ -1,0 +1,78 @@
+// The queue server of the open cluster, for all views of queues. It starts when the first of them is opened.
+import { openQueues } from '../../sdk/amqp.js'
+import { app } from '../app.js'
+import { addTexts, explain, t } from '../i18n/index.js'
+import { Notifier } from '../notifier.js'
+
+await Promise.all([addTexts('queues'), addTexts('queues-views')])
+
+/** @typedef {import('../../sdk/amqp.js').Queues} Queues */
+
+/** The path of the management API with these names: path`queues/${vhost}/${name}`. @param {TemplateStringsArray} parts @param {string[]} names */
+export const path = (parts, ...names) => String.raw(parts, ...names.map(encodeURIComponent))
+
+class Server extends Notifier {
+  /** @type {Promise<Queues> | null} */ #opening = null
+  /** @type {Queues | null} */ queues = null
+  /** Why it could not be opened. */ #failure = ''
+
+  get reason() {
+    return this.queues?.reason ?? this.#failure
+  }
+
+  /** @returns {Queues['state']} */
+  get state() {
+    return this.queues?.state ?? (this.#failure ? 'failed' : 'loading')
+  }
+
+  get isUp() {
+    return this.state === 'running' || this.state === 'blocked'
+  }
+
+  /** Why the open cluster can have no queue server; '' if it can. */
+  get absence() {
+    return app.source.isLab ? t('queues.notInLab') : app.source.isKafka ? t('queues.notInKafka') : ''
+  }
+
+  /** Resolves when the server has run once. After a failure, the next call tries again. */
+  open() {
+    if (this.absence) return Promise.reject(new Error(this.absence))
+    return (this.#opening ??= this.#open())
+  }
+
+  async #open() {
+    this.#failure = ''
+    this.changed()
+    try {
+      const queues = (this.queues = await openQueues(app.source.cluster))
+      queues.on('state', () => this.changed())
+      return queues
+    } catch (error) {
+      this.#opening = null
+      this.#failure = explain(error)
+      throw error
+    } finally {
+      this.changed()
+    }
+  }
+
+  async start() {
+    await (this.queues?.start() ?? this.open())
+  }
+
+  /**
+   * Calls the management API, and resolves with the answer's body. A refusal is an error with the answer's `status`.
+   * @template [Body=unknown] @param {'GET' | 'PUT' | 'POST' | 'DELETE'} method @param {string} path after `/api/`
+   * @param {object} [given] @returns {Promise<Body>}
+   */
+  async api(method, path, given) {
+    const queues = await this.open()
+    if (!this.isUp) throw new Error(t('queues.isDown'))
+    const { status, body } = await queues.api(method, `/api/${path}`, given)
+    if (status < 300) return /** @type {Body} */ (body)
+    const { reason = status } = /** @type {{ reason?: string }} */ (body ?? {})
+    throw Object.assign(new Error(t('queues.refused', { reason: String(reason) })), { status })
+  }
+}
+
+export const server = new Server()

@@ -1,0 +1,32 @@
+// Inspect: the exchanges, and each one's bindings.
+import { t } from '../../i18n/index.js'
+import { server } from '../../queues/server.js'
+import { Inspector } from './inspector.js'
+
+/** @typedef {import('./inspector.js').Binding} Binding */
+
+/** @extends {Inspector<import('./inspector.js').Entry, Binding[][]>} */
+class Exchanges extends Inspector {
+  constructor() {
+    super('exchange')
+  }
+
+  /** @param {string} address @returns {Promise<Binding[][]>} */
+  loadDetails(address) {
+    return Promise.all([
+      server.api('GET', `${address}/bindings/source`),
+      server.api('GET', `${address}/bindings/destination`),
+    ])
+  }
+
+  /** @param {import('./inspector.js').Entry} entry @param {Binding[][]} bindings */
+  page({ name, type }, [outgoing, incoming]) {
+    const isPlain = /^(direct|topic|fanout|headers)$/.test(type)
+    return {
+      lead: !name ? t('queues.routes.default') : isPlain ? t(`queues.routes.${type}`) : '',
+      main: this.bindings(t('queues.bindings'), outgoing, 'destination'),
+      side: incoming.length ? this.bindings(t('queues.boundTo'), incoming, 'source') : '',
+    }
+  }
+}
+customElements.define('tabmq-exchanges', Exchanges)

@@ -1,0 +1,236 @@
+// What Inspect's views of queues and of exchanges share: a list over all virtual hosts, and a page for each entry.
+import { html } from 'lit'
+import { t } from '../../i18n/index.js'
+import { emptyState } from '../../kit/parts.js'
+import { navigate } from '../../kit/router.js'
+import '../../kit/table.js'
+import { View } from '../../kit/view.js'
+import { Poll } from '../../queues/poll.js'
+import { path, server } from '../../queues/server.js'
+import { lastKnown } from '../last-known.js'
+import { exchangeName, keyText } from '../picture/queues/cards.js'
+import { bindingNode } from '../picture/queues/layout.js'
+import { hrefOf, serverNotice, withoutValue } from './common.js'
+import { remove, unbind } from './dialogs.js'
+
+/**
+ * @typedef {import('../picture/queues/types.js').Binding} Binding
+ * @typedef {{ name: string, vhost: string, type: string, arguments: Record<string, unknown>, policy?: string,
+ *   effective_policy_definition?: Record<string, unknown>, durable: boolean, auto_delete: boolean, exclusive?: boolean,
+ *   internal?: boolean }} Entry a queue or an exchange, as the management API has it
+ */
+
+const FLAGS = /** @type {const} */ (['durable', 'exclusive', 'auto_delete', 'internal'])
+
+/** A table of AMQP, such as arguments or headers. @param {Record<string, unknown>} table */
+export const facts = (table) =>
+  html`<dl class="facts-list mono">
+    ${Object.entries(table).map(
+      ([name, value]) =>
+        html`<dt>${name}</dt>
+          <dd>${typeof value === 'string' && value ? value : JSON.stringify(value)}</dd>`,
+    )}
+  </dl>`
+
+/** @template {Entry} Row @template Details */
+export class Inspector extends View {
+  static slices = ['page']
+  static properties = { param: {}, query: { attribute: false }, filter: { state: true } }
+  #kind
+  #subject = ''
+  /** @type {Poll<{ rows?: Row[], entry?: Row, details?: Details }>} */
+  poll = new Poll(this, async () => {
+    const address = path`${this.#kind}s/${this.vhost}/${this.param}`
+    if (!this.param) return { rows: await server.api('GET', `${this.#kind}s`) }
+    const [entry, details] = await Promise.all([server.api('GET', address), this.loadDetails(address)])
+    return { entry: /** @type {Row} */ (entry), details }
+  })
+
+  /** @param {import('./dialogs.js').Kind} kind */
+  constructor(kind) {
+    super()
+    this.#kind = kind
+    this.param = ''
+    this.query = new URLSearchParams()
+    this.filter = ''
+  }
+
+  get vhost() {
+    return this.query.get('vhost') ?? '/'
+  }
+
+  get pageTitle() {
+    return this.param
+  }
+
+  /** @abstract @param {string} _address of the entry in the management API @returns {Promise<Details | undefined>} */
+  async loadDetails(_address) {
+    return undefined
+  }
+
+  /** @abstract The list's columns after name, virtual host and type. @returns {import('../../kit/table.js').Column<Row>[]} */
+  columns() {
+    return []
+  }
+
+  /** @abstract @param {Row} _entry @param {Details} _details @returns {{ lead?: unknown, buttons?: unknown, main: unknown, side?: unknown }} */
+  page(_entry, _details) {
+    return { main: '' }
+  }
+
+  willUpdate() {
+    const subject = path`${this.vhost}/${this.param}`
+    if (subject !== this.#subject) this.poll.restart()
+    this.#subject = subject
+  }
+
+  render() {
+    const { value, error } = this.poll
+    const heading = html`<h1 class="hidden">${t(`nav.${this.#kind}s`)}</h1>`
+    const back = html`<a href="#/${this.#kind}s">${t(`nav.${this.#kind}s`)}</a>`
+    if (error?.status === 404)
+      return html`${heading}${emptyState(t('queues.missing', { name: this.param, vhost: this.vhost }), back)}`
+    if (!value) return html`${heading}${withoutValue(this.poll)}`
+    return html`${serverNotice()}${value.entry && value.details ? this.#entry(value.entry, value.details) : html`${heading}${this.#list(value.rows ?? [])}`}`
+  }
+
+  /** @param {Row[]} all */
+  #list(all) {
+    const wanted = this.filter.trim().toLowerCase()
+    const rows = all.filter(({ name, vhost }) => `${name} ${vhost}`.toLowerCase().includes(wanted))
+    /** @type {import('../../kit/table.js').Column<Row>[]} */
+    const columns = [
+      {
+        id: 'name',
+        label: t('queues.name'),
+        value: ({ name }) => name,
+        cell: ({ vhost, name }) => link(this.#kind, vhost, name),
+      },
+      { id: 'vhost', label: t('queues.vhost'), value: ({ vhost }) => vhost },
+      { id: 'type', label: t('queues.type'), value: ({ type }) => type },
+      ...this.columns(),
+      {
+        id: 'features',
+        label: t('queues.features'),
+        cell: (row) =>
+          html`${flags(row)}${Object.keys(row.arguments)
+            .filter((name) => name !== 'x-queue-type')
+            .map(tag)}`,
+      },
+    ]
+    return html`<section class="panel">
+      <div class="row spread">
+        <h2>${t(`queues.count.${this.#kind}`, { count: rows.length })} ${lastKnown(this.poll.silence)}</h2>
+        <input
+          type="search"
+          name="filter"
+          aria-label=${t('queues.filterNames')}
+          placeholder=${t('queues.filterNames')}
+          .value=${this.filter}
+          @input=${(/** @type {import('../../kit/field.js').Entered} */ { target }) => (this.filter = target.value)}
+        />
+      </div>
+      <tabmq-table
+        .label=${t(`nav.${this.#kind}s`)}
+        .rows=${rows}
+        .key=${(/** @type {Row} */ { vhost, name }) => path`${vhost}/${name}`}
+        .columns=${columns}
+        .empty=${all.length ? '' : emptyState(t('queues.noQueues'), html`<a class="button" href="#/rabbitmq">${t('nav.play')}</a>`)}
+      ></tabmq-table>
+    </section>`
+  }
+
+  /** @param {Row} entry @param {Details} details */
+  #entry(entry, details) {
+    const { name, vhost, type, policy, effective_policy_definition: byPolicy = {} } = entry
+    const { lead, buttons, main, side } = this.page(entry, details)
+    const deleted = async () => (await remove(vhost, this.#kind, name)) && navigate(`#/${this.#kind}s`)
+    const isBuiltIn = this.#kind === 'exchange' && /^(amq\.|$)/.test(name)
+    return html`<div class="head queue-head">
+        <h1><bdi>${exchangeName(name)}</bdi></h1>
+        <p class="lead">${lead} ${lastKnown(this.poll.silence)}</p>
+        <div class="row">
+          ${buttons}
+          ${isBuiltIn ? '' : html`<button type="button" class="danger" data-do="delete" @click=${deleted}>${t('topics.delete')}</button>`}
+        </div>
+      </div>
+      <div class="layout queue-layout">
+        ${main}
+        <div class="side">
+          <section class="panel" data-panel="arguments">
+            <h2>${t('queues.features')}</h2>
+            <p>${tag(type)}${flags(entry)}</p>
+            <p class="note">${t('queues.vhost')} <a href=${path`#/rabbitmq/${vhost}`}>${vhost}</a></p>
+            ${
+              Object.keys(entry.arguments).length
+                ? html`<h3>${t('queues.arguments')}</h3>
+                    ${facts(entry.arguments)}`
+                : ''
+            }
+            ${
+              policy
+                ? html`<h3>${t('queues.policy', { policy })}</h3>
+                    ${facts(byPolicy)}`
+                : ''
+            }
+          </section>
+          ${side}
+        </div>
+      </div>`
+  }
+
+  /** @param {string} title @param {Binding[]} bindings @param {'source' | 'destination'} end the one that is named */
+  bindings(title, bindings, end) {
+    const { vhost } = this
+    /** @type {import('../../kit/table.js').Column<Binding>[]} */
+    const columns = [
+      {
+        id: end,
+        label: t(`queues.${end}`),
+        value: (one) => one[end],
+        cell: (one) => link(end === 'source' ? 'exchange' : one.destination_type, vhost, one[end]),
+      },
+      { id: 'key', label: t('queues.bindingKey'), value: keyText, cell: (one) => html`<code>${keyText(one)}</code>` },
+      {
+        id: 'actions',
+        label: '',
+        cell: (one) =>
+          one.source
+            ? html`<button
+                type="button"
+                class="quiet small"
+                data-do="unbind"
+                @click=${() => this.act(unbind(vhost, one))}
+              >
+                ${t('queues.unbind')}
+              </button>`
+            : '',
+      },
+    ]
+    return html`<section class="panel" data-panel=${end}>
+      <h2>${title}</h2>
+      <tabmq-table
+        .label=${title}
+        .rows=${bindings}
+        .key=${bindingNode}
+        .columns=${columns}
+        .empty=${html`<p class="note">${t('queues.none')}</p>`}
+      ></tabmq-table>
+    </section>`
+  }
+
+  /** Shows the outcome of a change. @param {Promise<unknown>} change */
+  async act(change) {
+    await change
+    this.poll.refresh()
+  }
+}
+
+/** @param {string} text */
+const tag = (text) => html`<span class="tag">${text}</span> `
+/** @param {Entry} entry */
+const flags = (entry) => FLAGS.filter((flag) => entry[flag]).map((flag) => tag(flag.replace('_', '-')))
+
+/** @param {string} kind @param {string} vhost @param {string} name */
+export const link = (kind, vhost, name) =>
+  html`<a class="queue-link" title=${name} href=${hrefOf(kind, vhost, name)}>${exchangeName(name)}</a>`
