@@ -30,6 +30,24 @@ await page.keyboard.press('Enter')
 await says(page, '[data-sentence]', /^(?=.*Hello, Kafka).*barista/)
 await take('screenshot')
 
+await go('#/rabbitmq')
+await page.waitForSelector('[data-do=kill-cook]')
+/** @param {string} key @param {string[]} texts */
+async function publish(key, ...texts) {
+  await page.fill('[name=key]', key)
+  for (const text of texts) {
+    await page.fill('[name=message]', text)
+    await page.keyboard.press('Enter')
+  }
+}
+await publish('food.cake', 'burnt toast', 'bagel', 'waffle', 'scone')
+await page.click('[data-do=reject-cook][aria-disabled=false]')
+await says(page, '[data-sentence]', /dead letter/)
+await publish('drink.tea', 'mocha', 'chai', 'latte', 'cocoa', 'green tea')
+await page.waitForSelector('.pic-flight')
+await page.waitForFunction(() => !document.querySelector('.pic-flight, .under-way'))
+await take('rabbitmq')
+
 await page.evaluate(async () => {
   const { admin, kafka } = /** @type {any} */ (globalThis).tabmq
   await admin.createTopics({

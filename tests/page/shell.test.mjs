@@ -12,6 +12,7 @@ import { test, testMore } from '../support/tiers.mjs'
 const addresses = ({ topic, group }) => [
   ...['play', 'produce', 'learn', 'lessons/acks-1?step=2', 'lessons/edit', 'lab', 'topics', `topics/${topic}`],
   ...['records', 'groups', `groups/${group}`, 'transactions', 'charts', 'network', 'network/link-1-2', 'code', 'share'],
+  ...['rabbitmq', 'exchanges', 'exchanges/orders?vhost=cafe', 'queues', 'queues/kitchen?vhost=cafe', 'code/rabbitmq'],
 ]
 
 /** The visible texts whose type is smaller than 13 px. @param {Page} page */
@@ -53,6 +54,8 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         const view = address.split(/[/?]/)[0].replace('lessons', 'learn')
         await page.waitForSelector(`main > tabmq-${view} h1`, { state: 'attached' })
         if (/^(lab|lessons\/acks)/.test(address)) await page.waitForSelector('tabmq-picture [data-node]')
+        if (view === 'rabbitmq') await page.waitForSelector('.qp-consumer.running')
+        if (/^(exchanges|queues)/.test(view)) await page.waitForSelector('main .panel')
         const found = [...(await violations(page)), ...(await tinyTexts(page))]
         const wide = await page.evaluate(() => document.documentElement.scrollWidth)
         if (wide > width) found.push(`${wide} px wide`)
@@ -85,21 +88,24 @@ testMore('the header is slim, and has its five entries and its settings in reach
   assert.equal(await page.locator('.bar:visible, tabmq-shell > footer:visible').count(), 0)
 })
 
-testMore('the first screen loads only the chosen language, and nothing of Inspect, Learn or Share', async (t) => {
-  const site = await startSite(t)
-  const page = await (await openChromium(t)).context.newPage()
-  const loaded = []
-  page.on('request', (request) => loaded.push(new URL(request.url()).pathname))
-  await page.goto(`${site.url}/?lang=ko`)
-  await page.waitForSelector('tabmq-play [data-arrived]')
-  assert.ok(loaded.includes('/js/i18n/ko.js'))
-  const others =
-    /\/en[./]|\/views\/(topics|records|groups|transactions|charts|network|learn|code|share)\/|uplot|^\/lab\//
-  assert.deepEqual(
-    loaded.filter((path) => others.test(path)),
-    [],
-  )
-})
+testMore(
+  'the first screen loads only the chosen language, and nothing of queues, Inspect, Learn or Share',
+  async (t) => {
+    const site = await startSite(t)
+    const page = await (await openChromium(t)).context.newPage()
+    const loaded = []
+    page.on('request', (request) => loaded.push(new URL(request.url()).pathname))
+    await page.goto(`${site.url}/?lang=ko`)
+    await page.waitForSelector('tabmq-play [data-arrived]')
+    assert.ok(loaded.includes('/js/i18n/ko.js'))
+    const others =
+      /\/en[./]|\/views\/(topics|records|groups|transactions|charts|network|learn|code|share)\/|uplot|^\/lab\/|queue|amqp/
+    assert.deepEqual(
+      loaded.filter((path) => others.test(path)),
+      [],
+    )
+  },
+)
 
 test(
   'the language changes at once, is in the address or remembered, and is said to the browser',

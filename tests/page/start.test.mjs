@@ -238,12 +238,13 @@ testMore(
 )
 
 testMore(
-  'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, and the Lab 55 kB more',
+  'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, the Lab 55 kB more, and queues 70 kB more',
   async (t) => {
-    const { page, libraries, editor, lab, ...rest } = await weigh(fromRoot('dist'))
-    t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, package ${rest.package}`)
+    const { page, libraries, editor, lab, queues, ...rest } = await weigh(fromRoot('dist'))
+    t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, queues ${queues}, package ${rest.package}`)
     assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
     assert.ok(page + libraries < 330_000, `${page + libraries}`)
     assert.ok(lab > 20_000 && lab < 55_000, `${lab}`)
+    assert.ok(queues > 20_000 && queues < 70_000, `${queues}`)
   },
 )

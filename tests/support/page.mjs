@@ -24,7 +24,7 @@ export async function openPage(browser, site, { view = 'network', query = 'demo=
   return page
 }
 
-const TABS = ['topics', 'records', 'groups', 'transactions', 'charts', 'network']
+const TABS = ['topics', 'records', 'groups', 'transactions', 'exchanges', 'queues', 'charts', 'network']
 
 /** Goes to a view as a person would: by its entry, and in Inspect by its tab. @param {Page} page @param {string} view */
 export async function goTo(page, view) {

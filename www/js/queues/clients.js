@@ -53,7 +53,8 @@ export async function publish(vhost, { exchange, key, text, headers }) {
 }
 
 /** @param {Delivery} delivery */
-export const textOf = ({ body }) => new TextDecoder().decode(body?.subarray(0, TEXT_MAX * 4)).slice(0, TEXT_MAX)
+export const textOf = ({ body }) =>
+  new TextDecoder().decode(/** @type {Uint8Array | null} */ (body)?.subarray(0, TEXT_MAX * 4)).slice(0, TEXT_MAX)
 
 export class Consumer {
   /** @type {Connection | null} */ #connection = null

@@ -60,7 +60,8 @@ export class Poll {
   /** Asks again, as soon as the rest is over. */
   refresh() {
     this.#isWanted = true
-    if (!this.#askedAt) this.#timer ||= window.setTimeout(() => this.#ask(), this.#restsUntil - Date.now())
+    if (!this.#askedAt && !this.#timer)
+      this.#timer = window.setTimeout(() => this.#ask(), this.#restsUntil - Date.now())
   }
 
   async #ask() {

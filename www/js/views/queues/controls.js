@@ -28,7 +28,9 @@ const ownOf = ({ tag }) => [...consumers].find((one) => one.tag === tag)
 
 /** @param {Play} play @returns {import('../picture/queues/types.js').Parts} */
 export function partsOf(play) {
-  const { vhost, scene, composer } = play
+  const { vhost, composer } = play
+  /** @type {import('../picture/queues/types.js').Scene} */
+  const scene = play.scene
   const inspect = (/** @type {string} */ kind, /** @type {string} */ name) =>
     /** @type {Entry} */ (['inspect', t('nav.inspect'), () => navigate(hrefOf(kind, vhost, name))])
   /** @type {(kind: string, run: () => unknown, isPossible?: boolean) => unknown} */

@@ -13,10 +13,9 @@ class Exchanges extends Inspector {
 
   /** @param {string} address @returns {Promise<Binding[][]>} */
   loadDetails(address) {
-    return Promise.all([
-      server.api('GET', `${address}/bindings/source`),
-      server.api('GET', `${address}/bindings/destination`),
-    ])
+    /** @type {(end: string) => Promise<Binding[]>} */
+    const at = (end) => server.api('GET', `${address}/bindings/${end}`)
+    return Promise.all([at('source'), at('destination')])
   }
 
   /** @param {import('./inspector.js').Entry} entry @param {Binding[][]} bindings */

@@ -85,6 +85,7 @@ export class QueuePicture extends View {
   reset() {
     this.flights = new Flights(this)
     this.#published.clear()
+    this.filter = ''
     this.querySelector('.pic-flights')?.replaceChildren()
     this.requestUpdate()
   }
