@@ -189,7 +189,21 @@ impl Harness {
         records: Vec<ProducerRecord>,
     ) -> Result<ProducerReply, ClientError> {
         let topics = vec![(topic.into(), records)];
-        let call = ProducerCall::Send { topics, acks: -1, compression: Compression::None, timeout: None };
+        self.call_producer(ProducerCall::Send {
+            topics,
+            acks: -1,
+            compression: Compression::None,
+            timeout: None,
+        })
+    }
+
+    /// Replaces Kafka's producer by a transactional one.
+    pub fn use_transactions(&mut self) {
+        self.producer = kafka::producer_with(&self.world, 0, Some("harness"));
+    }
+
+    /// Any call of Kafka's producer.
+    pub fn call_producer(&mut self, call: ProducerCall) -> Result<ProducerReply, ClientError> {
         self.producer.give(&mut self.world, ClientInput::Call(CallId(0), call));
         self.wait_for("the producer's result", |harness| harness.producer.replies.pop_front()).1
     }

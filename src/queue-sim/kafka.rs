@@ -6,6 +6,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, TopicPartition};
 use tabmq_client::{
     Admin, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner, Producer, ProducerOptions,
+    TransactionalOptions,
 };
 use tabmq_sim::{Said, ToClient, Wired, World};
 
@@ -48,6 +49,15 @@ pub(crate) fn admin(world: &World) -> KafkaClient<Admin> {
 }
 
 pub(crate) fn producer(world: &World, seed: u64) -> KafkaClient<Producer> {
+    producer_with(world, seed, None)
+}
+
+pub(crate) fn producer_with(
+    world: &World,
+    seed: u64,
+    transactional_id: Option<&str>,
+) -> KafkaClient<Producer> {
+    let timeout = Duration::from_secs(60);
     let options = ProducerOptions {
         client: options(world, "producer"),
         idempotent: true,
@@ -56,7 +66,7 @@ pub(crate) fn producer(world: &World, seed: u64) -> KafkaClient<Producer> {
         batch_bytes: 16 << 10,
         buffer_bytes: 32 << 20,
         delivery_timeout: Duration::from_secs(10),
-        transactional: None,
+        transactional: transactional_id.map(|id| TransactionalOptions { id: id.to_owned(), timeout }),
         create_topics: true,
     };
     KafkaClient::new(Producer::new(options, seed))
