@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs RabbitMQ, to compare tabmq with it: scripts/rabbitmq.sh FOLDER PORT. It takes four ports of 127.0.0.1 from PORT on: AMQP, the
-# management API, Erlang's own and epmd's. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq.
+# Runs RabbitMQ, to compare tabmq with it: scripts/rabbitmq.sh FOLDER AMQP_PORT MANAGEMENT_PORT. It listens on 127.0.0.1, and Erlang takes
+# the two ports after the last. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq.
 set -euo pipefail
 
 VERSION=4.2.5
@@ -12,17 +12,17 @@ if [ ! -f "$home/.done" ]; then
 fi
 [ $# -gt 0 ] || exit 0
 
-folder=$1 port=$2
+folder=$1 port=$3
 echo '[rabbitmq_management].' >"$folder/plugins"
 cat >"$folder/rabbitmq.conf" <<CONF
-listeners.tcp.1 = 127.0.0.1:$port
+listeners.tcp.1 = 127.0.0.1:$2
 management.tcp.ip = 127.0.0.1
-management.tcp.port = $((port + 1))
+management.tcp.port = $port
 distribution.listener.interface = 127.0.0.1
 collect_statistics_interval = 500
 CONF
-export HOME=$folder PATH=$home/bin:$PATH ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 3))
-export RABBITMQ_NODENAME=rabbit@localhost RABBITMQ_DIST_PORT=$((port + 2)) RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf
+export HOME=$folder PATH=$home/bin:$PATH ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 2))
+export RABBITMQ_NODENAME=rabbit@localhost RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf
 export RABBITMQ_MNESIA_BASE=$folder/data RABBITMQ_LOG_BASE=$folder/log RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins
 # Started here, so that it is in this process group, and ends with it.
 epmd &

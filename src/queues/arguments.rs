@@ -190,6 +190,19 @@ pub fn expiration(text: &[u8]) -> Result<Duration, Error> {
     Err(ErrorKind::PreconditionFailed.because(format!("invalid expiration '{text}': {why}")))
 }
 
+/// The argument that names an exchange.
+pub(crate) fn exchange_name<'a>(
+    name: &str,
+    resource: Resource,
+    arguments: &'a Table,
+) -> Result<Option<&'a str>, Error> {
+    let refuse = |value: &Value| {
+        ErrorKind::PreconditionFailed
+            .because(format!("invalid type '{}' for arg '{name}' in {resource}", value.type_name()))
+    };
+    arguments.get(name).map(|value| value.as_str().ok_or_else(|| refuse(value))).transpose()
+}
+
 pub(crate) fn invalid(name: &str, resource: Resource, why: &str) -> Error {
     ErrorKind::PreconditionFailed.because(format!("invalid arg '{name}' for {resource}: {why}"))
 }

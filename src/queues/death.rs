@@ -16,7 +16,7 @@ pub struct Death<'a> {
     pub time: Instant,
     /// The queue's dead-letter exchange.
     pub exchange: Name,
-    /// The queue's dead-letter routing key. It replaces the message's keys, those of `CC` too.
+    /// The queue's dead-letter routing key. With it, the dead letter is not routed by `CC` or `BCC`.
     pub key: Option<Bytes>,
     /// False if the message is as a client has published it. Then an `x-death` in it is not counted on.
     pub has_died_before: bool,
@@ -62,9 +62,6 @@ pub fn dead_letter(message: &Message, death: Death) -> Message {
         for (name, value) in [("exchange", &exchange), ("queue", &queue), ("reason", &reason)] {
             headers.set(format!("x-{which}-death-{name}"), value.clone());
         }
-    }
-    if death.key.is_some() {
-        headers.remove("CC");
     }
     let routing_key = death.key.unwrap_or_else(|| message.routing_key.clone());
     Message { exchange: death.exchange, routing_key, properties, body: message.body.clone() }

@@ -66,6 +66,7 @@ impl QueueType {
 impl QueueSettings {
     /// Checks the arguments of any declaration, and returns the type.
     pub fn check_arguments(queue: Resource, arguments: &Table) -> Result<QueueType, Error> {
+        arguments::exchange_name("x-dead-letter-exchange", queue, arguments)?;
         let kind = QueueType::of(queue, arguments)?;
         arguments::check(OF_QUEUES, queue, kind, arguments)?;
         if arguments.get("x-dead-letter-routing-key").is_some()
@@ -92,10 +93,10 @@ impl QueueSettings {
         }
     }
 
-    /// Refuses a second declaration that is wrong or differs from the first. The caller checks who owns an exclusive queue.
+    /// Refuses a second declaration that differs from the first. The caller checks who owns an exclusive queue.
     pub fn check_equivalent(queue: Resource, current: &QueueSpec, received: &QueueSpec) -> Result<(), Error> {
         let kind = QueueType::of(queue, &current.arguments)?;
-        let asked = Self::check_arguments(queue, &received.arguments)?;
+        let asked = QueueType::of(queue, &received.arguments)?;
         // An exclusive queue is never durable, whatever was asked.
         if !current.exclusive {
             same("durable", queue, current.durable, received.durable)?;
@@ -181,15 +182,8 @@ impl ExchangeSettings {
             ExchangeKind::parse(&spec.kind)
                 .ok_or_else(|| refuse(format!("unknown exchange type '{}'", spec.kind)))?
         };
-        let alternate = match spec.arguments.get("alternate-exchange") {
-            Some(value) => Some(value.as_str().ok_or_else(|| {
-                refuse(format!(
-                    "invalid type '{}' for arg 'alternate-exchange' in {exchange}",
-                    value.type_name()
-                ))
-            })?),
-            None => policy.and_then(|policy| policy.definition.get("alternate-exchange")?.as_str()),
-        };
+        let alternate = arguments::exchange_name("alternate-exchange", exchange, &spec.arguments)?
+            .or_else(|| policy?.definition.get("alternate-exchange")?.as_str());
         Ok(Self { kind, is_delayed, alternate: alternate.map(Name::from) })
     }
 
@@ -199,7 +193,9 @@ impl ExchangeSettings {
         current: &ExchangeSpec,
         received: &ExchangeSpec,
     ) -> Result<(), Error> {
-        Self::new(exchange, received, None)?;
+        if current.kind != received.kind {
+            Self::new(exchange, received, None)?;
+        }
         same("type", exchange, &current.kind, &received.kind)?;
         same("durable", exchange, current.durable, received.durable)?;
         same("auto_delete", exchange, current.auto_delete, received.auto_delete)?;

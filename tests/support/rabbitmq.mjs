@@ -7,13 +7,13 @@ import { join } from 'node:path'
 import { freePorts } from './ports.mjs'
 import { fromRoot } from './root.mjs'
 
-/** The first run downloads RabbitMQ. The caller must call `close`. */
-export async function startRabbitMq() {
-  const port = await freePorts(4)
+/** The first run downloads RabbitMQ. The caller must call `close`. @param {number[]} [ports] of AMQP and the management API */
+export async function startRabbitMq(ports) {
+  const [port, managementPort = port + 1] = ports ?? [await freePorts(4)]
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
   /** @type {() => Promise<void>} */ let kill
   async function start() {
-    const child = spawn(fromRoot('scripts/rabbitmq.sh'), [folder, String(port)], { detached: true })
+    const child = spawn(fromRoot('scripts/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`], { detached: true })
     const closed = once(child, 'close')
     const end = () => process.kill(-Number(child.pid), 'SIGKILL')
     process.once('exit', end)
@@ -32,9 +32,11 @@ export async function startRabbitMq() {
   await start()
   return {
     amqpUrl: `amqp://guest:guest@127.0.0.1:${port}`,
-    managementUrl: `http://127.0.0.1:${port + 1}`,
+    managementUrl: `http://127.0.0.1:${managementPort}`,
     /** Kills it, and starts it with its data. */
     async crash() {
+      // RabbitMQ saves the list of its quorum queues on a timer, and tells nobody.
+      await new Promise((resolve) => setTimeout(resolve, 2000))
       await kill()
       await start()
     },

@@ -1,0 +1,120 @@
+// The management API. RabbitMQ's counts lag, so a case waits for them.
+import { until } from '../../../support/node.mjs'
+
+const pick = (object, names) => JSON.stringify(names.split(' ').map((name) => object[name]))
+
+export default {
+  async statuses({ api, vhost: v, log }) {
+    const all = { configure: '.*', write: '.*', read: '.*' }
+    const policy = { pattern: '^q', definition: { 'max-length': 5 } }
+    for (const [method, path, body] of [
+      ...['PUT', 'PUT', 'GET', 'DELETE', 'DELETE', 'GET'].map((method) => [method, 'vhosts/other']),
+      ['PUT', `permissions/${v}/guest`, all],
+      ['PUT', `permissions/${v}/nobody`, all],
+      ['PUT', `permissions/missing/guest`, all],
+      ['PUT', `queues/${v}/q`, { durable: true }],
+      ['PUT', `queues/${v}/q`, { durable: true }],
+      ['PUT', `queues/${v}/q`, { durable: false }],
+      ['PUT', `exchanges/${v}/x`, { type: 'topic' }],
+      ['PUT', `exchanges/${v}/y`, { type: 'other' }],
+      ['POST', `bindings/${v}/e/x/q/q`, { routing_key: 'k' }],
+      ['DELETE', `bindings/${v}/e/x/q/q/k`],
+      ['PUT', `policies/${v}/p`, policy],
+      ['PUT', `policies/${v}/p`, policy],
+      ['PUT', `policies/${v}/p`, { ...policy, definition: { other: 1 } }],
+      ['PUT', `policies/${v}/p`, { ...policy, pattern: '(' }],
+      ['DELETE', `policies/${v}/p`],
+      ['DELETE', `queues/${v}/q/contents`],
+      ['DELETE', `queues/${v}/q`],
+      ['DELETE', `queues/${v}/q`],
+      ['GET', `queues/${v}/q`],
+      ['GET', 'queues/missing'],
+      ['DELETE', `exchanges/${v}/x`],
+      ['DELETE', 'connections/missing'],
+      ['GET', 'nothing'],
+    ]) {
+      const { status, body: reply } = await api(method, path, body)
+      log(`${method} ${path}: ${status} ${reply?.error ?? ''}`.trim())
+    }
+    log(`a wrong password: ${(await api('GET', 'overview', undefined, 'guest:wrong')).status}`)
+  },
+  async 'the server'({ api, vhost, log }) {
+    log(pick((await api('GET', 'overview')).body, 'rabbitmq_version'))
+    log((await api('GET', 'feature-flags')).body.find(({ name }) => name === 'stream_queue').state)
+    log(JSON.stringify((await api('GET', `aliveness-test/${vhost}`)).body))
+    log(pick((await api('GET', 'whoami')).body, 'name tags'))
+  },
+  async 'queues, exchanges and bindings'({ ch, api, vhost, log }) {
+    await ch.queue('q', { 'x-max-length': 10 })
+    await ch.queue('quorum', { 'x-queue-type': 'quorum', 'x-delivery-limit': 3 })
+    await ch.bind('q', 'amq.topic', 'a.#')
+    ch.fill('q', 'abc')
+    await ch.do('BasicQos', { prefetchCount: 1 })
+    await ch.consume('q')
+    const queues = await until('the counts are there', async () => {
+      const { body } = await api('GET', `queues/${vhost}`)
+      return body[0].messages_unacknowledged === 1 && body[1].consumers === 0 && body
+    })
+    const fields =
+      'name vhost type durable auto_delete exclusive messages messages_ready messages_unacknowledged consumers'
+    for (const queue of queues) log(`${pick(queue, fields)} ${JSON.stringify(Object.entries(queue.arguments).sort())}`)
+    log(pick((await api('GET', `queues/${vhost}/quorum`)).body, 'delivery_limit'))
+    for (const one of (await api('GET', `exchanges/${vhost}`)).body)
+      log(pick(one, 'name type durable internal arguments'))
+    for (const one of (await api('GET', `queues/${vhost}/q/bindings`)).body)
+      log(pick(one, 'source destination destination_type routing_key arguments properties_key'))
+  },
+  async 'publish and get'({ ch, api, vhost, log }) {
+    await ch.queue('q')
+    const properties = { delivery_mode: 2, headers: { n: 1 }, message_id: 'id' }
+    for (const [key, payload, encoding] of [
+      ['q', 'text', 'string'],
+      ['q', '/w==', 'base64'],
+      ['missing', '', 'string'],
+    ]) {
+      const message = { routing_key: key, payload, payload_encoding: encoding, properties }
+      log(JSON.stringify((await api('POST', `exchanges/${vhost}/amq.default/publish`, message)).body))
+    }
+    for (const ackmode of ['ack_requeue_true', 'ack_requeue_false', 'ack_requeue_false'])
+      for (const one of (await api('POST', `queues/${vhost}/q/get`, { count: 5, ackmode, encoding: 'auto' })).body)
+        log(
+          pick(one, 'payload payload_encoding payload_bytes redelivered exchange routing_key message_count') +
+            pick(one.properties, 'delivery_mode headers message_id'),
+        )
+  },
+  async 'a connection is listed and closed'({ api, connect, log }) {
+    const connection = await connect({ properties: { connection_name: 'listed' } })
+    const listed = await until('the connection is listed', async () =>
+      (await api('GET', 'connections')).body.find((one) => one.client_properties?.connection_name === 'listed'),
+    )
+    log(`${pick(listed, 'user vhost protocol')} ${listed.name.replace(/:\d+/g, '')}`)
+    log(`${(await api('DELETE', `connections/${encodeURIComponent(listed.name)}`)).status}`)
+    await connection.reply(0)
+  },
+  async definitions({ ch, api, vhost, log }) {
+    const queue = { name: 'q', vhost, durable: true, auto_delete: false, arguments: { 'x-message-ttl': 60000 } }
+    const exchange = { ...queue, name: 'x', type: 'topic', internal: false, arguments: {} }
+    const binding = { vhost, source: 'x', destination: 'q', destination_type: 'queue', routing_key: '#', arguments: {} }
+    const policy = {
+      vhost,
+      name: 'p',
+      pattern: '.*',
+      'apply-to': 'queues',
+      priority: 1,
+      definition: { 'max-length': 1 },
+    }
+    const definitions = { queues: [queue], exchanges: [exchange], bindings: [binding], policies: [policy] }
+    for (let round = 0; round < 2; round++) log(`${(await api('POST', 'definitions', definitions)).status}`)
+    for (const text of 'ab') ch.publish('x', 'k', text)
+    await ch.drain('q')
+    const { body } = await api('GET', 'definitions')
+    for (const [list, [one]] of Object.entries(definitions))
+      log(
+        pick(
+          body[list].find((it) => it.vhost === vhost),
+          Object.keys(one).join(' '),
+        ),
+      )
+    log(`${(await api('POST', 'definitions', { queues: [{ ...queue, vhost: 'missing' }] })).status}`)
+  },
+}

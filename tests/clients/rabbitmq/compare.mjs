@@ -1,0 +1,23 @@
+// `make compare`: runs one program with RabbitMQ and with tabmq. With UPDATE=1 it records RabbitMQ's answers anew.
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { defer } from '../../support/node.mjs'
+import { startRabbitMq } from '../../support/rabbitmq.mjs'
+import { expected } from './differences.mjs'
+import { CASES, RECORDING, format, recorded, run } from './program.mjs'
+import { startTabmq } from './tabmq.mjs'
+
+test('tabmq answers as RabbitMQ does, or differences.mjs says why not', async (t) => {
+  const [rabbitmq, tabmq] = [await startRabbitMq(), await startTabmq(t)]
+  defer(t, rabbitmq.close)
+  /** @type {Record<string, string[]>} */ const answers = {}
+  for (const name of Object.keys(CASES))
+    await t.test(name, async () => {
+      answers[name] = await run(rabbitmq, name)
+      assert.doesNotMatch(answers[name].join('\n'), /the case has failed/)
+      assert.deepEqual(await run(tabmq, name), expected(name, answers[name]))
+    })
+  if (process.env.UPDATE) await writeFile(RECORDING, format(answers))
+  assert.deepEqual(await recorded(), answers, 'the recording is not what RabbitMQ answers')
+})

@@ -1,0 +1,100 @@
+// `make compare`: the tests that clients have for themselves, and programs of frameworks, with RabbitMQ and with tabmq. The suites come
+// from PyPI, npm, Maven and the Go module proxy. Some dial fixed addresses, so each runs with its broker in a network namespace of its
+// own, which needs Linux. The logs go to test-results/.
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { run } from '../../../package/bundlers/tools.mjs'
+import { fromRoot, resultFile } from '../../../support/browser.mjs'
+
+const HERE = fromRoot('tests/clients/rabbitmq/suites')
+const PYTEST = 'venv/bin/python -m pytest -v --tb=short -o log_cli=false --timeout=90'
+const BY_PYTEST = /^(?<name>\S+::.+?) (?<outcome>PASS|FAIL|SKIP|ERROR)/gm
+const BY_PROGRAM = /^(?<outcome>PASS|FAIL) (?<name>.+)/gm
+
+/** Unpacks a package's sources and installs it. @param {string} name @param {string} version @param {string} more packages */
+const fromPyPi = (name, version, more) => `python3 -m venv venv
+  venv/bin/pip download -q --no-deps --no-binary ${name} ${name}==${version}
+  tar -xzf ./*.tar.gz --strip-components=1
+  venv/bin/pip install -q ${name}==${version} pytest-timeout ${more}`
+
+/** `line` finds the outcome of each test. */
+const SUITES = {
+  'amqp091-go-1.17.0': {
+    install: `echo 'module suite' >go.mod
+      go get -t github.com/rabbitmq/amqp091-go@v1.17.0
+      go test -c -tags integration -o suite.test github.com/rabbitmq/amqp091-go`,
+    command: './suite.test -test.v -test.timeout 10m',
+    line: /^--- (?<outcome>PASS|FAIL|SKIP): (?<name>\S+)/gm,
+  },
+  'aio-pika-10.2.1': {
+    install: fromPyPi('aio-pika', '10.2.1', 'aiomisc aiomisc-pytest shortuuid timeout-decorator'),
+    // The two files that are left out need certificates, and restart their own containers.
+    command: `cp ${HERE}/docker_client.py tests/ && ${PYTEST} tests --ignore tests/test_amqps.py --ignore tests/test_robust_recovery.py`,
+    line: BY_PYTEST,
+  },
+  'kombu-5.7.0': {
+    install: fromPyPi('kombu', '5.7.0', 'pytest'),
+    command: `${PYTEST} t/integration/test_py_amqp.py`,
+    line: BY_PYTEST,
+  },
+  'celery-5.6': {
+    install: "python3 -m venv venv && venv/bin/pip install -q 'celery==5.6.*' pytest pytest-timeout",
+    command: `cp ${HERE}/test_celery.py . && ${PYTEST} test_celery.py`,
+    line: BY_PYTEST,
+  },
+  'nestjs-11': {
+    install: `echo '{}' >package.json
+      npm install --silent @nestjs/{common,core,microservices}@11 amqplib amqp-connection-manager reflect-metadata rxjs`,
+    command: `cp ${HERE}/nestjs.cjs . && node nestjs.cjs`,
+    line: BY_PROGRAM,
+  },
+  'spring-amqp-4.1': {
+    install: `mvn --batch-mode --quiet --file ${HERE}/pom.xml dependency:copy-dependencies -DoutputDirectory="$PWD/jars"`,
+    command: `java -cp 'jars/*' ${HERE}/Spring.java`,
+    line: BY_PROGRAM,
+  },
+}
+
+/** The outcome of each test. @param {string} suite @param {string} broker @param {string} cwd */
+async function outcomes(suite, broker, cwd) {
+  const log = await resultFile(`${suite}-${broker}.log`)
+  const inside = 'ip link set lo up && exec "$@" >"$0" 2>&1'
+  const program = [process.execPath, `${HERE}/beside.mjs`, broker, SUITES[suite].command]
+  const { code, output } = await run('unshare', ['--map-root-user', '--net', 'sh', '-c', inside, log, ...program], {
+    cwd,
+  })
+  assert.equal(code, 0, `${output}\nsee ${log}`)
+  return new Map(
+    [...(await readFile(log, 'utf8')).matchAll(SUITES[suite].line)].map(({ groups }) => [groups.name, groups.outcome]),
+  )
+}
+
+for (const [suite, { install }] of Object.entries(SUITES))
+  test(`${suite} ends as with RabbitMQ`, async (t) => {
+    const cwd = fromRoot(`target/suites/${suite}`)
+    if (!existsSync(`${cwd}/ready`)) {
+      await mkdir(cwd, { recursive: true })
+      const { code, output } = await run(
+        'bash',
+        ['-ec', `${fromRoot('scripts/rabbitmq.sh')}\n${install}\ntouch ready`],
+        { cwd },
+      )
+      assert.equal(code, 0, output)
+    }
+    const [theirs, ours] = await Promise.all(['rabbitmq', 'tabmq'].map((broker) => outcomes(suite, broker, cwd)))
+    const rows = [...new Set([...theirs.keys(), ...ours.keys()])].map((name) => [
+      name,
+      theirs.get(name),
+      ours.get(name),
+    ])
+    await writeFile(await resultFile(`${suite}.tsv`), rows.map((row) => `${row.join('\t')}\n`).join(''))
+    const [passed, passedHere] = [1, 2].map((column) => rows.filter((row) => row[column] === 'PASS').length)
+    t.diagnostic(`of ${rows.length} tests, ${passed} pass with RabbitMQ and ${passedHere} with tabmq`)
+    assert.ok(passed > rows.length / 2, 'the suite does not run here')
+    assert.deepEqual(
+      rows.filter(([, rabbitmq, tabmq]) => rabbitmq !== tabmq && tabmq !== 'PASS'),
+      [],
+    )
+  })
