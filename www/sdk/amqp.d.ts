@@ -77,7 +77,7 @@ export interface Queues extends AsyncDisposable {
    * that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
    * @param name of the connection in the management API, up to 255 characters
    */
-  connect(name?: string): MessagePort
+  connect(name?: string): InstanceType<typeof MessagePort>
   /**
    * Calls the management API. A `body` that is a text counts as JSON. Without a login, everything is allowed.
    * @param path with escapes: `/api/queues/%2F/orders`

@@ -9,7 +9,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { TabmqOptionError, TabmqStartError, joinCluster } from '../../../dist/sdk/node.js'
 import { defer, freePorts, fromRoot, open, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { DEFINITIONS, ONE_BROKER, channelOf, counts, drain, numbers, openShop, publish, statesOf } from './tools.mjs'
+import { DEFINITIONS, ONE_BROKER, channelOf, counts, drain, get, numbers, openShop, publish, statesOf } from './tools.mjs'
 
 test('confirmed messages survive kill and start, and a listener sees each state and each step', async (t) => {
   const { cluster, queues } = await openShop(t)
@@ -19,7 +19,7 @@ test('confirmed messages survive kill and start, and a listener sees each state 
   const channel = await channelOf(t, queues)
   await channel.assertQueue('scratch', { durable: false })
   await publish(channel, 'orders', numbers(3))
-  channel.ack(await channel.get('orders'))
+  channel.ack(await get(channel, 'orders'))
   await until('the ack is traced', () => steps.includes('acked'))
   assert.deepEqual(steps, ['routed', 'routed', 'routed', 'delivered', 'acked'])
   stopTrace()
@@ -63,6 +63,7 @@ test('wrong options, definitions, files and arguments are named, and the next ca
       openQueues(cluster, options),
       (error) => error instanceof TabmqOptionError && error.option === option,
     )
+  // @ts-expect-error: it is no cluster
   await assert.rejects(openQueues({}), { option: 'cluster' })
   await assert.rejects(openQueues({ journal: 'localhost' }), { option: 'journal' })
   await assert.rejects(openQueues(cluster, { signal: AbortSignal.abort() }), { name: 'AbortError' })
@@ -70,10 +71,17 @@ test('wrong options, definitions, files and arguments are named, and the next ca
   await assert.rejects(openQueues(cluster, { wasmUrl: fromRoot('dist/sdk/tabmq_bg.wasm') }), /another version/)
 
   const queues = await openQueues(cluster)
-  assert.throws(() => queues.on('close', () => {}), { option: 'name' })
-  assert.throws(() => queues.connect(7), TabmqOptionError)
-  await assert.rejects(queues.api('GET'), { option: 'path' })
-  await assert.rejects(queues.api('GET', '/api/overview', undefined, { user: 'guest' }), { option: 'login' })
+  /** @type {[string, string, ...unknown[]][]} */
+  const calls = [
+    ['name', 'on', 'close', () => {}],
+    ['listener', 'on', 'state'],
+    ['name', 'connect', 7],
+    ['path', 'api', 'GET'],
+    ['body', 'api', 'POST', '/api/definitions', ' '.repeat(33 << 20)],
+    ['login', 'api', 'GET', '/api/overview', undefined, { user: 'guest' }],
+  ]
+  for (const [option, method, ...args] of calls)
+    await assert.rejects(async () => queues[method](...args), { name: 'TabmqOptionError', option })
   assert.equal((await queues.api('GET', '/api/overview', undefined, { user: 'guest', password: '?' })).status, 401)
   assert.deepEqual(await queues.api('PUT', '/api/queues/%2F/a', { durable: true }), { status: 201, body: undefined })
 
@@ -173,7 +181,7 @@ testMore("a program that has joined a cluster starts that process's server, and 
   far.on('trace', (events) => steps.push(...events))
   const [farChannel, nearChannel] = [await channelOf(t, far), await channelOf(t, near)]
   await publish(farChannel, 'orders', ['x'.repeat(3_000_000)])
-  assert.equal((await farChannel.get('orders')).content.length, 3_000_000)
+  assert.equal((await get(farChannel, 'orders')).content.length, 3_000_000)
   await until('the steps have come', () => steps.length === 2)
   await joined.close()
   await until('its message is ready again', async () => (await nearChannel.checkQueue('orders')).messageCount === 1)

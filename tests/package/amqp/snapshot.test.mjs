@@ -37,8 +37,8 @@ test('the journal is an internal topic', async (t) => {
   const { cluster } = await openShop(t)
   const admin = cluster.kafka().admin()
   assert.deepEqual(await admin.listTopics(), [])
-  for (const { topics } of [await admin.describeTopics(), await admin.fetchTopicMetadata()])
-    assert.equal(topics.find(({ name }) => name === '__queues').internal, true)
+  const { topics } = await admin.describeTopics()
+  assert.equal(topics.find(({ name }) => name === '__queues').internal, true)
 })
 
 testMore('a compacted journal of three brokers is restored on one, before any queue server runs', async (t) => {

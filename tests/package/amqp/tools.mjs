@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import amqplib from 'amqplib'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { openChromium, startSite } from '../../support/browser.mjs'
+import { startSite } from '../../support/browser.mjs'
 import { defer, fromRoot, open } from '../../support/node.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
@@ -55,6 +55,9 @@ export async function publish(channel, queue, texts) {
   await channel.waitForConfirms()
 }
 
+/** Takes a message, and does not ack it. @param {string} queue @returns {Promise<import('amqplib').GetMessage>} */
+export const get = (channel, queue) => channel.get(queue)
+
 /** Takes all messages of a queue. @param {string} queue @returns {Promise<string[]>} */
 export async function drain(channel, queue) {
   const texts = []
@@ -84,13 +87,13 @@ export const startShopSite = (t) =>
 
 /**
  * A new tab. `tab.name(…)` calls a function of tests/support/pages/queues.js in it.
- * @param {Awaited<ReturnType<typeof openChromium>>} browser @param {{ url: string }} site
+ * @param {Awaited<ReturnType<typeof import('../../support/browser.mjs').openChromium>>} browser @param {{ url: string }} site
  */
 export async function openTab(browser, site) {
   const page = await browser.open(`${site.url}/pages/blank.html`)
   const call = (name, args) =>
     page.evaluate(async ([name, args]) => (await import('/pages/queues.js'))[name](...args), [name, args])
-  const own = { page, then: undefined }
+  /** @type {object} */ const own = { page, then: undefined }
   return /** @type {{ page: typeof page } & typeof import('../../support/pages/queues.js')} */ (
     new Proxy(own, { get: (_, name) => (name in own ? own[name] : (...args) => call(name, args)) })
   )

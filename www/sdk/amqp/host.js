@@ -95,7 +95,7 @@ export class Host {
   async end({ cleanly }) {
     this.#isEnded = true
     this.#tabs.clear()
-    const stopping = this.#supervisor.stop({ state: 'closed', reason: undefined }, cleanly)
+    const stopping = this.#supervisor.stop({ state: 'closed', reason: undefined }, { cleanly })
     this.#admit()
     await stopping
   }
@@ -136,23 +136,29 @@ export class Host {
     return { isEmpty: true }
   }
 
-  /** Resolves when the server runs again, and has its definitions. @returns {Promise<HoldResult>} */
+  /** After a reset or restore, resolves when the server runs again with its definitions. @returns {Promise<HoldResult>} */
   async #release() {
-    const supervisor = this.#supervisor
-    if (this.#isEnded) return {}
-    const given = this.#mode === 'stop' ? [...this.#tabs.values()].flatMap(({ definitions }) => [...definitions]) : []
-    const definitions = [...new Set([...this.#kept.splice(0), ...given])]
-    const wasHeld = this.#waiting && (this.#mode === 'stop' || this.#mode === 'replace')
-    if (this.#mode === 'pause') await supervisor.server?.pause(false)
-    // Like a paused broker, a server that a failed test has left killed must not fail the next test.
-    if (this.#waiting) this.#start()
-    const { server } = supervisor
-    const requests = wasHeld ? [{ method: 'GET', path: '/api/vhosts', body: '' }, ...definitions.map(importing)] : []
-    const responses = requests.map((request) => server?.request(request) ?? this.#absent)
+    if (this.#mode === 'pause') await this.#supervisor.server?.pause(false)
+    if (!this.#waiting) return {}
+    // Also a server that a failed test has left killed, as a reset resumes a paused broker.
+    this.#start()
+    const reason = this.#mode === 'stop' || this.#mode === 'replace' ? await this.#define() : undefined
     this.#admit()
-    const refusal = (await Promise.all(responses)).find(({ status }) => status >= 300)
-    if (!refusal) return {}
-    return { error: { name: 'TabmqStartError', message: `The queue server did not start again: ${reasonOf(refusal)}` } }
+    if (reason === undefined) return {}
+    return { error: { name: 'TabmqStartError', message: `The queue server did not start again: ${reason}` } }
+  }
+
+  /** Waits for the server, and imports the definitions that it must have. Returns the reason of a failure. */
+  async #define() {
+    const given = this.#mode === 'stop' ? [...this.#tabs.values()].flatMap(({ definitions }) => [...definitions]) : []
+    const definitions = new Set([...this.#kept.splice(0), ...given])
+    if (!(await this.#supervisor.loaded())) return 'its journal was not loaded in time'
+    const { server } = this.#supervisor
+    if (!server) return reasonOf(this.#absent)
+    for (const body of definitions) {
+      const response = await server.request(importing(body))
+      if (response.status >= 300) return reasonOf(response)
+    }
   }
 
   #start() {

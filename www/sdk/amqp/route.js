@@ -101,6 +101,8 @@ export class Route {
   post(message, port) {
     if (this.#to === undefined) {
       if (this.#outbox.push([message, port]) > 1) return
+      // The process that has the cluster then tries again to load the server.
+      this.#link.post({ type: 'join' })
       const late = () => this.#giveUp(`no tab has run the queue server for ${HOST_WAIT_MS / 1000} s`)
       this.#outboxTimer = setTimeout(late, HOST_WAIT_MS)
     } else if ('body' in message) {

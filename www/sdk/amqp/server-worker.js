@@ -10,7 +10,7 @@ const SHUT_DOWN_WAIT_MS = 3000
 
 /** @typedef {import('./messages.js').Ending} Ending */
 /** @typedef {import('./messages.js').ToWorker} ToWorker */
-/** @typedef {{ wasmUrl: string | URL | undefined, workerUrl: string | URL | undefined, cacheBytes: number }} Settings */
+/** @typedef {Pick<import('./options.js').Options, 'wasmUrl' | 'workerUrl' | 'cacheBytes' | 'timeout'>} Settings */
 
 /** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
 const modules = new Map()

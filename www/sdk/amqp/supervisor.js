@@ -16,6 +16,7 @@ const RESTARTS_MS = 60000
 export class Supervisor {
   /** @type {StateChange} */ change = { state: 'loading', reason: undefined }
   /** The server that loads or runs. @type {ServerWorker | null} */ server = null
+  /** Called at the next change of the state. @type {(() => void)[]} */ #waiting = []
   #link
   #settings
   #on
@@ -40,18 +41,32 @@ export class Supervisor {
   }
 
   /** Ends the server. @param {StateChange} change the state from now on */
-  async stop(change, cleanly = false) {
+  async stop(change, { cleanly } = { cleanly: false }) {
     const { server } = this
     this.server = null
-    this.set(change)
+    this.#set(change)
     await server?.end({ cleanly })
   }
 
+  /** Resolves when the state is another than `loading`, or with false after the `timeout`. @returns {Promise<boolean>} */
+  loaded() {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, this.#settings.timeout, false)
+      const look = () => {
+        if (this.change.state === 'loading') return void this.#waiting.push(look)
+        clearTimeout(timer)
+        resolve(true)
+      }
+      look()
+    })
+  }
+
   /** @param {StateChange} change */
-  set(change) {
+  #set(change) {
     if (change.state === this.change.state && change.reason === this.change.reason) return
     this.change = change
     this.#on.changed()
+    for (const look of this.#waiting.splice(0)) look()
   }
 
   /** @param {string | undefined} reason why the last server has ended */
@@ -59,18 +74,18 @@ export class Supervisor {
     const { trace, lost } = this.#on
     const state = (/** @type {StateChange} */ change) => {
       // `loading` keeps the reason.
-      if (this.server === server && change.state !== 'loading') this.set(change)
+      if (this.server === server && change.state !== 'loading') this.#set(change)
     }
     const server = (this.server = new ServerWorker(this.#link, this.#settings, { state, trace, lost }))
     server.ended.then((ending) => this.server === server && this.#ended(ending))
-    this.set({ state: 'loading', reason })
+    this.#set({ state: 'loading', reason })
     this.#on.started(server)
   }
 
   /** @param {import('./messages.js').Ending} ending */
   #ended({ cause, reason }) {
     this.server = null
-    const fail = (/** @type {string | undefined} */ why) => this.set({ state: 'failed', reason: why })
+    const fail = (/** @type {string | undefined} */ why) => this.#set({ state: 'failed', reason: why })
     if (cause === 'failed') return fail(reason)
     if (cause === 'unreachable') return fail(`the journal's cluster can't be reached: ${reason}`)
     const why =

@@ -11,12 +11,13 @@ export class QueueRouter {
   /** @type {string | undefined} */ #host
   /** @type {Heartbeat | undefined} */ #beats
   /** @type {{ tab: string, mode: import('../amqp/messages.js').HoldMode | undefined } | undefined} */ #hold
-  /** Holds that wait for the end of that one. @type {(() => void)[]} */ #next = []
+  /** Holds that wait for the end of that one. @type {[tab: string, wake: (_?: unknown) => void][]} */ #next = []
   /** Takes the host's answer to the route with the number `#step`. @type {((result: HoldResult) => void) | undefined} */
   #done
   #step = 0
   #own
   #open
+  #isOpening = false
 
   /**
    * @param {string} own the owner's name
@@ -50,6 +51,7 @@ export class QueueRouter {
   /** A tab has ended, or has closed the cluster. @param {string} tab */
   gone(tab) {
     this.#leave(tab)
+    this.#next = this.#next.filter(([waiter]) => waiter !== tab)
     this.hold(tab)
   }
 
@@ -58,7 +60,7 @@ export class QueueRouter {
    * @param {string} tab @param {import('../amqp/messages.js').HoldMode} [mode] @returns {Promise<HoldResult>}
    */
   async hold(tab, mode) {
-    if (mode) while (this.#hold) await new Promise((resolve) => this.#next.push(() => resolve(undefined)))
+    if (mode) while (this.#hold) await new Promise((resolve) => this.#next.push([tab, resolve]))
     else if (this.#hold?.tab !== tab || !this.#hold.mode) return {}
     this.#hold = { tab, mode }
     this.#step++
@@ -70,7 +72,8 @@ export class QueueRouter {
     })
     if (!mode) {
       this.#hold = undefined
-      for (const next of this.#next.splice(0)) next()
+      this.#route()
+      for (const [, wake] of this.#next.splice(0)) wake()
     }
     return result
   }
@@ -79,7 +82,7 @@ export class QueueRouter {
   end() {
     this.#tabs.clear()
     this.#route()
-    if (this.#hold) this.gone(this.#hold.tab)
+    if (this.#hold) this.hold(this.#hold.tab)
   }
 
   /** @param {string} tab */
@@ -96,10 +99,7 @@ export class QueueRouter {
     this.#beats?.stop()
     if (!host) {
       this.#done?.({})
-      if (tabs.size > 0)
-        this.#open?.().catch((error) =>
-          tabs.forEach((deliver) => deliver({ type: 'unavailable', reason: error.message })),
-        )
+      if (tabs.size > 0) this.#openHere()
     } else if (host !== this.#own && (tabs.size > 1 || this.#hold)) {
       const deliver = /** @type {Deliver} */ (tabs.get(host))
       const silent = () => {
@@ -108,5 +108,14 @@ export class QueueRouter {
       }
       this.#beats = new Heartbeat(() => deliver({ type: 'ping' }), silent)
     }
+  }
+
+  /** A failed attempt leaves the router, which must not begin the next one. */
+  #openHere() {
+    if (!this.#open || this.#isOpening) return
+    this.#isOpening = true
+    this.#open()
+      .catch(({ message }) => this.#tabs.forEach((deliver) => deliver({ type: 'unavailable', reason: message })))
+      .finally(() => (this.#isOpening = false))
   }
 }

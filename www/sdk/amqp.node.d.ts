@@ -1,0 +1,2 @@
+// In Node, 'tabmq/amqp' has the same exports as in a browser.
+export * from './amqp.js'
