@@ -8,25 +8,42 @@
 
 pub mod access;
 mod age;
-mod api;
 mod arguments;
+mod calls;
 pub mod codec;
 pub mod death;
+mod entry;
 mod error;
 mod event;
+mod id_map;
+mod ids;
 mod message;
 pub mod mutation;
+mod output;
 mod pattern;
 pub mod policy;
+mod queue;
+mod ready;
 pub mod routing;
+mod session;
 pub mod settings;
+mod spec;
+mod state;
+mod store;
 mod value;
+mod vhost;
 mod view;
 
-pub use api::*;
+pub use access::{Permission, User};
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};
+pub use ids::*;
 pub use message::{Message, Properties};
+pub use output::*;
+pub use policy::Policy;
+pub use settings::QueueSettings;
+pub use spec::*;
+pub use state::Queues;
 pub use value::{Table, Value};
 pub use view::*;
 

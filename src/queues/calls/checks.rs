@@ -1,0 +1,153 @@
+//! Finding what a call names, and the refusals that many calls share.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::access::Access;
+use crate::codec::{read_table, write_table};
+use crate::queue::{Queue, Role};
+use crate::session::Session;
+use crate::settings::Resource;
+use crate::vhost::Vhost;
+use crate::{Client, Error, ErrorKind, Queues, SessionId, Table};
+
+/// The name that a session consumes for direct replies. With a suffix, it is the name of that session's queue.
+pub(super) const REPLY_TO: &str = "amq.rabbitmq.reply-to";
+/// The most bytes of a definition's arguments, or of all its parts, so that it fits a batch.
+const DEFINITION_BYTES_MAX: usize = 256 << 10;
+
+pub(super) fn queue_named<'a>(vhost: &'a str, name: &'a str) -> Resource<'a> {
+    Resource { what: "queue", name, vhost }
+}
+
+pub(super) fn exchange_named<'a>(vhost: &'a str, name: &'a str) -> Resource<'a> {
+    Resource { what: "exchange", name, vhost }
+}
+
+pub(super) fn not_found(resource: Resource) -> Error {
+    ErrorKind::NotFound.because(format!("no {resource}"))
+}
+
+pub(super) fn no_vhost(name: &str) -> Error {
+    ErrorKind::NotFound.because(format!("vhost {name} not found"))
+}
+
+pub(super) fn refuse<T>(text: impl Into<String>) -> Result<T, Error> {
+    Err(ErrorKind::PreconditionFailed.because(text))
+}
+
+pub(super) fn unsupported<T>(text: String) -> Result<T, Error> {
+    Err(ErrorKind::NotImplemented.because(text))
+}
+
+/// A name without line breaks, which RabbitMQ removes too.
+pub(super) fn clean(name: &str) -> Cow<'_, str> {
+    if name.contains(['\r', '\n']) { name.replace(['\r', '\n'], "").into() } else { name.into() }
+}
+
+pub(super) fn check_length(what: &str, name: &[u8]) -> Result<(), Error> {
+    if name.len() > 255 { refuse(format!("{what} is longer than 255 bytes")) } else { Ok(()) }
+}
+
+pub(super) fn check_size(definition: &[u8]) -> Result<(), Error> {
+    if definition.len() > DEFINITION_BYTES_MAX {
+        return refuse(format!("a definition is larger than {DEFINITION_BYTES_MAX} bytes"));
+    }
+    Ok(())
+}
+
+/// Refuses a name that a client may not give to a new queue or exchange.
+pub(super) fn check_new_name(what: &str, name: &str) -> Result<(), Error> {
+    if name.starts_with("amq.") {
+        let text = format!("{what} name '{name}' contains reserved prefix 'amq.*'");
+        return Err(ErrorKind::AccessRefused.because(text));
+    }
+    check_length("the name", name.as_bytes())
+}
+
+/// A copy of a table that holds on to no large input, and is what loading would give.
+pub(super) fn detach(table: &Table) -> Result<Table, Error> {
+    if table.0.is_empty() {
+        return Ok(Table::default());
+    }
+    let mut bytes = Vec::new();
+    write_table(&mut bytes, table);
+    check_size(&bytes)?;
+    read_table(&mut Bytes::from(bytes)).or_else(|error| refuse(error.to_string()))
+}
+
+/// Refuses a queue that is exclusive to another connection.
+pub(super) fn check_owner(queue: &Queue, session: SessionId) -> Result<(), Error> {
+    if queue.owner.is_some_and(|owner| owner != session.connection) { Err(locked(queue)) } else { Ok(()) }
+}
+
+pub(super) fn locked(queue: &Queue) -> Error {
+    ErrorKind::Locked.because(format!(
+        "cannot obtain exclusive access to locked {}. It could be originally declared on another connection or the \
+         exclusive property value does not match that of the original declaration.",
+        queue.resource()
+    ))
+}
+
+impl Vhost {
+    pub(super) fn permit(&self, client: &Client, access: Access, resource: Resource) -> Result<(), Error> {
+        let permission = || self.permissions.get(&client.user);
+        if client.is_checked && !permission().is_some_and(|it| it.allows(access, resource.name)) {
+            return Err(access.refused(resource.what, resource.name, resource.vhost, &client.user));
+        }
+        Ok(())
+    }
+}
+
+impl Queues {
+    /// A session and its virtual host, which may have been deleted under it.
+    pub(super) fn scope(&self, session: SessionId) -> Result<(&Session, &Vhost), Error> {
+        let session = self.sessions.get(&session);
+        let session = session.ok_or_else(|| ErrorKind::NotAllowed.because("the session is not open"))?;
+        let name = &session.client.vhost;
+        Ok((session, self.vhosts.get(name).ok_or_else(|| no_vhost(name))?))
+    }
+
+    /// Like `scope`, for a call that goes on to change the state.
+    pub(super) fn caller(&self, session: SessionId) -> Result<(Arc<Client>, &Vhost), Error> {
+        self.scope(session).map(|(session, vhost)| (session.client.clone(), vhost))
+    }
+
+    /// A queue that a client can name.
+    pub(super) fn lookup(&self, vhost: &str, name: &str) -> Option<&Queue> {
+        let queue = self.queues.get(self.vhosts.get(vhost)?.queues.get(name)?)?;
+        (queue.role != Role::Reply).then_some(queue)
+    }
+
+    /// A queue that exists, and that this session may read.
+    pub(super) fn readable(&self, session: SessionId, name: &str) -> Result<&Queue, Error> {
+        let (state, vhost) = self.scope(session)?;
+        let name = clean(name);
+        let resource = queue_named(&state.client.vhost, &name);
+        vhost.permit(&state.client, Access::Read, resource)?;
+        let queue = self.lookup(resource.vhost, &name).ok_or_else(|| not_found(resource))?;
+        check_owner(queue, session)?;
+        Ok(queue)
+    }
+
+    /// Makes a session's barriers wait for a definition, which another session may have made.
+    pub(super) fn await_definition(&mut self, session: SessionId, key: &[u8]) {
+        if let Some(session) = self.sessions.get_mut(&session) {
+            session.defined = session.defined.max(self.store.defined_at(key));
+        }
+    }
+
+    /// Makes a change, for whose records the session's barriers wait.
+    pub(super) fn change<T>(&mut self, session: SessionId, change: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.store.journal.mark();
+        let result = change(self);
+        let after = self.store.journal.mark();
+        if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
+            session.defined = after;
+        }
+        self.run();
+        result
+    }
+}

@@ -1,0 +1,220 @@
+//! Consumers, gets and browsing.
+
+use bytes::Bytes;
+
+use super::checks::{REPLY_TO, detach, refuse, unsupported};
+use super::dispatch::outgoing;
+use crate::entry::QueueId;
+use crate::queue::{Queue, Role};
+use crate::session::{Consumer, Pending, Session};
+use crate::settings::{ConsumerSettings, QueueType};
+use crate::{
+    ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues, ReaderId, SessionId, TopicRequest,
+};
+
+/// The most messages of one browse.
+const BROWSE_MAX: u32 = 10_000;
+
+impl Queues {
+    /// Adds a consumer, also of `amq.rabbitmq.reply-to`. It gets nothing until `start`, so that a barrier can precede its deliveries.
+    pub fn consume(
+        &mut self,
+        session: SessionId,
+        queue: &str,
+        mut spec: ConsumerSpec,
+    ) -> Result<ConsumerId, Error> {
+        spec.tag = Bytes::copy_from_slice(&spec.tag);
+        spec.arguments = detach(&spec.arguments)?;
+        if queue == REPLY_TO {
+            let queue = self.add_reply_queue(session, &spec)?;
+            return Ok(self.add_consumer(session, queue, ConsumerSpec { exclusive: false, ..spec }, 0));
+        }
+        let queue = self.readable(session, queue)?;
+        let settings =
+            ConsumerSettings::new(self.now, queue.resource(), queue.settings.kind, &spec.arguments)?;
+        // Only classic queues know exclusive consumers.
+        spec.exclusive &= queue.settings.kind == QueueType::Classic;
+        check_consumer(queue, self.scope(session)?.0, &spec)?;
+        let (queue, topic) = (queue.id, queue.topic().cloned());
+        let consumer = self.add_consumer(session, queue, spec, settings.priority);
+        if let Some(topic) = topic {
+            self.open_reader(ReaderId(consumer.0), topic, settings.offset, Vec::new(), Some(session));
+        }
+        Ok(consumer)
+    }
+
+    /// Lets a consumer get messages.
+    pub fn start(&mut self, consumer: ConsumerId) {
+        if let Some(state) = self.consumers.get_mut(&consumer) {
+            state.is_started = true;
+            self.offer(consumer);
+            self.run();
+        }
+    }
+
+    /// Ends a consumer. Requeues nothing. Deliveries that are on their way still come out.
+    pub fn cancel(&mut self, consumer: ConsumerId) {
+        self.remove_consumer(consumer);
+        self.run();
+    }
+
+    /// Sets the prefetch that the session's consumers of classic queues share; 0: no limit.
+    pub fn set_session_prefetch(&mut self, session: SessionId, prefetch: u32) -> Result<(), Error> {
+        self.scope(session)?;
+        if let Some(state) = self.sessions.get_mut(&session) {
+            state.prefetch = prefetch;
+        }
+        self.resume(session);
+        self.run();
+        Ok(())
+    }
+
+    /// Takes a queue's next message. True if an `Output::Delivery` without a consumer will follow.
+    pub fn get(&mut self, session: SessionId, queue: &str, no_ack: bool) -> Result<bool, Error> {
+        let queue = self.readable(session, queue)?;
+        let resource = queue.resource();
+        if queue.topic().is_some() {
+            return unsupported(format!("basic.get not supported by stream queues {resource}"));
+        }
+        if queue.is_quorum() && queue.settings.single_active {
+            return Err(ErrorKind::Locked.because(format!(
+                "cannot obtain access to locked {resource}. basic.get operations are not supported by quorum queues with \
+                 single active consumer"
+            )));
+        }
+        let id = queue.id;
+        let Some(queue) = self.queues.get_mut(&id) else { return Ok(false) };
+        queue.used_at = self.now;
+        self.agenda.touch(queue);
+        let entry = queue.ready.first(|entry| self.store.can_deliver(entry));
+        if let Some(entry) = entry {
+            self.deliver(id, entry, session, None, !no_ack);
+        }
+        self.run();
+        Ok(entry.is_some())
+    }
+
+    /// Shows ready messages, at most 10,000, and changes nothing. Returns how many `Output::Delivery` without a consumer will follow.
+    pub fn browse(&mut self, session: SessionId, queue: &str, skip: u64, count: u32) -> Result<u32, Error> {
+        let queue = self.readable(session, queue)?;
+        if queue.topic().is_some() {
+            return unsupported(format!("browsing not supported by stream queues {}", queue.resource()));
+        }
+        let id = queue.id;
+        let (Some(queue), Some(state)) = (self.queues.get(&id), self.sessions.get_mut(&session)) else {
+            return Ok(0);
+        };
+        let entries = queue.ready.iter().skip(usize::try_from(skip).unwrap_or(usize::MAX));
+        let mut shown = 0;
+        for entry in entries.take(count.min(BROWSE_MAX) as usize) {
+            if !self.store.can_deliver(entry) {
+                continue;
+            }
+            shown += 1;
+            let remaining = queue.ready.len() - skip - u64::from(shown);
+            let outgoing = outgoing(&mut self.store, queue, entry, remaining);
+            self.agenda.send(session, state, Pending::Delivery(outgoing));
+        }
+        Ok(shown)
+    }
+
+    fn add_reply_queue(&mut self, session: SessionId, spec: &ConsumerSpec) -> Result<QueueId, Error> {
+        let (state, _) = self.scope(session)?;
+        let client = state.client.clone();
+        if state.reply_queue.is_some() {
+            return refuse("reply consumer already set");
+        }
+        if !spec.no_ack {
+            return refuse("reply consumer cannot acknowledge");
+        }
+        let (id, name) = (QueueId(self.next_id()), self.generate_name(&format!("{REPLY_TO}.")));
+        if let Some(state) = self.sessions.get_mut(&session) {
+            state.reply_queue = Some(name.clone());
+        }
+        let spec = QueueSpec { auto_delete: true, ..QueueSpec::default() };
+        self.insert_queue(Queue::new(
+            self.now,
+            id,
+            client.vhost.clone(),
+            name,
+            Role::Reply,
+            QueueType::Classic,
+            spec,
+        ));
+        Ok(id)
+    }
+
+    fn add_consumer(
+        &mut self,
+        session: SessionId,
+        queue: QueueId,
+        spec: ConsumerSpec,
+        priority: i64,
+    ) -> ConsumerId {
+        let id = ConsumerId(self.next_id());
+        if let (Some(session), Some(queue)) = (self.sessions.get_mut(&session), self.queues.get_mut(&queue)) {
+            session.consumers.insert(id);
+            queue.consumers.insert(id);
+            queue.has_exclusive_consumer = spec.exclusive;
+        }
+        let consumer = Consumer {
+            session,
+            queue,
+            spec,
+            priority,
+            is_started: false,
+            has_turn: false,
+            unacked: 0,
+            credit: 0,
+        };
+        self.consumers.insert(id, consumer);
+        id
+    }
+
+    pub(super) fn remove_consumer(&mut self, id: ConsumerId) {
+        let Some(consumer) = self.consumers.remove(&id) else { return };
+        let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };
+        if let Some(session) = self.sessions.get_mut(&consumer.session) {
+            session.consumers.remove(&id);
+            session.passed_over.remove(&id);
+            session.reply_queue.take_if(|_| queue.role == Role::Reply);
+        }
+        queue.consumers.remove(&id);
+        if let Some(turns) = queue.turns.get_mut(&consumer.priority).filter(|_| consumer.has_turn) {
+            turns.retain(|other| *other != id);
+            if turns.is_empty() {
+                queue.turns.remove(&consumer.priority);
+            }
+        }
+        queue.has_exclusive_consumer = false;
+        queue.used_at = self.now;
+        self.agenda.touch(queue);
+        if queue.topic().is_some() {
+            self.topics.requests.push_back(TopicRequest::Close(ReaderId(id.0)));
+        }
+        match queue.consumers.first() {
+            Some(&oldest) if queue.settings.single_active => self.offer(oldest),
+            None if queue.spec.auto_delete => self.remove_queue(consumer.queue, None),
+            _ => {}
+        }
+    }
+}
+
+fn check_consumer(queue: &Queue, session: &Session, spec: &ConsumerSpec) -> Result<(), Error> {
+    let resource = queue.resource();
+    if queue.topic().is_some() && spec.prefetch == 0 {
+        return refuse(format!("consumer prefetch count is not set for stream {resource}"));
+    }
+    if queue.topic().is_some() && spec.no_ack {
+        return unsupported(format!("automatic acknowledgement not supported by stream {resource}"));
+    }
+    if queue.settings.kind != QueueType::Classic && session.prefetch > 0 {
+        return unsupported(format!("{resource} does not support global qos"));
+    }
+    if queue.has_exclusive_consumer
+        || spec.exclusive && (queue.settings.single_active || !queue.consumers.is_empty())
+    {
+        return Err(ErrorKind::AccessRefused.because(format!("{resource} in exclusive use")));
+    }
+    Ok(())
+}

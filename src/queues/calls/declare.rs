@@ -1,0 +1,259 @@
+//! Declaring, purging and deleting queues.
+
+use super::checks::{
+    REPLY_TO, check_new_name, check_owner, clean, detach, exchange_named, locked, not_found, queue_named,
+    refuse, unsupported,
+};
+use crate::access::Access;
+use crate::entry::{Entry, QueueId};
+use crate::queue::{Queue, Role};
+use crate::session::Pending;
+use crate::settings::QueueType;
+use crate::state::Timer;
+use crate::store::record;
+use crate::{
+    Declared, Destination, DropReason, Error, Event, Name, Policy, QueueSettings, QueueSpec, Queues,
+    SessionId, Value,
+};
+
+impl Queues {
+    /// Declares a queue; with `None`, only finds it. The empty name asks for a generated one.
+    pub fn declare_queue(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        spec: Option<QueueSpec>,
+    ) -> Result<Declared, Error> {
+        let (client, vhost) = self.caller(session)?;
+        let name = clean(name);
+        let missing = || not_found(queue_named(&client.vhost, &name));
+        if name.starts_with(REPLY_TO) {
+            let exists = name == REPLY_TO || vhost.queues.contains_key(&*name);
+            return exists
+                .then(|| Declared { name: (*name).into(), ready: 0, consumers: 1 })
+                .ok_or_else(missing);
+        }
+        let id = match spec {
+            Some(spec) => self.ensure_queue(session, &name, spec)?,
+            None => {
+                let queue = self.lookup(&client.vhost, &name).ok_or_else(missing)?;
+                check_owner(queue, session)?;
+                queue.id
+            }
+        };
+        let queue = self.queues.get_mut(&id).ok_or_else(missing)?;
+        queue.used_at = self.now;
+        let queue = &self.queues[&id];
+        let (name, consumers) = (queue.name.clone(), queue.consumers.len() as u32);
+        let declared = Declared { name, ready: self.ready_count(queue), consumers };
+        self.await_definition(session, &record::key(record::QUEUE, &[&client.vhost, &declared.name]));
+        self.run();
+        Ok(declared)
+    }
+
+    /// Deletes a queue, and returns the number of its ready messages. A missing one is no error.
+    pub fn delete_queue(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        if_unused: bool,
+        if_empty: bool,
+    ) -> Result<u64, Error> {
+        let (client, vhost) = self.caller(session)?;
+        let name = clean(name);
+        let resource = queue_named(&client.vhost, &name);
+        vhost.permit(&client, Access::Configure, resource)?;
+        let Some(queue) = self.lookup(&client.vhost, &name).filter(|queue| queue.is_declared()) else {
+            return Ok(0);
+        };
+        check_owner(queue, session)?;
+        if queue.is_quorum() && (if_unused || if_empty) {
+            let flag = if if_unused { "if-unused" } else { "if-empty" };
+            return unsupported(format!(
+                "cannot delete {resource}. queue.delete operations with {flag} flag set are not supported by quorum queues"
+            ));
+        }
+        let (id, ready) = (queue.id, queue.ready.len());
+        if if_empty && ready > 0 {
+            return refuse(format!("{resource} not empty"));
+        }
+        if if_unused && !queue.consumers.is_empty() && queue.topic().is_none() {
+            return refuse(format!("{resource} in use"));
+        }
+        self.change(session, |queues| queues.remove_queue(id, Some(session)));
+        Ok(ready)
+    }
+
+    /// Deletes a queue's ready messages, and returns their number.
+    pub fn purge(&mut self, session: SessionId, queue: &str) -> Result<u64, Error> {
+        let queue = self.readable(session, queue)?;
+        if queue.topic().is_some() {
+            return unsupported(format!("queue.purge not supported by stream queues {}", queue.resource()));
+        }
+        let (id, ready) = (queue.id, queue.ready.len());
+        self.change(session, |queues| {
+            if let Some(mut queue) = queues.queues.remove(&id) {
+                let entries = queue.ready.drain();
+                queues.drop_entries(&queue, entries, DropReason::Purged);
+                queues.agenda.touch(&mut queue);
+                queues.queues.insert(id, queue);
+            }
+        });
+        Ok(ready)
+    }
+
+    fn ensure_queue(
+        &mut self,
+        session: SessionId,
+        name: &str,
+        mut spec: QueueSpec,
+    ) -> Result<QueueId, Error> {
+        let (client, vhost) = self.caller(session)?;
+        spec.durable &= !spec.exclusive;
+        let default = vhost.spec.default_queue_type.as_deref().filter(|kind| *kind != "classic");
+        if let Some(kind) = default.filter(|_| spec.durable && !spec.auto_delete)
+            && spec.arguments.get("x-queue-type").is_none()
+        {
+            spec.arguments.set("x-queue-type", Value::text(kind));
+        }
+        spec.arguments = detach(&spec.arguments)?;
+        let name: Name = if name.is_empty() {
+            let kind = QueueType::of(queue_named(&client.vhost, name), &spec.arguments)?;
+            if kind != QueueType::Classic {
+                return refuse(format!(
+                    "Cannot declare a server-named queue for type rabbit_{}_queue",
+                    kind.as_str()
+                ));
+            }
+            self.generate_name("amq.gen-")
+        } else {
+            check_new_name("queue", name)?;
+            name.into()
+        };
+        let (_, vhost) = self.scope(session)?;
+        let resource = queue_named(&client.vhost, &name);
+        vhost.permit(&client, Access::Configure, resource)?;
+        let existing = self.lookup(&client.vhost, &name);
+        if let Some(queue) = existing.filter(|queue| queue.is_declared()) {
+            if queue.owner != spec.exclusive.then_some(session.connection) {
+                return Err(locked(queue));
+            }
+            QueueSettings::check_equivalent(resource, &queue.spec, &spec)?;
+            return Ok(queue.id);
+        }
+        let kind = QueueSettings::check(resource, &spec)?;
+        let argument = |name| spec.arguments.get(name).and_then(Value::as_str);
+        if let Some(exchange) = argument("x-dead-letter-exchange") {
+            vhost.permit(&client, Access::Read, resource)?;
+            vhost.permit(&client, Access::Write, exchange_named(&client.vhost, exchange))?;
+        }
+        if let Some(topic) = argument("x-kafka-topic") {
+            Self::check_source(resource, topic)?;
+            vhost.permit(&client, Access::Read, queue_named(&client.vhost, topic))?;
+        }
+        if let Some(topic) = existing.map(|queue| queue.id) {
+            if kind == QueueType::Stream {
+                self.declare_topic(topic, Some(spec));
+                return Ok(topic);
+            }
+            // A queue hides the topic of its name.
+            self.remove_queue(topic, None);
+        }
+        let id = QueueId(self.next_id());
+        let role = if kind == QueueType::Stream {
+            Self::stream_role(&client.vhost, &name, false)
+        } else {
+            Role::Plain
+        };
+        let mut queue = Queue::new(self.now, id, client.vhost.clone(), name, role, kind, spec);
+        if let Some(connection) =
+            self.connections.get_mut(&session.connection).filter(|_| queue.spec.exclusive)
+        {
+            queue.owner = Some(session.connection);
+            connection.exclusive_queues.insert(id);
+        }
+        self.insert_queue(queue);
+        self.store_queue(id);
+        self.open_topics(id, Some(session));
+        Ok(id)
+    }
+
+    /// Adds a queue to its virtual host, with the policy that applies.
+    pub(super) fn insert_queue(&mut self, queue: Queue) {
+        let id = queue.id;
+        if let Some(vhost) = self.vhosts.get_mut(&queue.vhost).filter(|_| !queue.is_delay()) {
+            vhost.queues.insert(queue.name.clone(), id);
+        }
+        self.queues.insert(id, Box::new(queue));
+        self.apply_queue_policy(id);
+    }
+
+    pub(super) fn apply_queue_policy(&mut self, id: QueueId) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        if let Some(vhost) =
+            self.vhosts.get(&queue.vhost).filter(|_| queue.role != Role::Reply && !queue.is_delay())
+        {
+            let kind = queue.settings.kind;
+            let policy = Policy::choose(&vhost.policies, kind.target(), &queue.name);
+            let settings = QueueSettings::new(kind, &queue.spec.arguments, policy.map(|(_, policy)| policy));
+            if settings.expires != queue.settings.expires {
+                queue.used_at = self.now;
+            }
+            queue.settings = settings;
+            queue.policy = policy.map(|(name, _)| name.clone());
+        }
+        self.agenda.touch(queue);
+    }
+
+    /// Writes a queue's definition, if it is durable.
+    pub(super) fn store_queue(&mut self, id: QueueId) {
+        if let Some(queue) = self.queues.get(&id).filter(|queue| queue.spec.durable) {
+            let owns_topic = matches!(queue.role, Role::Stream { owns_topic: true, .. });
+            let key = record::key(record::QUEUE, &[&queue.vhost, &queue.name]);
+            self.store.define(key, record::queue(id, &queue.spec, owns_topic));
+        }
+    }
+
+    /// Deletes a queue with its bindings, consumers and messages. `session` waits for the deletion of a stream's topic.
+    pub(super) fn remove_queue(&mut self, id: QueueId, session: Option<SessionId>) {
+        let Some(mut queue) = self.queues.remove(&id) else { return };
+        self.agenda.timers.remove(&(queue.timer, Timer::Queue(id)));
+        if !queue.is_delay() {
+            // First, so that what follows is an orphan if the server ends in between.
+            self.store.undefine(&record::key(record::QUEUE, &[&queue.vhost, &queue.name]));
+            if let Some(vhost) = self.vhosts.get_mut(&queue.vhost) {
+                vhost.queues.remove(&queue.name);
+            }
+            self.remove_destination(&queue.vhost, Destination::Queue(queue.name.clone()));
+        }
+        if let Some(connection) = queue.owner.and_then(|owner| self.connections.get_mut(&owner)) {
+            connection.exclusive_queues.remove(&id);
+        }
+        for id in &queue.consumers {
+            if let Some(consumer) = self.consumers.remove(id)
+                && let Some(session) = self.sessions.get_mut(&consumer.session)
+            {
+                session.consumers.remove(id);
+                self.agenda.send(consumer.session, session, Pending::Cancelled(*id));
+            }
+        }
+        let leaving = std::mem::take(&mut queue.leaving);
+        leaving.iter().filter(|it| it.is_leased).for_each(|it| self.store.end_lease(it.entry.message));
+        let entries =
+            leaving.into_iter().map(|it| it.entry).chain(queue.held.drain()).chain(queue.ready.drain());
+        self.drop_entries(&queue, entries, DropReason::Deleted);
+        self.close_topics(&queue, session);
+    }
+
+    fn drop_entries(&mut self, queue: &Queue, entries: impl Iterator<Item = Entry>, reason: DropReason) {
+        for entry in entries {
+            self.trace.emit(queue, |vhost, queue| Event::Dropped {
+                vhost,
+                queue,
+                message: entry.message,
+                reason,
+            });
+            self.store.remove_entry(queue.id, &entry);
+        }
+    }
+}

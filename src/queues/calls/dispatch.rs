@@ -1,0 +1,343 @@
+//! Serving a queue: expiry, deliveries, length limits and dead letters, in this order.
+
+use std::sync::Arc;
+
+use tabmq_base::time::Duration;
+
+use super::publish::Origin;
+use crate::death::{Death, dead_letter};
+use crate::entry::{Entry, NEVER, QueueId};
+use crate::mutation::{Mutation, mutated};
+use crate::queue::{Leaving, Queue};
+use crate::session::{Held, Outgoing, Pending};
+use crate::settings::{Overflow, QueueType};
+use crate::state::Timer;
+use crate::store::{Fetched, Mark, Store};
+use crate::vhost::delay;
+use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Event, Message, Queues, SessionId, Value};
+
+/// The longest wait for an ack, unless the queue says otherwise.
+pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// The most messages that one call routes on. The rest follows at the next `tick`, so that other clients get their turns.
+const ROUTED_ON_MAX: u32 = 4096;
+/// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that expires would fill memory.
+const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
+
+impl Queues {
+    /// Serves all queues that were touched.
+    pub(super) fn run(&mut self) {
+        // A transaction takes its dead letters along.
+        let mut budget = if self.store.journal.is_in_group() { 16 * ROUTED_ON_MAX } else { ROUTED_ON_MAX };
+        while let Some(id) = self.agenda.dirty.pop_front() {
+            self.serve(id, &mut budget);
+        }
+    }
+
+    fn serve(&mut self, id: QueueId, budget: &mut u32) {
+        let now = self.now;
+        let Some(mut queue) = self.queues.get_mut(&id) else { return };
+        queue.is_dirty = false;
+        if queue.expires_at() <= now {
+            return self.remove_queue(id, None);
+        }
+        let mut may_deliver = true;
+        while queue.ready.len() > 0 {
+            if let Some(entry) = queue.pop_overdue(now) {
+                let reason = (!queue.is_delay()).then_some(DeathReason::Expired);
+                self.leave(id, entry, reason);
+            } else if may_deliver && !queue.turns.is_empty() {
+                may_deliver = self.deliver_next(id);
+            } else if queue.settings.overflow == Overflow::DropHead
+                && queue.exceeds_limit(0, 0)
+                && let Some(head) = queue.ready.first(|_| true)
+            {
+                queue.ready.remove(head.level, head.message);
+                self.leave(id, head, Some(DeathReason::Maxlen));
+            } else {
+                break;
+            }
+            let Some(again) = self.queues.get_mut(&id) else { return };
+            queue = again;
+        }
+        let deadline = queue.deadline();
+        self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
+        let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
+        if has_leaving {
+            self.route_leaving(id, budget);
+        }
+        if has_source {
+            self.ask_source(id);
+        }
+    }
+
+    /// Gives a consumer turns again, because it may have room.
+    pub(super) fn offer(&mut self, id: ConsumerId) {
+        let Some(consumer) = self.consumers.get_mut(&id).filter(|it| it.is_started && !it.has_turn) else {
+            return;
+        };
+        let Some(queue) = self.queues.get_mut(&consumer.queue).filter(|queue| queue.is_active(id)) else {
+            return;
+        };
+        if queue.topic().is_some() {
+            return self.ask_stream(id);
+        }
+        consumer.has_turn = true;
+        queue.turns.entry(consumer.priority).or_default().push_back(id);
+        self.agenda.touch(queue);
+    }
+
+    /// Looks again at all consumers and queues that wait for this session.
+    pub(super) fn resume(&mut self, id: SessionId) {
+        let Some(session) = self.sessions.get_mut(&id) else { return };
+        for queue in std::mem::take(&mut session.stalled) {
+            if let Some(queue) = self.queues.get_mut(&queue) {
+                self.agenda.touch(queue);
+            }
+        }
+        if session.is_writable {
+            for consumer in std::mem::take(&mut session.passed_over) {
+                self.offer(consumer);
+            }
+        }
+    }
+
+    /// Gives the next message to the consumer whose turn it is. False if that can't be done now.
+    pub(super) fn deliver_next(&mut self, id: QueueId) -> bool {
+        let Some(queue) = self.queues.get_mut(&id) else { return false };
+        let Some(entry) = queue.ready.first(|entry| self.store.can_deliver(entry)) else {
+            self.agenda.waiting_queues.insert(id);
+            return false;
+        };
+        while let Some(mut turns) = queue.turns.last_entry() {
+            let Some(&next) = turns.get().front() else { return false };
+            if let Some(consumer) = self.consumers.get_mut(&next)
+                && let Some(session) = self.sessions.get_mut(&consumer.session)
+            {
+                let needs_ack = !consumer.spec.no_ack;
+                let is_limited = needs_ack && queue.settings.kind == QueueType::Classic;
+                if !session.is_writable || is_limited && session.is_full() {
+                    session.passed_over.insert(next);
+                } else if !consumer.is_full() {
+                    // The queue waits, so that the order of turns holds. A sole message is no backlog, and may expire at once.
+                    if session.is_far_ahead() && queue.ready.len() > 1 {
+                        session.stalled.insert(id);
+                        return false;
+                    }
+                    turns.get_mut().rotate_left(1);
+                    consumer.unacked += u32::from(needs_ack);
+                    let session = consumer.session;
+                    self.deliver(id, entry, session, Some(next), needs_ack);
+                    return true;
+                }
+                consumer.has_turn = false;
+            }
+            turns.get_mut().pop_front();
+            if turns.get().is_empty() {
+                turns.remove();
+            }
+        }
+        false
+    }
+
+    /// Hands a ready entry to a session.
+    pub(super) fn deliver(
+        &mut self,
+        id: QueueId,
+        entry: Entry,
+        to: SessionId,
+        consumer: Option<ConsumerId>,
+        needs_ack: bool,
+    ) {
+        let delivery = DeliveryId(self.next_id());
+        let (Some(queue), Some(session)) = (self.queues.get_mut(&id), self.sessions.get_mut(&to)) else {
+            return;
+        };
+        let (message, redelivered) = (entry.message, entry.is_redelivered);
+        queue.hold(entry);
+        for counters in [&mut queue.counters, &mut self.counters] {
+            counters.delivered += 1;
+            counters.redelivered += u64::from(redelivered);
+        }
+        let connection = to.connection;
+        self.trace.emit(queue, |vhost, queue| Event::Delivered {
+            vhost,
+            queue,
+            message,
+            connection,
+            consumer,
+            redelivered,
+        });
+        let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
+        let deadline = if needs_ack { self.now + timeout } else { NEVER };
+        let is_limited = needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
+        session.limited += u32::from(is_limited);
+        session.held.insert(Held {
+            id: delivery,
+            queue: id,
+            message,
+            consumer,
+            deadline,
+            needs_ack,
+            is_limited,
+        });
+        self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
+        let outgoing = outgoing(&mut self.store, queue, &entry, queue.ready.len());
+        self.agenda.send(
+            to,
+            session,
+            Pending::Delivery(Outgoing { id: Some(delivery), needs_ack, consumer, ..outgoing }),
+        );
+    }
+
+    /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any more.
+    pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        if let Some(reason) = reason.filter(|_| queue.settings.dead_letter_exchange.is_none()) {
+            return self.discard(id, &entry, DropReason::Died(reason));
+        }
+        queue.leaving.push_back(Leaving { entry, reason, is_leased: false });
+        self.agenda.touch(queue);
+    }
+
+    /// Deletes an entry that is neither ready nor held any more.
+    pub(super) fn discard(&mut self, id: QueueId, entry: &Entry, reason: DropReason) {
+        if let Some(queue) = self.queues.get(&id) {
+            self.trace.emit(queue, |vhost, queue| Event::Dropped {
+                vhost,
+                queue,
+                message: entry.message,
+                reason,
+            });
+        }
+        self.store.remove_entry(id, entry);
+    }
+
+    /// Routes a queue's dead letters or due messages on, in order, as far as they are in memory.
+    fn route_leaving(&mut self, id: QueueId, budget: &mut u32) {
+        while let Some(queue) = self.queues.get_mut(&id)
+            && let Some(next) = queue.leaving.front_mut()
+        {
+            if *budget == 0 {
+                return self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, self.now);
+            }
+            let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
+            let message = next.entry.message;
+            let fetched = if unwritten > UNWRITTEN_BYTES_MAX && !self.store.journal.is_in_group() {
+                None
+            } else if next.is_leased {
+                self.store.redeem(message)
+            } else {
+                let fetched = self.store.message(message).cloned().map(Fetched::Message);
+                if fetched.is_none() {
+                    next.is_leased = true;
+                    self.store.lease(message);
+                    continue;
+                }
+                fetched
+            };
+            let (leaving, Some(fetched)) = (*next, fetched) else {
+                self.agenda.waiting_queues.insert(id);
+                return;
+            };
+            queue.leaving.pop_front();
+            *budget -= 1;
+            match fetched {
+                Fetched::Message(message) => self.route_on(id, leaving, &message),
+                Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Deleted),
+            }
+        }
+    }
+
+    /// Replaces an entry by a new message, in one batch.
+    fn route_on(&mut self, id: QueueId, Leaving { entry, reason, .. }: Leaving, old: &Arc<Message>) {
+        let Some(queue) = self.queues.get(&id) else { return };
+        let (exchange, message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
+            (None, _) => (queue.name.clone(), without_delay(old)),
+            // A policy has taken the dead-letter exchange away meanwhile.
+            (Some(reason), None) => return self.discard(id, &entry, DropReason::Died(reason)),
+            (Some(reason), Some(exchange)) => {
+                self.trace.emit(queue, |vhost, queue| Event::DeadLettered {
+                    vhost,
+                    queue,
+                    message: entry.message,
+                    reason,
+                });
+                (exchange.clone(), self.dead_letter(queue, &entry, reason, exchange, old))
+            }
+        };
+        let vhost = queue.vhost.clone();
+        let route = self.vhosts.get(&vhost).map(|vhost| vhost.route(&exchange, &message, self.trace.is_on));
+        let (cause, is_dead_letter) = (Some(entry.message), reason.is_some());
+        let origin =
+            Origin { cause, has_died: is_dead_letter || entry.has_died, is_dead_letter, ..Origin::default() };
+        if mutated(Mutation::DeadLetterInTwoBatches) {
+            self.store.remove_entry(id, &entry);
+            self.store.journal.seal();
+            self.place(&vhost, &message, route.unwrap_or_default(), origin);
+            return;
+        }
+        self.store.journal.begin();
+        let placed = self.place(&vhost, &message, route.unwrap_or_default(), origin);
+        match self.topics.appending.get_mut(&placed.id) {
+            Some(appending) => appending.origin = Some((id, entry)),
+            None => self.store.remove_entry(id, &entry),
+        }
+        self.store.journal.end();
+    }
+
+    fn dead_letter(
+        &self,
+        queue: &Queue,
+        entry: &Entry,
+        reason: DeathReason,
+        exchange: crate::Name,
+        old: &Message,
+    ) -> Message {
+        let key = queue.settings.dead_letter_key.clone();
+        let has_own_key = key.is_some();
+        let death = Death {
+            queue: &queue.name,
+            reason,
+            time: self.now,
+            exchange,
+            key,
+            has_died_before: entry.has_died,
+        };
+        let mut message = dead_letter(old, death);
+        if let Some(headers) = message.properties.headers.as_mut().filter(|_| has_own_key) {
+            headers.remove("BCC");
+        }
+        message
+    }
+}
+
+/// A delivery of this entry as a browse makes it. A message that is not in memory is leased.
+pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remaining: u64) -> Outgoing {
+    let message = store.message(entry.message).cloned();
+    if message.is_none() {
+        store.lease(entry.message);
+    }
+    Outgoing {
+        id: None,
+        needs_ack: false,
+        consumer: None,
+        message_id: entry.message,
+        message,
+        mark: if mutated(Mutation::DeliverBeforeCommit) { Mark::default() } else { Store::mark_of(entry) },
+        body_bytes: entry.body_bytes,
+        header: (queue.is_quorum() && entry.is_redelivered)
+            .then_some(("x-delivery-count", entry.returns.into())),
+        redelivered: entry.is_redelivered,
+        remaining,
+    }
+}
+
+/// A message that was delayed has a negative `x-delay`, so that no exchange delays it again.
+fn without_delay(old: &Message) -> Message {
+    let mut message = old.clone();
+    if let (Some(delay), Some(headers)) = (delay(old), &mut message.properties.headers) {
+        let ms = -(delay.as_millis() as i64);
+        headers.set("x-delay", i32::try_from(ms).map_or(Value::I64(ms), Value::I32));
+    }
+    message
+}

@@ -1,0 +1,122 @@
+//! Loading the journal.
+
+use std::collections::BTreeMap;
+
+use tabmq_base::time::Instant;
+
+use super::checks::{exchange_named, queue_named};
+use crate::entry::QueueId;
+use crate::queue::{Queue, Role};
+use crate::settings::{ExchangeSettings, QueueType};
+use crate::store::record::{self, Definition};
+use crate::vhost::{Exchange, Vhost};
+use crate::{LoadError, Permission, Queues, Record, User, VhostSpec};
+
+/// A server takes its first id from the clock, so that it repeats none of an earlier server that the journal has forgotten.
+const IDS_PER_MS: u64 = 1024;
+
+impl Queues {
+    /// Takes the journal's records, in order, before any other call. What is kept is copied.
+    pub fn load(&mut self, offset: i64, record: Record) -> Result<(), LoadError> {
+        let result = self.store.load(&mut self.loading, offset, &record);
+        result.map_err(|LoadError(why)| LoadError(format!("at offset {offset} of the journal, {why}")))
+    }
+
+    /// Ends loading. After an empty journal it makes the virtual host `/` and the user guest. Messages expire at the next `tick`.
+    pub fn loaded(&mut self, now: Instant) -> Result<(), LoadError> {
+        self.now = self.now.max(now);
+        self.store.journal.skip_ids(now.0.saturating_mul(IDS_PER_MS).min(1 << 52));
+        let definitions = self.store.loaded_definitions();
+        let is_new = definitions.is_empty();
+        let (mut orphans, mut positions) = (Vec::new(), BTreeMap::new());
+        for (key, value) in definitions {
+            if !self.restore(Definition::read(key.clone(), value)?, &mut positions)? {
+                orphans.push(key);
+            }
+        }
+        orphans.iter().for_each(|key| self.store.undefine(key));
+        self.store.loaded(std::mem::take(&mut self.loading), |queue, entry| {
+            self.queues
+                .get_mut(&queue)
+                .filter(|queue| queue.topic().is_none())
+                .map(|queue| queue.add(entry))
+                .is_some()
+        });
+        for id in Vec::from_iter(self.queues.keys().copied()) {
+            self.create_topic(id, None);
+            self.open_source(id, positions.remove(&id).unwrap_or_default());
+        }
+        if is_new {
+            self.put_vhost(
+                "/",
+                VhostSpec { description: "Default virtual host".into(), ..VhostSpec::default() },
+            )?;
+            let salt = (self.random() as u32).to_be_bytes();
+            self.put_user("guest", User::new(b"guest", salt, vec!["administrator".into()]))?;
+            self.put_permission("/", "guest", Permission::new(".*", ".*", ".*")?)?;
+        }
+        self.store.define(record::key(record::FORMAT, &[]), record::nothing());
+        Ok(())
+    }
+
+    /// Applies a definition. False if what it belongs to is gone.
+    fn restore(
+        &mut self,
+        definition: Definition,
+        positions: &mut BTreeMap<QueueId, BTreeMap<i32, i64>>,
+    ) -> Result<bool, LoadError> {
+        match definition {
+            Definition::Vhost { name, spec } => drop(self.vhosts.insert(name, Vhost::new(spec))),
+            Definition::User { name, user } => drop(self.users.insert(name, user)),
+            Definition::Permission { vhost, user, permission } => {
+                let Some(vhost) = self.vhosts.get_mut(&vhost).filter(|_| self.users.contains_key(&user))
+                else {
+                    return Ok(false);
+                };
+                vhost.permissions.insert(user, permission);
+            }
+            Definition::Policy { vhost: vhost_name, name, policy } => {
+                let Some(vhost) = self.vhosts.get_mut(&vhost_name) else { return Ok(false) };
+                vhost.policies.insert(name, policy);
+                self.apply_policies(&vhost_name);
+            }
+            Definition::Exchange { vhost, name, spec, delayed } => {
+                self.store.journal.skip_ids(delayed.0);
+                if !self.vhosts.contains_key(&vhost) {
+                    return Ok(false);
+                }
+                let settings = ExchangeSettings::new(exchange_named(&vhost, &name), &spec, None)?;
+                self.insert_exchange(&vhost, name, Exchange::new(spec, settings), delayed);
+            }
+            Definition::Queue { vhost, name, id, spec, owns_topic } => {
+                self.store.journal.skip_ids(id.0);
+                if !self.vhosts.contains_key(&vhost) {
+                    return Ok(false);
+                }
+                let kind = QueueType::of(queue_named(&vhost, &name), &spec.arguments)?;
+                let role = if kind == QueueType::Stream {
+                    Self::stream_role(&vhost, &name, owns_topic)
+                } else {
+                    Role::Plain
+                };
+                self.insert_queue(Queue::new(self.now, id, vhost, name, role, kind, spec));
+            }
+            Definition::Binding { vhost, source, binding } => {
+                let has_source =
+                    self.vhosts.get(&vhost).is_some_and(|vhost| vhost.exchanges.contains_key(&source));
+                if !has_source || self.is_durable(&vhost, &binding.destination).is_none() {
+                    return Ok(false);
+                }
+                self.insert_binding(&vhost, source, binding);
+            }
+            Definition::Position { queue, partition, offset } => {
+                if !self.queues.contains_key(&queue) {
+                    return Ok(false);
+                }
+                positions.entry(queue).or_default().insert(partition, offset);
+            }
+            Definition::Format => {}
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,20 @@
+//! The calls on `Queues`, by subject.
+//!
+//! A call checks all before it changes anything. It marks the queues that it concerns in the `Agenda`, and ends with `run`, which
+//! serves them: so no chain of dead letters recurses.
+
+mod checks;
+mod connections;
+mod consume;
+mod declare;
+mod dispatch;
+mod exchanges;
+mod journal;
+mod load;
+mod operator;
+mod outputs;
+mod publish;
+mod settle;
+mod streams;
+mod time;
+mod views;

@@ -1,0 +1,163 @@
+//! An operator's changes: virtual hosts, users, permissions and policies.
+//!
+//! No permissions are checked. A put returns true if it has created the thing. A missing thing is `NotFound`. A name has 1 to 255
+//! bytes, and a definition at most 256 KiB. `sync` tells when a change is committed.
+
+use super::checks::{check_length, check_size, detach, exchange_named, no_vhost, refuse};
+use crate::store::record;
+use crate::vhost::Vhost;
+use crate::{
+    Client, ConnectionId, Destination, Error, ErrorKind, Output, Permission, Policy, Queues, User, VhostSpec,
+};
+
+impl Queues {
+    /// Adds a virtual host, or changes what is said about it.
+    pub fn put_vhost(&mut self, name: &str, spec: VhostSpec) -> Result<bool, Error> {
+        if let Some(kind) =
+            spec.default_queue_type.as_deref().filter(|it| !["classic", "quorum", "stream"].contains(it))
+        {
+            return refuse(format!("unknown queue type '{kind}'"));
+        }
+        self.define(record::VHOST, &[name], record::vhost(&spec))?;
+        if let Some(vhost) = self.vhosts.get_mut(name) {
+            vhost.spec = spec;
+            return Ok(false);
+        }
+        self.vhosts.insert(name.into(), Vhost::new(spec));
+        self.show_topics();
+        Ok(true)
+    }
+
+    /// Deletes a virtual host and all that is in it, and evicts its connections.
+    pub fn delete_vhost(&mut self, name: &str) -> Result<(), Error> {
+        let vhost = self.vhosts.get(name).ok_or_else(|| no_vhost(name))?;
+        // First, so that the rest is orphans if the server ends in between.
+        self.store.undefine(&record::key(record::VHOST, &[name]));
+        for user in vhost.permissions.keys() {
+            self.store.undefine(&record::key(record::PERMISSION, &[name, user]));
+        }
+        for policy in vhost.policies.keys() {
+            self.store.undefine(&record::key(record::POLICY, &[name, policy]));
+        }
+        for exchange in Vec::from_iter(vhost.exchanges.keys().cloned()) {
+            self.remove_destination(name, Destination::Exchange(exchange));
+        }
+        for queue in self.vhosts.remove(name).into_iter().flat_map(|vhost| vhost.queues.into_values()) {
+            self.remove_queue(queue, None);
+        }
+        self.evict_all(|client| *client.vhost == *name, &format!("vhost '{name}' is deleted"));
+        self.forget_permits();
+        Ok(())
+    }
+
+    /// Adds or replaces a user. The user's connections stay.
+    pub fn put_user(&mut self, name: &str, user: User) -> Result<bool, Error> {
+        self.define(record::USER, &[name], record::user(&user))?;
+        Ok(self.users.insert(name.into(), user).is_none())
+    }
+
+    /// Deletes a user with all permissions, and evicts the user's connections.
+    pub fn delete_user(&mut self, name: &str) -> Result<(), Error> {
+        self.users.remove(name).ok_or_else(|| missing("user", name))?;
+        self.store.undefine(&record::key(record::USER, &[name]));
+        for (vhost_name, vhost) in &mut self.vhosts {
+            if vhost.permissions.remove(name).is_some() {
+                self.store.undefine(&record::key(record::PERMISSION, &[vhost_name, name]));
+            }
+        }
+        self.evict_all(
+            |client| client.is_checked && *client.user == *name,
+            &format!("user '{name}' is deleted"),
+        );
+        self.forget_permits();
+        Ok(())
+    }
+
+    /// Sets what a user may do in a virtual host, from the next call on.
+    pub fn put_permission(&mut self, vhost: &str, user: &str, permission: Permission) -> Result<bool, Error> {
+        self.vhost_mut(vhost)?;
+        self.users.get(user).ok_or_else(|| missing("user", user))?;
+        self.define(record::PERMISSION, &[vhost, user], record::permission(&permission))?;
+        self.forget_permits();
+        Ok(self.vhost_mut(vhost)?.permissions.insert(user.into(), permission).is_none())
+    }
+
+    /// Takes a virtual host from a user. The user's consumers go on.
+    pub fn delete_permission(&mut self, vhost: &str, user: &str) -> Result<(), Error> {
+        self.vhost_mut(vhost)?.permissions.remove(user).ok_or_else(|| missing("permission of user", user))?;
+        self.store.undefine(&record::key(record::PERMISSION, &[vhost, user]));
+        self.forget_permits();
+        Ok(())
+    }
+
+    /// Adds or replaces a policy. It applies to the existing queues and exchanges at once, but a message keeps its expiry.
+    pub fn put_policy(&mut self, vhost: &str, name: &str, mut policy: Policy) -> Result<bool, Error> {
+        self.vhost_mut(vhost)?;
+        policy.definition = detach(&policy.definition)?;
+        self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
+        let is_new = self.vhost_mut(vhost)?.policies.insert(name.into(), policy).is_none();
+        self.apply_policies(vhost);
+        self.run();
+        Ok(is_new)
+    }
+
+    /// Deletes a policy.
+    pub fn delete_policy(&mut self, vhost: &str, name: &str) -> Result<(), Error> {
+        self.vhost_mut(vhost)?.policies.remove(name).ok_or_else(|| missing("policy", name))?;
+        self.store.undefine(&record::key(record::POLICY, &[vhost, name]));
+        self.apply_policies(vhost);
+        self.run();
+        Ok(())
+    }
+
+    /// Makes an `Output::Evicted`. False if there is no such connection.
+    pub fn evict(&mut self, connection: ConnectionId, reason: &str) -> bool {
+        let exists = self.connections.contains_key(&connection);
+        self.agenda.outputs.extend(exists.then(|| Output::Evicted { connection, reason: reason.into() }));
+        exists
+    }
+
+    /// Random bits, for a password's salt.
+    pub fn random(&mut self) -> u64 {
+        self.rng.next_u64()
+    }
+
+    pub(super) fn apply_policies(&mut self, vhost_name: &str) {
+        let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return };
+        for (name, exchange) in &mut vhost.exchanges {
+            exchange.apply_policy(exchange_named(vhost_name, name), &vhost.policies);
+        }
+        for queue in Vec::from_iter(vhost.queues.values().copied()) {
+            self.apply_queue_policy(queue);
+        }
+    }
+
+    fn vhost_mut(&mut self, name: &str) -> Result<&mut Vhost, Error> {
+        self.vhosts.get_mut(name).ok_or_else(|| no_vhost(name))
+    }
+
+    fn define(&mut self, kind: u8, names: &[&str], value: Vec<u8>) -> Result<(), Error> {
+        if names.contains(&"") {
+            return refuse("the name is empty");
+        }
+        names.iter().try_for_each(|name| check_length("the name", name.as_bytes()))?;
+        check_size(&value)?;
+        self.store.define(record::key(kind, names), value);
+        Ok(())
+    }
+
+    fn evict_all(&mut self, is_concerned: impl Fn(&Client) -> bool, reason: &str) {
+        let concerned = self.connections.iter().filter(|(_, connection)| is_concerned(&connection.client));
+        self.agenda
+            .outputs
+            .extend(concerned.map(|(id, _)| Output::Evicted { connection: *id, reason: reason.into() }));
+    }
+
+    fn forget_permits(&mut self) {
+        self.sessions.values_mut().for_each(|session| session.permitted = None);
+    }
+}
+
+fn missing(what: &str, name: &str) -> Error {
+    ErrorKind::NotFound.because(format!("no {what} '{name}'"))
+}

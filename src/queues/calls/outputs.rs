@@ -1,0 +1,173 @@
+//! Outputs leave here, each when what it waits for has happened.
+
+use std::sync::Arc;
+
+use crate::session::{Outgoing, Pending};
+use crate::store::Fetched;
+use crate::vhost::header;
+use crate::{Delivery, DropReason, Error, Event, Message, Output, Queues, SessionId, Table, Value};
+
+impl Queues {
+    /// Asks for one `Output::Barrier`. It comes after the session's earlier deliveries, when what the session has declared, bound,
+    /// purged or deleted is committed. With `all`, its publishes and acknowledgements must be committed too.
+    pub fn barrier(&mut self, session: SessionId, all: bool) {
+        let Some(state) = self.sessions.get_mut(&session) else { return };
+        let mark = if all { state.defined.max(state.written) } else { state.defined };
+        let requests = state.requests.last().copied().unwrap_or(0);
+        let appends = state.appends.last().copied().filter(|_| all).unwrap_or(0);
+        self.agenda.send(session, state, Pending::Barrier { mark, requests, appends });
+    }
+
+    /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
+    pub fn sync(&mut self, session: SessionId) {
+        self.agenda.syncs.push_back((self.store.journal.mark(), session));
+    }
+
+    /// The next output. Dispatch runs only a bounded way ahead of this, and goes on here. It may make new records.
+    pub fn pop_output(&mut self) -> Option<Output> {
+        if let Some(output) = self.agenda.outputs.pop_front().or_else(|| self.pop_confirm()) {
+            return Some(output);
+        }
+        loop {
+            while let Some(&session) = self.agenda.listed.front() {
+                if let Some(output) = self.pop_of(session) {
+                    return Some(output);
+                }
+                self.agenda.listed.pop_front();
+            }
+            if self.agenda.dirty.is_empty() {
+                let sync = self.agenda.syncs.pop_front_if(|(mark, _)| self.store.journal.is_committed(*mark));
+                return sync.map(|(_, session)| Output::Barrier(session));
+            }
+            self.run();
+        }
+    }
+
+    /// Switches the events on or off.
+    pub fn set_tracing(&mut self, is_on: bool) {
+        self.trace.is_on = is_on;
+    }
+
+    /// The next event. They pile up until they are taken.
+    pub fn pop_event(&mut self) -> Option<Event> {
+        self.trace.events.pop_front()
+    }
+
+    /// Tells a session to close, ahead of its other outputs.
+    pub(super) fn fail(&mut self, id: SessionId, error: Error) {
+        if let Some(session) = self.sessions.get_mut(&id) {
+            session.outputs.push_front(Pending::Failed(error));
+            self.agenda.list(id, session);
+        }
+    }
+
+    /// Looks again at all that waits for a commit, a read or a topic.
+    pub(super) fn wake(&mut self) {
+        for id in std::mem::take(&mut self.agenda.waiting_sessions) {
+            if let Some(session) = self.sessions.get_mut(&id) {
+                self.agenda.list(id, session);
+            }
+        }
+        for id in std::mem::take(&mut self.agenda.waiting_queues) {
+            if let Some(queue) = self.queues.get_mut(&id) {
+                self.agenda.touch(queue);
+            }
+        }
+        self.run();
+    }
+
+    fn pop_confirm(&mut self) -> Option<Output> {
+        loop {
+            let committed =
+                self.agenda.confirms.pop_front_if(|confirm| self.store.journal.is_committed(confirm.mark));
+            let confirm = committed.or_else(|| self.agenda.due_confirms.pop_front())?;
+            let publisher = confirm.publisher;
+            if let Some(session) =
+                self.sessions.get_mut(&publisher.session).filter(|it| it.serial == publisher.serial)
+            {
+                session.unconfirmed -= 1;
+                return Some(Output::Confirm {
+                    session: publisher.session,
+                    ticket: confirm.ticket,
+                    accepted: confirm.accepted,
+                });
+            }
+        }
+    }
+
+    /// A session's next output. After `None` the session counts as not listed.
+    fn pop_of(&mut self, id: SessionId) -> Option<Output> {
+        loop {
+            let session = self.sessions.get_mut(&id)?;
+            let (store, requests, appends) = (&self.store, session.requests.first(), session.appends.first());
+            let pending = session.outputs.pop_front_if(|pending| match pending {
+                Pending::Barrier { mark, requests: last_request, appends: last_append } => {
+                    store.journal.is_committed(*mark)
+                        && requests.is_none_or(|first| first > last_request)
+                        && appends.is_none_or(|first| first > last_append)
+                }
+                Pending::Delivery(outgoing) => {
+                    store.journal.is_committed(outgoing.mark)
+                        && (outgoing.message.is_some() || store.fetched(outgoing.message_id).is_some())
+                }
+                Pending::Cancelled(_) | Pending::Failed(_) => true,
+            });
+            let output = match pending {
+                None => {
+                    session.is_listed = false;
+                    if !session.outputs.is_empty() {
+                        self.agenda.waiting_sessions.insert(id);
+                    }
+                    if !session.is_far_ahead() {
+                        self.resume(id);
+                    }
+                    return None;
+                }
+                Some(Pending::Barrier { .. }) => Some(Output::Barrier(id)),
+                Some(Pending::Cancelled(consumer)) => Some(Output::Cancelled(id, consumer)),
+                Some(Pending::Failed(error)) => Some(Output::Failed(id, error)),
+                Some(Pending::Delivery(outgoing)) => {
+                    session.output_bytes -= u64::from(outgoing.body_bytes);
+                    self.send_off(id, outgoing).map(|delivery| Output::Delivery(id, delivery))
+                }
+            };
+            if output.is_some() {
+                return output;
+            }
+        }
+    }
+
+    /// `None` if the journal has lost the message of a consumer. A get or a browse was promised a delivery, and gets an empty message
+    /// with the header `x-tabmq-lost`.
+    fn send_off(&mut self, session: SessionId, outgoing: Outgoing) -> Option<Delivery> {
+        let Outgoing { id, needs_ack, consumer, message_id, redelivered, remaining, .. } = outgoing;
+        let mut extra_headers: Table =
+            outgoing.header.map(|(name, n)| (name, Value::I64(n))).into_iter().collect();
+        let message = match outgoing.message.map(Fetched::Message).or_else(|| self.store.redeem(message_id)) {
+            Some(Fetched::Message(message)) => without_bcc(message),
+            _ if consumer.is_some() => {
+                let held = self.take_delivery(session, id?)?;
+                let entry = self.take_entry(held.queue, held.message)?;
+                self.discard(held.queue, &entry, DropReason::Deleted);
+                return None;
+            }
+            _ => {
+                extra_headers.set("x-tabmq-lost", Value::Bool(true));
+                Arc::default()
+            }
+        };
+        if let Some(held) = id.filter(|_| !needs_ack).and_then(|id| self.take_delivery(session, id)) {
+            self.acknowledge(&held);
+        }
+        let id = id.filter(|_| needs_ack);
+        Some(Delivery { id, consumer, message, message_id, extra_headers, redelivered, remaining })
+    }
+}
+
+/// A message keeps `BCC` in its queues, since its dead letter is routed by it too.
+pub(super) fn without_bcc(mut message: Arc<Message>) -> Arc<Message> {
+    if header(&message, "BCC").is_some() {
+        Arc::make_mut(&mut message).properties.headers.as_mut().map(|headers| headers.remove("BCC"));
+    }
+    message
+}

@@ -1,0 +1,319 @@
+//! Publishing: the checks of a message, and its way into the queues of its route.
+
+use bytes::Bytes;
+use tabmq_base::time::Duration;
+
+use super::checks::{REPLY_TO, check_length, exchange_named, not_found, queue_named, refuse};
+use crate::access::Access;
+use crate::entry::{Entry, NEVER, QueueId};
+use crate::mutation::{Mutation, mutated};
+use crate::queue::{Leaving, Queue};
+use crate::session::Session;
+use crate::settings::{Overflow, expiration};
+use crate::state::{Confirm, Publisher};
+use crate::store::Mark;
+use crate::vhost::{Route, Vhost, delay, header};
+use crate::{
+    ConnectionId, DeathReason, DropReason, Error, ErrorKind, Event, Message, MessageId, Name, Queues,
+    SessionId, Value, death,
+};
+
+/// The most bytes of a body.
+const BODY_BYTES_MAX: usize = 16 << 20;
+/// The most bytes of a body that the trace shows.
+const TRACED_BYTES: usize = 64;
+
+/// Where a message comes from.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Origin {
+    pub connection: Option<ConnectionId>,
+    /// The message that it was before it died or became due.
+    pub cause: Option<MessageId>,
+    pub has_died: bool,
+    /// It has just died, so it enters no queue that would close a cycle.
+    pub is_dead_letter: bool,
+    /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes only once.
+    pub is_record: bool,
+}
+
+/// What has become of a message.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Placed {
+    pub id: MessageId,
+    /// False if a queue has refused it.
+    pub accepted: bool,
+    /// What its confirm waits for.
+    pub mark: Mark,
+}
+
+/// What one queue of a route does with a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Admission {
+    Enqueue,
+    Append,
+    /// It refuses the message, and makes a dead letter of it.
+    Bounce,
+    Drop(DropReason),
+}
+
+impl Queues {
+    /// The checks of `publish` alone, for a transaction.
+    pub fn check_publish(&self, session: SessionId, message: &Message) -> Result<(), Error> {
+        let (session, vhost) = self.scope(session)?;
+        self.check_message(session, vhost, message)
+    }
+
+    /// Returns the message if it has no route. With a ticket, one `Output::Confirm` follows. Handles CC, BCC, user_id and direct
+    /// reply-to.
+    pub fn publish(
+        &mut self,
+        session: SessionId,
+        mut message: Message,
+        ticket: Option<u64>,
+    ) -> Result<Option<Message>, Error> {
+        let (state, vhost) = self.scope(session)?;
+        self.check_message(state, vhost, &message)?;
+        if let Some(name) = state.reply_queue.as_ref().filter(|_| asks_for_reply(&message)) {
+            message.properties.reply_to = Some(Bytes::copy_from_slice(name.as_bytes()));
+        }
+        let route = vhost.route(&message.exchange, &message, self.trace.is_on);
+        // A reply counts as routed even if its requester has gone.
+        let is_reply = || {
+            message.routing_key.strip_prefix(REPLY_TO.as_bytes()).is_some_and(|rest| rest.starts_with(b"."))
+        };
+        let is_routed = !route.queues.is_empty() || message.exchange.is_empty() && is_reply();
+        let (vhost, origin) = (
+            state.client.vhost.clone(),
+            Origin { connection: Some(session.connection), ..Origin::default() },
+        );
+        let placed = self.place(&vhost, &message, route, origin);
+        if let Some(state) =
+            self.sessions.get_mut(&session).filter(|it| it.permitted.as_ref() != Some(&message.exchange))
+        {
+            state.permitted = Some(message.exchange.clone());
+        }
+        self.published(session, placed, ticket);
+        Ok((!is_routed).then_some(message))
+    }
+
+    /// Puts a message into one queue, as it is and past all exchanges. Its `x-death` goes on counting. False if the queue is full and
+    /// has refused it; then it makes no dead letter.
+    pub fn publish_to_queue(
+        &mut self,
+        session: SessionId,
+        queue: &str,
+        message: Message,
+    ) -> Result<bool, Error> {
+        let (client, vhost) = self.caller(session)?;
+        vhost.permit(&client, Access::Write, exchange_named(&client.vhost, ""))?;
+        let queue =
+            self.lookup(&client.vhost, queue).ok_or_else(|| not_found(queue_named(&client.vhost, queue)))?;
+        if queue.topic().is_none() && queue.refuses(message.body.len()) {
+            return Ok(false);
+        }
+        let has_died = header(&message, "x-death").is_some();
+        let origin = Origin { connection: Some(session.connection), has_died, ..Origin::default() };
+        let route = Route { queues: vec![queue.id], exchanges: Vec::new() };
+        let placed = self.place(&client.vhost, &message, route, origin);
+        self.published(session, placed, None);
+        Ok(true)
+    }
+
+    /// The records of all that `calls` does are committed together, if they fit one batch: about 14,000 entries and acks, whatever
+    /// the size of the bodies. More are committed in order. Appends to streams are not part of it.
+    pub fn atomically<T>(&mut self, calls: impl FnOnce(&mut Self) -> T) -> T {
+        self.store.journal.begin();
+        let result = calls(self);
+        self.store.journal.end();
+        result
+    }
+
+    fn check_message(&self, session: &Session, vhost: &Vhost, message: &Message) -> Result<(), Error> {
+        let (client, properties) = (&session.client, &message.properties);
+        let resource = exchange_named(&client.vhost, &message.exchange);
+        if message.body.len() > BODY_BYTES_MAX {
+            let size = message.body.len();
+            return refuse(format!(
+                "message size {size} is larger than configured max size {BODY_BYTES_MAX}"
+            ));
+        }
+        check_length("the routing key", &message.routing_key)?;
+        if session.permitted.as_ref() != Some(&message.exchange) {
+            vhost.permit(client, Access::Write, resource)?;
+        }
+        if vhost.exchanges.get(&message.exchange).ok_or_else(|| not_found(resource))?.spec.internal {
+            return Err(ErrorKind::AccessRefused.because(format!("cannot publish to internal {resource}")));
+        }
+        properties.expiration.as_deref().map(expiration).transpose()?;
+        if asks_for_reply(message) && session.reply_queue.is_none() {
+            return refuse("fast reply consumer does not exist");
+        }
+        for name in ["CC", "BCC"] {
+            if let Some(value) = header(message, name).filter(|value| !matches!(value, Value::Array(_))) {
+                let kind = value.type_name();
+                return refuse(format!("invalid message: {{unacceptable_type_in_header,\"{name}\",{kind}}}"));
+            }
+        }
+        if let Some(claimed) =
+            properties.user_id.as_ref().filter(|id| client.is_checked && **id != *client.user)
+            && !self
+                .users
+                .get(&client.user)
+                .is_some_and(|user| user.tags.iter().any(|tag| tag == "impersonator"))
+        {
+            let (claimed, user) = (String::from_utf8_lossy(claimed), &client.user);
+            return refuse(format!(
+                "user_id property set to '{claimed}' but authenticated user was '{user}'"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Has the session wait for its message, and serves the queues.
+    fn published(&mut self, id: SessionId, placed: Placed, ticket: Option<u64>) {
+        self.counters.published += 1;
+        if let Some(session) = self.sessions.get_mut(&id) {
+            session.written = session.written.max(placed.mark);
+            session.unconfirmed += u64::from(ticket.is_some());
+            let publisher = Publisher { session: id, serial: session.serial };
+            let mark = if mutated(Mutation::ConfirmBeforeCommit) { Mark::default() } else { placed.mark };
+            let confirm = ticket.map(|ticket| Confirm { publisher, ticket, accepted: placed.accepted, mark });
+            if let Some(appending) = self.topics.appending.get_mut(&placed.id) {
+                (appending.publisher, appending.confirm) = (Some(publisher), confirm);
+                appending.is_in_transaction = self.store.journal.is_in_group();
+                session.appends.insert(placed.id.0);
+            } else if let Some(confirm) = confirm {
+                self.confirm(confirm);
+            }
+        }
+        self.run();
+    }
+
+    pub(super) fn confirm(&mut self, confirm: Confirm) {
+        let is_due = self.store.journal.is_committed(confirm.mark);
+        if is_due { &mut self.agenda.due_confirms } else { &mut self.agenda.confirms }.push_back(confirm);
+    }
+
+    /// Gives a message an id, and puts it into the queues of its route. Its entries are committed together.
+    pub(super) fn place(&mut self, vhost: &Name, message: &Message, route: Route, origin: Origin) -> Placed {
+        let id = MessageId(self.next_id());
+        self.trace_route(vhost, id, message, &route, origin);
+        let is_persistent = origin.is_record || message.properties.is_persistent();
+        let (mut users, mut is_stored) = (0, false);
+        for queue in route.queues.iter().filter_map(|queue| self.queues.get(queue)) {
+            let admission = admit(queue, message, origin);
+            users += u32::from(matches!(admission, Admission::Enqueue | Admission::Bounce));
+            is_stored |= admission == Admission::Enqueue && queue.stores(is_persistent);
+        }
+        self.store.journal.begin();
+        if users > 0 {
+            self.store.add_message(id, message, users, is_stored);
+        }
+        let ttl = message.properties.expiration.as_deref().and_then(|text| expiration(text).ok());
+        let (mut accepted, mut streams) = (true, Vec::new());
+        for queue_id in route.queues {
+            let Some(queue) = self.queues.get_mut(&queue_id) else { continue };
+            let entry = Entry {
+                message: id,
+                deadline: time_limit(queue, message, ttl).map_or(NEVER, |limit| self.now + limit),
+                body_bytes: message.body.len() as u32,
+                returns: 0,
+                level: queue.level(message.properties.priority),
+                is_stored: queue.stores(is_persistent),
+                is_redelivered: false,
+                has_died: origin.has_died,
+            };
+            match admit(queue, message, origin) {
+                Admission::Enqueue => self.enqueue(queue_id, entry),
+                Admission::Append => {
+                    queue.counters.published += 1;
+                    streams.extend(queue.topic().cloned());
+                }
+                Admission::Bounce => {
+                    accepted = false;
+                    let entry = Entry { is_stored: false, ..entry };
+                    queue.leaving.push_back(Leaving {
+                        entry,
+                        reason: Some(DeathReason::Maxlen),
+                        is_leased: false,
+                    });
+                    self.agenda.touch(queue);
+                }
+                Admission::Drop(reason) => {
+                    accepted = false;
+                    self.trace.emit(queue, |vhost, queue| Event::Dropped {
+                        vhost,
+                        queue,
+                        message: id,
+                        reason,
+                    });
+                }
+            }
+        }
+        self.store.journal.end();
+        self.append(id, message, streams);
+        Placed { id, accepted, mark: if is_stored { self.store.journal.mark() } else { Mark::default() } }
+    }
+
+    fn enqueue(&mut self, id: QueueId, entry: Entry) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        self.store.write_entry(id, &entry);
+        queue.counters.published += 1;
+        queue.add(entry);
+        self.agenda.touch(queue);
+        // Before expiry and length limits are looked at: a time to live of 0 means now or never.
+        if queue.ready.len() == 1 {
+            self.deliver_next(id);
+        }
+    }
+
+    fn trace_route(&mut self, vhost: &Name, id: MessageId, message: &Message, route: &Route, origin: Origin) {
+        if !self.trace.is_on {
+            return;
+        }
+        let queues =
+            route.queues.iter().filter_map(|queue| self.queues.get(queue)).filter(|queue| !queue.is_delay());
+        self.trace.events.push_back(Event::Routed {
+            vhost: vhost.clone(),
+            message: id,
+            connection: origin.connection,
+            cause: origin.cause,
+            routing_key: String::from_utf8_lossy(&message.routing_key).into(),
+            text: beginning(&message.body),
+            exchanges: route.exchanges.clone(),
+            queues: queues.map(|queue| queue.name.clone()).collect(),
+        });
+    }
+}
+
+fn admit(queue: &Queue, message: &Message, origin: Origin) -> Admission {
+    if queue.topic().is_some() {
+        Admission::Append
+    } else if origin.is_dead_letter && !queue.is_delay() && death::is_cycle(message, &queue.name) {
+        Admission::Drop(DropReason::Cycle)
+    } else if origin.is_record || !queue.refuses(message.body.len()) {
+        Admission::Enqueue
+    } else if queue.settings.overflow == Overflow::RejectPublishDlx
+        && queue.settings.dead_letter_exchange.is_some()
+    {
+        Admission::Bounce
+    } else {
+        Admission::Drop(DropReason::Refused)
+    }
+}
+
+/// How long a message with this time to live may stay in this queue.
+fn time_limit(queue: &Queue, message: &Message, ttl: Option<Duration>) -> Option<Duration> {
+    if queue.is_delay() { delay(message) } else { ttl.into_iter().chain(queue.settings.message_ttl).min() }
+}
+
+fn asks_for_reply(message: &Message) -> bool {
+    message.properties.reply_to.as_ref().is_some_and(|name| name == REPLY_TO)
+}
+
+/// The first bytes of a body as text, without a character that the cut would break.
+fn beginning(body: &[u8]) -> String {
+    let is_inside = |at: usize| body.get(at).is_some_and(|byte| byte & 0xc0 == 0x80);
+    let end = (TRACED_BYTES - 3..=TRACED_BYTES).rfind(|at| !is_inside(*at)).unwrap_or(TRACED_BYTES);
+    String::from_utf8_lossy(&body[..end.min(body.len())]).into()
+}

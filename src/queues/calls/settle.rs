@@ -1,0 +1,87 @@
+//! Acks, requeues and rejections.
+
+use crate::entry::{Entry, QueueId};
+use crate::mutation::{Mutation, mutated};
+use crate::session::Held;
+use crate::{DeathReason, DeliveryId, Event, MessageId, Outcome, Queues, SessionId};
+
+impl Queues {
+    /// Settles deliveries of this session, all before anything is dispatched. Those of a deleted queue are ignored.
+    pub fn settle(&mut self, session: SessionId, deliveries: &[DeliveryId], outcome: Outcome) {
+        let before = self.store.journal.mark();
+        let was_full = self.sessions.get(&session).is_some_and(|session| session.is_full());
+        for delivery in deliveries {
+            let Some(held) = self.take_delivery(session, *delivery) else { continue };
+            match outcome {
+                Outcome::Ack => self.acknowledge(&held),
+                Outcome::Requeue => self.requeue(held.queue, held.message, true),
+                Outcome::Reject => {
+                    if let Some(entry) = self.take_entry(held.queue, held.message) {
+                        self.leave(held.queue, entry, Some(DeathReason::Rejected));
+                    }
+                }
+            }
+        }
+        if was_full {
+            self.resume(session);
+        }
+        self.run();
+        let after = self.store.journal.mark();
+        if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
+            session.written = after;
+        }
+    }
+
+    /// Ends a session's hold on a delivery, which gives its consumer room. The entry is still among its queue's held ones.
+    pub(super) fn take_delivery(&mut self, session: SessionId, delivery: DeliveryId) -> Option<Held> {
+        let session = self.sessions.get_mut(&session)?;
+        let held = session.held.remove(delivery.0)?;
+        session.limited -= u32::from(held.is_limited);
+        if let Some(id) = held.consumer.filter(|_| held.needs_ack)
+            && let Some(consumer) = self.consumers.get_mut(&id)
+        {
+            consumer.unacked -= 1;
+            if !consumer.has_turn {
+                self.offer(id);
+            }
+        }
+        Some(held)
+    }
+
+    /// `None` for a record of a stream, and if the queue was deleted.
+    pub(super) fn take_entry(&mut self, queue: QueueId, message: MessageId) -> Option<Entry> {
+        self.queues.get_mut(&queue)?.take_held(message)
+    }
+
+    pub(super) fn acknowledge(&mut self, held: &Held) {
+        let Some(queue) = self.queues.get_mut(&held.queue) else { return };
+        queue.counters.acked += u64::from(held.needs_ack);
+        self.counters.acked += u64::from(held.needs_ack);
+        let Some(entry) = queue.take_held(held.message) else { return };
+        self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: held.message });
+        if !mutated(Mutation::AckNotStored) {
+            self.store.remove_entry(held.queue, &entry);
+        }
+    }
+
+    /// Makes a held entry ready again. One that has not left the server does not count towards the delivery limit.
+    pub(super) fn requeue(&mut self, id: QueueId, message: MessageId, was_sent: bool) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(mut entry) = queue.take_held(message) else { return };
+        entry.is_redelivered = true;
+        if queue.is_quorum() && was_sent {
+            entry.returns = entry.returns.saturating_add(1);
+            if queue.settings.delivery_limit.is_some_and(|limit| u64::from(entry.returns) > limit) {
+                return self.leave(id, entry, Some(DeathReason::DeliveryLimit));
+            }
+            self.store.write_entry(id, &entry);
+        }
+        self.trace.emit(queue, |vhost, queue| Event::Requeued { vhost, queue, message });
+        if mutated(Mutation::RequeueAtTail) {
+            queue.ready.insert_last(entry);
+        } else {
+            queue.ready.insert(entry);
+        }
+        self.agenda.touch(queue);
+    }
+}

@@ -1,0 +1,432 @@
+//! Kafka's topics: as streams, and as the sources of queues with `x-kafka-topic`.
+
+use std::collections::BTreeMap;
+
+use super::checks::refuse;
+use super::dispatch::CONSUMER_TIMEOUT;
+use super::outputs::without_bcc;
+use super::publish::Origin;
+use crate::entry::QueueId;
+use crate::queue::{Queue, Role, Source};
+use crate::session::{Held, Outgoing, Pending};
+use crate::settings::{Overflow, QueueType, Resource};
+use crate::state::{Appending, Confirm, Purpose, Timer};
+use crate::store::{Mark, record};
+use crate::vhost::Route;
+use crate::{
+    ConsumerId, DeliveryId, Error, ErrorKind, Message, MessageId, Name, QueueSpec, Queues, ReaderId,
+    SessionId, StreamOffset, Table, TopicRequest, Value,
+};
+
+/// The most records that a reader is asked for at a time.
+const CREDIT_MAX: u32 = 256;
+/// A queue takes no more from its topic while it has this many ready messages, or this many bytes of their bodies.
+const SOURCE_WINDOW: (u64, u64) = (10_000, 64 << 20);
+/// Nor while this many bytes are not committed.
+const SOURCE_UNCOMMITTED_BYTES: usize = 8 << 20;
+
+/// True for the name of a topic that is a stream of `/`: valid in Kafka, not internal, and not that of another stream's topic.
+fn is_plain_topic(name: &str) -> bool {
+    (1..=249).contains(&name.len())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+        && !matches!(name, "." | "..")
+        && !name.starts_with("__")
+        && !name.starts_with("amq.")
+}
+
+/// The topic of a stream: its name if that is possible, and else `amq.stream.VHOST.NAME.HASH`. Stored streams depend on this.
+fn topic_of(vhost: &str, name: &Name) -> Name {
+    if vhost == "/" && is_plain_topic(name) {
+        return name.clone();
+    }
+    let legal = |text: &str| -> String {
+        text.chars()
+            .take(100)
+            .map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '-' })
+            .collect()
+    };
+    let hash = <sha2::Sha256 as sha2::Digest>::digest(record::key(record::QUEUE, &[vhost, name]));
+    let hash = hash.iter().take(8).fold(0u64, |all, byte| all << 8 | u64::from(*byte));
+    format!("amq.stream.{}.{}.{hash:016x}", legal(vhost), legal(name)).into()
+}
+
+impl Queues {
+    /// The next thing that the server is to do with a topic.
+    pub fn pop_topic_request(&mut self) -> Option<TopicRequest> {
+        self.topics.requests.pop_front()
+    }
+
+    /// The answer to a request. `Ok(true)` says that a `Create` has made a new topic.
+    pub fn topic_done(&mut self, id: u64, result: Result<bool, String>) {
+        let Some((purpose, session)) = self.topics.open.remove(&id) else { return };
+        if let Some(session) = session.and_then(|session| self.sessions.get_mut(&session)) {
+            session.requests.remove(&id);
+        }
+        match purpose {
+            Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
+            Purpose::Append(message) => self.appended(message, result.err()),
+            Purpose::Other => {}
+        }
+        self.wake();
+    }
+
+    /// A record for a reader that has credit.
+    pub fn topic_record(&mut self, reader: ReaderId, partition: i32, offset: i64, message: Message) {
+        match self.topics.sources.get(&reader) {
+            Some(&queue) => self.take_record(queue, partition, offset, &message),
+            None => self.deliver_record(ConsumerId(reader.0), offset, &message),
+        }
+        self.run();
+    }
+
+    /// The topics that exist and are not internal, with their numbers of records. In the virtual host `/`, each is a stream, unless a
+    /// queue has its name.
+    pub fn set_topics(&mut self, topics: Vec<(Name, u64)>) {
+        let old = std::mem::take(&mut self.topics.known);
+        self.topics.known.extend(topics);
+        for topic in old.keys() {
+            if !self.topics.known.contains_key(topic)
+                && let Some(queue) = self.lookup("/", topic).filter(|queue| !queue.is_declared())
+            {
+                self.remove_queue(queue.id, None);
+            }
+        }
+        self.show_topics();
+        self.run();
+    }
+
+    /// True if no queue has this name, but a topic that was just made could. Then the session's next barrier waits for a new list of
+    /// topics.
+    pub fn find_topic(&mut self, session: SessionId, name: &str) -> bool {
+        let is_possible = self.scope(session).is_ok_and(|(session, vhost)| {
+            &*session.client.vhost == "/" && is_plain_topic(name) && !vhost.queues.contains_key(name)
+        });
+        if is_possible {
+            self.request(Purpose::Other, Some(session), |id| TopicRequest::List { id });
+        }
+        is_possible
+    }
+
+    pub(super) fn stream_role(vhost: &str, name: &Name, owns_topic: bool) -> Role {
+        Role::Stream { topic: topic_of(vhost, name), is_declared: true, owns_topic }
+    }
+
+    pub(super) fn check_source(queue: Resource, topic: &str) -> Result<(), Error> {
+        if is_plain_topic(topic) {
+            return Ok(());
+        }
+        refuse(format!(
+            "invalid arg 'x-kafka-topic' for {queue}: '{topic}' is not the name of a topic that clients may read"
+        ))
+    }
+
+    /// A queue's ready messages; a stream's records, as last heard.
+    pub(super) fn ready_count(&self, queue: &Queue) -> u64 {
+        queue.topic().map_or(queue.ready.len(), |topic| self.topics.known.get(topic).copied().unwrap_or(0))
+    }
+
+    /// Makes a stream of each topic whose name is free in `/`.
+    pub(super) fn show_topics(&mut self) {
+        for topic in Vec::from_iter(self.topics.known.keys().cloned()) {
+            self.show_topic(topic);
+        }
+    }
+
+    fn show_topic(&mut self, topic: Name) {
+        if is_plain_topic(&topic)
+            && self.vhosts.get("/").is_some_and(|vhost| !vhost.queues.contains_key(&topic))
+        {
+            let arguments = Table::from_iter([("x-queue-type", Value::text("stream"))]);
+            let spec = QueueSpec { durable: true, arguments, ..QueueSpec::default() };
+            let role = Role::Stream { topic: topic.clone(), is_declared: false, owns_topic: false };
+            let id = QueueId(self.next_id());
+            self.insert_queue(Queue::new(self.now, id, "/".into(), topic, role, QueueType::Stream, spec));
+        }
+    }
+
+    /// Makes a declared stream of one that was only a topic. The topic keeps its configs, and outlives the stream.
+    pub(super) fn declare_topic(&mut self, id: QueueId, spec: Option<QueueSpec>) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        queue.role = Self::stream_role(&queue.vhost, &queue.name, false);
+        if let Some(spec) = spec {
+            queue.spec = spec;
+        }
+        self.apply_queue_policy(id);
+        self.store_queue(id);
+    }
+
+    /// Asks for what a new queue needs of Kafka.
+    pub(super) fn open_topics(&mut self, id: QueueId, session: Option<SessionId>) {
+        self.create_topic(id, session);
+        self.open_source(id, BTreeMap::new());
+    }
+
+    /// Asks for the topic, if this queue is a stream.
+    pub(super) fn create_topic(&mut self, queue: QueueId, session: Option<SessionId>) {
+        let Some((topic, settings)) =
+            self.queues.get(&queue).and_then(|it| Some((it.topic()?.clone(), &it.settings)))
+        else {
+            return;
+        };
+        let limit =
+            |limit: Option<u64>| limit.map_or(-1, |limit| limit.min(i64::MAX as u64) as i64).to_string();
+        let mut configs = vec![
+            ("retention.ms", limit(settings.max_age.map(|age| age.as_millis() as u64))),
+            ("retention.bytes", limit(settings.max_bytes)),
+        ];
+        // Within the bounds that Kafka allows.
+        let segment_bytes = settings.segment_bytes.map(|bytes| bytes.clamp(1 << 20, i32::MAX as u64));
+        configs.extend(segment_bytes.map(|bytes| ("segment.bytes", bytes.to_string())));
+        self.request(Purpose::Create(queue, topic.clone()), session, |id| TopicRequest::Create {
+            id,
+            topic,
+            configs,
+        });
+    }
+
+    fn topic_created(
+        &mut self,
+        id: QueueId,
+        topic: Name,
+        session: Option<SessionId>,
+        result: Result<bool, String>,
+    ) {
+        let Some(queue) = self.queues.get_mut(&id) else {
+            // The stream was deleted meanwhile. One that was declared again since then takes the topic over.
+            let heir =
+                self.queues.values().find(|queue| queue.is_declared() && queue.topic() == Some(&topic));
+            return match heir.map(|queue| queue.id) {
+                _ if result != Ok(true) => {}
+                Some(heir) => self.topic_created(heir, topic, None, result),
+                None => self.delete_topic(topic, None),
+            };
+        };
+        match (result, session) {
+            (Ok(true), _) => {
+                queue.role = Role::Stream { topic, is_declared: true, owns_topic: true };
+                self.store_queue(id);
+            }
+            (Err(why), Some(session)) => {
+                let text = format!("cannot create the topic of {}: {why}", queue.resource());
+                self.remove_queue(id, None);
+                self.fail(session, ErrorKind::PreconditionFailed.because(text));
+            }
+            _ => {}
+        }
+    }
+
+    fn delete_topic(&mut self, topic: Name, session: Option<SessionId>) {
+        self.topics.known.remove(&topic);
+        self.request(Purpose::Other, session, |id| TopicRequest::Delete { id, topic });
+    }
+
+    /// Ends what a deleted queue had to do with Kafka.
+    pub(super) fn close_topics(&mut self, queue: &Queue, session: Option<SessionId>) {
+        if let Some(source) = &queue.source {
+            self.topics.sources.remove(&source.reader);
+            self.topics.requests.push_back(TopicRequest::Close(source.reader));
+            source
+                .positions
+                .keys()
+                .for_each(|partition| self.store.undefine(&record::position_key(queue.id, *partition)));
+        }
+        if let Role::Stream { topic, owns_topic, .. } = &queue.role {
+            self.topics.requests.extend(queue.consumers.iter().map(|it| TopicRequest::Close(ReaderId(it.0))));
+            if *owns_topic {
+                self.delete_topic(topic.clone(), session);
+            }
+        }
+        if queue.is_declared() && self.topics.known.contains_key(&queue.name) {
+            self.show_topic(queue.name.clone());
+        }
+    }
+
+    fn request(
+        &mut self,
+        purpose: Purpose,
+        session: Option<SessionId>,
+        request: impl FnOnce(u64) -> TopicRequest,
+    ) {
+        let id = self.next_id();
+        self.await_request(id, purpose, session);
+        self.topics.requests.push_back(request(id));
+    }
+
+    fn await_request(&mut self, id: u64, purpose: Purpose, session: Option<SessionId>) {
+        self.topics.open.insert(id, (purpose, session));
+        if let Some(session) = session.and_then(|session| self.sessions.get_mut(&session)) {
+            session.requests.insert(id);
+        }
+    }
+
+    /// Sends a message into the topics of streams, if there are any.
+    pub(super) fn append(&mut self, id: MessageId, message: &Message, topics: Vec<Name>) {
+        if topics.is_empty() {
+            return;
+        }
+        let (message, content) = self.store.detach(message);
+        let (message, bytes) = (without_bcc(message), content.len() + 320);
+        self.topics.appending_bytes += bytes;
+        let appending = Appending {
+            left: topics.len() as u32,
+            bytes,
+            refusal: None,
+            publisher: None,
+            confirm: None,
+            is_in_transaction: false,
+            origin: None,
+        };
+        self.topics.appending.insert(id, appending);
+        for topic in topics {
+            let message = message.clone();
+            self.request(Purpose::Append(id), None, |id| TopicRequest::Append { id, topic, message });
+        }
+    }
+
+    fn appended(&mut self, id: MessageId, refusal: Option<String>) {
+        let Some(appending) = self.topics.appending.get_mut(&id) else { return };
+        appending.refusal = appending.refusal.take().or(refusal);
+        appending.left -= 1;
+        let Some(appending) = (appending.left == 0).then(|| self.topics.appending.remove(&id)).flatten()
+        else {
+            return;
+        };
+        self.topics.appending_bytes -= appending.bytes;
+        if let Some((queue, entry)) = appending.origin {
+            // As a group, so that a full disk does not free it before its new entries in other queues are committed.
+            self.atomically(|queues| queues.store.remove_entry(queue, &entry));
+        }
+        if let Some(confirm) = appending.confirm {
+            self.confirm(Confirm { accepted: confirm.accepted && appending.refusal.is_none(), ..confirm });
+        }
+        if let Some(publisher) = appending.publisher
+            && self.sessions.get_mut(&publisher.session).is_some_and(|session| session.appends.remove(&id.0))
+            && let Some(why) = appending.refusal.filter(|_| appending.is_in_transaction)
+        {
+            let text = format!("partial tx completion: a stream has refused a message: {why}");
+            self.fail(publisher.session, ErrorKind::PreconditionFailed.because(text));
+        }
+    }
+
+    pub(super) fn open_reader(
+        &mut self,
+        reader: ReaderId,
+        topic: Name,
+        from: StreamOffset,
+        positions: Vec<(i32, i64)>,
+        session: Option<SessionId>,
+    ) {
+        if session.is_some() {
+            self.await_request(reader.0, Purpose::Other, session);
+        }
+        self.topics.requests.push_back(TopicRequest::Open { reader, topic, from, positions });
+    }
+
+    /// Asks for as many records as a stream's consumer has room for.
+    pub(super) fn ask_stream(&mut self, id: ConsumerId) {
+        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let Some(session) = self.sessions.get_mut(&consumer.session) else { return };
+        if !session.is_writable || session.is_far_ahead() {
+            session.passed_over.insert(id);
+            return;
+        }
+        let room = consumer.spec.prefetch.saturating_sub(consumer.unacked).min(CREDIT_MAX);
+        let records = room.saturating_sub(consumer.credit);
+        if records > consumer.credit {
+            consumer.credit += records;
+            self.topics.requests.push_back(TopicRequest::Credit { reader: ReaderId(id.0), records });
+        }
+    }
+
+    fn deliver_record(&mut self, id: ConsumerId, offset: i64, message: &Message) {
+        let delivery = DeliveryId(self.next_id());
+        let Some(consumer) = self.consumers.get_mut(&id) else { return };
+        let (to, queue_id) = (consumer.session, consumer.queue);
+        let (Some(session), Some(queue)) = (self.sessions.get_mut(&to), self.queues.get_mut(&queue_id))
+        else {
+            return;
+        };
+        consumer.credit = consumer.credit.saturating_sub(1);
+        consumer.unacked += 1;
+        queue.counters.delivered += 1;
+        self.counters.delivered += 1;
+        let (message_id, deadline) = (MessageId(delivery.0), self.now + CONSUMER_TIMEOUT);
+        session.held.insert(Held {
+            id: delivery,
+            queue: queue_id,
+            message: message_id,
+            consumer: Some(id),
+            deadline,
+            needs_ack: true,
+            is_limited: false,
+        });
+        self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
+        let outgoing = Outgoing {
+            id: Some(delivery),
+            needs_ack: true,
+            consumer: Some(id),
+            message_id,
+            // Not detached: it leaves in this turn.
+            message: Some(std::sync::Arc::new(message.clone())),
+            mark: Mark::default(),
+            body_bytes: message.body.len() as u32,
+            header: Some(("x-stream-offset", offset)),
+            redelivered: false,
+            remaining: 0,
+        };
+        self.agenda.send(to, session, Pending::Delivery(outgoing));
+        self.ask_stream(id);
+    }
+
+    /// Begins to read the topic, if this queue has `x-kafka-topic`.
+    pub(super) fn open_source(&mut self, id: QueueId, positions: BTreeMap<i32, i64>) {
+        let reader = ReaderId(self.next_id());
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(topic) = queue.settings.source_topic.clone() else { return };
+        let list = positions.iter().map(|(partition, offset)| (*partition, *offset)).collect();
+        queue.source = Some(Source { reader, credit: 0, positions });
+        self.agenda.touch(queue);
+        self.topics.sources.insert(reader, id);
+        self.open_reader(reader, topic, StreamOffset::First, list, None);
+    }
+
+    /// Asks for as many records as a queue with `x-kafka-topic` has room for.
+    pub(super) fn ask_source(&mut self, id: QueueId) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        if self.store.is_disk_full() || self.store.journal.uncommitted_bytes() > SOURCE_UNCOMMITTED_BYTES {
+            self.agenda.waiting_queues.insert(id);
+            return;
+        }
+        // A queue that would refuse messages leaves them in the topic. It takes one at a time if their sizes matter.
+        let limit = |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
+        let (max_length, max_bytes) = (limit(queue.settings.max_length), limit(queue.settings.max_bytes));
+        if queue.ready.bytes() >= max_bytes.unwrap_or(u64::MAX).min(SOURCE_WINDOW.1) {
+            return;
+        }
+        let room = max_length.unwrap_or(u64::MAX).min(SOURCE_WINDOW.0).saturating_sub(queue.ready.len());
+        let room = room.min(if max_bytes.is_some() { 1 } else { CREDIT_MAX.into() }) as u32;
+        let Some(source) = &mut queue.source else { return };
+        let records = room.saturating_sub(source.credit);
+        if records > source.credit {
+            source.credit += records;
+            self.topics.requests.push_back(TopicRequest::Credit { reader: source.reader, records });
+        }
+    }
+
+    /// Adds a record to its queue, in one batch with the position after it.
+    fn take_record(&mut self, id: QueueId, partition: i32, offset: i64, message: &Message) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        let Some(source) = &mut queue.source else { return };
+        let next = offset.saturating_add(1);
+        source.credit = source.credit.saturating_sub(1);
+        source.positions.insert(partition, next);
+        let (vhost, is_durable) = (queue.vhost.clone(), queue.spec.durable);
+        self.atomically(|queues| {
+            let route = Route { queues: vec![id], exchanges: Vec::new() };
+            queues.place(&vhost, message, route, Origin { is_record: true, ..Origin::default() });
+            if is_durable {
+                queues.store.define(record::position_key(id, partition), record::position(next));
+            }
+        });
+    }
+}

@@ -1,0 +1,69 @@
+//! Time, and what is due.
+
+use tabmq_base::time::{Duration, Instant};
+
+use super::dispatch::CONSUMER_TIMEOUT;
+use crate::entry::NEVER;
+use crate::state::Timer;
+use crate::{ErrorKind, Queues, SessionId};
+
+impl Queues {
+    /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each input.
+    pub fn tick(&mut self, now: Instant) {
+        self.now = self.now.max(now);
+        while let Some(&(at, timer)) = self.agenda.timers.first()
+            && at <= self.now
+        {
+            self.agenda.timers.pop_first();
+            match timer {
+                Timer::Session(id) => self.check_acks(id),
+                Timer::Queue(id) => {
+                    if let Some(queue) = self.queues.get_mut(&id) {
+                        queue.timer = NEVER;
+                        self.agenda.touch(queue);
+                    }
+                }
+            }
+        }
+        self.run();
+    }
+
+    /// When `tick` is due. That is now while long work goes on in steps.
+    pub fn deadline(&self) -> Option<Instant> {
+        let timer = self.agenda.timers.first().map(|(at, _)| *at);
+        if self.agenda.dirty.is_empty() { timer } else { Some(self.now) }
+    }
+
+    /// The time of the last `tick`.
+    pub fn now(&self) -> Instant {
+        self.now
+    }
+
+    /// After the process was paused, gives clients that time back: for their acks, and to use a queue with `x-expires`. The expiry
+    /// and the due time of a message are points in time, as they are through a restart.
+    pub fn postpone(&mut self, by: Duration) {
+        for queue in self.queues.values_mut() {
+            queue.used_at = queue.used_at + by;
+        }
+        for held in self.sessions.values_mut().flat_map(|session| session.held.iter_mut()) {
+            held.deadline = held.deadline + by;
+        }
+    }
+
+    fn check_acks(&mut self, id: SessionId) {
+        let Some(session) = self.sessions.get_mut(&id) else { return };
+        session.timer = NEVER;
+        let Some(&first) = session.held.iter().min_by_key(|held| held.deadline) else { return };
+        if first.deadline > self.now {
+            return self.agenda.advance_timer(Timer::Session(id), &mut session.timer, first.deadline);
+        }
+        let timeout = self.queues.get(&first.queue).and_then(|queue| queue.settings.consumer_timeout);
+        let text = format!(
+            "delivery acknowledgement on channel {} timed out. Timeout value used: {} ms. This timeout value can be \
+             configured, see consumers doc guide to learn more",
+            id.number,
+            timeout.unwrap_or(CONSUMER_TIMEOUT).as_millis() as u64
+        );
+        self.fail(id, ErrorKind::PreconditionFailed.because(text));
+    }
+}

@@ -1,0 +1,216 @@
+//! One queue: its entries, and the order in which its consumers are served.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use tabmq_base::time::Instant;
+
+use crate::entry::{Entry, NEVER, QueueId};
+use crate::id_map::IdMap;
+use crate::ready::Ready;
+use crate::settings::{Overflow, QueueType, Resource};
+use crate::{
+    ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
+};
+
+/// What a queue is for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// A classic or a quorum queue.
+    Plain,
+    /// The queue of one session's direct replies. Only the default exchange finds it.
+    Reply,
+    /// The messages that wait in the delayed exchange of this name, by due time. No virtual host lists it.
+    Delay(BTreeSet<(Instant, MessageId)>),
+    /// A stream. It has no entries.
+    Stream {
+        topic: Name,
+        /// False if it is only a topic that Kafka's clients have made.
+        is_declared: bool,
+        /// True if its declaration has created the topic, which then goes with it.
+        owns_topic: bool,
+    },
+}
+
+/// An entry that has left its queue, and is still to be routed on. Until then the journal has it in its queue.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Leaving {
+    pub entry: Entry,
+    /// `None` for a delayed message that is due.
+    pub reason: Option<DeathReason>,
+    pub is_leased: bool,
+}
+
+/// The reader of a queue with `x-kafka-topic`.
+#[derive(Debug, Clone)]
+pub(crate) struct Source {
+    pub reader: ReaderId,
+    /// The records that it was asked for and has not given.
+    pub credit: u32,
+    /// The next offset of each partition from which a record was taken.
+    pub positions: BTreeMap<i32, i64>,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub(crate) struct Queue {
+    pub id: QueueId,
+    pub vhost: Name,
+    pub name: Name,
+    pub role: Role,
+    pub spec: QueueSpec,
+    pub settings: QueueSettings,
+    pub policy: Option<Name>,
+    pub owner: Option<ConnectionId>,
+    pub ready: Ready,
+    /// Those that are delivered, or on their way to a client.
+    pub held: IdMap<Entry>,
+    pub held_bytes: u64,
+    pub leaving: VecDeque<Leaving>,
+    /// Oldest first.
+    pub consumers: BTreeSet<ConsumerId>,
+    /// The consumers that may have room, by priority and in the order of their turns. No list is empty.
+    pub turns: BTreeMap<i64, VecDeque<ConsumerId>>,
+    pub has_exclusive_consumer: bool,
+    pub source: Option<Source>,
+    /// For `x-expires`.
+    pub used_at: Instant,
+    /// When its timer is set for.
+    pub timer: Instant,
+    /// True while it is in the list of queues to serve.
+    pub is_dirty: bool,
+    pub counters: Counters,
+}
+
+impl Queue {
+    /// An empty queue without a policy.
+    pub fn new(
+        now: Instant,
+        id: QueueId,
+        vhost: Name,
+        name: Name,
+        role: Role,
+        kind: QueueType,
+        spec: QueueSpec,
+    ) -> Self {
+        Self {
+            id,
+            vhost,
+            name,
+            role,
+            settings: QueueSettings::new(kind, &spec.arguments, None),
+            spec,
+            policy: None,
+            owner: None,
+            ready: Ready::new(kind == QueueType::Quorum),
+            held: IdMap::default(),
+            held_bytes: 0,
+            leaving: VecDeque::new(),
+            consumers: BTreeSet::new(),
+            turns: BTreeMap::new(),
+            has_exclusive_consumer: false,
+            source: None,
+            used_at: now,
+            timer: NEVER,
+            is_dirty: false,
+            counters: Counters::default(),
+        }
+    }
+
+    pub fn resource(&self) -> Resource<'_> {
+        Resource { what: "queue", name: &self.name, vhost: &self.vhost }
+    }
+
+    pub fn is_quorum(&self) -> bool {
+        self.settings.kind == QueueType::Quorum
+    }
+
+    pub fn topic(&self) -> Option<&Name> {
+        if let Role::Stream { topic, .. } = &self.role { Some(topic) } else { None }
+    }
+
+    /// False for a stream that is only a topic.
+    pub fn is_declared(&self) -> bool {
+        !matches!(self.role, Role::Stream { is_declared: false, .. })
+    }
+
+    pub fn is_delay(&self) -> bool {
+        matches!(self.role, Role::Delay(_))
+    }
+
+    /// True if the journal gets such a message of this queue.
+    pub fn stores(&self, is_persistent: bool) -> bool {
+        self.spec.durable && (is_persistent || self.is_quorum() || self.is_delay())
+    }
+
+    /// The level of a message with this priority.
+    pub fn level(&self, priority: Option<u8>) -> u8 {
+        let priority = priority.unwrap_or(0);
+        if self.is_quorum() { (priority > 4).into() } else { priority.min(self.settings.max_priority) }
+    }
+
+    /// True if the ready messages, with so many more, are beyond a length limit.
+    pub fn exceeds_limit(&self, messages: u64, bytes: u64) -> bool {
+        self.settings.max_length.is_some_and(|most| self.ready.len() + messages > most)
+            || self.settings.max_bytes.is_some_and(|most| self.ready.bytes() + bytes > most)
+    }
+
+    /// True if it is too full for a publish with such a body.
+    pub fn refuses(&self, body_bytes: usize) -> bool {
+        self.settings.overflow != Overflow::DropHead && self.exceeds_limit(1, body_bytes as u64)
+    }
+
+    /// Adds a new or a loaded entry.
+    pub fn add(&mut self, entry: Entry) {
+        if let Role::Delay(due) = &mut self.role {
+            due.insert((entry.deadline, entry.message));
+        }
+        self.ready.insert(entry);
+    }
+
+    /// Takes the next entry whose deadline has passed: a delayed message, or the head if it has expired.
+    pub fn pop_overdue(&mut self, now: Instant) -> Option<Entry> {
+        let (_, level, message) = self.next_deadline().filter(|(at, ..)| *at <= now)?;
+        if let Role::Delay(due) = &mut self.role {
+            due.pop_first();
+        }
+        self.ready.remove(level, message)
+    }
+
+    /// When `pop_overdue` next gives an entry, or the queue expires.
+    pub fn deadline(&self) -> Instant {
+        self.next_deadline().map_or(NEVER, |(at, ..)| at).min(self.expires_at())
+    }
+
+    /// When it is deleted for `x-expires`, if nobody uses it.
+    pub fn expires_at(&self) -> Instant {
+        self.settings
+            .expires
+            .filter(|_| self.consumers.is_empty())
+            .map_or(NEVER, |after| self.used_at + after)
+    }
+
+    fn next_deadline(&self) -> Option<(Instant, u8, MessageId)> {
+        match &self.role {
+            Role::Delay(due) => due.first().map(|(at, message)| (*at, 0, *message)),
+            _ => self.ready.first(|_| true).map(|head| (head.deadline, head.level, head.message)),
+        }
+    }
+
+    /// Moves a ready entry to the held ones.
+    pub fn hold(&mut self, entry: Entry) {
+        self.ready.remove(entry.level, entry.message);
+        self.held_bytes += u64::from(entry.body_bytes);
+        self.held.insert(entry);
+    }
+
+    pub fn take_held(&mut self, message: MessageId) -> Option<Entry> {
+        let entry = self.held.remove(message.0)?;
+        self.held_bytes -= u64::from(entry.body_bytes);
+        Some(entry)
+    }
+
+    /// False while another one is the single active consumer.
+    pub fn is_active(&self, consumer: ConsumerId) -> bool {
+        !self.settings.single_active || self.consumers.first() == Some(&consumer)
+    }
+}

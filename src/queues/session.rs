@@ -1,0 +1,167 @@
+//! Connections, their sessions, and consumers.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use tabmq_base::time::Instant;
+
+use crate::entry::{NEVER, QueueId};
+use crate::id_map::{IdMap, Keyed};
+use crate::store::Mark;
+use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
+
+/// Dispatch of a backlog pauses while a session has this many outputs, or this many bytes of bodies in them.
+const RUN_AHEAD: (usize, u64) = (256, 1 << 20);
+
+#[derive(Debug, Clone)]
+pub(crate) struct Connection {
+    pub client: Arc<Client>,
+    pub connected_at: Instant,
+    pub is_writable: bool,
+    pub exclusive_queues: BTreeSet<QueueId>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Consumer {
+    pub session: SessionId,
+    pub queue: QueueId,
+    pub spec: ConsumerSpec,
+    pub priority: i64,
+    pub is_started: bool,
+    /// True while it is in its queue's `turns`.
+    pub has_turn: bool,
+    pub unacked: u32,
+    /// Of a stream: the records that were asked for and have not come.
+    pub credit: u32,
+}
+
+impl Consumer {
+    /// True if its own prefetch allows no more.
+    pub fn is_full(&self) -> bool {
+        let spare = u32::from(crate::mutation::mutated(crate::mutation::Mutation::PrefetchOffByOne));
+        self.spec.prefetch > 0 && self.unacked.saturating_sub(spare) >= self.spec.prefetch
+    }
+}
+
+/// A delivery that is not settled. One without an ack is settled when it leaves.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Held {
+    pub id: DeliveryId,
+    pub queue: QueueId,
+    pub message: MessageId,
+    pub consumer: Option<ConsumerId>,
+    /// When its ack is overdue.
+    pub deadline: Instant,
+    pub needs_ack: bool,
+    /// True if it counts towards the session's prefetch.
+    pub is_limited: bool,
+}
+
+impl Keyed for Held {
+    fn key(&self) -> u64 {
+        self.id.0
+    }
+}
+
+/// A delivery that has not left.
+#[derive(Debug, Clone)]
+pub(crate) struct Outgoing {
+    /// `None` for a browse.
+    pub id: Option<DeliveryId>,
+    pub needs_ack: bool,
+    pub consumer: Option<ConsumerId>,
+    pub message_id: MessageId,
+    /// `None`: it is leased.
+    pub message: Option<Arc<Message>>,
+    pub mark: Mark,
+    pub body_bytes: u32,
+    pub header: Option<(&'static str, i64)>,
+    pub redelivered: bool,
+    pub remaining: u64,
+}
+
+/// An output that waits in a session.
+#[derive(Debug, Clone)]
+pub(crate) enum Pending {
+    /// It waits for a mark, and for the session's topic requests and appends up to these ids.
+    Barrier {
+        mark: Mark,
+        requests: u64,
+        appends: u64,
+    },
+    Delivery(Outgoing),
+    Cancelled(ConsumerId),
+    Failed(Error),
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Session {
+    /// Tells it from an earlier session with the same number.
+    pub serial: u64,
+    pub client: Arc<Client>,
+    pub is_writable: bool,
+    pub consumers: BTreeSet<ConsumerId>,
+    pub reply_queue: Option<Name>,
+    pub held: IdMap<Held>,
+    /// Those of `held` that count towards `prefetch`.
+    pub limited: u32,
+    pub prefetch: u32,
+    pub unconfirmed: u64,
+    pub outputs: VecDeque<Pending>,
+    pub output_bytes: u64,
+    /// True while it is in the list of sessions that may have an output.
+    pub is_listed: bool,
+    /// Queues that wait for its outputs to leave.
+    pub stalled: BTreeSet<QueueId>,
+    /// Consumers that have room, but are passed over because of the session.
+    pub passed_over: BTreeSet<ConsumerId>,
+    /// What it has declared, bound, purged or deleted.
+    pub defined: Mark,
+    /// What it has published or settled.
+    pub written: Mark,
+    /// Its topic requests that are under way, other than appends.
+    pub requests: BTreeSet<u64>,
+    /// Its messages that are on their way into a stream.
+    pub appends: BTreeSet<u64>,
+    /// The exchange that it was last allowed to publish to.
+    pub permitted: Option<Name>,
+    /// When its timer is set for.
+    pub timer: Instant,
+}
+
+impl Session {
+    pub fn new(serial: u64, connection: &Connection) -> Self {
+        Self {
+            serial,
+            client: connection.client.clone(),
+            is_writable: connection.is_writable,
+            consumers: BTreeSet::new(),
+            reply_queue: None,
+            held: IdMap::default(),
+            limited: 0,
+            prefetch: 0,
+            unconfirmed: 0,
+            outputs: VecDeque::new(),
+            output_bytes: 0,
+            is_listed: false,
+            stalled: BTreeSet::new(),
+            passed_over: BTreeSet::new(),
+            defined: Mark::default(),
+            written: Mark::default(),
+            requests: BTreeSet::new(),
+            appends: BTreeSet::new(),
+            permitted: None,
+            timer: NEVER,
+        }
+    }
+
+    /// True if dispatch is as far ahead of the outputs that have left as it may be.
+    pub fn is_far_ahead(&self) -> bool {
+        self.outputs.len() >= RUN_AHEAD.0 || self.output_bytes >= RUN_AHEAD.1
+    }
+
+    /// True if its shared prefetch allows no more.
+    pub fn is_full(&self) -> bool {
+        self.prefetch > 0 && self.limited >= self.prefetch
+    }
+}

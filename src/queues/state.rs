@@ -1,0 +1,204 @@
+//! All state of the queues, and the lists of what is to be done. The calls on it are in `calls`.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Instant;
+
+use crate::entry::{Entry, QueueId};
+use crate::queue::Queue;
+use crate::session::{Connection, Consumer, Pending, Session};
+use crate::store::{Loading, Mark, Store};
+use crate::vhost::Vhost;
+use crate::{
+    ConnectionId, ConsumerId, Counters, Event, MessageId, Name, Options, Output, ReaderId, SessionId,
+    TopicRequest, User,
+};
+
+/// See the crate's head.
+#[derive(Debug, Clone)]
+pub struct Queues {
+    pub(crate) now: Instant,
+    pub(crate) rng: Rng,
+    pub(crate) store: Store,
+    pub(crate) loading: Loading,
+    pub(crate) users: BTreeMap<Name, User>,
+    pub(crate) vhosts: BTreeMap<Name, Vhost>,
+    pub(crate) queues: BTreeMap<QueueId, Box<Queue>>,
+    pub(crate) connections: BTreeMap<ConnectionId, Connection>,
+    pub(crate) sessions: BTreeMap<SessionId, Box<Session>>,
+    pub(crate) consumers: BTreeMap<ConsumerId, Consumer>,
+    pub(crate) agenda: Agenda,
+    pub(crate) topics: Topics,
+    pub(crate) rewrite: Option<Rewrite>,
+    pub(crate) trace: Trace,
+    pub(crate) counters: Counters,
+}
+
+impl Queues {
+    /// Queues that are still to be loaded.
+    pub fn new(now: Instant, options: Options) -> Self {
+        Self {
+            now,
+            rng: Rng::new(options.seed),
+            store: Store::new(options.cache_bytes),
+            loading: Loading::default(),
+            users: BTreeMap::new(),
+            vhosts: BTreeMap::new(),
+            queues: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            sessions: BTreeMap::new(),
+            consumers: BTreeMap::new(),
+            agenda: Agenda::default(),
+            topics: Topics::default(),
+            rewrite: None,
+            trace: Trace::default(),
+            counters: Counters::default(),
+        }
+    }
+
+    pub(crate) fn next_id(&mut self) -> u64 {
+        self.store.journal.next_id()
+    }
+}
+
+/// What a timer is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Timer {
+    Queue(QueueId),
+    Session(SessionId),
+}
+
+/// A session, as something that outlives it names it.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Publisher {
+    pub session: SessionId,
+    pub serial: u64,
+}
+
+/// A confirm that has not left.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Confirm {
+    pub publisher: Publisher,
+    pub ticket: u64,
+    pub accepted: bool,
+    pub mark: Mark,
+}
+
+/// What is to be done, so that an input touches only what it concerns.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Agenda {
+    /// Queues that may have something to deliver or drop.
+    pub dirty: VecDeque<QueueId>,
+    /// Sessions that may have an output.
+    pub listed: VecDeque<SessionId>,
+    /// Those that wait for a commit, a read or a topic.
+    pub waiting_queues: BTreeSet<QueueId>,
+    pub waiting_sessions: BTreeSet<SessionId>,
+    /// Outputs of no session.
+    pub outputs: VecDeque<Output>,
+    /// Those that wait for nothing.
+    pub due_confirms: VecDeque<Confirm>,
+    /// Those that wait for a commit. One that has waited for a stream may stand behind a later mark.
+    pub confirms: VecDeque<Confirm>,
+    pub syncs: VecDeque<(Mark, SessionId)>,
+    pub timers: BTreeSet<(Instant, Timer)>,
+}
+
+impl Agenda {
+    /// Has a queue served before the current call returns.
+    pub fn touch(&mut self, queue: &mut Queue) {
+        if !std::mem::replace(&mut queue.is_dirty, true) {
+            self.dirty.push_back(queue.id);
+        }
+    }
+
+    pub fn list(&mut self, id: SessionId, session: &mut Session) {
+        if !std::mem::replace(&mut session.is_listed, true) {
+            self.listed.push_back(id);
+        }
+    }
+
+    /// Adds an output to a session.
+    pub fn send(&mut self, id: SessionId, session: &mut Session, pending: Pending) {
+        if let Pending::Delivery(outgoing) = &pending {
+            session.output_bytes += u64::from(outgoing.body_bytes);
+        }
+        session.outputs.push_back(pending);
+        if session.outputs.len() == 1 {
+            self.list(id, session);
+        }
+    }
+
+    /// Moves a timer from `set_for` to `at` if that is earlier. A timer that fires too early is set again then, which is cheaper
+    /// than moving it for each message.
+    pub fn advance_timer(&mut self, timer: Timer, set_for: &mut Instant, at: Instant) {
+        if at < *set_for {
+            self.timers.remove(&(std::mem::replace(set_for, at), timer));
+            self.timers.insert((at, timer));
+        }
+    }
+}
+
+/// What a topic request is for.
+#[derive(Debug, Clone)]
+pub(crate) enum Purpose {
+    Create(QueueId, Name),
+    Append(MessageId),
+    /// Only a session's barrier waits for it.
+    Other,
+}
+
+/// A message on its way into one or more streams.
+#[derive(Debug, Clone)]
+pub(crate) struct Appending {
+    /// The streams that have not answered.
+    pub left: u32,
+    pub bytes: usize,
+    pub refusal: Option<String>,
+    pub publisher: Option<Publisher>,
+    pub confirm: Option<Confirm>,
+    /// True in a transaction, whose session must fail if a stream refuses the message.
+    pub is_in_transaction: bool,
+    /// The entry that it replaces, which the journal keeps until the streams have it.
+    pub origin: Option<(QueueId, Entry)>,
+}
+
+/// The work with Kafka's topics.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Topics {
+    /// Each with its number of records.
+    pub known: BTreeMap<Name, u64>,
+    pub requests: VecDeque<TopicRequest>,
+    /// The requests without an answer, each with the session that waits for it.
+    pub open: BTreeMap<u64, (Purpose, Option<SessionId>)>,
+    pub appending: BTreeMap<MessageId, Appending>,
+    pub appending_bytes: usize,
+    /// The readers of queues with `x-kafka-topic`. That of a stream's consumer has the consumer's number.
+    pub sources: BTreeMap<ReaderId, QueueId>,
+}
+
+/// A pass that writes old messages again, in steps.
+#[derive(Debug, Clone)]
+pub(crate) struct Rewrite {
+    /// Messages before this offset are old.
+    pub horizon: i64,
+    pub next: MessageId,
+    /// The messages of the current step, in order.
+    pub leased: Vec<MessageId>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Trace {
+    pub is_on: bool,
+    pub events: VecDeque<Event>,
+}
+
+impl Trace {
+    /// Makes an event of a queue from the names of its virtual host and itself.
+    pub fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
+        if self.is_on && !queue.is_delay() {
+            self.events.push_back(event(queue.vhost.clone(), queue.name.clone()));
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Writing and deleting definitions.
+
+use bytes::Bytes;
+
+use super::journal::{Mark, Note};
+use super::state::Store;
+use crate::Record;
+
+/// What a definition takes in the journal, about.
+pub(super) fn journal_bytes(key: &[u8], value: &[u8]) -> u64 {
+    (key.len() + value.len() + 16) as u64
+}
+
+impl Store {
+    /// Stores a definition, unless it is stored with this value.
+    pub fn define(&mut self, key: Vec<u8>, value: Vec<u8>) {
+        if self.definitions.get(&key[..]).is_some_and(|(old, _)| *old == value) {
+            return;
+        }
+        let (key, value) = (Bytes::from(key), Bytes::from(value));
+        self.write_definition(key.clone(), Some(value.clone()));
+        self.definition_bytes += journal_bytes(&key, &value);
+        if let Some((old, _)) = self.definitions.insert(key.clone(), (value, self.journal.mark())) {
+            self.definition_bytes -= journal_bytes(&key, &old);
+        }
+    }
+
+    /// Deletes a definition, if it is stored.
+    pub fn undefine(&mut self, key: &[u8]) {
+        if let Some((key, (value, _))) = self.definitions.remove_entry(key) {
+            self.definition_bytes -= journal_bytes(&key, &value);
+            self.write_definition(key, None);
+        }
+    }
+
+    /// The mark of a definition's last change. Who declares it again waits for this, and not for the writes of others.
+    pub fn defined_at(&self, key: &[u8]) -> Mark {
+        self.definitions.get(key).map_or(Mark::default(), |(_, mark)| *mark)
+    }
+
+    pub(super) fn write_definition(&mut self, key: Bytes, value: Option<Bytes>) {
+        let note = Note::Defined { key: key.clone(), exists: value.is_some() };
+        self.journal.write(Record { key, value }, Some(note));
+    }
+}

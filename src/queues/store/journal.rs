@@ -1,0 +1,206 @@
+//! Records on their way into the journal: how they are cut into batches, and which are committed.
+
+use std::collections::VecDeque;
+
+use bytes::{Bytes, BytesMut};
+
+use crate::{MessageId, Record};
+
+/// The most bytes of a batch, with `RECORD_OVERHEAD` for each record.
+const BATCH_BYTES: usize = 900 << 10;
+/// What Kafka's format adds to a record, at most.
+const RECORD_OVERHEAD: usize = 16;
+
+/// A point in the order of writes. When it is committed, all earlier writes are. The default is always committed.
+///
+/// Marks and ids come from one counter, so a stored message's id is also the mark of its first records.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Mark(pub u64);
+
+/// What the commit of a record means for the store.
+#[derive(Debug, Clone)]
+pub(super) enum Note {
+    /// A content begins at this record.
+    Placed(MessageId),
+    /// An entry of this message is gone, and what has replaced it is committed.
+    Moved(MessageId),
+    /// This content is deleted.
+    Freed(MessageId),
+    /// The definition with this key is at this record, or is deleted.
+    Defined { key: Bytes, exists: bool },
+    /// The record at this offset was written again.
+    Unpin(i64),
+}
+
+/// Records that are committed together.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Batch {
+    /// Empty once the batch is taken.
+    records: Vec<Record>,
+    pub count: u32,
+    pub bytes: usize,
+    /// Its commit is also that of this mark.
+    covers: Mark,
+    /// Each with the index of its record.
+    pub notes: Vec<(u32, Note)>,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Journal {
+    taken: VecDeque<Batch>,
+    sealed: VecDeque<Batch>,
+    open: Batch,
+    /// The records since the outermost `begin`, except contents.
+    group: Vec<(Record, Option<Note>)>,
+    depth: u32,
+    counter: u64,
+    written: Mark,
+    committed: Mark,
+    uncommitted_bytes: usize,
+    /// Small keys and values are cut from this, to save an allocation for each.
+    arena: BytesMut,
+}
+
+/// The bytes of a record in a batch, at most.
+pub(super) fn size(record: &Record) -> usize {
+    RECORD_OVERHEAD + record.key.len() + record.value.as_ref().map_or(0, Bytes::len)
+}
+
+impl Journal {
+    /// A number above all earlier ones.
+    pub fn next_id(&mut self) -> u64 {
+        self.counter += 1;
+        self.counter
+    }
+
+    /// Says that the ids up to this one were used before this server started.
+    pub fn skip_ids(&mut self, last: u64) {
+        self.counter = self.counter.max(last);
+        self.committed = Mark(self.counter);
+    }
+
+    /// The mark of the latest write.
+    pub fn mark(&self) -> Mark {
+        self.written
+    }
+
+    pub fn is_committed(&self, mark: Mark) -> bool {
+        mark <= self.committed
+    }
+
+    pub fn uncommitted_bytes(&self) -> usize {
+        self.uncommitted_bytes
+    }
+
+    /// Begins a group: its records go into one batch. Groups nest.
+    pub fn begin(&mut self) {
+        self.depth += 1;
+    }
+
+    pub fn is_in_group(&self) -> bool {
+        self.depth > 0
+    }
+
+    /// Ends a group. One that is larger than a batch is cut, in the order of its writes.
+    pub fn end(&mut self) {
+        self.depth -= 1;
+        if self.depth > 0 || self.group.is_empty() {
+            return;
+        }
+        let mut group = std::mem::take(&mut self.group);
+        if self.open.bytes + group.iter().map(|(record, _)| size(record)).sum::<usize>() > BATCH_BYTES {
+            self.seal();
+        }
+        for (record, note) in group.drain(..) {
+            self.append(record, note);
+        }
+        self.open.covers = self.written;
+        group.shrink_to(64);
+        self.group = group;
+    }
+
+    /// Ends the open batch.
+    pub fn seal(&mut self) {
+        if self.open.count > 0 {
+            self.sealed.push_back(std::mem::take(&mut self.open));
+        }
+    }
+
+    pub fn take_batch(&mut self) -> Option<Vec<Record>> {
+        if self.sealed.is_empty() {
+            self.seal();
+        }
+        let mut batch = self.sealed.pop_front()?;
+        let records = std::mem::take(&mut batch.records);
+        self.taken.push_back(batch);
+        Some(records)
+    }
+
+    /// The oldest batch that was taken is committed.
+    pub(super) fn commit(&mut self) -> Option<Batch> {
+        let batch = self.taken.pop_front()?;
+        self.committed = self.committed.max(batch.covers);
+        self.uncommitted_bytes -= batch.bytes;
+        Some(batch)
+    }
+
+    /// The notes of all uncommitted batches.
+    pub(super) fn notes(&self) -> impl Iterator<Item = &Note> {
+        let batches = self.taken.iter().chain(&self.sealed).chain([&self.open]);
+        batches.flat_map(|batch| &batch.notes).map(|(_, note)| note)
+    }
+
+    /// A copy of a few bytes that live no longer than their batch.
+    pub(super) fn copy(&mut self, bytes: &[u8]) -> Bytes {
+        if self.arena.capacity() < bytes.len() {
+            self.arena = BytesMut::with_capacity(8 << 10);
+        }
+        self.arena.extend_from_slice(bytes);
+        self.arena.split().freeze()
+    }
+
+    pub(super) fn write(&mut self, record: Record, note: Option<Note>) {
+        if self.is_in_group() {
+            self.count(&record);
+            self.group.push((record, note));
+        } else {
+            self.write_ahead(record, note);
+        }
+    }
+
+    /// Writes a record before those of the open group, and maybe into an earlier batch. That is for contents, which mean nothing
+    /// without an entry, so that bodies don't count towards the size of a group.
+    pub(super) fn write_ahead(&mut self, record: Record, note: Option<Note>) {
+        self.count(&record);
+        self.append(record, note);
+        if !self.is_in_group() {
+            self.open.covers = self.written;
+        }
+    }
+
+    /// Adds a note to the record that was just written, outside a group.
+    pub(super) fn note(&mut self, note: Note) {
+        debug_assert!(self.open.count > 0 && !self.is_in_group());
+        self.open.notes.push((self.open.count.saturating_sub(1), note));
+    }
+
+    fn count(&mut self, record: &Record) {
+        self.written = Mark(self.next_id());
+        self.uncommitted_bytes += size(record);
+    }
+
+    fn append(&mut self, record: Record, note: Option<Note>) {
+        let bytes = size(&record);
+        if self.open.bytes + bytes > BATCH_BYTES {
+            self.seal();
+        }
+        let batch = &mut self.open;
+        if let Some(note) = note {
+            batch.notes.push((batch.count, note));
+        }
+        batch.records.push(record);
+        batch.count += 1;
+        batch.bytes += bytes;
+    }
+}

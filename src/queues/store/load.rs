@@ -1,0 +1,157 @@
+//! Building the store from the journal's records.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::definitions::journal_bytes;
+use super::journal::{self, Mark, Note};
+use super::record::{self, Key};
+use super::state::{Content, Store};
+use crate::entry::{Entry, QueueId};
+use crate::id_map::{IdMap, Keyed};
+use crate::{LoadError, MessageId, Record};
+
+/// What is known only at the journal's end. Records that were written again come in any order.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Loading {
+    /// Each with its offset.
+    entries: BTreeMap<QueueId, IdMap<(Entry, i64)>>,
+    /// The offsets of all pieces but the first.
+    pieces: BTreeMap<(MessageId, u32), i64>,
+    /// The memory of the messages that are kept. These are the first ones, which are delivered first.
+    memory: usize,
+}
+
+impl Keyed for (Entry, i64) {
+    fn key(&self) -> u64 {
+        self.0.key()
+    }
+}
+
+impl Store {
+    pub fn load(&mut self, loading: &mut Loading, offset: i64, record: &Record) -> Result<(), LoadError> {
+        self.extent.grow(offset, 1, journal::size(record));
+        match (Key::read(&record.key)?, &record.value) {
+            (Key::Definition, value) => self.load_definition(offset, &record.key, value.as_deref())?,
+            (Key::Content(id, 0), value) => self.load_content(loading, offset, id, value.as_deref())?,
+            (Key::Content(id, piece), value) => {
+                self.journal.skip_ids(id.0);
+                match value {
+                    Some(_) => loading.pieces.insert((id, piece), offset),
+                    None => loading.pieces.remove(&(id, piece)),
+                };
+            }
+            (Key::Entry(queue, id), value) => {
+                self.journal.skip_ids(queue.0.max(id.0));
+                let entries = loading.entries.entry(queue).or_default();
+                match value {
+                    Some(value) => entries.insert((record::read_entry(id, value)?, offset)),
+                    None => drop(entries.remove(id.0)),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn load_definition(&mut self, offset: i64, key: &[u8], value: Option<&[u8]>) -> Result<(), LoadError> {
+        let Some(value) = value else {
+            self.definitions.remove(key);
+            self.definition_offsets.remove(key);
+            return Ok(());
+        };
+        record::read_version(&mut &value[..])?;
+        let key = Bytes::copy_from_slice(key);
+        self.definitions.insert(key.clone(), (Bytes::copy_from_slice(value), Mark::default()));
+        self.definition_offsets.insert(key, offset);
+        Ok(())
+    }
+
+    fn load_content(
+        &mut self,
+        loading: &mut Loading,
+        offset: i64,
+        id: MessageId,
+        value: Option<&[u8]>,
+    ) -> Result<(), LoadError> {
+        self.journal.skip_ids(id.0);
+        loading.memory -= self.contents.remove(id.0).map_or(0, |old| old.memory());
+        let Some(value) = value else { return Ok(()) };
+        let bytes = record::read_content_length(value)?;
+        let mut content = Content { id, offset, bytes, users: 0, moves: 0, message: None };
+        if record::pieces(bytes) == 1 && loading.memory + value.len() < self.cache_bytes_max {
+            content.message = Some(Arc::new(record::read_content(Bytes::copy_from_slice(value), None)?));
+            loading.memory += content.memory();
+        }
+        self.contents.insert(content);
+        Ok(())
+    }
+
+    /// The loaded definitions, in the order in which they are to be applied.
+    pub fn loaded_definitions(&mut self) -> Vec<(Bytes, Bytes)> {
+        self.definition_offsets.values().for_each(|offset| self.extent.pin(*offset));
+        self.definition_bytes =
+            self.definitions.iter().map(|(key, (value, _))| journal_bytes(key, value)).sum();
+        self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())).collect()
+    }
+
+    /// Ends loading. `add` gets each entry that has its content, and returns false if the queue does not exist. What a crash has
+    /// left over is deleted.
+    pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry) -> bool) {
+        let Loading { entries, mut pieces, .. } = loading;
+        self.join_pieces(&mut pieces);
+        for (id, piece) in pieces.into_keys() {
+            self.write_tombstone(&record::content_key(id, piece), None);
+        }
+        for (queue, mut entries) in entries {
+            for (entry, offset) in entries.drain() {
+                let Some(content) = self.contents.get_mut(entry.message.0).filter(|_| add(queue, entry))
+                else {
+                    self.write_tombstone(&record::entry_key(queue, entry.message), None);
+                    continue;
+                };
+                content.users += 1;
+                if offset < content.offset {
+                    // The server ended after it wrote the content again, and before it did that for this entry.
+                    self.extent.pin(offset);
+                    self.write_entry(queue, &entry);
+                    self.journal.note(Note::Unpin(offset));
+                }
+            }
+        }
+        for content in self.contents.drain() {
+            let (id, memory) = (content.id, content.memory());
+            if content.users == 0 {
+                for piece in 0..record::pieces(content.bytes) {
+                    self.write_tombstone(&record::content_key(id, piece), None);
+                }
+                continue;
+            }
+            self.extent.pin(content.offset);
+            self.live_bytes += content.journal_bytes();
+            self.contents.insert(content);
+            if memory > 0 {
+                self.cache(id, memory);
+            }
+        }
+    }
+
+    /// Removes the pieces of whole contents from `pieces`, and deletes the contents that lack one.
+    fn join_pieces(&mut self, pieces: &mut BTreeMap<(MessageId, u32), i64>) {
+        let mut cut = Vec::new();
+        for content in self.contents.iter_mut() {
+            let id = content.id;
+            let keys = (1..record::pieces(content.bytes)).map(|piece| (id, piece));
+            if keys.clone().all(|key| pieces.contains_key(&key)) {
+                content.offset = keys.filter_map(|key| pieces.remove(&key)).fold(content.offset, i64::min);
+            } else {
+                cut.push(id);
+            }
+        }
+        for id in cut {
+            self.contents.remove(id.0);
+            self.write_tombstone(&record::content_key(id, 0), None);
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Writing and deleting contents and entries, and what a commit changes.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::journal::{Mark, Note};
+use super::record::{self, PIECE_BYTES};
+use super::state::{Content, Store, TRANSIENT, UNCOMMITTED};
+use crate::entry::{Entry, QueueId};
+use crate::mutation::{Mutation, mutated};
+use crate::{Message, MessageId, Record};
+
+impl Store {
+    /// A copy of a message in one buffer of its own, so that it holds on to no large input. That buffer is its content.
+    pub fn detach(&mut self, message: &Message) -> (Arc<Message>, Bytes) {
+        let value = record::content(message, &mut self.scratch);
+        let copy = record::read_content(value.clone(), Some(&message.exchange));
+        (Arc::new(copy.unwrap_or_else(|_| message.clone())), value)
+    }
+
+    /// Keeps a message until `users` entries of it were removed.
+    pub fn add_message(&mut self, id: MessageId, message: &Message, users: u32, is_stored: bool) {
+        let (message, value) = self.detach(message);
+        let offset = if is_stored { UNCOMMITTED } else { TRANSIENT };
+        let content =
+            Content { id, offset, bytes: value.len() as u32, users, moves: 0, message: Some(message) };
+        if is_stored {
+            self.live_bytes += content.journal_bytes();
+            self.write_content(id, value);
+        } else {
+            self.transient_bytes += content.memory();
+        }
+        self.contents.insert(content);
+    }
+
+    pub(super) fn write_content(&mut self, id: MessageId, mut value: Bytes) {
+        for piece in 0..record::pieces(value.len() as u32) {
+            let key = self.journal.copy(&record::content_key(id, piece));
+            let value = Some(value.split_to(PIECE_BYTES.min(value.len())));
+            self.journal.write_ahead(Record { key, value }, (piece == 0).then_some(Note::Placed(id)));
+        }
+    }
+
+    /// Writes a new or changed entry, if it is a stored one.
+    pub fn write_entry(&mut self, queue: QueueId, entry: &Entry) {
+        if entry.is_stored {
+            let key = self.journal.copy(&record::entry_key(queue, entry.message));
+            let value = Some(self.journal.copy(&record::entry(entry)));
+            self.journal.write(Record { key, value }, None);
+        }
+    }
+
+    /// The mark for which a delivery of this entry waits.
+    pub fn mark_of(entry: &Entry) -> Mark {
+        if entry.is_stored { Mark(entry.message.0) } else { Mark::default() }
+    }
+
+    /// False if this entry's delivery would wait for a full disk, and hold up those behind it.
+    pub fn can_deliver(&self, entry: &Entry) -> bool {
+        !self.is_disk_full || self.journal.is_committed(Self::mark_of(entry))
+    }
+
+    /// Deletes an entry, and with the last one its content.
+    pub fn remove_entry(&mut self, queue: QueueId, entry: &Entry) {
+        let id = entry.message;
+        if entry.is_stored {
+            let is_moved = self.journal.is_in_group();
+            if is_moved && let Some(content) = self.contents.get_mut(id.0) {
+                content.moves += 1;
+            }
+            self.write_tombstone(&record::entry_key(queue, id), is_moved.then_some(Note::Moved(id)));
+            if mutated(Mutation::SharedContentDeleted) {
+                self.write_tombstone(&record::content_key(id, 0), None);
+            }
+        }
+        self.release(id);
+    }
+
+    pub(super) fn write_tombstone(&mut self, key: &[u8], note: Option<Note>) {
+        let key = self.journal.copy(key);
+        self.journal.write(Record { key, value: None }, note);
+    }
+
+    /// Ends one use of a content.
+    pub(super) fn release(&mut self, id: MessageId) {
+        let Some(content) = self.contents.get_mut(id.0) else { return };
+        content.users -= 1;
+        if content.users > 0 {
+            return;
+        }
+        if content.offset == TRANSIENT {
+            self.transient_bytes -= content.memory();
+            self.contents.remove(id.0);
+            return;
+        }
+        if content.offset != UNCOMMITTED && content.message.is_some() {
+            self.cache_bytes -= content.memory();
+            self.cache_count -= 1;
+        }
+        content.message = None;
+        self.live_bytes -= content.journal_bytes();
+        for piece in 0..record::pieces(content.bytes) {
+            self.write_tombstone(&record::content_key(id, piece), (piece == 0).then_some(Note::Freed(id)));
+        }
+        self.free_early(id);
+    }
+
+    /// A full disk takes no tombstones, so trimming must make room first. That is safe for a message that nothing replaces: if the
+    /// server ends now, loading finds entries without a content, and drops them.
+    fn free_early(&mut self, id: MessageId) {
+        if self.is_disk_full && self.contents.get(id.0).is_some_and(|it| it.users == 0 && it.moves == 0) {
+            self.free(id);
+        }
+    }
+
+    fn free(&mut self, id: MessageId) {
+        if let Some(content) = self.contents.remove(id.0) {
+            self.extent.unpin(content.offset);
+        }
+    }
+
+    pub fn set_disk_full(&mut self, is_full: bool) {
+        self.is_disk_full = is_full;
+        let freed =
+            self.journal.notes().filter_map(|note| if let Note::Freed(id) = note { Some(*id) } else { None });
+        for id in freed.collect::<Vec<_>>() {
+            self.free_early(id);
+        }
+    }
+
+    pub fn trim_offset(&self) -> i64 {
+        self.extent.start()
+    }
+
+    /// The oldest batch that was taken is committed, from this offset on.
+    pub fn committed(&mut self, base_offset: i64) {
+        let Some(batch) = self.journal.commit() else { return };
+        self.extent.grow(base_offset, batch.count, batch.bytes);
+        for (index, note) in batch.notes {
+            let offset = base_offset + i64::from(index);
+            match note {
+                Note::Placed(id) => self.place(id, offset),
+                Note::Moved(id) => {
+                    if let Some(content) = self.contents.get_mut(id.0) {
+                        content.moves -= 1;
+                        self.free_early(id);
+                    }
+                }
+                Note::Freed(id) => self.free(id),
+                Note::Unpin(old) => self.extent.unpin(old),
+                Note::Defined { key, exists } => {
+                    let old = if exists {
+                        self.extent.pin(offset);
+                        self.definition_offsets.insert(key, offset)
+                    } else {
+                        self.definition_offsets.remove(&key)
+                    };
+                    if let Some(old) = old {
+                        self.extent.unpin(old);
+                    }
+                }
+            }
+        }
+    }
+
+    /// A content that was written again keeps its old pin until `Note::Unpin`, since its entries follow it.
+    fn place(&mut self, id: MessageId, offset: i64) {
+        let Some(content) = self.contents.get_mut(id.0) else { return };
+        self.extent.pin(offset);
+        if std::mem::replace(&mut content.offset, offset) == UNCOMMITTED && content.message.is_some() {
+            let memory = content.memory();
+            self.cache(id, memory);
+        }
+    }
+}

@@ -1,0 +1,15 @@
+//! What is durable: its records, their way into the journal and back, and the part of the journal that is still needed.
+
+mod definitions;
+mod extent;
+mod journal;
+mod load;
+mod messages;
+mod paging;
+pub(crate) mod record;
+mod rewrite;
+mod state;
+
+pub(crate) use journal::Mark;
+pub(crate) use load::Loading;
+pub(crate) use state::{Fetched, Store};

@@ -1,0 +1,121 @@
+//! Reading messages again that have left memory.
+//!
+//! Who needs one takes a lease, which keeps the content in the journal until `redeem` or `end_lease`. The live messages that come
+//! with the same fetch go into the cache, which is the read-ahead.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::record::{self, Key};
+use super::state::{Fetched, Store, Wanted};
+use crate::{MessageId, Record};
+
+impl Store {
+    /// Asks for a message that has an entry.
+    pub fn lease(&mut self, id: MessageId) {
+        let content = self.contents.get_mut(id.0);
+        let (cursor, result) = content.map_or((0, Some(Fetched::Lost)), |content| {
+            content.users += 1;
+            (content.offset, content.message.clone().map(Fetched::Message))
+        });
+        let wanted = self.wanted.entry(id).or_insert_with(|| {
+            self.wanted_order.extend(result.is_none().then_some(id));
+            Wanted { leases: 0, cursor, pieces: BTreeMap::new(), result }
+        });
+        wanted.leases += 1;
+    }
+
+    /// What was read for a lease, if reading has ended.
+    pub fn fetched(&self, id: MessageId) -> Option<&Fetched> {
+        self.wanted.get(&id)?.result.as_ref()
+    }
+
+    /// Ends a lease if reading has ended.
+    pub fn redeem(&mut self, id: MessageId) -> Option<Fetched> {
+        let fetched = self.fetched(id)?.clone();
+        self.end_lease(id);
+        Some(fetched)
+    }
+
+    pub fn end_lease(&mut self, id: MessageId) {
+        let Some(wanted) = self.wanted.get_mut(&id) else { return };
+        wanted.leases -= 1;
+        if wanted.leases == 0 {
+            self.wanted.remove(&id);
+            self.skip_answered();
+        }
+        self.release(id);
+    }
+
+    pub fn wanted_offset(&self) -> Option<i64> {
+        let open = self.wanted_order.iter().filter_map(|id| self.wanted.get(id));
+        open.filter(|wanted| wanted.result.is_none()).map(|it| it.cursor).find(|at| *at < self.extent.end())
+    }
+
+    pub fn read(&mut self, offset: i64, record: &Record) {
+        let (Ok(Key::Content(id, piece)), Some(value)) = (Key::read(&record.key), &record.value) else {
+            return;
+        };
+        let Some(content) = self.contents.get_mut(id.0).filter(|content| content.users > 0) else { return };
+        let wanted = self.wanted.get_mut(&id).filter(|wanted| wanted.result.is_none());
+        let count = record::pieces(content.bytes);
+        let is_ahead = count == 1 && content.message.is_none() && content.offset == offset;
+        if piece >= count || wanted.is_none() && !is_ahead {
+            return;
+        }
+        let mut whole = Bytes::copy_from_slice(value);
+        let read = |whole| record::read_content(whole, None).ok().map(Arc::new);
+        let message = match wanted {
+            None => read(whole),
+            Some(wanted) => {
+                if count > 1 {
+                    wanted.pieces.insert(piece, whole);
+                    if wanted.pieces.len() < count as usize {
+                        return;
+                    }
+                    whole = Vec::from_iter(std::mem::take(&mut wanted.pieces).into_values()).concat().into();
+                }
+                let message = read(whole);
+                wanted.result = Some(message.clone().map_or(Fetched::Lost, Fetched::Message));
+                message
+            }
+        };
+        if content.message.is_none() && message.is_some() {
+            content.message = message;
+            let memory = content.memory();
+            self.cache(id, memory);
+        }
+    }
+
+    /// All records in this range were given to `read`.
+    pub fn read_range(&mut self, offsets: &Range<i64>) {
+        // While a second copy is on its way, compaction may take the first before the server hears of the commit.
+        let may_move = !self.journal.is_committed(self.rewritten);
+        for (id, wanted) in &mut self.wanted {
+            if wanted.result.is_some() || !offsets.contains(&wanted.cursor) {
+                continue;
+            }
+            let offset = self.contents.get(id.0).map_or(0, |content| content.offset);
+            let has_more = !wanted.pieces.is_empty() && offsets.end < self.extent.end();
+            if offset >= offsets.end || has_more || may_move {
+                wanted.cursor = offsets.end.max(offset);
+            } else {
+                wanted.result = Some(Fetched::Lost);
+            }
+        }
+        self.skip_answered();
+    }
+
+    fn skip_answered(&mut self) {
+        while self
+            .wanted_order
+            .front()
+            .is_some_and(|id| self.wanted.get(id).is_none_or(|it| it.result.is_some()))
+        {
+            self.wanted_order.pop_front();
+        }
+    }
+}

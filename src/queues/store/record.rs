@@ -1,0 +1,363 @@
+//! The records of the journal: a stored format, version 1.
+//!
+//! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
+//! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset.
+//!
+//! ```text
+//! kind           rest of the key                       value, after the version (u8)
+//!  1 vhost       short name                            long description, list tags, short default queue type (empty: none)
+//!  2 user        short name                            u8 hashing (0 SHA-256, 1 SHA-512), long salt and hash, list tags
+//!  3 permission  short vhost, short user               long configure, long write, long read
+//!  4 policy      short vhost, short name               long pattern, short apply-to, i64 priority, table definition
+//!  5 exchange    short vhost, short name               u64 id of its queue of delayed messages (0: none),
+//!                                                      u8 flags (1 auto-delete, 2 internal), short type, table arguments
+//!  6 queue       short vhost, short name               u64 id, u8 flags (1 auto-delete, 2 has created its topic), table arguments
+//!  7 binding     short vhost, short source,            nothing
+//!                short destination, u8 (0 a queue,
+//!                1 an exchange), short key,
+//!                table arguments, sorted
+//!  8 position    u64 queue id, i32 partition           i64 next offset in the topic of `x-kafka-topic`
+//!  9 format      nothing                               nothing; it says that the first vhost and user were made
+//! 16 content     u64 message id, u32 piece             u32 length of the whole value, short exchange, short routing key,
+//!                                                      properties, body. The whole value, with its version, is cut into pieces
+//!                                                      of 512 KiB, numbered from 0
+//! 17 entry       u64 queue id, u64 message id          u8 flags (1 is a dead letter), u8 priority level, u32 bytes of the body,
+//!                                                      u32 returns, u64 expiry or due time (ms since 1970; all ones: none)
+//! ```
+//!
+//! Kinds 1 to 9 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
+//! whose vhost, user, exchange, queue or content is missing is left over from a deletion, and is deleted at loading.
+
+use bytes::{Buf, BufMut, Bytes};
+use tabmq_base::time::Instant;
+
+use crate::access::{Access, Hashing};
+use crate::codec::{
+    DecodeError, read_long, read_properties, read_short, read_table, write_long, write_properties,
+    write_short, write_table,
+};
+use crate::entry::{Entry, QueueId};
+use crate::{
+    Binding, Destination, ExchangeSpec, LoadError, Message, MessageId, Name, Permission, Policy, QueueSpec,
+    User, VhostSpec,
+};
+
+const VERSION: u8 = 1;
+/// The most bytes in the value of a content's record.
+pub(crate) const PIECE_BYTES: usize = 512 << 10;
+
+pub(crate) const VHOST: u8 = 1;
+pub(crate) const USER: u8 = 2;
+pub(crate) const PERMISSION: u8 = 3;
+pub(crate) const POLICY: u8 = 4;
+pub(crate) const EXCHANGE: u8 = 5;
+pub(crate) const QUEUE: u8 = 6;
+const BINDING: u8 = 7;
+const POSITION: u8 = 8;
+pub(crate) const FORMAT: u8 = 9;
+const CONTENT: u8 = 16;
+const ENTRY: u8 = 17;
+
+impl From<DecodeError> for LoadError {
+    fn from(error: DecodeError) -> Self {
+        Self(format!("a record is damaged: {error}"))
+    }
+}
+
+impl From<bytes::TryGetError> for LoadError {
+    fn from(_: bytes::TryGetError) -> Self {
+        DecodeError::Cut.into()
+    }
+}
+
+impl From<crate::Error> for LoadError {
+    fn from(error: crate::Error) -> Self {
+        Self(format!("a definition is not valid: {error}"))
+    }
+}
+
+/// What a key names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Key {
+    Definition,
+    Content(MessageId, u32),
+    Entry(QueueId, MessageId),
+}
+
+impl Key {
+    pub fn read(mut key: &[u8]) -> Result<Self, LoadError> {
+        Ok(match key.try_get_u8()? {
+            VHOST..=FORMAT => Self::Definition,
+            CONTENT => Self::Content(MessageId(read_id(&mut key)?), key.try_get_u32()?),
+            ENTRY => Self::Entry(QueueId(read_id(&mut key)?), MessageId(read_id(&mut key)?)),
+            kind => return Err(newer(format!("the kind {kind}"))),
+        })
+    }
+}
+
+fn read_id(from: &mut impl Buf) -> Result<u64, LoadError> {
+    Some(from.try_get_u64()?).filter(|id| *id < 1 << 53).ok_or_else(|| LoadError("an id is too large".into()))
+}
+
+fn newer(what: String) -> LoadError {
+    LoadError(format!("a record has {what}, which this tabmq does not know; use a newer one"))
+}
+
+/// Reads the first byte of a value.
+pub(crate) fn read_version(value: &mut impl Buf) -> Result<(), LoadError> {
+    match value.try_get_u8()? {
+        VERSION => Ok(()),
+        version => Err(newer(format!("the format version {version}"))),
+    }
+}
+
+pub(crate) fn content_key(message: MessageId, piece: u32) -> [u8; 13] {
+    let mut key = [CONTENT; 13];
+    let mut to = &mut key[1..];
+    to.put_u64(message.0);
+    to.put_u32(piece);
+    key
+}
+
+/// The number of records of a content of this length.
+pub(crate) fn pieces(bytes: u32) -> u32 {
+    bytes.div_ceil(PIECE_BYTES as u32)
+}
+
+/// The whole value of a content, in a buffer of its exact size. `head` is scratch space.
+pub(crate) fn content(message: &Message, head: &mut Vec<u8>) -> Bytes {
+    head.clear();
+    write_short(head, message.exchange.as_bytes());
+    write_short(head, &message.routing_key);
+    write_properties(head, &message.properties);
+    let length = 5 + head.len() + message.body.len();
+    let mut value = Vec::with_capacity(length);
+    value.put_u8(VERSION);
+    value.put_u32(length as u32);
+    value.extend_from_slice(head);
+    value.extend_from_slice(&message.body);
+    value.into()
+}
+
+/// The length of a whole content, from its first piece.
+pub(crate) fn read_content_length(mut piece: &[u8]) -> Result<u32, LoadError> {
+    read_version(&mut piece)?;
+    let rest = piece.len();
+    let length = piece.try_get_u32()?;
+    let is_whole = rest + 1 == PIECE_BYTES.min(length as usize);
+    if is_whole { Ok(length) } else { Err(DecodeError::Cut.into()) }
+}
+
+/// The message shares the buffer of `value`. A caller that knows the exchange saves an allocation.
+pub(crate) fn read_content(mut value: Bytes, exchange: Option<&Name>) -> Result<Message, LoadError> {
+    read_version(&mut value)?;
+    value.try_get_u32()?;
+    let name = read_short(&mut value)?;
+    Ok(Message {
+        exchange: exchange.cloned().unwrap_or_else(|| String::from_utf8_lossy(&name).into()),
+        routing_key: read_short(&mut value)?,
+        properties: read_properties(&mut value)?,
+        body: value,
+    })
+}
+
+pub(crate) fn entry_key(queue: QueueId, message: MessageId) -> [u8; 17] {
+    let mut key = [ENTRY; 17];
+    let mut to = &mut key[1..];
+    to.put_u64(queue.0);
+    to.put_u64(message.0);
+    key
+}
+
+pub(crate) fn entry(entry: &Entry) -> [u8; 19] {
+    let mut value = [VERSION; 19];
+    let mut to = &mut value[1..];
+    to.put_u8(entry.has_died.into());
+    to.put_u8(entry.level);
+    to.put_u32(entry.body_bytes);
+    to.put_u32(entry.returns);
+    to.put_u64(entry.deadline.0);
+    value
+}
+
+/// The journal does not know who has seen a message, so each counts as redelivered.
+pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, LoadError> {
+    read_version(&mut value)?;
+    Ok(Entry {
+        message,
+        has_died: value.try_get_u8()? & 1 != 0,
+        level: value.try_get_u8()?,
+        body_bytes: value.try_get_u32()?,
+        returns: value.try_get_u32()?,
+        deadline: Instant(value.try_get_u64()?),
+        is_stored: true,
+        is_redelivered: true,
+    })
+}
+
+/// The key of a definition that consists of names, each of at most 255 bytes.
+pub(crate) fn key(kind: u8, names: &[&str]) -> Vec<u8> {
+    let mut key = vec![kind];
+    names.iter().for_each(|name| write_short(&mut key, name.as_bytes()));
+    key
+}
+
+pub(crate) fn binding_key(vhost: &str, source: &str, binding: &Binding) -> Vec<u8> {
+    let (Destination::Queue(destination) | Destination::Exchange(destination)) = &binding.destination;
+    let mut key = key(BINDING, &[vhost, source, destination]);
+    key.put_u8(matches!(binding.destination, Destination::Exchange(_)).into());
+    write_short(&mut key, &binding.key);
+    write_table(&mut key, &binding.arguments);
+    key
+}
+
+pub(crate) fn position_key(queue: QueueId, partition: i32) -> Vec<u8> {
+    [&[POSITION][..], &queue.0.to_be_bytes(), &partition.to_be_bytes()].concat()
+}
+
+/// The value of a binding, and of the format.
+pub(crate) fn nothing() -> Vec<u8> {
+    vec![VERSION]
+}
+
+pub(crate) fn vhost(spec: &VhostSpec) -> Vec<u8> {
+    let mut to = nothing();
+    write_long(&mut to, spec.description.as_bytes());
+    write_list(&mut to, &spec.tags);
+    write_short(&mut to, spec.default_queue_type.as_deref().unwrap_or("").as_bytes());
+    to
+}
+
+pub(crate) fn user(user: &User) -> Vec<u8> {
+    let mut to = vec![VERSION, (user.hashing == Hashing::Sha512).into()];
+    write_long(&mut to, &user.password_hash);
+    write_list(&mut to, &user.tags);
+    to
+}
+
+pub(crate) fn permission(permission: &Permission) -> Vec<u8> {
+    let mut to = nothing();
+    for access in [Access::Configure, Access::Write, Access::Read] {
+        write_long(&mut to, permission.pattern(access).as_bytes());
+    }
+    to
+}
+
+pub(crate) fn policy(policy: &Policy) -> Vec<u8> {
+    let mut to = nothing();
+    write_long(&mut to, policy.pattern().as_bytes());
+    write_short(&mut to, policy.apply_to.as_bytes());
+    to.put_i64(policy.priority);
+    write_table(&mut to, &policy.definition);
+    to
+}
+
+pub(crate) fn exchange(spec: &ExchangeSpec, delayed: Option<QueueId>) -> Vec<u8> {
+    let mut to = nothing();
+    to.put_u64(delayed.map_or(0, |queue| queue.0));
+    to.put_u8(u8::from(spec.auto_delete) | u8::from(spec.internal) << 1);
+    write_short(&mut to, spec.kind.as_bytes());
+    write_table(&mut to, &spec.arguments);
+    to
+}
+
+pub(crate) fn queue(id: QueueId, spec: &QueueSpec, owns_topic: bool) -> Vec<u8> {
+    let mut to = nothing();
+    to.put_u64(id.0);
+    to.put_u8(u8::from(spec.auto_delete) | u8::from(owns_topic) << 1);
+    write_table(&mut to, &spec.arguments);
+    to
+}
+
+pub(crate) fn position(offset: i64) -> Vec<u8> {
+    [&[VERSION][..], &offset.to_be_bytes()].concat()
+}
+
+fn write_list(to: &mut Vec<u8>, texts: &[String]) {
+    to.put_u32(texts.len() as u32);
+    texts.iter().for_each(|text| write_long(to, text.as_bytes()));
+}
+
+/// A definition that was read.
+#[derive(Debug)]
+pub(crate) enum Definition {
+    Vhost { name: Name, spec: VhostSpec },
+    User { name: Name, user: User },
+    Permission { vhost: Name, user: Name, permission: Permission },
+    Policy { vhost: Name, name: Name, policy: Policy },
+    Exchange { vhost: Name, name: Name, spec: ExchangeSpec, delayed: QueueId },
+    Queue { vhost: Name, name: Name, id: QueueId, spec: QueueSpec, owns_topic: bool },
+    Binding { vhost: Name, source: Name, binding: Binding },
+    Position { queue: QueueId, partition: i32, offset: i64 },
+    Format,
+}
+
+impl Definition {
+    pub fn read(mut key: Bytes, mut value: Bytes) -> Result<Self, LoadError> {
+        let (key, value) = (&mut key, &mut value);
+        read_version(value)?;
+        Ok(match key.try_get_u8()? {
+            VHOST => {
+                let (description, tags, kind) = (long(value)?, list(value)?, short(value)?);
+                let default_queue_type = (!kind.is_empty()).then(|| kind.to_string());
+                Self::Vhost { name: short(key)?, spec: VhostSpec { description, tags, default_queue_type } }
+            }
+            USER => {
+                let hashing = if value.try_get_u8()? == 0 { Hashing::Sha256 } else { Hashing::Sha512 };
+                let user = User { hashing, password_hash: read_long(value)?.into(), tags: list(value)? };
+                Self::User { name: short(key)?, user }
+            }
+            PERMISSION => {
+                let permission = Permission::new(&long(value)?, &long(value)?, &long(value)?)?;
+                Self::Permission { vhost: short(key)?, user: short(key)?, permission }
+            }
+            POLICY => {
+                let policy =
+                    Policy::new(&long(value)?, &short(value)?, value.try_get_i64()?, read_table(value)?)?;
+                Self::Policy { vhost: short(key)?, name: short(key)?, policy }
+            }
+            EXCHANGE => {
+                let (delayed, flags) = (QueueId(read_id(value)?), value.try_get_u8()?);
+                let (kind, arguments) = (short(value)?.to_string(), read_table(value)?);
+                let (auto_delete, internal) = (flags & 1 != 0, flags & 2 != 0);
+                let spec = ExchangeSpec { kind, durable: true, auto_delete, internal, arguments };
+                Self::Exchange { vhost: short(key)?, name: short(key)?, spec, delayed }
+            }
+            QUEUE => {
+                let (id, flags, arguments) =
+                    (QueueId(read_id(value)?), value.try_get_u8()?, read_table(value)?);
+                let spec =
+                    QueueSpec { durable: true, exclusive: false, auto_delete: flags & 1 != 0, arguments };
+                Self::Queue { vhost: short(key)?, name: short(key)?, id, spec, owns_topic: flags & 2 != 0 }
+            }
+            BINDING => {
+                let (vhost, source, name) = (short(key)?, short(key)?, short(key)?);
+                let destination = if key.try_get_u8()? == 0 {
+                    Destination::Queue(name)
+                } else {
+                    Destination::Exchange(name)
+                };
+                let binding = Binding { destination, key: read_short(key)?, arguments: read_table(key)? };
+                Self::Binding { vhost, source, binding }
+            }
+            POSITION => Self::Position {
+                queue: QueueId(read_id(key)?),
+                partition: key.try_get_i32()?,
+                offset: value.try_get_i64()?,
+            },
+            _ => Self::Format,
+        })
+    }
+}
+
+fn short(from: &mut Bytes) -> Result<Name, DecodeError> {
+    Ok(String::from_utf8_lossy(&read_short(from)?).into())
+}
+
+fn long(from: &mut Bytes) -> Result<String, DecodeError> {
+    Ok(String::from_utf8_lossy(&read_long(from)?).into())
+}
+
+fn list(from: &mut Bytes) -> Result<Vec<String>, DecodeError> {
+    (0..from.try_get_u32()?).map(|_| long(from)).collect()
+}

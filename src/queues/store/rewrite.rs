@@ -1,0 +1,78 @@
+//! Writing old live records again, so that the journal's start can move past them.
+
+use super::journal::Note;
+use super::record;
+use super::state::Store;
+use crate::entry::{Entry, QueueId};
+use crate::{Message, MessageId};
+
+/// The definitions are written again after this many bytes of journal, plus 16 times their own.
+const DEFINITIONS_AFTER_BYTES: u64 = 32 << 10;
+/// Old messages are written again when the journal has this many bytes, plus 4 times those of the live records.
+const MESSAGES_AFTER_BYTES: u64 = 128 << 10;
+/// The most messages and bytes of one step.
+const STEP: (usize, u64) = (1024, 1 << 20);
+
+impl Store {
+    /// Keeps the definitions near the journal's end, also while a backlog grows. On a full disk it is too late for that, and
+    /// consumers could free nothing behind them.
+    pub fn rewrite_definitions(&mut self) {
+        let (bytes_then, mark) = self.definitions_written;
+        let is_due = self.extent.bytes() - bytes_then > DEFINITIONS_AFTER_BYTES + 16 * self.definition_bytes;
+        if is_due && self.journal.is_committed(mark) {
+            let all =
+                Vec::from_iter(self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())));
+            for (key, value) in all {
+                self.write_definition(key, Some(value));
+            }
+            self.definitions_written = (self.extent.bytes(), self.journal.mark());
+        }
+    }
+
+    /// If the journal is mostly dead, the offset before which messages are to be written again.
+    pub fn rewrite_horizon(&mut self) -> Option<i64> {
+        let (length, middle) = self.extent.measure();
+        // The definitions alone hold up to 17 times their bytes.
+        let live = self.live_bytes + 5 * self.definition_bytes;
+        // A search costs as much as there are messages, so as much must be written between two.
+        let is_rested = self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
+        (is_rested && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
+            self.messages_checked = self.extent.bytes();
+            middle
+        })
+    }
+
+    /// True while the last step is not committed.
+    pub fn is_rewriting(&self) -> bool {
+        !self.journal.is_committed(self.rewritten)
+    }
+
+    /// Leases the next messages, from this id on, that lie before the horizon.
+    pub fn lease_old(&mut self, from: MessageId, horizon: i64) -> Vec<MessageId> {
+        let mut bytes = 0;
+        let old =
+            self.contents.iter_from(from.0).filter(|it| it.users > 0 && (0..horizon).contains(&it.offset));
+        let step = old.take(STEP.0).take_while(|content| {
+            let has_room = bytes < STEP.1;
+            bytes += content.journal_bytes();
+            has_room
+        });
+        let ids: Vec<_> = step.map(|content| content.id).collect();
+        ids.iter().for_each(|id| self.lease(*id));
+        ids
+    }
+
+    /// Writes a message and its entries again, unless it has other users than these: an entry that is about to die, or a lease.
+    pub fn rewrite(&mut self, id: MessageId, message: &Message, entries: &[(QueueId, Entry)]) {
+        let Some(content) = self.contents.get(id.0) else { return };
+        if entries.is_empty() || content.users as usize != entries.len() {
+            return;
+        }
+        let old = content.offset;
+        let value = record::content(message, &mut self.scratch);
+        self.write_content(id, value);
+        entries.iter().for_each(|(queue, entry)| self.write_entry(*queue, entry));
+        self.journal.note(Note::Unpin(old));
+        self.rewritten = self.journal.mark();
+    }
+}

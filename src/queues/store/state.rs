@@ -1,0 +1,149 @@
+//! The state of the store, which the other files of this folder work on.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::extent::Extent;
+use super::journal::{Journal, Mark};
+use crate::id_map::{IdMap, Keyed};
+use crate::{Message, MessageId};
+
+/// `Content::offset` of a message that only memory has.
+pub(super) const TRANSIENT: i64 = -2;
+/// `Content::offset` of a message whose records are not committed.
+pub(super) const UNCOMMITTED: i64 = -1;
+
+/// A message, once for all its queues.
+#[derive(Debug, Clone)]
+pub(super) struct Content {
+    pub id: MessageId,
+    /// Of its first record, or one of the two constants, which keep the index small.
+    pub offset: i64,
+    /// The length of its whole value.
+    pub bytes: u32,
+    /// Its entries and leases. At 0 it stays until its tombstone is committed.
+    pub users: u32,
+    /// Its entries that were removed in a group that is not committed. What replaces them may still be lost.
+    pub moves: u32,
+    pub message: Option<Arc<Message>>,
+}
+
+impl Keyed for Content {
+    fn key(&self) -> u64 {
+        self.id.0
+    }
+}
+
+impl Content {
+    /// About what it takes in memory now. The same on each platform, so that a simulation is.
+    pub fn memory(&self) -> usize {
+        self.message.as_ref().map_or(0, |message| {
+            let headers = message.properties.headers.as_ref().map_or(0, |headers| headers.0.len());
+            self.bytes as usize + 320 + 48 * headers
+        })
+    }
+
+    /// About what its records and one entry take in the journal.
+    pub fn journal_bytes(&self) -> u64 {
+        u64::from(self.bytes) + 80
+    }
+}
+
+/// What reading a message again has given.
+#[derive(Debug, Clone)]
+pub(crate) enum Fetched {
+    Message(Arc<Message>),
+    /// The journal does not have it any more. An earlier server has trimmed it after its ack, or the cluster has lost it.
+    Lost,
+}
+
+/// A message that is leased: it is read from the journal, and then kept for those who wait for it.
+#[derive(Debug, Clone)]
+pub(super) struct Wanted {
+    pub leases: u32,
+    /// Where reading goes on.
+    pub cursor: i64,
+    pub pieces: BTreeMap<u32, Bytes>,
+    pub result: Option<Fetched>,
+}
+
+/// The contents of messages and the durable definitions: in the journal, and as far as they fit, in memory.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Store {
+    pub journal: Journal,
+    pub(super) extent: Extent,
+    pub(super) is_disk_full: bool,
+    pub(super) contents: IdMap<Content>,
+    /// The sum of `journal_bytes` of the stored contents that have users.
+    pub(super) live_bytes: u64,
+    pub(super) transient_bytes: usize,
+    pub(super) scratch: Vec<u8>,
+
+    pub(super) cache_bytes_max: usize,
+    /// The memory of committed contents.
+    pub(super) cache_bytes: usize,
+    pub(super) cache_count: usize,
+    /// The order in which committed contents leave memory. It also has some that were deleted.
+    pub(super) cache_order: VecDeque<MessageId>,
+    pub(super) wanted: BTreeMap<MessageId, Wanted>,
+    /// The order in which they are read, so that nobody waits for ever behind one who reads an older part.
+    pub(super) wanted_order: VecDeque<MessageId>,
+
+    /// Each value, with the mark of its last change.
+    pub(super) definitions: BTreeMap<Bytes, (Bytes, Mark)>,
+    /// Where the committed definitions are.
+    pub(super) definition_offsets: BTreeMap<Bytes, i64>,
+    pub(super) definition_bytes: u64,
+    /// `Extent::bytes` when the definitions were last written again, and the mark of that.
+    pub(super) definitions_written: (u64, Mark),
+    /// `Extent::bytes` when old messages were last looked for.
+    pub(super) messages_checked: u64,
+    /// The mark of the last content that was written again.
+    pub(super) rewritten: Mark,
+}
+
+impl Store {
+    pub fn new(cache_bytes_max: usize) -> Self {
+        Self { cache_bytes_max, ..Self::default() }
+    }
+
+    pub fn is_disk_full(&self) -> bool {
+        self.is_disk_full
+    }
+
+    pub fn transient_bytes(&self) -> usize {
+        self.transient_bytes
+    }
+
+    pub fn cache_bytes(&self) -> usize {
+        self.cache_bytes
+    }
+
+    /// A message, if it is in memory.
+    pub fn message(&self, id: MessageId) -> Option<&Arc<Message>> {
+        self.contents.get(id.0)?.message.as_ref()
+    }
+
+    /// Counts a committed content that is in memory, and makes room by dropping those that came first.
+    pub(super) fn cache(&mut self, id: MessageId, memory: usize) {
+        self.cache_order.push_back(id);
+        self.cache_bytes += memory;
+        self.cache_count += 1;
+        while self.cache_bytes > self.cache_bytes_max
+            && let Some(oldest) = self.cache_order.pop_front()
+        {
+            if let Some(content) = self.contents.get_mut(oldest.0).filter(|content| content.message.is_some())
+            {
+                self.cache_bytes -= content.memory();
+                self.cache_count -= 1;
+                content.message = None;
+            }
+        }
+        if self.cache_order.len() > 4 * self.cache_count + 256 {
+            let contents = &self.contents;
+            self.cache_order.retain(|id| contents.get(id.0).is_some_and(|content| content.message.is_some()));
+        }
+    }
+}

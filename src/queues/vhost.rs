@@ -1,0 +1,159 @@
+//! A virtual host: the names of its queues, its exchanges and bindings, and the way of a message through them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq_base::time::Duration;
+
+use crate::entry::QueueId;
+use crate::routing::{Bindings, ExchangeKind};
+use crate::settings::ExchangeSettings;
+use crate::{Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec};
+
+/// The exchanges that each virtual host has. The journal does not hold them.
+const BUILT_IN: [(&str, &str, ExchangeKind); 6] = [
+    ("", "direct", ExchangeKind::Direct),
+    ("amq.direct", "direct", ExchangeKind::Direct),
+    ("amq.fanout", "fanout", ExchangeKind::Fanout),
+    ("amq.topic", "topic", ExchangeKind::Topic),
+    ("amq.headers", "headers", ExchangeKind::Headers),
+    ("amq.match", "headers", ExchangeKind::Headers),
+];
+
+#[derive(Debug, Clone)]
+pub(crate) struct Exchange {
+    pub spec: ExchangeSpec,
+    pub settings: ExchangeSettings,
+    pub policy: Option<Name>,
+    pub bindings: Bindings,
+    /// The queue in which its delayed messages wait.
+    pub delayed: Option<QueueId>,
+}
+
+impl Exchange {
+    pub fn new(spec: ExchangeSpec, settings: ExchangeSettings) -> Self {
+        Self { bindings: Bindings::new(settings.kind), spec, settings, policy: None, delayed: None }
+    }
+}
+
+/// Where a message goes.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Route {
+    /// Each once.
+    pub queues: Vec<QueueId>,
+    /// Those that it has passed; only for the trace.
+    pub exchanges: Vec<Name>,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub(crate) struct Vhost {
+    pub spec: VhostSpec,
+    /// By user.
+    pub permissions: BTreeMap<Name, Permission>,
+    pub policies: BTreeMap<Name, Policy>,
+    pub exchanges: BTreeMap<Name, Exchange>,
+    pub queues: BTreeMap<Name, QueueId>,
+    /// All bindings by destination, each with its source.
+    pub bound_to: BTreeMap<Destination, BTreeSet<(Name, Binding)>>,
+}
+
+impl Vhost {
+    pub fn new(spec: VhostSpec) -> Self {
+        let built_in = BUILT_IN.map(|(name, kind_name, kind)| {
+            let spec = ExchangeSpec { kind: kind_name.into(), durable: true, ..ExchangeSpec::default() };
+            (name.into(), Exchange::new(spec, ExchangeSettings { kind, is_delayed: false, alternate: None }))
+        });
+        let mut exchanges = BTreeMap::new();
+        exchanges.extend(built_in);
+        Self {
+            spec,
+            permissions: BTreeMap::new(),
+            policies: BTreeMap::new(),
+            exchanges,
+            queues: BTreeMap::new(),
+            bound_to: BTreeMap::new(),
+        }
+    }
+
+    /// Follows a message from this exchange on. Each exchange is passed once, so cycles end.
+    pub fn route(&self, first: &Name, message: &Message, is_traced: bool) -> Route {
+        let mut route = Route::default();
+        let (mut ahead, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut next = Some(first);
+        while let Some(name) = next {
+            if let Some(exchange) = self.exchanges.get(name) {
+                route.exchanges.extend(is_traced.then(|| name.clone()));
+                self.pass(name, exchange, message, &mut route.queues, |other| {
+                    if other != first && seen.insert(other) {
+                        ahead.push(other);
+                    }
+                });
+            }
+            next = ahead.pop();
+        }
+        dedup(&mut route.queues);
+        route
+    }
+
+    fn pass<'a>(
+        &'a self,
+        name: &str,
+        exchange: &'a Exchange,
+        message: &Message,
+        queues: &mut Vec<QueueId>,
+        mut go_to: impl FnMut(&'a Name),
+    ) {
+        if name.is_empty() {
+            return queues
+                .extend(keys(message).filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
+        }
+        if let Some(delayed) = exchange.delayed.filter(|_| delay(message).is_some()) {
+            return queues.push(delayed);
+        }
+        let has_keys = matches!(exchange.settings.kind, ExchangeKind::Direct | ExchangeKind::Topic);
+        let mut is_matched = false;
+        for key in keys(message).take(if has_keys { usize::MAX } else { 1 }) {
+            exchange.bindings.matches(key, message.properties.headers.as_ref(), |binding| {
+                is_matched = true;
+                match &binding.destination {
+                    Destination::Queue(queue) => queues.extend(self.queues.get(queue)),
+                    Destination::Exchange(other) => go_to(other),
+                }
+            });
+            // Many keys that each match many bindings must not multiply in memory.
+            if queues.len() > 2 * self.queues.len() + 64 {
+                dedup(queues);
+            }
+        }
+        if let Some(alternate) = exchange.settings.alternate.as_ref().filter(|_| !is_matched) {
+            go_to(alternate);
+        }
+    }
+}
+
+fn dedup(queues: &mut Vec<QueueId>) {
+    queues.sort_unstable();
+    queues.dedup();
+}
+
+/// The routing key, and those of the headers `CC` and `BCC`.
+fn keys(message: &Message) -> impl Iterator<Item = &[u8]> {
+    let more = ["CC", "BCC"].into_iter().flat_map(|name| match header(message, name) {
+        Some(Value::Array(keys)) => keys.as_slice(),
+        _ => &[],
+    });
+    let more = more.filter_map(|key| if let Value::Text(key) = key { Some(&key[..]) } else { None });
+    std::iter::once(&message.routing_key[..]).chain(more)
+}
+
+pub(crate) fn header<'a>(message: &'a Message, name: &str) -> Option<&'a Value> {
+    message.properties.headers.as_ref()?.get(name)
+}
+
+/// How long a delayed exchange holds a message back: its `x-delay`, if that is from 1 to 2^32 - 1 ms.
+pub(crate) fn delay(message: &Message) -> Option<Duration> {
+    let value = header(message, "x-delay")?;
+    let ms = value.as_integer().or_else(|| value.as_str()?.parse().ok());
+    let ms = u32::try_from(ms.or_else(|| Some(value.as_float()? as i64))?).ok()?;
+    (ms > 0).then(|| Duration::from_millis(ms.into()))
+}
