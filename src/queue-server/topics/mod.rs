@@ -86,6 +86,7 @@ impl Topics {
             TopicRequest::Open { reader, topic, from, positions } => {
                 self.readers.open(now, reader, (*topic).into(), from, positions);
             }
+            TopicRequest::List { id } => self.catalog.finish_after_round(now, id, false),
             TopicRequest::Credit { reader, records } => self.readers.credit(now, reader, records, queues),
             TopicRequest::Close(reader) => self.readers.close(&mut self.net, reader, queues),
         }
