@@ -47,6 +47,8 @@ for (const { name, installs, runs, passed } of [
   { name: 'jest', installs: [NPM], runs: 'npm test', passed: /Tests: +1 passed/ },
   { name: 'nestjs', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
   { name: 'pytest', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
+  { name: 'vitest-amqplib', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
+  { name: 'pytest-pika', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
 ])
   testMore(`examples/${name} passes its test`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'tabmq-examples-'))
