@@ -95,8 +95,11 @@ impl Harness {
             let voters = (1..=brokers.min(3)).map(BrokerId).collect();
             let mut config = BrokerConfig::new(Profile::Lab, BrokerId(id), voters);
             config.cluster_id = "harness".to_owned();
-            let own =
-                [("transaction.state.log.num.partitions", "1"), ("default.replication.factor", &replicas)];
+            let own = [
+                ("transaction.state.log.num.partitions", "1"),
+                ("transaction.state.log.replication.factor", &replicas),
+                ("default.replication.factor", &replicas),
+            ];
             for (name, value) in own.iter().chain(configs) {
                 config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
             }
