@@ -13,6 +13,8 @@ use crate::command::Broker;
 use crate::fact::{About, Fact, FactId, RecordId, What, type_of};
 use crate::figures::{Check, Figure};
 use crate::input::{InputError, Read, Whole, read};
+use crate::queues::QueueSide;
+use crate::queues::step::Step;
 use crate::run::Run;
 use crate::{frames, guests, scene, why};
 
@@ -181,10 +183,11 @@ impl Run {
     fn settle(&mut self) -> bool {
         let mut busy_at = self.script.commands.last().map_or(0, |last| last.at).max(self.now());
         let is_settled = self.find(busy_at - self.now() + SEARCH_MS, |stage, facts| {
-            let matters = |fact: &Rc<Fact>| fact.is_notable() || !fact.records.is_empty() || is_commit(fact);
+            let matters = |fact: &Rc<Fact>| fact.is_notable() || has_payload(fact) || is_commit(fact);
             if facts.iter().any(matters)
                 || stage.actors.iter().any(Actor::is_busy)
                 || !stage.operator.is_idle()
+                || stage.queues.as_ref().is_some_and(QueueSide::is_busy)
             {
                 busy_at = busy_at.max(stage.now());
             }
@@ -226,6 +229,11 @@ impl Run {
                 "fields": frames::fields(frame), "bytes": hex::encode(&frame.bytes), "request": self.shown(&self.journal[request]),
                 "response": response.map(|fact| self.shown(fact)), "awaited": awaited.map(|id| self.shown(&self.journal[id])),
             });
+        }
+        if let Some(&[number]) = fact.of_queues().map(|fact| &fact.messages[..]) {
+            let concerns =
+                |other: &&Fact| other.of_queues().is_some_and(|other| other.messages.contains(&number));
+            answer["steps"] = self.list(self.facts().iter().map(Rc::as_ref).filter(concerns));
         }
         Some(answer)
     }
@@ -286,14 +294,19 @@ fn is_of(kind: &str, fact: &Fact) -> bool {
     match kind {
         "any" => {
             fact.is_notable()
-                || !fact.records.is_empty()
+                || has_payload(fact)
                 || fact.frame().is_some_and(|frame| frame.about != About::Routine)
         }
         "frame" => fact.frame().is_some(),
         "storage" => matches!(fact.what, What::Stored { .. }),
-        "decision" => fact.is_decision(),
+        "decision" => fact.is_decision() || fact.of_queues().is_some_and(|fact| fact.is_notable()),
         _ => fact.is_decision() && fact.event().is_some_and(|event| type_of(event) == kind),
     }
+}
+
+/// True for a fact about records or messages.
+fn has_payload(fact: &Fact) -> bool {
+    !fact.records.is_empty() || fact.of_queues().is_some()
 }
 
 fn is_commit(fact: &Fact) -> bool {
@@ -301,5 +314,7 @@ fn is_commit(fact: &Fact) -> bool {
 }
 
 fn is_mark(fact: &Fact) -> bool {
-    fact.is_order() || matches!(fact.what, What::Violation { .. } | What::Lost { acked: 1.., .. })
+    fact.is_order()
+        || matches!(fact.what, What::Violation { .. } | What::Lost { acked: 1.., .. })
+        || fact.of_queues().is_some_and(|fact| matches!(fact.step, Step::Vanished))
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::input::{InputError, Read, Whole, read, require, whole, yes};
+use crate::queues::spec::{BindingSpec, ExchangeSpec, PublisherSpec, QueueSpec, WorkerSpec};
 
 /// The longest run, in ms.
 pub const TIME_MAX: i32 = 300_000;
@@ -144,6 +145,16 @@ pub enum Command {
         client: Name,
     },
 
+    Exchange(ExchangeSpec),
+    Queue(QueueSpec),
+    Bind(BindingSpec),
+    Unbind(BindingSpec),
+    Publisher(Rc<PublisherSpec>),
+    Worker(Rc<WorkerSpec>),
+    CrashQueueServer {},
+    FreezeQueueServer {},
+    StartQueueServer {},
+
     Request {
         conn: u32,
         broker: Broker,
@@ -156,6 +167,40 @@ pub enum Command {
 }
 
 impl Command {
+    /// True for a command that needs the queue server, and with it a later version of its file.
+    pub fn is_about_queues(&self) -> bool {
+        use Command::*;
+        matches!(self, Exchange(_) | Queue(_) | Bind(_) | Unbind(_) | Publisher(_) | Worker(_))
+            || matches!(self, CrashQueueServer {} | FreezeQueueServer {} | StartQueueServer {})
+    }
+
+    /// The name of the client that the command adds.
+    pub fn new_client(&self) -> Option<&Name> {
+        match self {
+            Command::Producer(spec) => Some(&spec.client),
+            Command::Consumer(spec) => Some(&spec.client),
+            Command::Publisher(spec) => Some(&spec.client),
+            Command::Worker(spec) => Some(&spec.client),
+            _ => None,
+        }
+    }
+
+    /// The name of the client to which the command is given.
+    pub fn client(&self) -> Option<&Name> {
+        use Command::*;
+        match self {
+            Send { client, .. }
+            | Seek { client, .. }
+            | Pace { client, .. }
+            | KeepSending { client }
+            | LoseAck { client }
+            | CrashClient { client }
+            | StopClient { client }
+            | StartClient { client } => Some(client),
+            _ => None,
+        }
+    }
+
     /// Checks the fields that depend on each other.
     fn check(&self) -> Read<()> {
         match self {

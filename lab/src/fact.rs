@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use serde::{Serialize, Serializer};
+use tabmq::coded;
 use tabmq::coded::Coded;
 use tabmq::event::ClusterEvent;
 use tabmq::protocol::ApiKey;
@@ -11,6 +12,7 @@ use tabmq::time::{Duration, Instant};
 use tabmq::types::{BrokerId, Offset, TopicPartition};
 
 use crate::command::{Command, Name, Timed};
+use crate::queues::step::QueueFact;
 
 /// What brokers' clocks show at the start of a run: 2027-01-01, 00:00 UTC.
 const ORIGIN: u64 = 1_798_761_600_000;
@@ -137,6 +139,9 @@ pub enum What {
     Assigned {
         partitions: Vec<i32>,
     },
+
+    /// A step of messages through the queue server.
+    Queue(QueueFact),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -148,6 +153,20 @@ pub enum Process {
     Stopped,
     Crashed,
     Removed,
+}
+
+impl Process {
+    /// Fails unless a client in this state can change to another.
+    pub fn allows(self, name: &Name, to: Process) -> Result<(), Coded> {
+        use Process::*;
+        if matches!(
+            (self, to),
+            (Stopped | Crashed, Running) | (Running, Stopping) | (Running | Stopping, Crashed)
+        ) {
+            return Ok(());
+        }
+        Err(coded!("clientState", "{name} is {state}", name, state = format!("{self:?}").to_lowercase()))
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -189,6 +208,10 @@ impl Fact {
         if let What::Event { event, .. } = &self.what { Some(event) } else { None }
     }
 
+    pub fn of_queues(&self) -> Option<&QueueFact> {
+        if let What::Queue(fact) = &self.what { Some(fact) } else { None }
+    }
+
     /// True if the quorum, the controller, a coordinator or a log has decided something that a learner can see.
     pub fn is_decision(&self) -> bool {
         use ClusterEvent::*;
@@ -224,6 +247,7 @@ impl Fact {
         use What::*;
         self.is_decision()
             || self.is_order()
+            || self.of_queues().is_some_and(QueueFact::is_notable)
             || matches!(self.what, Refused { .. } | Violation { .. } | Lost { .. } | Failed { .. } | Assigned { .. })
             // A program that ends by itself has no command that tells of it.
             || (matches!(self.what, Process { .. }) && self.cause.is_none() && self.at >= 0)

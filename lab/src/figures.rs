@@ -11,13 +11,14 @@ use tabmq::types::{Offset, TopicPartition};
 use crate::command::Name;
 use crate::fact::{Place, Process, RecordId};
 use crate::ledger::{Entry, Fate, Ledger, Partition, Reading, Slot, Told};
+use crate::queues::{Counted, QueueSide};
 use crate::stage::Stage;
 
 /// The most ranges of offsets or numbers that are named.
 const RANGES_MAX: usize = 8;
 
 /// What can be counted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Measure {
     // Of a producer, a topic or a partition.
@@ -70,6 +71,24 @@ pub enum Measure {
     Events,
     Violations,
     Refusals,
+    // Of a publisher, a queue or a worker. These come last: see `is_about_queues`.
+    Published,
+    Republished,
+    Confirmed,
+    Unconfirmed,
+    Unrouted,
+    Vanished,
+    Queued,
+    Ready,
+    Unacked,
+    Redelivered,
+    Finished,
+    FinishedAgain,
+    Overtaken,
+    Rejected,
+    DeadLettered,
+    Discarded,
+    DrainMs,
 }
 
 /// A measure, of one subject or of all.
@@ -112,14 +131,21 @@ impl Figure {
         Ok(Self { measure, subject, kind: None })
     }
 
+    pub fn is_about_queues(&self) -> bool {
+        self.measure >= Measure::Published
+    }
+
     /// False if the stage has nothing by the subject's name. The figure would be 0 whatever happens.
     pub fn has_subject(&self, stage: &Stage) -> bool {
         use Measure::*;
         let ledger = &stage.lab.ledger;
         let is_client = || stage.actors.iter().any(|actor| self.is(&actor.name));
+        let is_of_queues = || stage.queues.iter().any(|queues| queues.has(|name| self.is(name)));
         let is_place = || self.partitions(ledger).next().is_some();
         match self.measure {
             _ if self.subject.is_none() => true,
+            _ if self.is_about_queues() => is_of_queues(),
+            Failures if is_of_queues() => true,
             Lag | Skipped if is_place() => true,
             Delivered | DeliveredAgain | Processed | ProcessedAgain | Skipped | Lag | OutOfOrder
             | KeyOutOfOrder | Idle | Revoked | PausedMs => self.groups(ledger).next().is_some(),
@@ -149,6 +175,9 @@ impl Figure {
                 ledger.counts.iter().filter(|((figure, subject), _)| *figure == name && self.is(subject));
             plain(counts.map(|(_, count)| count).sum::<i64>())
         };
+        let of_queues = |of: &dyn Fn(&QueueSide) -> Count| stage.queues.as_ref().map(of).unwrap_or_default();
+        let messages =
+            |what| of_queues(&|queues| numbered(queues.ledger.counted(what, |name| self.is(name))));
         let sizes = || self.partitions(ledger).map(|(_, partition)| partition.slots.len());
         match self.measure {
             Sent => places(self.records(ledger)),
@@ -225,6 +254,24 @@ impl Figure {
             Events => counted("events"),
             Violations => counted("violations"),
             Refusals => counted("refusals"),
+
+            Published => messages(Counted::Published),
+            Republished => messages(Counted::Republished),
+            Confirmed => messages(Counted::Confirmed),
+            Unconfirmed => messages(Counted::Unconfirmed),
+            Unrouted => messages(Counted::Unrouted),
+            Vanished => messages(Counted::Vanished),
+            Queued => messages(Counted::Queued),
+            Redelivered => messages(Counted::Redelivered),
+            Finished => messages(Counted::Finished),
+            FinishedAgain => messages(Counted::FinishedAgain),
+            Overtaken => messages(Counted::Overtaken),
+            Rejected => messages(Counted::Rejected),
+            DeadLettered => messages(Counted::DeadLettered),
+            Discarded => messages(Counted::Discarded),
+            Ready => of_queues(&|queues| plain(queues.queue_count("ready", |name| self.is(name)))),
+            Unacked => of_queues(&|queues| plain(queues.queue_count("unacked", |name| self.is(name)))),
+            DrainMs => of_queues(&|queues| plain(queues.drain_ms(|name| self.is(name)))),
         }
     }
 
@@ -354,6 +401,10 @@ fn overtaken<S: Ord>(group: &Reading, series: impl Fn(RecordId) -> Option<S>) ->
 
 fn plain(value: impl TryInto<i64>) -> Count {
     Count { value: value.try_into().unwrap_or(i64::MAX), ..Count::default() }
+}
+
+fn numbered(messages: Vec<i32>) -> Count {
+    Count { numbers: ranges(messages.iter().copied().map(i64::from).collect()), ..plain(messages.len()) }
 }
 
 fn places<'a>(entries: impl Iterator<Item = &'a Entry>) -> Count {

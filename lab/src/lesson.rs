@@ -14,8 +14,9 @@ use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require
 use crate::run::Run;
 use crate::script::Script;
 
-/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them.
-const VERSION: u64 = 2;
+/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them. Only a lesson about
+/// queues needs version 3.
+const VERSION: u64 = 3;
 
 /// A text by language.
 #[derive(Debug, Deserialize)]
@@ -55,6 +56,8 @@ pub struct Lesson {
     /// The figures by which the runs are compared.
     #[serde(default)]
     figures: Vec<String>,
+    #[serde(skip)]
+    may_have_queues: bool,
 }
 
 #[derive(Debug, Deserialize)]
@@ -144,7 +147,7 @@ impl Lesson {
     /// Reads a lesson's file.
     pub fn read(text: &str) -> Read<Self> {
         let json = parse(text)?;
-        let lesson: Self = read_versioned(&json, VERSION)?;
+        let lesson = Self { may_have_queues: json["version"] == VERSION, ..read_versioned(&json, VERSION)? };
         let has_layers = lesson.layers.is_some() || lesson.steps.iter().any(|step| step.layers.is_some());
         require(json["version"] != 1 || !has_layers, "version", "must be 2 in a lesson with `layers`")?;
         // serde would take a list of values for an object, but the page does not.
@@ -194,6 +197,14 @@ impl Lesson {
             .flat_map(|(place, check)| check.figures().map(move |figure| (place.clone(), figure)));
         let mut unknown: Vec<_> =
             checked.chain(named.iter().map(|(place, _, figure)| (place.clone(), figure))).collect();
+        if let Some((place, _)) =
+            unknown.iter().find(|(_, figure)| figure.is_about_queues() && !self.may_have_queues)
+        {
+            return Err(InputError::new(
+                place,
+                format!("is about queues, so the lesson's `version` must be {VERSION}"),
+            ));
+        }
         let mut outcomes = Vec::new();
         for index in 0..self.runs.len() {
             let (run, goals) = self.play_run(index)?;
@@ -283,6 +294,8 @@ impl Lesson {
             "names a run that the lesson does not have",
         )?;
         let timed = Timed::read(&json, begin)?;
+        let is_allowed = self.may_have_queues || !timed.command.is_about_queues();
+        require(is_allowed, "do", format!("is about queues, so the lesson's `version` must be {VERSION}"))?;
         require(timed.at < begin + step_ms, "at", format!("must be below the step's {step_ms} ms"))?;
         Ok(only.is_none_or(|only| only.contains(&run)).then_some((timed, may_fail == Some(true))))
     }

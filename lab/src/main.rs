@@ -78,7 +78,10 @@ fn tell(run: &mut Run) -> Done {
         println!("{:>7} ms  {:<8} {}{own}", bare(&fact["at"]), bare(&fact["node"]), bare(&fact["kind"]));
     }
     let ledger = run.call(&json!({ "ledger": {} }))?;
-    for row in ["producers", "topics", "groups"].into_iter().flat_map(|part| each(&ledger[part])) {
+    for row in ["producers", "topics", "groups", "publishers", "queues", "workers"]
+        .into_iter()
+        .flat_map(|part| each(&ledger[part]))
+    {
         let counted = each(&row["figures"]).filter(|figure| figure[1]["value"] != 0);
         let figures: Vec<String> =
             counted.map(|figure| format!("{} {}", bare(&figure[0]), figure[1]["value"])).collect();

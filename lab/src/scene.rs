@@ -43,16 +43,20 @@ pub fn scene(stage: &Stage, cells: i64, back: i64) -> Value {
         stage.lab.ledger.partitions.iter().map(|(tp, known)| partition(stage, tp, known, cells, back));
     let lag = |group: &Name| Figure::new(Measure::Lag, Kind::Group, group).of(stage).value;
     let lags: BTreeMap<_, _> = stage.lab.ledger.groups.keys().map(|group| (group, lag(group))).collect();
-    json!({
+    let mut scene = json!({
         "lags": lags,
         "brokers": Value::from_iter(brokers),
         "links": Value::from_iter(links),
         "partitions": Value::from_iter(partitions),
         "clients": Value::from_iter(stage.actors.iter().map(|actor| client(stage, actor))),
-    })
+    });
+    if let Some(queues) = &stage.queues {
+        scene["queues"] = queues.scene();
+    }
+    scene
 }
 
-/// The ledger's figures for each producer, topic and group.
+/// The ledger's figures for each producer, topic and group, and for each publisher, queue and worker.
 pub fn ledger(stage: &Stage) -> Value {
     use Measure::*;
     let row = |kind, name: &str, measures: &[Measure]| {
@@ -71,11 +75,20 @@ pub fn ledger(stage: &Stage) -> Value {
         row
     });
     let topics = stage.lab.ledger.partitions.keys().filter(|tp| tp.partition.0 == 0);
-    json!({
+    let mut ledger = json!({
         "producers": Value::from_iter(stage.actors.iter().filter(writes).map(|actor| row(Kind::Client, &actor.name, &written))),
         "topics": Value::from_iter(topics.map(|tp| row(Kind::Topic, tp.topic.as_str(), &written))),
         "groups": Value::from_iter(groups),
-    })
+    });
+    let of_queues: [(&str, &[Measure]); 3] = [
+        ("publishers", &[Published, Republished, Confirmed, Unconfirmed, Unrouted, Vanished]),
+        ("queues", &[Queued, Ready, Unacked, Finished, DeadLettered, Discarded]),
+        ("workers", &[Finished, FinishedAgain, Redelivered, Rejected]),
+    ];
+    for (names, (part, measures)) in stage.queues.iter().flat_map(|queues| queues.subjects()).zip(of_queues) {
+        ledger[part] = names.into_iter().map(|name| row(Kind::Client, name, measures)).collect();
+    }
+    ledger
 }
 
 /// What is at each offset of each partition, and how often each group has processed it.

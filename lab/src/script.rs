@@ -10,8 +10,9 @@ use tabmq::types::BrokerId;
 use crate::command::{Broker, Configs, PARTITIONS_MAX, Time, Timed};
 use crate::input::{InputError, Read, read, read_versioned, require, whole};
 
-/// The version of scripts that this build reads and writes.
-const VERSION: u64 = 1;
+/// The newest version of scripts. Only a script with commands about queues is written in it, so that earlier builds
+/// refuse that one and open all others.
+const VERSION: u64 = 2;
 pub const COMMANDS_MAX: usize = 5000;
 
 /// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing happens unasked.
@@ -71,7 +72,10 @@ impl Script {
         let commands = file.commands.iter().enumerate().map(|(index, json)| {
             Timed::read(json, 0).map(Rc::new).map_err(|error| error.within(&format!("commands[{index}]")))
         });
-        Self::new(file.seed, file.cluster, commands.collect::<Read<_>>()?, file.until.0)
+        let script = Self::new(file.seed, file.cluster, commands.collect::<Read<_>>()?, file.until.0)?;
+        let is_allowed = json["version"] == VERSION || !script.has_queues();
+        require(is_allowed, "version", format!("must be {VERSION} in a script with commands about queues"))?;
+        Ok(script)
     }
 
     pub fn new(seed: u32, cluster: Option<Value>, mut commands: Vec<Rc<Timed>>, until: i32) -> Read<Self> {
@@ -83,7 +87,12 @@ impl Script {
 
     pub fn json(&self) -> Value {
         let commands: Vec<&Value> = self.commands.iter().map(|timed| &timed.json).collect();
-        json!({ "version": VERSION, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
+        let version = if self.has_queues() { VERSION } else { 1 };
+        json!({ "version": version, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
+    }
+
+    fn has_queues(&self) -> bool {
+        self.commands.iter().any(|timed| timed.command.is_about_queues())
     }
 }
 

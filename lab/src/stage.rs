@@ -16,6 +16,7 @@ use crate::hosts::{CUT_PERMILLE, Done, Hosts};
 use crate::input::{InputError, Read};
 use crate::observed::Observed;
 use crate::operator::{GROUP, OPERATOR, Operator, TOPIC, configuration, refuse};
+use crate::queues::QueueSide;
 use crate::recorder::Cause;
 use crate::script::{Cluster, Script};
 
@@ -39,6 +40,8 @@ pub struct Stage {
     pub actors: Vec<Actor>,
     pub operator: Operator,
     pub guests: Guests,
+    /// `None` until the first command about queues.
+    pub queues: Option<QueueSide>,
     cluster: Rc<Cluster>,
 }
 
@@ -79,7 +82,15 @@ impl Stage {
         }
         lab.observe();
         let operator = Operator::new(lab.world.ids());
-        Ok(Self { lab, hosts, actors: Vec::new(), operator, guests: Guests::default(), cluster })
+        Ok(Self {
+            lab,
+            hosts,
+            actors: Vec::new(),
+            operator,
+            guests: Guests::default(),
+            queues: None,
+            cluster,
+        })
     }
 
     pub fn now(&self) -> i32 {
@@ -104,9 +115,10 @@ impl Stage {
     /// The limit that the run has reached, if any. It can't go on then.
     pub fn limit(&self) -> Option<&'static str> {
         let Observed { world, recorder, ledger, .. } = &self.lab;
+        let messages = self.queues.as_ref().map_or(0, |queues| queues.ledger.messages.len());
         let limits = [
             (self.now() >= TIME_MAX, "time"),
-            (ledger.records.len() >= RECORDS_MAX, "records"),
+            (ledger.records.len() + messages >= RECORDS_MAX, "records"),
             (
                 recorder.count >= FACTS_MAX
                     || recorder.bytes >= FRAME_BYTES_MAX
@@ -142,6 +154,9 @@ impl Stage {
             }
             actor.act(&mut self.lab);
         }
+        if let Some(queues) = &mut self.queues {
+            queues.act(&mut self.lab);
+        }
         self.run_world();
         self.hosts.notice_stops(&mut self.lab);
     }
@@ -153,6 +168,7 @@ impl Stage {
             while let Some(what) = lab.world.pop_inbox() {
                 if !self.operator.line.take(lab, &what)
                     && !self.actors.iter_mut().any(|actor| actor.take(lab, &what))
+                    && !self.queues.as_mut().is_some_and(|queues| queues.take(lab, &what))
                 {
                     self.guests.take(&what);
                 }
@@ -161,7 +177,15 @@ impl Stage {
     }
 
     fn carry_out(&mut self, id: FactId, command: &Command) -> Done {
-        let Self { lab, hosts, actors, operator, guests, cluster } = self;
+        if let Some(name) = command.new_client() {
+            self.admit(name)?;
+        }
+        let Self { lab, hosts, actors, operator, guests, queues, cluster } = self;
+        if let Some(queues) = queues
+            && queues.client_names().any(|name| Some(name) == command.client())
+        {
+            return queues.carry_out(lab, id, command);
+        }
         match command {
             Command::Crash { broker } => hosts.change(lab, *broker, Process::Crashed)?,
             Command::Stop { broker } => hosts.change(lab, *broker, Process::Stopping)?,
@@ -246,21 +270,42 @@ impl Stage {
             Command::StopClient { client } => named(actors, client)?.change(lab, Process::Stopping)?,
             Command::StartClient { client } => named(actors, client)?.change(lab, Process::Running)?,
 
+            Command::Exchange(_)
+            | Command::Queue(_)
+            | Command::Bind(_)
+            | Command::Unbind(_)
+            | Command::Publisher(_)
+            | Command::Worker(_)
+            | Command::CrashQueueServer {}
+            | Command::FreezeQueueServer {}
+            | Command::StartQueueServer {} => {
+                let is_new = queues.is_none();
+                let queues = queues.get_or_insert_with(|| QueueSide::start(lab, LATENCY_MS));
+                if !(is_new && matches!(command, Command::StartQueueServer {})) {
+                    queues.carry_out(lab, id, command)?;
+                }
+            }
+
             Command::Request { conn, broker, frame } => guests.send(lab, *conn, hosts.known(*broker)?, frame),
             Command::HangUp { conn } => guests.hang_up(lab, *conn),
         }
         Ok(())
     }
 
-    fn enter(&mut self, mut actor: Actor, output: Option<&Name>) -> Done {
-        if [OPERATOR, GUEST].contains(&&*actor.name)
-            || self.actors.iter().any(|other| other.name == actor.name)
-        {
-            return Err(coded!("nameTaken", "the name {name} is taken", name = actor.name));
+    /// Fails unless the run can have one more client of this name.
+    fn admit(&self, name: &Name) -> Done {
+        let of_queues = self.queues.iter().flat_map(QueueSide::client_names);
+        let names: Vec<&Name> = self.actors.iter().map(|actor| &actor.name).chain(of_queues).collect();
+        if [OPERATOR, GUEST].contains(&&**name) || names.contains(&name) {
+            return Err(coded!("nameTaken", "the name {name} is taken", name));
         }
-        if self.actors.len() >= CLIENTS_MAX {
+        if names.len() >= CLIENTS_MAX {
             return Err(coded!("clientsMax", "a run has at most {max} clients", max = CLIENTS_MAX));
         }
+        Ok(())
+    }
+
+    fn enter(&mut self, mut actor: Actor, output: Option<&Name>) -> Done {
         for topic in output.into_iter().chain([&actor.topic]) {
             if !self.operator.topics.values().any(|asked| asked == topic)
                 && self.lab.ledger.partitions_of(topic).next().is_none()

@@ -7,6 +7,8 @@ use std::path::Path;
 use serde_json::{Value, json};
 use tabmq_lab::{Lesson, Run};
 
+mod queues;
+
 const LESSONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../www/lessons");
 
 /// Records that only broker 1 has are acknowledged, and then broker 1 crashes.
@@ -258,7 +260,7 @@ fn a_released_lesson_plays_and_writes_scripts_of_version_1() {
     lesson.confirm(&outcomes).unwrap();
     let mut script = outcomes[0].script.clone();
     assert_eq!(script["version"], 1);
-    script["version"] = 2.into();
+    script["version"] = 3.into();
     assert_eq!(Run::open(&script).err().unwrap().place, "version");
 }
 
@@ -298,7 +300,7 @@ fn the_scene_keeps_what_was_lost_and_marks_what_a_group_skipped_or_repeated() {
 fn a_wrong_lesson_says_where_and_what() {
     let lesson = with_checks("acks-1");
     for (pointer, value, said) in [
-        ("/version", json!(3), "version: a later tabmq made this file"),
+        ("/version", json!(4), "version: a later tabmq made this file"),
         ("/version", json!(1), "version: must be 2 in a lesson with `layers`"),
         ("/layers/0", json!("colours"), "layers[0]: unknown variant `colours`"),
         ("/steps/2/layers", json!("offsets"), "steps[2].layers: invalid type"),

@@ -98,17 +98,7 @@ impl Actor {
 
     pub fn change(&mut self, lab: &mut Observed, to: Process) -> Done {
         use Process::*;
-        if !matches!(
-            (self.status.state, to),
-            (Stopped | Crashed, Running) | (Running, Stopping) | (Running | Stopping, Crashed)
-        ) {
-            return Err(coded!(
-                "clientState",
-                "{name} is {state}",
-                name = self.name,
-                state = format!("{:?}", self.status.state).to_lowercase()
-            ));
-        }
+        self.status.state.allows(&self.name, to)?;
         self.status.state = to;
         line::note(lab, &self.name, None, What::Process { state: to });
         match to {

@@ -33,6 +33,13 @@ export const CHAPTERS = {
     growth: ['more-brokers', 'more-partitions'],
   },
   choice: { others: ['poison'], never: ['no-queue'] },
+  rabbitmq: {
+    routing: ['direct-fanout', 'topic-exchange'],
+    deliveries: ['worker-dies', 'prefetch'],
+    retries: ['retry'],
+    confirms: ['confirms'],
+    logOrQueue: ['log-or-queue', 'more-workers'],
+  },
 }
 export const LESSONS = Object.values(CHAPTERS).flatMap((statements) => Object.values(statements).flat())
 

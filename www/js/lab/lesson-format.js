@@ -8,6 +8,8 @@ import { lang, number, t } from '../i18n/index.js'
 
 /** The version that the editor writes. */
 export const LESSON_VERSION = 2
+/** The version of a lesson with commands about queues, which earlier builds must refuse. */
+export const QUEUES_VERSION = 3
 /** @type {Layer[]} */
 export const LAYERS = ['offsets', 'keys', 'copies', 'replicas', 'watermark', 'commits', 'quorum', 'acks', 'segments']
 /** The engine sends one range more if there are further ones (lab/src/figures.rs). */

@@ -1,6 +1,7 @@
 // The state of one Lab on the page: its runs, their one clock, and what the reader looks at. Each action goes to the
 // engine, then the session fetches what is shown, and then its watchers draw. Actions happen one after the other.
 import { Engine } from './engine.js'
+import { hasQueues, loadQueuePart } from './queue-part.js'
 
 /**
  * @typedef {import('./types.js').Sight} Sight
@@ -278,6 +279,7 @@ export class Session {
   /** @param {number} id @param {number} [to] @returns {Promise<Run>} */
   async #runOf(id, to, name = RUN_NAMES.find((free) => this.runs.every((run) => run.name !== free)) ?? '') {
     const sight = await this.engine.call(id, { ...(to !== undefined && { _: { seek: { to } } }), ...this.#calls(true) })
+    if (hasQueues(sight.script)) await loadQueuePart()
     return { id, name, sight: /** @type {Sight} */ (sight) }
   }
 

@@ -59,6 +59,8 @@ export interface Scene {
   clients: Client[]
   /** By group. */
   lags?: Record<string, number>
+  /** From the first command about queues on. */
+  queues?: import('./queues/types.js').QueueScene
 }
 
 export type Broker = { id: number; state: Process; isVoter: boolean; isController: boolean }
@@ -144,7 +146,8 @@ export interface LedgerRow {
   /** Of a group: the last records that it has processed, in order. */
   order?: { number: number; key: string | null; lane: number | null }[]
 }
-export type Ledger = Record<'producers' | 'topics' | 'groups', LedgerRow[]>
+export type Ledger = Record<'producers' | 'topics' | 'groups', LedgerRow[]> &
+  Partial<Record<'publishers' | 'queues' | 'workers', LedgerRow[]>>
 
 /** What is at one offset of a leader's log. */
 export type Logged = {
@@ -160,6 +163,8 @@ export interface Explanation {
   fact: Fact
   causes: { link: 'because' | 'lastHeard' | 'fault'; fact: Fact }[]
   effects: Fact[]
+  /** For a step of one message through the queues: all its steps. */
+  steps?: Fact[]
   frame?: { fields: string; bytes: string; request: Fact; response: Fact | null; awaited: Fact | null }
 }
 
@@ -181,6 +186,7 @@ export type Selection =
   | { kind: 'fact' | 'record' | 'broker'; id: number }
   | { kind: 'client'; name: string }
   | { kind: 'partition'; topic: string; partition: number }
+  | import('../views/picture/queues/types.js').Selection
 
 /** A run's state at the clock's time. The session fetches an optional part only while the page shows it. */
 export interface Sight {

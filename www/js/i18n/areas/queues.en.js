@@ -1,3 +1,85 @@
+// With no `forms`, these terms are explained only where a text marks them: Kafka's texts use the same words.
+export const glossary = {
+  queue: {
+    name: 'Queue',
+    text: 'Keeps messages until a worker has finished them. Each message goes to one worker, and is removed after its ack.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  exchange: {
+    name: 'Exchange',
+    text: 'Takes each published message, and gives it to the queues whose bindings match. It stores nothing.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  binding: {
+    name: 'Binding',
+    text: 'Connects a queue with an exchange. Its key or pattern says which messages the queue wants.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  routingKey: {
+    name: 'Routing key',
+    text: 'A short text that the sender gives a message. The exchange compares it with its bindings.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  topicExchange: {
+    name: 'Topic exchange',
+    text: 'An exchange whose bindings are patterns of words. In a pattern, * is one word, and # is any number of words.',
+    lesson: 'topic-exchange',
+    forms: [],
+  },
+  worker: {
+    name: 'Worker',
+    text: 'A consumer of a queue: a program that gets messages, and does the work that they ask for. Several workers of one queue share its messages.',
+    lesson: 'worker-dies',
+    forms: [],
+  },
+  queueAck: {
+    name: 'Ack of a delivery',
+    text: "A worker's word to the queue that a message is done. Until then the queue keeps the message, and can deliver it again.",
+    lesson: 'worker-dies',
+    forms: [],
+  },
+  prefetch: {
+    name: 'Prefetch',
+    text: 'The most messages that a worker may hold without an ack. The queue sends the next one only when the worker has room.',
+    lesson: 'prefetch',
+    forms: [],
+  },
+  reject: {
+    name: 'Reject',
+    text: "A worker's word that it can't process a message. With requeue the message goes back into its queue; without, it becomes a dead letter.",
+    lesson: 'retry',
+    forms: [],
+  },
+  deadLetterExchange: {
+    name: 'Dead-letter exchange',
+    text: 'Gets the messages of a queue that were rejected, have expired, or found no room. A queue without one drops them.',
+    lesson: 'retry',
+    forms: [],
+  },
+  ttl: {
+    name: 'Time to live (TTL)',
+    text: 'How long a message may wait in a queue. After that it expires, and becomes a dead letter.',
+    lesson: 'retry',
+    forms: [],
+  },
+  confirm: {
+    name: 'Publisher confirm',
+    text: "The server's answer that it has taken charge of a message. For a persistent message in a durable queue, it comes after the message is stored.",
+    lesson: 'confirms',
+    forms: [],
+  },
+  persistent: {
+    name: 'Persistent message',
+    text: 'A message that the server stores, if its queue is durable. A transient one is gone after a restart.',
+    lesson: 'confirms',
+    forms: [],
+  },
+}
+
 // The picture of queues.
 export default {
   'queues.server': 'Queue server',

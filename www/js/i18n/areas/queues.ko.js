@@ -1,3 +1,84 @@
+export const glossary = {
+  queue: {
+    name: '큐(queue)',
+    text: '워커가 처리를 마칠 때까지 메시지를 보관하는 곳입니다. 메시지는 워커 하나에만 전달되고, ack를 받으면 지워집니다.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  exchange: {
+    name: '익스체인지(exchange)',
+    text: '발행된 메시지를 받아 바인딩이 맞는 큐에 넘겨줍니다. 스스로는 아무것도 보관하지 않습니다.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  binding: {
+    name: '바인딩(binding)',
+    text: '큐와 익스체인지를 잇는 규칙입니다. 큐가 어떤 메시지를 받을지 키나 패턴으로 적습니다.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  routingKey: {
+    name: '라우팅 키(routing key)',
+    text: '보내는 쪽이 메시지에 붙이는 짧은 문자열입니다. 익스체인지가 이것을 바인딩과 맞춰 봅니다.',
+    lesson: 'direct-fanout',
+    forms: [],
+  },
+  topicExchange: {
+    name: 'topic 익스체인지(topic exchange)',
+    text: '바인딩에 낱말 패턴을 쓰는 익스체인지입니다. *는 낱말 하나, #은 낱말 0개 이상을 뜻합니다.',
+    lesson: 'topic-exchange',
+    forms: [],
+  },
+  worker: {
+    name: '워커(worker)',
+    text: '큐에서 메시지를 받아 일을 처리하는 컨슈머입니다. 한 큐에 워커가 여럿이면 메시지를 나눠 받습니다.',
+    lesson: 'worker-dies',
+    forms: [],
+  },
+  queueAck: {
+    name: 'ack(전달 확인)',
+    text: '메시지 처리를 마쳤다고 워커가 큐에 보내는 신호입니다. 그 전까지 큐는 메시지를 보관하며 다시 전달할 수 있습니다.',
+    lesson: 'worker-dies',
+    forms: [],
+  },
+  prefetch: {
+    name: '프리페치(prefetch)',
+    text: '워커가 ack하지 않은 채 들고 있을 수 있는 메시지 수의 한도입니다. 큐는 자리가 나야 다음 메시지를 보냅니다.',
+    lesson: 'prefetch',
+    forms: [],
+  },
+  reject: {
+    name: '거부(reject)',
+    text: '메시지를 처리할 수 없다고 워커가 큐에 알리는 것입니다. requeue를 켜면 메시지가 큐로 돌아가고, 끄면 데드 레터가 됩니다.',
+    lesson: 'retry',
+    forms: [],
+  },
+  deadLetterExchange: {
+    name: '데드 레터 익스체인지(dead-letter exchange)',
+    text: '큐에서 거부되거나 만료되거나 자리가 없어 밀려난 메시지를 받는 익스체인지입니다. 이것을 정하지 않은 큐는 그런 메시지를 버립니다.',
+    lesson: 'retry',
+    forms: [],
+  },
+  ttl: {
+    name: 'TTL(time to live)',
+    text: '메시지가 큐에서 기다릴 수 있는 시간입니다. 이 시간이 지나면 만료되어 데드 레터가 됩니다.',
+    lesson: 'retry',
+    forms: [],
+  },
+  confirm: {
+    name: '발행 확인(publisher confirm)',
+    text: '메시지를 책임지고 받았다는 서버의 응답입니다. durable 큐로 가는 영속 메시지라면 저장을 마친 뒤에 옵니다.',
+    lesson: 'confirms',
+    forms: [],
+  },
+  persistent: {
+    name: '영속 메시지(persistent message)',
+    text: '큐가 durable이면 서버가 디스크에 저장하는 메시지입니다. 영속이 아닌 메시지는 재시작하면 사라집니다.',
+    lesson: 'confirms',
+    forms: [],
+  },
+}
+
 export default {
   'queues.server': '큐 서버',
   'queues.state.loading': '저널을 읽는 중',

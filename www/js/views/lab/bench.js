@@ -1,6 +1,7 @@
 // What the Lab and each lesson show: the clock, the picture, and under it one panel or what the reader has clicked.
 import { html, noChange } from 'lit'
 import { lang, t } from '../../i18n/index.js'
+import { hasQueues, queuePart } from '../../lab/queue-part.js'
 import './clock.js'
 import { comparison } from './compare.js'
 import { pictureControls } from './controls.js'
@@ -86,9 +87,8 @@ class Bench extends Part {
     }
     const showsCopies = this.layers.includes('copies') || this.layers.includes('replicas')
     const { scene, flights } = inMotion(run.sight, session.isPlaying ? session.speed : 0, showsCopies)
-    return html`<section aria-label="${t('lab.picture')} ${run.name}">
-      ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
-      <tabmq-picture
+    const ofLog = () =>
+      html`<tabmq-picture
         .scene=${scene}
         .layers=${this.layers}
         .parts=${this.isFree && run === session.run ? pictureControls(session, run.sight) : {}}
@@ -96,7 +96,11 @@ class Bench extends Part {
         .selection=${run === session.run ? session.focus.selection : null}
         @pick=${pick}
         @room=${(/** @type {CustomEvent} */ { detail }) => session.lookAt({ cells: detail })}
-      ></tabmq-picture>
+      ></tabmq-picture>`
+    const { layers, isFree } = this
+    return html`<section aria-label="${t('lab.picture')} ${run.name}">
+      ${session.runs.length > 1 ? html`<h2>${t('lab.run', { name: run.name })}</h2>` : ''}
+      ${hasQueues(run.sight.script) ? queuePart?.pictures({ session, run, layers, isFree, pick }, ofLog) : ofLog()}
     </section>`
   }
 
@@ -138,7 +142,8 @@ class Bench extends Part {
     if (panel === 'messages') return diagram(session, sight)
     if (panel === 'script') return scriptView(session, sight)
     if (panel === 'compare') return comparison(shown)
-    if (panel === 'ledger') return sight.ledger && ledgerView(sight.ledger)
+    if (panel === 'ledger')
+      return sight.ledger && (sight.ledger.queues && queuePart ? queuePart.ledgerView : ledgerView)(sight.ledger)
     return html`<div class="bench-story" data-list="story">${factList(session, sight.story?.toReversed() ?? [])}</div>`
   }
 

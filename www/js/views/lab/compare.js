@@ -16,11 +16,13 @@ const PARTS = {
   commands: ({ script }) =>
     script.commands.map((command) => [`${seconds(command.at ?? 0)} ${commandWords(command)}`, '✓']),
   figures: ({ ledger }) =>
-    [...(ledger?.producers ?? []), ...(ledger?.groups ?? [])].flatMap(({ name, figures }) =>
-      figures.map(
-        ([figure, { value }]) => /** @type {[string, string]} */ ([figureName(`${figure}:${name}`), number(value)]),
+    [ledger?.producers, ledger?.groups, ledger?.publishers, ledger?.queues, ledger?.workers]
+      .flatMap((rows) => rows ?? [])
+      .flatMap(({ name, figures }) =>
+        figures.map(
+          ([figure, { value }]) => /** @type {[string, string]} */ ([figureName(`${figure}:${name}`), number(value)]),
+        ),
       ),
-    ),
   offsets: ({ logs = [] }) =>
     logs.map(({ partition, offset, producer, number, isAborted, processed }) => [
       t('lab.compare.place', { partition, offset }),

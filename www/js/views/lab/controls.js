@@ -16,12 +16,24 @@ const [PACE_MIN, PACE_MAX] = [5, 60000]
 const WORK_MS = 300
 
 /** @param {Session} session @param {Command} command */
-const button = (session, command, label = commandWords(command)) =>
+export const commandButton = (session, command, label = commandWords(command)) =>
   html`<button
     type="button"
     class=${command.do.startsWith('crash') ? 'danger' : ''}
     data-do=${command.do}
     @click=${() => session.command(command)}
+  >
+    ${label}
+  </button>`
+
+/** A small button in a picture. @param {Session} session @param {Command} command @param {string} label @param {() => unknown} act */
+export const quickButton = (session, command, label, act = () => session.command(command)) =>
+  html`<button
+    type="button"
+    class="small ${command.do.startsWith('crash') ? 'danger' : 'quiet'}"
+    data-quick=${command.do}
+    title=${commandWords(command)}
+    @click=${act}
   >
     ${label}
   </button>`
@@ -44,20 +56,7 @@ export function freeName({ script }, field, stem) {
 export function pictureControls(session, sight) {
   const { partitions, clients, links } = sight.scene
   const topic = partitions[0]?.topic
-  const short = (
-    /** @type {Command} */ command,
-    /** @type {string} */ label,
-    /** @type {() => unknown} */ act = () => session.command(command),
-  ) =>
-    html`<button
-      type="button"
-      class="small ${command.do.startsWith('crash') ? 'danger' : 'quiet'}"
-      data-quick=${command.do}
-      title=${commandWords(command)}
-      @click=${act}
-    >
-      ${label}
-    </button>`
+  const short = quickButton.bind(null, session)
   const asked = (/** @type {Command} */ command, /** @type {string} */ label) =>
     short(command, label, () => openCommand(session, sight, command))
   const consumer = (/** @type {string} */ group, /** @type {string} */ label) => {
@@ -112,21 +111,19 @@ export function brokerControls(session, { id, state }, { links }) {
     { do: 'isolate', brokers: [id] },
     ...(links.length ? [{ do: 'heal' }] : []),
   ]
-  return html`<div class="row">${commands.map((command) => button(session, command))}</div>`
+  return html`<div class="row">${commands.map((command) => commandButton(session, command))}</div>`
 }
 
-/** @param {Session} session @param {import('../../lab/types.js').Client} client */
-export function clientControls(session, { name: client, state, group, paceMs, count = null }) {
-  const running = [
-    ...(count === null ? [] : ['keepSending']),
-    'crashClient',
-    'stopClient',
-    ...(group ? [] : ['send', 'loseAck']),
-  ]
+/**
+ * @param {Session} session @param {Pick<import('../../lab/types.js').Client, 'name' | 'state' | 'paceMs' | 'count'>} client
+ * @param {string[]} more the commands that only its kind of client takes
+ */
+export function clientControls(session, { name: client, state, paceMs, count = null }, more) {
+  const running = [...(count === null ? [] : ['keepSending']), 'crashClient', 'stopClient', ...more]
   const names = state === 'running' ? running : state === 'stopping' ? ['crashClient'] : ['startClient']
   return html`<div class="row">
-    ${names.map((name) => button(session, { do: name, client }))}
-    ${button(session, { do: 'pace', client, ms: Math.min(paceMs * 4, PACE_MAX) }, t('lab.slower'))}
-    ${button(session, { do: 'pace', client, ms: Math.max(Math.round(paceMs / 4), PACE_MIN) }, t('lab.faster'))}
+    ${names.map((name) => commandButton(session, { do: name, client }))}
+    ${commandButton(session, { do: 'pace', client, ms: Math.min(paceMs * 4, PACE_MAX) }, t('lab.slower'))}
+    ${commandButton(session, { do: 'pace', client, ms: Math.max(Math.round(paceMs / 4), PACE_MIN) }, t('lab.faster'))}
   </div>`
 }

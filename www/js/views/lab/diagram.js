@@ -6,8 +6,8 @@ import { t } from '../../i18n/index.js'
 import { css } from '../../kit/css.js'
 import { rove } from '../../kit/roving.js'
 import { sentence } from './facts.js'
-import { laneClass, nodeName } from '../picture/names.js'
-import { frameLabel, recordNames, seconds } from './words.js'
+import { laneClass } from '../picture/names.js'
+import { actorName, frameLabel, recordNames, seconds } from './words.js'
 
 /**
  * @typedef {import('../../lab/types.js').Fact} Fact
@@ -40,7 +40,7 @@ export function diagram(session, { traffic = [], scene }) {
     <div class="diagram" ${css({ '--lanes': String(lanes.length) })}>
       <div>
         <p aria-hidden="true">
-          ${lanes.map((node) => (node === null ? html`<small>${t('lab.storage')}</small>` : html`<b>${nodeName(node)}</b>`))}
+          ${lanes.map((node) => (node === null ? html`<small>${t('lab.storage')}</small>` : html`<b>${actorName(node)}</b>`))}
         </p>
         <ol @keydown=${rove}>
           ${repeat(traffic, ({ id }) => id, row)}

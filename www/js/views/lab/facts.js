@@ -3,8 +3,7 @@ import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { t } from '../../i18n/index.js'
 import { rove } from '../../kit/roving.js'
-import { nodeName } from '../picture/names.js'
-import { factWords, seconds } from './words.js'
+import { actorName, factWords, seconds } from './words.js'
 
 /** @typedef {import('../../lab/types.js').Fact} Fact */
 
@@ -12,7 +11,7 @@ import { factWords, seconds } from './words.js'
 export function sentence(fact) {
   const { text, tone = '' } = factWords(fact)
   const isOrder = ['command', 'refused'].includes(fact.kind)
-  return html`<span class="fact-text ${tone}">${isOrder ? '' : html`<b>${nodeName(fact.node)}</b>`} ${text}</span>`
+  return html`<span class="fact-text ${tone}">${isOrder ? '' : html`<b>${actorName(fact.node)}</b>`} ${text}</span>`
 }
 
 /**

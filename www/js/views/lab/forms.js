@@ -13,7 +13,7 @@ import { errorNote, figureName } from './words.js'
 
 const SIGNS = ['==', '!=', '>', '>=', '<', '<=']
 /** A command's sentence with blanks is its name in the list. */
-const BLANKS = Object.fromEntries(Object.keys(FIELDS).map((name) => [name, '…']))
+const blanks = () => Object.fromEntries(Object.keys(FIELDS).map((name) => [name, '…']))
 
 /**
  * A dialog that closes when `submit` finds nothing wrong.
@@ -104,7 +104,7 @@ export function askCommand({ command, others, inLesson = false, submit }) {
         ${Object.entries(SUBJECTS).map(
           ([subject, names]) =>
             html`<optgroup label=${t(`lab.subject.${subject}`)}>
-              ${names.split(' ').map((name) => html`<option value=${name} .selected=${name === texts.do}>${t(`lab.do.${name}`, BLANKS)}</option>`)}
+              ${names.split(' ').map((name) => html`<option value=${name} .selected=${name === texts.do}>${t(`lab.do.${name}`, blanks())}</option>`)}
             </optgroup>`,
         )}
       </select>

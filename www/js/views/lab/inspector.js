@@ -2,6 +2,7 @@
 import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
+import { queuePart } from '../../lab/queue-part.js'
 import { brokerControls, clientControls } from './controls.js'
 import { factList, sentence } from './facts.js'
 import { nodeName, partitionName } from '../picture/names.js'
@@ -47,14 +48,16 @@ export function details(session, { explanation, trace, scene }, selection, isFre
       return {
         title: client.name,
         body: html`<p>${pace}</p>
-          ${controls(clientControls(session, client))}`,
+          ${controls(clientControls(session, client, client.group ? [] : ['send', 'loseAck']))}`,
       }
     }
+    default:
+      return (scene.queues && queuePart?.details(session, scene.queues, selection, controls)) ?? absent
   }
 }
 
 /** @param {Session} session @param {Explanation} explanation */
-function ofFact(session, { fact, causes, effects, frame }) {
+function ofFact(session, { fact, causes, effects, frame, steps }) {
   const traces = fact.records
     .slice(0, 6)
     .map(
@@ -92,6 +95,12 @@ function ofFact(session, { fact, causes, effects, frame }) {
       effects.length
         ? html`<h3>${t('lab.effects')}</h3>
             <div data-list="effects">${factList(session, effects)}</div>`
+        : ''
+    }
+    ${
+      steps
+        ? html`<h3>${t('lab.trace', { number: String(fact.messages[0]) })}</h3>
+            <div data-list="trace">${factList(session, steps)}</div>`
         : ''
     }`
   return { title: sentence(fact), body }

@@ -7,6 +7,7 @@ import { addKey } from '../../kit/keys.js'
 import { route } from '../../kit/router.js'
 import { labAddress, save, sourceAddress, textOf, writeAddress } from '../../lab/address.js'
 import { FIRST_RUN, follow, session } from '../../lab/free-play.js'
+import { loadQueuePart } from '../../lab/queue-part.js'
 import '../learn/present.js'
 import './bench.js'
 import { openCommand } from './controls.js'
@@ -49,6 +50,7 @@ class Lab extends Part {
     const { run, error } = this.session
     const again = html`<p>
       <button type="button" data-do="new" @click=${() => this.#open(FIRST_RUN)}>${t('lab.new')}</button>
+      <button type="button" data-do="new-queues" @click=${() => this.#openQueues()}>${t('lab.new')} (RabbitMQ)</button>
     </p>`
     return html`<div class="head lab-head">
         <h1>${t('nav.lab')}</h1>
@@ -138,6 +140,14 @@ class Lab extends Part {
     await this.session.pause()
     if (await this.session.open(script)) this.session.remember(true)
     scrollTo({ top: 0 })
+  }
+
+  async #openQueues() {
+    try {
+      await this.#open((await loadQueuePart()).FIRST_RUN)
+    } catch (error) {
+      await this.session.fail(error)
+    }
   }
 
   async #showInAllViews() {

@@ -12,7 +12,9 @@ import { figureName } from './words.js'
 
 /** Figures that are shown although they are 0. */
 const ALWAYS = ['sent', 'acked', 'inLog', 'reachedLog', 'offsetsInLog', 'lost', 'delivered', 'deliveredAgain', 'lag']
-/** Worst first, each with the rows that count it. @type {[string, keyof Ledger][]} */
+/** The same in a run with queues. */
+const ALWAYS_OF_QUEUES = ['published', 'vanished', 'queued', 'finished']
+/** Worst first, each with the rows that count it. @type {[string, 'producers' | 'groups'][]} */
 const HARMS = [
   ['lost', 'producers'],
   ['missing', 'producers'],
@@ -27,7 +29,7 @@ const countOf = ({ figures }, figure) => figures.find(([name, { value }]) => nam
 
 /** @param {Ledger} ledger @param {unknown} [verdict] of a ledger that does not know enough for the usual one */
 export function ledgerView(ledger, verdict = ledgerVerdict(ledger)) {
-  const rows = (/** @type {keyof Ledger} */ part, shown = ledger[part]) =>
+  const rows = (/** @type {'producers' | 'topics' | 'groups'} */ part, shown = ledger[part]) =>
     shown.map((row) => rowView(t(`lab.ledger.${part}`, { name: row.name }), row))
   const repeats = (/** @type {Row} */ topic) =>
     ledger.producers.some((row) =>
@@ -56,16 +58,16 @@ export function ledgerVerdict(ledger) {
 }
 
 /** @param {string} title @param {Row} row */
-function rowView(title, { name, figures, order = [] }) {
+export function rowView(title, { name, figures, order = [] }) {
   const placed = figures.filter(([, { offsets }]) => offsets)
   return html`<div class="ledger-row" data-row=${name}>
     <b>${title}</b>
     <dl>
       ${figures
-        .filter(([figure, { value }]) => value || ALWAYS.includes(figure))
+        .filter(([figure, { value }]) => value || [...ALWAYS, ...ALWAYS_OF_QUEUES].includes(figure))
         .map(
           ([figure, { value }]) =>
-            html`<div class=${value && HARMS.some(([harm]) => harm === figure) ? 'bad' : ''}>
+            html`<div class=${value && (figure === 'vanished' || HARMS.some(([harm]) => harm === figure)) ? 'bad' : ''}>
               <dt>${figureName(figure)}</dt>
               <dd data-figure=${figure}>${number(value)}</dd>
             </div>`,

@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { reasonOf, t } from '../../i18n/index.js'
 import { COMMANDS, typed } from '../../lab/commands.js'
 import { Mistake, NotBuilt } from '../../lab/engine.js'
+import { queuePart } from '../../lab/queue-part.js'
 import { inWords } from '../../state/timeline.js'
 import { nodeName, partitionName } from '../picture/names.js'
 
@@ -10,6 +11,12 @@ import { nodeName, partitionName } from '../picture/names.js'
 
 /** 2.304 s @param {number} ms */
 export const seconds = (ms) => t('lab.seconds', { time: (ms / 1000).toFixed(3) })
+
+/** The engine's name of the queue server (lab/src/queues/ledger.rs). */
+const QUEUE_SERVER = 'queue server'
+
+/** @param {import('../../lab/types.js').Node} node */
+export const actorName = (node) => (node === QUEUE_SERVER ? t('queues.server') : nodeName(node))
 
 /** #4, #5 @param {number[]} numbers */
 export function recordNames(numbers) {
@@ -68,6 +75,8 @@ export function factWords(fact) {
   switch (kind) {
     case 'command':
       return { text: commandWords(fact.command), tone: 'command' }
+    case 'queue':
+      return queuePart?.stepWords(fact) ?? { text: fact.step }
     case 'event':
       return eventWords({ ...fact.event, coded: fact.coded })
     case 'frame':
@@ -117,7 +126,7 @@ export function factWords(fact) {
 /** @param {Fact} frame */
 function frameWords(frame) {
   const { answers, api, numbers, arrives, error } = frame
-  const params = { what: frameLabel(frame), to: nodeName(frame.to), records: recordNames(numbers) }
+  const params = { what: frameLabel(frame), to: actorName(frame.to), records: recordNames(numbers) }
   const kind = answers !== null ? 'response' : api === 'Fetch' && numbers.length ? 'confirms' : 'request'
   const text = t(`lab.frame.${kind}`, params)
   return { text: arrives === null ? t('lab.frame.lost', { text }) : text, tone: arrives === null || error ? 'bad' : '' }

@@ -1,6 +1,6 @@
 // The course's table of contents: the short path, the statements with their lessons, and the glossary.
 import { html } from 'lit'
-import { t } from '../../i18n/index.js'
+import { addTexts, t } from '../../i18n/index.js'
 import { glossary, lessonOf } from '../../kit/terms.js'
 import { View } from '../../kit/view.js'
 import { CHAPTERS, LESSONS, SHORT_PATH, fetchLesson, isDone, lessonAddress } from '../../lab/course.js'
@@ -12,6 +12,7 @@ const CHANGED = ['again', 'keyless', 'acks', 'quorum']
 class Contents extends View {
   static properties = { statement: {} }
   /** By lesson. @type {Map<string, import('../../lab/lesson-types.js').Text> | null} */ #titles = null
+  /** The chapters whose texts have arrived. @type {[string, Record<string, string[]>][]} */ #chapters = []
   /** The statement that was scrolled to. */ #shown = ''
 
   constructor() {
@@ -31,7 +32,7 @@ class Contents extends View {
       </header>
       ${
         this.#titles
-          ? [this.#shortPath(), Object.entries(CHAPTERS).map(([name, statements]) => this.#chapter(name, statements))]
+          ? [this.#shortPath(), this.#chapters.map(([name, statements]) => this.#chapter(name, statements))]
           : html`<p class="note" role="status">${t('lessons.loading')}</p>`
       }
       <section class="course-own" aria-labelledby="course-own">
@@ -114,7 +115,10 @@ class Contents extends View {
       fetchLesson(id)
         .then((json) => JSON.parse(json).title)
         .catch(() => ({ en: id }))
+    const texts = Promise.all(['queues-course', 'queues'].map(addTexts)).catch(() => null)
     const titles = await Promise.all(LESSONS.map(titleOf))
+    this.#chapters = Object.entries(CHAPTERS)
+    if (!(await texts)) this.#chapters = this.#chapters.filter(([name]) => name !== 'rabbitmq')
     this.#titles = new Map(LESSONS.map((id, index) => [id, titles[index]]))
     this.requestUpdate()
   }

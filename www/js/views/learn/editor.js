@@ -10,7 +10,8 @@ import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { fetchLesson } from '../../lab/course.js'
 import { Mistake } from '../../lab/engine.js'
-import { upgraded } from '../../lab/lesson-format.js'
+import { LESSON_VERSION, QUEUES_VERSION, upgraded } from '../../lab/lesson-format.js'
+import { loadQueuePartFor, queuePart } from '../../lab/queue-part.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
 import { Fields } from './draft.js'
@@ -49,6 +50,7 @@ class Editor extends Part {
       </button>`
     const take = (/** @type {File} */ file) => this.#attempt(async () => this.#take(await textOf(file)))
     const edited = () => {
+      if (this.#draft) this.#draft.version = versionOf(this.#draft)
       store('draft', JSON.stringify(this.#draft))
       this.requestUpdate()
     }
@@ -76,6 +78,7 @@ class Editor extends Part {
     const [link, from, kept] = [query.get('lesson'), query.get('from'), stored('draft') ?? '']
     // A reload must not begin again.
     writeAddress('#/lessons/edit', false)
+    await loadQueuePartFor(kept)
     this.#draft ??= isEditable(kept) ? upgraded(JSON.parse(kept)) : null
     if (link || from || !this.#draft)
       await this.#take(link ? unpacked(link) : inOneLanguage(await fetchLesson(from ?? EXAMPLE)), !link && !from)
@@ -83,6 +86,7 @@ class Editor extends Part {
 
   /** Makes a lesson the draft. One with a mistake can be repaired here, if the fields can show it. @param {string} text */
   async #take(text, isExample = false) {
+    await loadQueuePartFor(text)
     // For any other text the engine says what is wrong.
     if (!isEditable(text)) await this.session.workingEngine().playLesson(text)
     const [lesson, own] = [upgraded(JSON.parse(text)), stored('draft')]
@@ -122,6 +126,12 @@ class Editor extends Part {
   }
 }
 customElements.define('tabmq-lesson-editor', Editor)
+
+/** The earliest version that can hold a draft. @param {import('../../lab/lesson-types.js').Lesson} draft */
+const versionOf = ({ steps }) =>
+  steps.some(({ commands = [] }) => commands.some((command) => queuePart?.isAboutQueues(command)))
+    ? QUEUES_VERSION
+    : LESSON_VERSION
 
 /** @param {string} address */
 function copyLink(address) {

@@ -5,7 +5,6 @@ import { live } from 'lit/directives/live.js'
 import { t } from '../../i18n/index.js'
 import { addKey } from '../../kit/keys.js'
 import { navigate, route } from '../../kit/router.js'
-import { withTerms } from '../../kit/terms.js'
 import { labAddress, numberIn, unpacked, writeAddress } from '../../lab/address.js'
 import {
   LESSONS,
@@ -17,11 +16,12 @@ import {
   progressOf,
 } from '../../lab/course.js'
 import { layersAt, questionOf, said } from '../../lab/lesson-format.js'
+import { loadQueuePartFor } from '../../lab/queue-part.js'
 import '../lab/bench.js'
 import { Part } from '../lab/part.js'
 import { errorNote, loadingNote } from '../lab/words.js'
 import './present.js'
-import { sideBySide, verdict } from './verdict.js'
+import { explained, sideBySide, verdict } from './verdict.js'
 
 /**
  * @typedef {import('../../lab/lesson-types.js').Lesson} Lesson
@@ -116,7 +116,7 @@ export class LessonView extends Part {
             ${current ? t('lessons.step', { step: step + 1, count: lesson.steps.length }) : t('lessons.verdict', { label: said(lesson.runs[run].label) })}
             ${step ? '' : html`· <bdi>${said(lesson.summary)}</bdi>`}
           </h2>
-          ${current ? html`<p dir="auto">${withTerms(said(current.text))}</p>` : verdict(place)}
+          ${current ? html`<p dir="auto">${explained(lesson, current.text)}</p>` : verdict(place)}
         </div>
         ${current ? this.#prediction(place) : sideBySide(place, (run) => addressOf({ ...place, run }, '&watch=1'))}
         <div class="lesson-buttons">
@@ -254,6 +254,7 @@ export class LessonView extends Part {
   /** @param {string} id @param {string | null} link */
   async #load(id, link) {
     const text = link === null ? await fetchLesson(id) : unpacked(link)
+    await loadQueuePartFor(text)
     const outcomes = await this.session.workingEngine().playLesson(text)
     return {
       id,

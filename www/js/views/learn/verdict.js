@@ -1,11 +1,23 @@
 // The end of a lesson: what the cluster has answered beside the reader's prediction, and all settings side by side.
 import { html, nothing } from 'lit'
 import { number, t } from '../../i18n/index.js'
-import { withTerms } from '../../kit/terms.js'
-import { said, verdictOf } from '../../lab/lesson-format.js'
+import { term, withTerms } from '../../kit/terms.js'
+import { QUEUES_VERSION, said, verdictOf } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
 /** @typedef {import('./lesson.js').Place} Place */
+
+/**
+ * A text with its terms. In a lesson about queues only the marked ones count: "ack" means something else there.
+ * @param {Place['lesson']} lesson @param {import('../../lab/lesson-types.js').Text} text
+ */
+export function explained({ version }, text) {
+  if (version < QUEUES_VERSION) return withTerms(said(text))
+  const marked = (/** @type {string[]} */ [id, words = id]) => term(id, words)
+  return said(text)
+    .split(/\[\[(.+?)\]\]/)
+    .map((part, index) => (index % 2 ? marked(part.split('|')) : part))
+}
 
 /** @param {Place} place */
 export function verdict({ lesson, outcomes, run, progress }) {
@@ -13,7 +25,7 @@ export function verdict({ lesson, outcomes, run, progress }) {
   const words = predicted && { answer: said(predicted.text), found: said(found.text) }
   const isRight = predicted === found
   return html`${words ? html`<p class="lesson-prediction ${isRight ? 'good' : 'warn'}">${t(isRight ? 'lessons.right' : 'lessons.wrong', words)}</p>` : ''}
-    <p dir="auto">${withTerms(said(lesson.reason))}</p>
+    <p dir="auto">${explained(lesson, lesson.reason)}</p>
     ${lesson.figures?.length ? figureTable(lesson, outcomes) : ''}`
 }
 

@@ -1,0 +1,148 @@
+//! The AMQP client that declares exchanges, queues and bindings, one after the other.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use bytes::Bytes;
+use tabmq::coded;
+use tabmq::coded::Coded;
+use tabmq::queue_sim::{Host, Method, methods};
+use tabmq::queues::{Table, Value};
+
+use super::connection::{Connection, Said};
+use super::spec::{BindingSpec, ExchangeSpec, QueueSpec};
+use crate::command::Name;
+use crate::fact::FactId;
+use crate::hosts::Done;
+use crate::observed::Observed;
+use crate::operator::{OPERATOR, refuse};
+
+/// Of exchanges, and of queues.
+const NAMES_MAX: usize = 8;
+const BINDINGS_MAX: usize = 32;
+
+#[derive(Clone)]
+pub struct Admin {
+    pub connection: Connection,
+    /// Each with its command. The first one is sent while the channel is open.
+    calls: VecDeque<(FactId, Method)>,
+    is_open: bool,
+    is_sent: bool,
+    /// What commands have asked for.
+    pub exchanges: BTreeSet<Name>,
+    pub queues: BTreeSet<Name>,
+    bindings: BTreeSet<(Name, Name, String)>,
+}
+
+impl Admin {
+    pub fn new() -> Self {
+        let (calls, is_open, is_sent, exchanges, queues, bindings) = Default::default();
+        Self {
+            connection: Connection::new(Name::of(OPERATOR)),
+            calls,
+            is_open,
+            is_sent,
+            exchanges,
+            queues,
+            bindings,
+        }
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    pub fn declare_exchange(&mut self, command: FactId, spec: &ExchangeSpec) -> Done {
+        admit(&mut self.exchanges, spec.exchange.clone(), NAMES_MAX)?;
+        let method = methods::declare_exchange(&spec.exchange, spec.kind.name(), Table::default());
+        self.calls.push_back((command, method));
+        Ok(())
+    }
+
+    pub fn declare_queue(&mut self, command: FactId, spec: &QueueSpec) -> Done {
+        self.knows(spec.dead_letter_exchange.as_ref(), None)?;
+        admit(&mut self.queues, spec.queue.clone(), NAMES_MAX)?;
+        // A key alone names a queue behind the default exchange.
+        let exchange = spec.dead_letter_exchange.as_deref().or(spec.dead_letter_key.as_ref().map(|_| ""));
+        let arguments = [
+            ("x-message-ttl", spec.ttl_ms.map(|ms| Value::I32(ms.0))),
+            ("x-max-length", spec.max_length.map(|count| Value::I32(count.0))),
+            ("x-dead-letter-exchange", exchange.map(Value::text)),
+            ("x-dead-letter-routing-key", spec.dead_letter_key.as_deref().map(Value::text)),
+        ];
+        let arguments = arguments.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        self.calls.push_back((command, methods::declare_queue(&spec.queue, arguments)));
+        Ok(())
+    }
+
+    pub fn bind(&mut self, command: FactId, BindingSpec { exchange, queue, pattern }: &BindingSpec) -> Done {
+        self.knows(Some(exchange), Some(queue))?;
+        admit(&mut self.bindings, (exchange.clone(), queue.clone(), pattern.to_string()), BINDINGS_MAX)?;
+        self.calls.push_back((command, methods::bind(queue, exchange, pattern)));
+        Ok(())
+    }
+
+    pub fn unbind(
+        &mut self,
+        command: FactId,
+        BindingSpec { exchange, queue, pattern }: &BindingSpec,
+    ) -> Done {
+        self.knows(Some(exchange), Some(queue))?;
+        self.bindings.remove(&(exchange.clone(), queue.clone(), pattern.to_string()));
+        let [queue, exchange, routing_key] =
+            [&**queue, &**exchange, &**pattern].map(|text| Bytes::from(text.to_owned()));
+        let method = Method::QueueUnbind { queue, exchange, routing_key, arguments: Table::default() };
+        self.calls.push_back((command, method));
+        Ok(())
+    }
+
+    /// Fails unless earlier commands have declared these.
+    pub fn knows(&self, exchange: Option<&Name>, queue: Option<&Name>) -> Done {
+        if let Some(exchange) = exchange.filter(|name| !self.exchanges.contains(name)) {
+            return Err(coded!("labNoExchange", "there is no exchange {exchange}", exchange));
+        }
+        match queue.filter(|name| !self.queues.contains(name)) {
+            Some(queue) => Err(coded!("labNoQueue", "there is no queue {queue}", queue)),
+            None => Ok(()),
+        }
+    }
+
+    /// Takes results, and sends the next call. After a lost connection the open call is sent again.
+    pub fn act(&mut self, lab: &mut Observed, host: &mut Host) {
+        while let Some(said) = self.connection.next() {
+            match said {
+                Said::Opened => self.is_open = true,
+                Said::Closed => (self.is_open, self.is_sent) = (false, false),
+                Said::Received(received) if received.channel != 0 => {
+                    self.calls.pop_front();
+                    self.is_sent = false;
+                }
+                Said::Received(_) => {}
+                Said::Refused(text) => {
+                    if let Some((command, _)) = self.calls.pop_front() {
+                        refuse(lab, command, Coded::other(text));
+                    }
+                }
+            }
+        }
+        if let Some((_, method)) = self.calls.front() {
+            self.connection.connect(host, lab.now());
+            if self.is_open && !std::mem::replace(&mut self.is_sent, true) {
+                self.connection.send(method);
+            }
+        }
+        self.connection.flush(host, lab.now());
+    }
+}
+
+fn admit<T: Ord>(known: &mut BTreeSet<T>, new: T, max: usize) -> Done {
+    if known.len() >= max && !known.contains(&new) {
+        return Err(coded!(
+            "labQueuesMax",
+            "a run has at most {names} exchanges, {names} queues and {bindings} bindings",
+            names = NAMES_MAX,
+            bindings = BINDINGS_MAX
+        ));
+    }
+    known.insert(new);
+    Ok(())
+}

@@ -1,0 +1,178 @@
+//! A publisher or a worker with its process: it starts, stops and is killed, and has a connection while it runs.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use tabmq::coded;
+use tabmq::queue_sim::{Heard, Host};
+
+use super::connection::{Connection, Said};
+use super::ledger::Ledger;
+use super::publisher::Publisher;
+use super::spec::{PublisherSpec, WorkerSpec};
+use super::status::Status;
+use super::worker::{Task, Worker};
+use crate::command::{Content, Name};
+use crate::fact::{FactId, Node, Process, What};
+use crate::hosts::Done;
+use crate::observed::Observed;
+
+#[derive(Clone)]
+pub struct Client {
+    pub spec: Spec,
+    pub status: Status,
+    /// `None` while it is stopped or crashed.
+    running: Option<(Program, Connection)>,
+}
+
+#[derive(Clone)]
+pub enum Spec {
+    Publisher(Rc<PublisherSpec>),
+    Worker(Rc<WorkerSpec>),
+}
+
+#[derive(Clone)]
+enum Program {
+    Publisher(Publisher),
+    Worker(Worker),
+}
+
+/// What a client acts on.
+pub struct Context<'a> {
+    pub lab: &'a mut Observed,
+    pub host: &'a mut Host,
+    pub ledger: &'a mut Ledger,
+    /// False until the declarations of earlier commands are done.
+    pub may_connect: bool,
+    /// The fact of the server's last end.
+    pub server_end: Option<FactId>,
+}
+
+impl Client {
+    /// A client that has not started yet.
+    pub fn new(spec: Spec) -> Self {
+        let (name, pace, count) = match &spec {
+            Spec::Publisher(spec) => (spec.client.clone(), spec.every_ms, spec.count),
+            Spec::Worker(spec) => (spec.client.clone(), spec.work_ms, None),
+        };
+        let status = Status {
+            name,
+            state: Process::Stopped,
+            changed: 0,
+            pace_ms: pace.0,
+            count: count.map(|count| count.0),
+            done: 0,
+            finished: VecDeque::new(),
+            has_crashed: false,
+        };
+        Self { spec, status, running: None }
+    }
+
+    /// A worker's deliveries. It works on the first one.
+    pub fn tasks(&self) -> impl Iterator<Item = &Task> {
+        let worker = self.running.iter().filter_map(|(program, _)| match program {
+            Program::Worker(worker) => Some(worker),
+            Program::Publisher(_) => None,
+        });
+        worker.flat_map(|worker| &worker.tasks)
+    }
+
+    /// True while it has messages to publish, confirms to wait for, or a delivery to work on.
+    pub fn is_busy(&self) -> bool {
+        match &self.running {
+            Some((Program::Publisher(publisher), _)) => self.status.has_more() || !publisher.is_idle(),
+            _ => self.tasks().next().is_some(),
+        }
+    }
+
+    pub fn change(&mut self, at: &mut Context<'_>, to: Process) -> Done {
+        self.status.state.allows(&self.status.name, to)?;
+        self.status.state = to;
+        self.status.changed = at.lab.recorder.note(self.node(), Vec::new(), What::Process { state: to }).id;
+        match (to, &self.spec) {
+            (Process::Running, Spec::Publisher(spec)) => {
+                self.start(Program::Publisher(Publisher::new(spec.clone())))
+            }
+            (Process::Running, Spec::Worker(spec)) => self.start(Program::Worker(Worker::new(spec.clone()))),
+            (Process::Crashed, _) => self.end(at),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    pub fn send(&mut self, command: FactId, key: Option<Name>, content: Content) -> Done {
+        match &mut self.running {
+            Some((Program::Publisher(publisher), _)) if content != Content::Tombstone => {
+                publisher.send(key, content, command);
+                Ok(())
+            }
+            Some((Program::Publisher(_), _)) => Err(self.not_kafka()),
+            _ => Err(coded!("notProducer", "{name} is not a running producer", name = self.status.name)),
+        }
+    }
+
+    /// Why a command that is only for Kafka's clients is refused.
+    pub fn not_kafka(&self) -> coded::Coded {
+        coded!(
+            "labNotKafka",
+            "this is for Kafka's clients, and {name} is a client of queues",
+            name = self.status.name
+        )
+    }
+
+    /// Takes what has arrived. Returns false if it is for somebody else.
+    pub fn take(&mut self, host: &mut Host, now: i32, heard: &Heard) -> bool {
+        self.running.as_mut().is_some_and(|(_, connection)| connection.take(host, now, heard))
+    }
+
+    /// Does what is due.
+    pub fn act(&mut self, at: &mut Context<'_>) {
+        let (node, now) = (self.node(), at.lab.now());
+        let Some((program, connection)) = &mut self.running else { return };
+        let (recorder, mut cause) = (&mut at.lab.recorder, None);
+        while let Some(said) = connection.next() {
+            if let Said::Refused(error) = &said {
+                at.lab.ledger.count("failures", &self.status.name);
+                let what = What::Failed { error: error.clone() };
+                let failed = recorder.add(node.clone(), Some(self.status.changed), Vec::new(), what).id;
+                at.ledger.cut_off(recorder, Some(&self.status.name), failed);
+                (self.status.state, cause) = (Process::Crashed, Some(failed));
+            }
+            match program {
+                Program::Publisher(publisher) => {
+                    publisher.hear(recorder, at.ledger, connection, said, at.server_end)
+                }
+                Program::Worker(worker) => worker.hear(connection, said),
+            }
+        }
+        match program {
+            Program::Publisher(publisher) => publisher.act(recorder, at.ledger, connection, &mut self.status),
+            Program::Worker(worker) => worker.act(recorder, at.ledger, connection, &mut self.status),
+        }
+        if let state @ (Process::Stopped | Process::Crashed) = self.status.state {
+            self.status.changed = recorder.add(node, cause, Vec::new(), What::Process { state }).id;
+            return self.end(at);
+        }
+        if at.may_connect {
+            connection.connect(at.host, now);
+        }
+        connection.flush(at.host, now);
+    }
+
+    fn node(&self) -> Node {
+        Node::Client(self.status.name.clone())
+    }
+
+    fn start(&mut self, program: Program) {
+        self.running = Some((program, Connection::new(self.status.name.clone())));
+    }
+
+    fn end(&mut self, at: &mut Context<'_>) {
+        if let Some((_, mut connection)) = self.running.take() {
+            connection.hang_up(at.host, at.lab.now());
+        }
+        if let Spec::Worker(spec) = &self.spec {
+            at.ledger.end_worker(&mut at.lab.recorder, &spec.client, spec.auto_ack, self.status.changed);
+        }
+    }
+}

@@ -1,0 +1,338 @@
+//! What became of each message. It enters the server's trace and the clients' own steps, and notes each as a fact whose
+//! cause is the step before it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq::queues::{Event, MessageId};
+
+use super::step::{QueueFact, Step};
+use crate::command::Name;
+use crate::fact::{FactId, Node, What};
+use crate::recorder::{Cause, Recorder};
+
+/// The queue server's name in facts. No client can have it.
+pub const SERVER: &str = "queue server";
+
+/// What is counted for each message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Counted {
+    Published,
+    Republished,
+    Confirmed,
+    Unconfirmed,
+    Unrouted,
+    Vanished,
+    Queued,
+    Redelivered,
+    Finished,
+    FinishedAgain,
+    Overtaken,
+    Rejected,
+    DeadLettered,
+    Discarded,
+}
+
+/// A message's number, with the queue and the worker concerned.
+type Place = (i32, Option<Name>, Option<Name>);
+
+#[derive(Clone, Default)]
+pub struct Ledger {
+    /// The publisher of each message, and the time of its first publish. Message #1 is the first.
+    pub messages: Vec<(Name, i32)>,
+    counts: BTreeMap<Counted, BTreeMap<Place, usize>>,
+    /// Published, and not routed yet.
+    under_way: BTreeSet<i32>,
+    /// What the server has, ready or unacked, by queue and the server's id.
+    held: BTreeMap<(Name, u64), i32>,
+    /// The server's last id of each message in each queue.
+    ids: BTreeMap<(i32, Name), u64>,
+    /// The last fact of each message in each queue, and before any queue.
+    last: BTreeMap<(i32, Option<Name>), FactId>,
+    /// The worker that has a delivery, while its ack or its work is open.
+    holders: BTreeMap<(i32, Name), Name>,
+    /// The highest number that was finished from each queue.
+    newest: BTreeMap<Name, i32>,
+    /// When each worker, and any worker of each queue, last finished a message.
+    pub finished_at: BTreeMap<Name, i32>,
+    /// The fact of each worker's last end.
+    ends: BTreeMap<Name, FactId>,
+}
+
+/// The body of a message.
+pub fn body_of(number: i32) -> String {
+    format!("#{number}")
+}
+
+/// The reverse of `body_of`.
+pub fn number_in(body: &str) -> Option<i32> {
+    body.strip_prefix('#')?.parse().ok()
+}
+
+impl Ledger {
+    /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was counted.
+    pub fn counted(&self, what: Counted, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
+        let is_chosen = |(number, queue, worker): &Place| {
+            queue.iter().chain(worker).chain(self.publisher_of(*number)).any(|name| chosen(name))
+        };
+        let places = self.counts.get(&what).into_iter().flatten().filter(|(place, _)| is_chosen(place));
+        places.flat_map(|(place, count)| std::iter::repeat_n(place.0, *count)).collect()
+    }
+
+    pub fn publisher_of(&self, number: i32) -> Option<&Name> {
+        self.messages.get(usize::try_from(number - 1).ok()?).map(|(publisher, _)| publisher)
+    }
+
+    /// The server's id of a message; 0 if it was never in the queue.
+    pub fn id_of(&self, number: i32, queue: &Name) -> u64 {
+        self.ids.get(&(number, queue.clone())).copied().unwrap_or(0)
+    }
+
+    /// Enters a new message, and returns its number. `cause` is its command, or its publisher's start.
+    pub fn publish(&mut self, to: &mut Recorder, by: &Name, key: Name, confirms: bool, cause: FactId) -> i32 {
+        self.messages.push((by.clone(), to.now));
+        let number = self.messages.len() as i32;
+        self.count(Counted::Published, number, None, None);
+        if confirms {
+            self.count(Counted::Unconfirmed, number, None, None);
+        }
+        self.under_way.insert(number);
+        self.note(to, by, Some(cause), number, None, Step::Published { key });
+        number
+    }
+
+    /// `cause` is the server's end.
+    pub fn republish(&mut self, to: &mut Recorder, by: &Name, number: i32, cause: Option<FactId>) {
+        self.count(Counted::Republished, number, None, None);
+        self.under_way.insert(number);
+        self.note(to, by, cause, number, None, Step::Republished);
+    }
+
+    pub fn confirm(&mut self, to: &mut Recorder, by: &Name, number: i32) {
+        self.forget(Counted::Unconfirmed, number, None);
+        self.count(Counted::Confirmed, number, None, None);
+        self.note(to, by, None, number, None, Step::Confirmed);
+    }
+
+    /// Returns true if the message was finished from this queue before.
+    pub fn finish(&mut self, to: &mut Recorder, by: &Name, number: i32, queue: &Name) -> bool {
+        let is_again = self.has(Counted::Finished, number, Some(queue));
+        let what = if is_again { Counted::FinishedAgain } else { Counted::Finished };
+        self.count(what, number, Some(queue), Some(by));
+        let newest = self.newest.entry(queue.clone()).or_default();
+        *newest = number.max(*newest);
+        if number < *newest && !is_again {
+            self.count(Counted::Overtaken, number, Some(queue), Some(by));
+        }
+        self.finished_at.extend([by, queue].map(|name| (name.clone(), to.now)));
+        self.note(to, by, None, number, Some(queue), Step::Finished { is_again });
+        is_again
+    }
+
+    /// `requeue` is `None` for a worker with automatic acks.
+    pub fn reject(&mut self, to: &mut Recorder, by: &Name, number: i32, queue: &Name, requeue: Option<bool>) {
+        self.count(Counted::Rejected, number, Some(queue), Some(by));
+        self.note(to, by, None, number, Some(queue), Step::Rejected { requeue });
+        if requeue.is_none() {
+            let cause = self.last.get(&(number, Some(queue.clone()))).copied();
+            self.lose(to, by, cause, vec![(number, Some(queue.clone()))]);
+        }
+    }
+
+    /// A worker has settled a delivery, or has done the work of one that needs no ack.
+    pub fn release(&mut self, number: i32, queue: &Name) {
+        self.holders.remove(&(number, queue.clone()));
+    }
+
+    /// A worker has ended with the fact `end`. Deliveries that needed no ack end with it.
+    pub fn end_worker(&mut self, to: &mut Recorder, worker: &Name, auto_ack: bool, end: FactId) {
+        self.ends.insert(worker.clone(), end);
+        if auto_ack {
+            let theirs = self.holders.extract_if(.., |_, holder| holder == worker);
+            let gone = theirs.map(|((number, queue), _)| (number, Some(queue))).collect();
+            self.lose(to, worker, Some(end), gone);
+        }
+    }
+
+    /// What a publisher, or any, has sent and the server has not routed will never arrive.
+    pub fn cut_off(&mut self, to: &mut Recorder, publisher: Option<&Name>, cause: FactId) {
+        let (gone, others): (BTreeSet<_>, _) = std::mem::take(&mut self.under_way)
+            .into_iter()
+            .partition(|number| publisher.is_none() || self.publisher_of(*number) == publisher);
+        self.under_way = others;
+        self.lose(
+            to,
+            &Name::of(SERVER),
+            Some(cause),
+            gone.into_iter().map(|number| (number, None)).collect(),
+        );
+    }
+
+    /// A server has loaded `found`: queue, id, and the number if the body is in memory. `end` is its predecessor's.
+    pub fn reload(&mut self, to: &mut Recorder, found: Vec<(Name, u64, Option<i32>)>, end: Option<FactId>) {
+        let before = std::mem::take(&mut self.held);
+        for (queue, id, number) in found {
+            let by_id = || self.ids.iter().find(|((_, of), known)| *of == queue && **known == id);
+            if let Some(number) = number.or_else(|| by_id().map(|((number, _), _)| *number)) {
+                self.hold(number, &queue, id);
+            }
+        }
+        let copies = |held: &BTreeMap<(Name, u64), i32>| {
+            held.iter().map(|((queue, _), number)| (*number, queue.clone())).collect::<BTreeSet<_>>()
+        };
+        let (before, now) = (copies(&before), copies(&self.held));
+        // A dead letter that was not committed is in its first queue again.
+        let moved: BTreeSet<i32> = now.difference(&before).map(|(number, _)| *number).collect();
+        let gone = before.difference(&now).filter(|(number, _)| !moved.contains(number));
+        let gone = gone.map(|(number, queue)| (*number, Some(queue.clone()))).collect();
+        self.lose(to, &Name::of(SERVER), end, gone);
+    }
+
+    /// Enters an event of the server's trace. `worker` is the receiver of a delivery. Returns the message's number.
+    pub fn hear(&mut self, to: &mut Recorder, event: &Event, worker: Option<&Name>) -> Option<i32> {
+        use Event::*;
+        let (queue, message) = match event {
+            Routed { message, text, routing_key, exchanges, queues, cause, .. } => {
+                let number = number_in(text)?;
+                let queues: Vec<Name> = queues.iter().map(|queue| Name::of(queue)).collect();
+                let exchange = Name::of(exchanges.first().map_or("", |name| name));
+                if cause.is_none() {
+                    self.under_way.remove(&number);
+                }
+                self.route(to, number, *message, exchange, routing_key.clone(), queues);
+                return Some(number);
+            }
+            Delivered { queue, message, .. }
+            | Acked { queue, message, .. }
+            | Requeued { queue, message, .. }
+            | DeadLettered { queue, message, .. }
+            | Dropped { queue, message, .. } => (Name::of(queue), message.0),
+        };
+        let number = *self.held.get(&(queue.clone(), message))?;
+        let (mut cause, copy) = (None, (number, queue.clone()));
+        let (step, counted) = match event {
+            Delivered { redelivered, .. } => {
+                self.holders.insert(copy, worker?.clone());
+                let step = Step::Delivered { to: worker?.clone(), redelivered: *redelivered };
+                (step, redelivered.then_some(Counted::Redelivered))
+            }
+            Requeued { .. } => {
+                // A worker that gives a message back has released it. Otherwise its connection has ended.
+                cause = self.holders.remove(&copy).and_then(|holder| self.ends.get(&holder).copied());
+                (Step::Requeued, None)
+            }
+            DeadLettered { reason, .. } => {
+                (Step::DeadLettered { reason: *reason }, Some(Counted::DeadLettered))
+            }
+            Dropped { reason, .. } => (Step::Discarded { reason: *reason }, Some(Counted::Discarded)),
+            _ => (Step::Acked, None),
+        };
+        if let Some(what) = counted {
+            self.count(what, number, Some(&queue), worker);
+        }
+        if !matches!(step, Step::Delivered { .. } | Step::Requeued) {
+            self.held.remove(&(queue.clone(), message));
+        }
+        let id = self.note(to, &Name::of(SERVER), cause, number, Some(&queue), step);
+        if let DeadLettered { .. } = event {
+            self.last.insert((number, None), id);
+        }
+        Some(number)
+    }
+
+    fn route(
+        &mut self,
+        to: &mut Recorder,
+        number: i32,
+        id: MessageId,
+        from: Name,
+        key: String,
+        into: Vec<Name>,
+    ) {
+        let step = Step::Routed { exchange: from, key, queues: into.clone() };
+        let fact = self.note(to, &Name::of(SERVER), None, number, None, step);
+        if into.is_empty() {
+            self.count(Counted::Unrouted, number, None, None);
+        }
+        for queue in into {
+            self.count(Counted::Queued, number, Some(&queue), None);
+            self.hold(number, &queue, id.0);
+            self.last.insert((number, Some(queue)), fact);
+        }
+    }
+
+    fn hold(&mut self, number: i32, queue: &Name, id: u64) {
+        self.held.insert((queue.clone(), id), number);
+        self.ids.insert((number, queue.clone()), id);
+        self.forget(Counted::Vanished, number, Some(queue));
+    }
+
+    /// Counts messages as vanished, unless their work is done or their publisher still waits for a confirm.
+    fn lose(
+        &mut self,
+        to: &mut Recorder,
+        by: &Name,
+        cause: Option<FactId>,
+        mut gone: Vec<(i32, Option<Name>)>,
+    ) {
+        gone.retain(|(number, queue)| {
+            let is_sent_again = **by == *SERVER && self.has(Counted::Unconfirmed, *number, None);
+            !is_sent_again && !self.has(Counted::Finished, *number, queue.as_ref())
+        });
+        for (number, queue) in &gone {
+            self.count(Counted::Vanished, *number, queue.as_ref(), Some(by));
+        }
+        let messages: BTreeSet<i32> = gone.into_iter().map(|(number, _)| number).collect();
+        if !messages.is_empty() {
+            let fact =
+                QueueFact { messages: messages.into_iter().collect(), queue: None, step: Step::Vanished };
+            to.add(Node::Client(by.clone()), cause, Vec::new(), What::Queue(fact));
+        }
+    }
+
+    fn count(&mut self, what: Counted, number: i32, queue: Option<&Name>, worker: Option<&Name>) {
+        *self
+            .counts
+            .entry(what)
+            .or_default()
+            .entry((number, queue.cloned(), worker.cloned()))
+            .or_default() += 1;
+    }
+
+    fn places(&self, what: Counted, number: i32, queue: Option<&Name>) -> impl Iterator<Item = &Place> {
+        let from = self
+            .counts
+            .get(&what)
+            .into_iter()
+            .flat_map(move |all| all.range((number, queue.cloned(), None)..));
+        from.map(|(place, _)| place).take_while(move |place| place.0 == number && place.1.as_ref() == queue)
+    }
+
+    fn has(&self, what: Counted, number: i32, queue: Option<&Name>) -> bool {
+        self.places(what, number, queue).next().is_some()
+    }
+
+    fn forget(&mut self, what: Counted, number: i32, queue: Option<&Name>) {
+        for place in self.places(what, number, queue).cloned().collect::<Vec<_>>() {
+            self.counts.entry(what).or_default().remove(&place);
+        }
+    }
+
+    /// Without a `cause`, the message's last step in this queue is the cause.
+    fn note(
+        &mut self,
+        to: &mut Recorder,
+        by: &Name,
+        cause: Option<FactId>,
+        number: i32,
+        queue: Option<&Name>,
+        step: Step,
+    ) -> FactId {
+        let key = (number, queue.cloned());
+        let cause = cause.or_else(|| self.last.get(&key).copied());
+        let fact = QueueFact { messages: vec![number], queue: queue.cloned(), step };
+        let id = to.add(Node::Client(by.clone()), cause, Vec::new(), What::Queue(fact)).id;
+        self.last.insert(key, id);
+        to.cause = Cause::Fact(id);
+        id
+    }
+}

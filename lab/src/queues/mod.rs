@@ -1,0 +1,340 @@
+//! The queue server and its clients in a run. They exist from the first command about queues on, so a run without such a
+//! command has no trace of them.
+//!
+//! - `spec`: the fields of the commands. `admin` declares; a `client` is a `publisher` or a `worker`, with a `connection`.
+//! - `ledger`: what became of each message. It notes each `step` as a fact. `scene`: what the page draws.
+
+mod admin;
+mod client;
+mod connection;
+mod ledger;
+mod publisher;
+mod scene;
+pub mod spec;
+mod status;
+pub mod step;
+mod worker;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+use serde_json::{Value, json};
+use tabmq::coded;
+use tabmq::management;
+use tabmq::queue_server::State;
+use tabmq::queue_sim::{Heard, Host};
+use tabmq::queues::{ConnectionId, Event};
+use tabmq::sim::ToClient;
+
+use crate::command::{Command, Name};
+use crate::fact::{FactId, Node, Process, What, duration};
+use crate::hosts::Done;
+use crate::observed::Observed;
+use crate::recorder::Cause;
+use admin::Admin;
+use client::{Client, Context, Spec};
+use ledger::{Ledger, SERVER, number_in};
+use step::{QueueFact, Step};
+
+pub use ledger::Counted;
+
+/// The Lab's one virtual host.
+const VHOST: &str = "/";
+/// How many events of the trace are kept for the picture's flights.
+const EVENTS_MAX: usize = 100;
+/// More messages than a queue of a run can have.
+const MESSAGES_ALL: u16 = u16::MAX;
+
+#[derive(Clone)]
+pub struct QueueSide {
+    host: Host,
+    state: Process,
+    /// True once the running server has read its journal.
+    is_loaded: bool,
+    /// The facts of the server's last start and last end.
+    started: FactId,
+    ended: Option<FactId>,
+    /// The server's scene at its end, until another server has loaded the journal.
+    last_seen: Option<Rc<Value>>,
+    admin: Admin,
+    clients: Vec<Client>,
+    /// The client of each connection of the running server that has got a delivery.
+    receivers: BTreeMap<ConnectionId, Name>,
+    pub ledger: Ledger,
+    /// The last events, each with its time, and with positions in `clients` for its connection and consumer.
+    events: VecDeque<Rc<Value>>,
+}
+
+impl QueueSide {
+    /// Starts the server. A frame between it and a client takes from `latency_ms` to twice as long.
+    pub fn start(lab: &mut Observed, latency_ms: i32) -> Self {
+        let mut host = Host::new(lab.rng.next_u64());
+        (host.latency_min, host.latency_spread) = (duration(latency_ms), duration(latency_ms));
+        host.set_tracing(true);
+        let (is_loaded, started, ended, last_seen, clients, receivers, ledger, events) = Default::default();
+        let (state, admin) = (Process::Running, Admin::new());
+        let mut side = Self {
+            host,
+            state,
+            is_loaded,
+            started,
+            ended,
+            last_seen,
+            admin,
+            clients,
+            receivers,
+            ledger,
+            events,
+        };
+        side.started = side.set(lab, Process::Running);
+        side.host.start(&mut lab.world);
+        side
+    }
+
+    pub fn client_names(&self) -> impl Iterator<Item = &Name> {
+        self.clients.iter().map(|client| &client.status.name)
+    }
+
+    /// True if a client or a queue has a name that is `chosen`.
+    pub fn has(&self, chosen: impl Fn(&str) -> bool) -> bool {
+        self.client_names().chain(&self.admin.queues).any(|name| chosen(name))
+    }
+
+    /// True while a declaration, a message or a confirm is under way.
+    pub fn is_busy(&self) -> bool {
+        !self.admin.is_idle() || self.clients.iter().any(Client::is_busy)
+    }
+
+    /// The sum of `ready` or `unacked` over the `chosen` queues, as the server counts.
+    pub fn queue_count(&self, field: &str, chosen: impl Fn(&str) -> bool) -> i64 {
+        let seen = self.seen(0);
+        let queues = scene::each(&seen["queues"]).filter(|queue| queue["name"].as_str().is_some_and(&chosen));
+        queues.filter_map(|queue| queue[field].as_i64()).sum()
+    }
+
+    /// The time from the first publish to the last message that a `chosen` worker or queue has finished, in ms.
+    pub fn drain_ms(&self, chosen: impl Fn(&str) -> bool) -> i32 {
+        let last = self.ledger.finished_at.iter().filter(|(name, _)| chosen(name)).map(|(_, at)| *at).max();
+        last.zip(self.ledger.messages.first()).map_or(0, |(last, (_, first))| last - first)
+    }
+
+    /// The names of the publishers, the queues and the workers.
+    pub fn subjects(&self) -> [Vec<&Name>; 3] {
+        let (publishers, workers): (Vec<_>, Vec<_>) =
+            self.clients.iter().partition(|client| matches!(client.spec, Spec::Publisher(_)));
+        let [publishers, workers] =
+            [publishers, workers].map(|all| all.iter().map(|one| &one.status.name).collect());
+        [publishers, self.admin.queues.iter().collect(), workers]
+    }
+
+    /// What the page draws.
+    pub fn scene(&self) -> Value {
+        let state = match (self.state, self.host.state(self.host.newest())) {
+            (Process::Running, Some(State::Running)) => "running",
+            (Process::Running, Some(State::Blocked(_))) => "blocked",
+            (Process::Running, _) => "loading",
+            (Process::Frozen, _) => "frozen",
+            _ => "killed",
+        };
+        let mut scene = scene::scene(self.seen(scene::MESSAGES_MAX), &self.clients, &self.ledger);
+        scene["state"] = state.into();
+        scene["events"] = self.events.iter().map(|event| Value::clone(event)).collect();
+        scene
+    }
+
+    /// Carries out a command about queues, or about a client of queues. `id` is its fact.
+    pub fn carry_out(&mut self, lab: &mut Observed, id: FactId, command: &Command) -> Done {
+        match command {
+            Command::Exchange(spec) => self.admin.declare_exchange(id, spec),
+            Command::Queue(spec) => self.admin.declare_queue(id, spec),
+            Command::Bind(spec) => self.admin.bind(id, spec),
+            Command::Unbind(spec) => self.admin.unbind(id, spec),
+            Command::Publisher(spec) => {
+                self.admin.knows(spec.exchange.as_ref(), None)?;
+                self.enter(lab, Spec::Publisher(spec.clone()))
+            }
+            Command::Worker(spec) => {
+                self.admin.knows(None, Some(&spec.queue))?;
+                self.enter(lab, Spec::Worker(spec.clone()))
+            }
+            Command::CrashQueueServer {} => self.change(lab, Process::Crashed),
+            Command::FreezeQueueServer {} => self.change(lab, Process::Frozen),
+            Command::StartQueueServer {} => self.change(lab, Process::Running),
+            _ => self.command_client(lab, id, command),
+        }
+    }
+
+    /// Takes what has arrived from a broker. Returns false if it is for somebody else.
+    pub fn take(&mut self, lab: &mut Observed, what: &ToClient) -> bool {
+        lab.recorder.client = Some(Name::of(SERVER));
+        let is_taken = self.host.take(&mut lab.world, what);
+        self.listen(lab);
+        is_taken
+    }
+
+    /// Does what is due.
+    pub fn act(&mut self, lab: &mut Observed) {
+        lab.recorder.client = Some(Name::of(SERVER));
+        lab.recorder.cause = Cause::Timer(Node::Client(Name::of(SERVER)));
+        self.host.wake(&mut lab.world);
+        self.listen(lab);
+        self.admin.act(lab, &mut self.host);
+        let (clients, mut context) = self.context(lab);
+        clients.iter_mut().for_each(|client| client.act(&mut context));
+    }
+
+    fn context<'a>(&'a mut self, lab: &'a mut Observed) -> (&'a mut Vec<Client>, Context<'a>) {
+        let Self { host, ledger, clients, admin, ended, .. } = self;
+        (clients, Context { lab, host, ledger, may_connect: admin.is_idle(), server_end: *ended })
+    }
+
+    fn enter(&mut self, lab: &mut Observed, spec: Spec) -> Done {
+        let (clients, mut context) = self.context(lab);
+        let mut client = Client::new(spec);
+        client.change(&mut context, Process::Running)?;
+        clients.push(client);
+        Ok(())
+    }
+
+    fn command_client(&mut self, lab: &mut Observed, id: FactId, command: &Command) -> Done {
+        let (clients, mut context) = self.context(lab);
+        let Some(client) = clients.iter_mut().find(|client| Some(&client.status.name) == command.client())
+        else {
+            return Ok(());
+        };
+        match command {
+            Command::Send { key, kind, .. } => client.send(id, key.clone(), *kind)?,
+            Command::Pace { ms, .. } => client.status.pace_ms = ms.0,
+            Command::KeepSending { .. } => client.status.count = None,
+            Command::CrashClient { .. } => client.change(&mut context, Process::Crashed)?,
+            Command::StopClient { .. } => client.change(&mut context, Process::Stopping)?,
+            Command::StartClient { .. } => client.change(&mut context, Process::Running)?,
+            _ => return Err(client.not_kafka()),
+        }
+        Ok(())
+    }
+
+    fn change(&mut self, lab: &mut Observed, to: Process) -> Done {
+        use Process::*;
+        let server = self.host.newest();
+        match (self.state, to) {
+            (Running | Frozen, Crashed) => {
+                self.last_seen = Some(Rc::new(self.seen(scene::MESSAGES_MAX)));
+                self.host.kill(&mut lab.world, server);
+                self.end(lab);
+            }
+            (Running, Frozen) | (Frozen, Running) => {
+                self.set(lab, to);
+                self.host.set_paused(server, to == Frozen);
+            }
+            (Crashed, Running) => {
+                self.started = self.set(lab, to);
+                self.host.start(&mut lab.world);
+            }
+            (state, _) => {
+                let state = format!("{state:?}").to_lowercase();
+                return Err(coded!("labServerState", "the queue server is {state}", state));
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes the server's new state, and returns the fact.
+    fn set(&mut self, lab: &mut Observed, state: Process) -> FactId {
+        self.state = state;
+        lab.recorder.client = Some(Name::of(SERVER));
+        lab.recorder.note(Node::Client(Name::of(SERVER)), Vec::new(), What::Process { state }).id
+    }
+
+    fn end(&mut self, lab: &mut Observed) {
+        let end = self.set(lab, Process::Crashed);
+        (self.ended, self.is_loaded) = (Some(end), false);
+        self.receivers.clear();
+        self.ledger.cut_off(&mut lab.recorder, None, end);
+    }
+
+    /// The server's own scene, with the first `messages` of each queue and consumer.
+    fn seen(&self, messages: u16) -> Value {
+        match (self.host.queues(), &self.last_seen) {
+            (Some(queues), None) => management::scene(queues, VHOST, messages.into()),
+            (_, last) => last.as_deref().cloned().unwrap_or_default(),
+        }
+    }
+
+    /// Takes everything that the host has to tell.
+    fn listen(&mut self, lab: &mut Observed) {
+        while let Some(heard) = self.host.pop() {
+            let now = lab.now();
+            match &heard {
+                Heard::Event(_, event) => self.trace(lab, event),
+                Heard::State(_, state) => self.server_is(lab, state),
+                _ if self.admin.connection.take(&mut self.host, now, &heard) => {}
+                _ => drop(self.clients.iter_mut().any(|client| client.take(&mut self.host, now, &heard))),
+            }
+        }
+        lab.observe();
+    }
+
+    fn server_is(&mut self, lab: &mut Observed, state: &State) {
+        let node = Node::Client(Name::of(SERVER));
+        match state {
+            State::Loading => {}
+            State::Running | State::Blocked(_) if self.is_loaded => {}
+            State::Running | State::Blocked(_) => {
+                (self.is_loaded, self.last_seen) = (true, None);
+                let fact = QueueFact { messages: Vec::new(), queue: None, step: Step::Loaded };
+                lab.recorder.add(node, Some(self.started), Vec::new(), What::Queue(fact));
+                let seen = self.seen(MESSAGES_ALL);
+                let found = scene::each(&seen["queues"]).flat_map(|queue| {
+                    scene::each(&queue["messages"]).filter_map(|message| {
+                        let number = message["text"].as_str().and_then(number_in);
+                        Some((Name::of(queue["name"].as_str()?), message["id"].as_u64()?, number))
+                    })
+                });
+                self.ledger.reload(&mut lab.recorder, found.collect(), self.ended);
+            }
+            State::Failed(_) | State::Fenced | State::Stopped => {
+                let error =
+                    if let State::Failed(reason) = state { reason } else { "it has lost its journal" };
+                lab.ledger.count("failures", SERVER);
+                let failed = lab.recorder.note(node, Vec::new(), What::Failed { error: error.to_owned() });
+                lab.recorder.cause = Cause::Fact(failed.id);
+                self.end(lab);
+            }
+        }
+    }
+
+    fn trace(&mut self, lab: &mut Observed, event: &Event) {
+        let worker = match event {
+            Event::Delivered { connection, .. } => self.receiver(*connection),
+            _ => None,
+        };
+        let Some(number) = self.ledger.hear(&mut lab.recorder, event, worker.as_ref()) else { return };
+        let name = worker.as_ref().or(self.ledger.publisher_of(number));
+        let position = self.client_names().position(|other| Some(other) == name);
+        // The server has not yet noticed that this worker has ended.
+        if let Some(Client { spec: Spec::Worker(spec), status, .. }) = position.map(|at| &self.clients[at])
+            && matches!(status.state, Process::Crashed | Process::Stopped)
+        {
+            self.ledger.end_worker(&mut lab.recorder, &spec.client, spec.auto_ack, status.changed);
+        }
+        let mut json = json!(event);
+        json["at"] = lab.now().into();
+        for field in ["connection", "consumer"] {
+            if !json[field].is_null() {
+                json[field] = json!(position);
+            }
+        }
+        self.events.push_back(Rc::new(json));
+        self.events.drain(..self.events.len().saturating_sub(EVENTS_MAX));
+    }
+
+    fn receiver(&mut self, connection: ConnectionId) -> Option<Name> {
+        if !self.receivers.contains_key(&connection) {
+            let seen = self.seen(0);
+            let known = scene::each(&seen["connections"]).find(|known| known["id"] == connection.0)?;
+            self.receivers.insert(connection, Name::of(known["label"].as_str()?));
+        }
+        self.receivers.get(&connection).cloned()
+    }
+}

@@ -1,0 +1,110 @@
+//! A program that publishes numbered messages at a steady pace, while it is connected. With confirms it keeps each
+//! message until its confirm, and publishes what is left again on its next connection.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+use tabmq::queue_sim::{Method, methods};
+use tabmq::queues::Message;
+
+use super::connection::{Connection, Said};
+use super::ledger::{Ledger, body_of};
+use super::spec::PublisherSpec;
+use super::status::Status;
+use crate::command::{Content, Name};
+use crate::fact::{FactId, Process};
+use crate::recorder::Recorder;
+
+/// The property `type` of a message on which every worker fails.
+pub const POISON: &str = "poison";
+
+#[derive(Clone)]
+pub struct Publisher {
+    spec: Rc<PublisherSpec>,
+    is_open: bool,
+    last_at: Option<i32>,
+    /// What is to be published next, each with the fact that asks for it.
+    drafts: VecDeque<(Option<Name>, Content, FactId)>,
+    /// By their delivery tags.
+    unconfirmed: BTreeMap<u64, (i32, Message)>,
+    last_tag: u64,
+}
+
+impl Publisher {
+    pub fn new(spec: Rc<PublisherSpec>) -> Self {
+        let (is_open, last_at, drafts, unconfirmed, last_tag) = Default::default();
+        Self { spec, is_open, last_at, drafts, unconfirmed, last_tag }
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.drafts.is_empty() && self.unconfirmed.is_empty()
+    }
+
+    /// Publishes one more message, as soon as there is a connection.
+    pub fn send(&mut self, key: Option<Name>, content: Content, cause: FactId) {
+        self.drafts.push_back((key, content, cause));
+    }
+
+    /// `server_end` is the fact of the server's last end.
+    pub fn hear(
+        &mut self,
+        to: &mut Recorder,
+        ledger: &mut Ledger,
+        via: &mut Connection,
+        said: Said,
+        server_end: Option<FactId>,
+    ) {
+        match said {
+            Said::Opened => {
+                (self.is_open, self.last_tag) = (true, 0);
+                if self.spec.confirms {
+                    via.send(&methods::confirm_select());
+                }
+                for (number, message) in std::mem::take(&mut self.unconfirmed).into_values() {
+                    ledger.republish(to, &self.spec.client, number, server_end);
+                    self.publish(via, number, message);
+                }
+            }
+            Said::Received(received) => {
+                // No queue of the Lab refuses a message, so there are no nacks.
+                let Method::BasicAck { delivery_tag, multiple } = received.method else { return };
+                let first = if multiple { 0 } else { delivery_tag };
+                for (_, (number, _)) in self.unconfirmed.extract_if(first..=delivery_tag, |_, _| true) {
+                    ledger.confirm(to, &self.spec.client, number);
+                }
+            }
+            Said::Refused(_) | Said::Closed => self.is_open = false,
+        }
+    }
+
+    pub fn act(&mut self, to: &mut Recorder, ledger: &mut Ledger, via: &mut Connection, status: &mut Status) {
+        if self.is_open && status.has_more() && self.last_at.is_none_or(|at| at + status.pace_ms <= to.now) {
+            self.last_at = Some(to.now);
+            self.send(None, Content::Plain, status.changed);
+        }
+        while self.is_open
+            && let Some((key, content, cause)) = self.drafts.pop_front()
+        {
+            let PublisherSpec { client, exchange, keys, confirms, persistent, .. } = &*self.spec;
+            let in_turn = || keys.get(status.done as usize % keys.len().max(1)).cloned();
+            let key = key.or_else(in_turn).unwrap_or_else(|| Name::of(""));
+            let number = ledger.publish(to, client, key.clone(), *confirms, cause);
+            let mut message = methods::message(exchange.as_deref().unwrap_or(""), &key, body_of(number));
+            message.properties.delivery_mode = Some(if *persistent { 2 } else { 1 });
+            message.properties.kind = (content == Content::Poison).then(|| POISON.into());
+            status.done += 1;
+            self.publish(via, number, message);
+        }
+        if status.state == Process::Stopping && self.is_idle() {
+            status.state = Process::Stopped;
+        }
+    }
+
+    fn publish(&mut self, via: &mut Connection, number: i32, message: Message) {
+        via.publish(&message);
+        if self.spec.confirms {
+            self.last_tag += 1;
+            self.unconfirmed.insert(self.last_tag, (number, message));
+        }
+    }
+}

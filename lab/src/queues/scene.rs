@@ -1,0 +1,60 @@
+//! The queue server with its clients, as the page draws them. `www/js/lab/queues/types.d.ts` has the shapes.
+
+use serde_json::{Value, json};
+
+use super::client::{Client, Spec};
+use super::ledger::{Counted, Ledger, body_of};
+use super::spec::WorkerSpec;
+
+/// How many messages of a queue, of a worker, or of those that are gone are drawn.
+pub const MESSAGES_MAX: u16 = 12;
+
+/// Adds the Lab's clients to the server's own scene. A client's id is its position, whichever connection it has.
+pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
+    let (mut producers, mut consumers) = (Vec::new(), Vec::new());
+    for (id, client) in clients.iter().enumerate() {
+        let status = &client.status;
+        let mut json = match &client.spec {
+            Spec::Publisher(spec) => {
+                let count = |what| ledger.counted(what, |name| *name == *spec.client).len();
+                json!({
+                    "exchange": spec.exchange.as_deref().unwrap_or(""), "published": status.done, "count": status.count,
+                    "confirmed": spec.confirms.then(|| count(Counted::Confirmed)), "unconfirmed": count(Counted::Unconfirmed),
+                })
+            }
+            Spec::Worker(spec) => consumer(id, client, spec, ledger),
+        };
+        json["connection"] = id.into();
+        json["label"] = json!(status.name);
+        json["state"] = json!(status.state);
+        json["paceMs"] = status.pace_ms.into();
+        if let Spec::Publisher(_) = client.spec { &mut producers } else { &mut consumers }.push(json);
+    }
+    let last = |what| {
+        let mut numbers = ledger.counted(what, |_| true);
+        numbers.dedup();
+        numbers.split_off(numbers.len().saturating_sub(MESSAGES_MAX.into()))
+    };
+    let list = |name: &str| Value::from_iter(each(&seen[name]).cloned());
+    json!({
+        "exchanges": list("exchanges"), "bindings": list("bindings"), "queues": list("queues"), "connections": [],
+        "producers": producers, "consumers": consumers,
+        "gone": { "vanished": last(Counted::Vanished), "unrouted": last(Counted::Unrouted), "discarded": last(Counted::Discarded) },
+    })
+}
+
+/// The items of a list; none if it is absent.
+pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// A worker's messages are those that it really has: with automatic acks the server knows nothing of them.
+fn consumer(id: usize, client: &Client, spec: &WorkerSpec, ledger: &Ledger) -> Value {
+    let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "text": body_of(number), "redelivered": redelivered });
+    let held = client.tasks().take(MESSAGES_MAX.into()).map(|task| message(task.number, task.redelivered));
+    let done = client.status.finished.iter().map(|(number, is_again)| message(*number, *is_again));
+    json!({
+        "id": id, "tag": spec.client, "queue": spec.queue, "prefetch": spec.prefetch.0, "no_ack": spec.auto_ack,
+        "active": true, "unacked": client.tasks().count(), "messages": Value::from_iter(held), "finished": Value::from_iter(done),
+    })
+}

@@ -1,0 +1,38 @@
+//! What is known of a publisher or a worker, whether it runs or not.
+
+use std::collections::VecDeque;
+
+use crate::command::Name;
+use crate::fact::{FactId, Process};
+
+#[derive(Clone)]
+pub struct Status {
+    pub name: Name,
+    pub state: Process,
+    /// The fact of its last change of state.
+    pub changed: FactId,
+    /// A publisher's time between two messages, or a worker's time for one.
+    pub pace_ms: i32,
+    /// How many messages a publisher sends; `None` for no end.
+    pub count: Option<i32>,
+    /// The number of messages published or finished.
+    pub done: i32,
+    /// The last messages that a worker has finished, newest first, each with whether that was a repeat.
+    pub finished: VecDeque<(i32, bool)>,
+    /// True once a worker was killed by its `crashOn`. It does not happen again after a restart.
+    pub has_crashed: bool,
+}
+
+impl Status {
+    pub fn count_finished(&mut self, number: i32, is_again: bool) {
+        const FINISHED_MAX: usize = 12;
+        self.done += 1;
+        self.finished.push_front((number, is_again));
+        self.finished.truncate(FINISHED_MAX);
+    }
+
+    /// True while a publisher has messages to send.
+    pub fn has_more(&self) -> bool {
+        self.state == Process::Running && self.count.is_none_or(|count| self.done < count)
+    }
+}

@@ -1,0 +1,68 @@
+//! What the queue server or one of its clients has done with messages: the facts of a run with queues.
+
+use serde::Serialize;
+use tabmq::queues::{DeathReason, DropReason};
+
+use crate::command::Name;
+
+#[derive(Debug, Serialize)]
+pub struct QueueFact {
+    /// The numbers of the messages.
+    pub messages: Vec<i32>,
+    pub queue: Option<Name>,
+    #[serde(flatten)]
+    pub step: Step,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(tag = "step", rename_all = "camelCase", rename_all_fields = "camelCase")]
+pub enum Step {
+    // Of a publisher.
+    Published {
+        key: Name,
+    },
+    /// Its connection has ended before the confirm.
+    Republished,
+    Confirmed,
+
+    // Of the queue server.
+    /// It has read its journal, and takes connections.
+    Loaded,
+    Routed {
+        exchange: Name,
+        key: String,
+        queues: Vec<Name>,
+    },
+    Delivered {
+        to: Name,
+        redelivered: bool,
+    },
+    Acked,
+    Requeued,
+    DeadLettered {
+        reason: DeathReason,
+    },
+    Discarded {
+        reason: DropReason,
+    },
+
+    // Of a worker.
+    Finished {
+        is_again: bool,
+    },
+    /// The work has failed. With automatic acks the server hears nothing of that, and `requeue` is `None`.
+    Rejected {
+        requeue: Option<bool>,
+    },
+
+    /// Nobody has the messages any more, and no rule has dropped them. The fact's node had them last.
+    Vanished,
+}
+
+impl QueueFact {
+    /// True for the server's decisions, and for what went wrong.
+    pub fn is_notable(&self) -> bool {
+        use Step::*;
+        !matches!(self.step, Published { .. } | Confirmed | Acked | Finished { is_again: false })
+    }
+}

@@ -1,0 +1,23 @@
+// The Lab's part about queues. It is loaded when a run, a lesson or a draft first has them.
+import { QUEUES_VERSION } from './lesson-format.js'
+
+/** Null until it is loaded. @type {typeof import('../views/lab/queues/index.js') | null} */
+export let queuePart = null
+
+export async function loadQueuePart() {
+  return (queuePart ??= await import('../views/lab/queues/index.js'))
+}
+
+/** Only a script with commands about queues has version 2. @param {import('./types.js').Script} script */
+export const hasQueues = ({ version }) => version > 1
+
+/** Loads the part if a lesson needs it. @param {string} lesson its JSON, which may be wrong */
+export async function loadQueuePartFor(lesson) {
+  let version
+  try {
+    version = JSON.parse(lesson).version
+  } catch {
+    // The engine says what is wrong.
+  }
+  if (version === QUEUES_VERSION) await loadQueuePart()
+}

@@ -1,0 +1,39 @@
+// The commands and figures about queues that forms offer, in the shapes of ../commands.js.
+
+/** @type {Record<string, string | unknown[]>} */
+export const FIELDS = {
+  exchange: 'name',
+  type: ['direct', 'fanout', 'topic'],
+  queue: 'name',
+  ttlMs: 'number',
+  maxLength: 'number',
+  deadLetterExchange: 'name',
+  deadLetterKey: 'name',
+  pattern: 'name',
+  confirms: [true, false],
+  persistent: [true, false],
+  prefetch: 'number',
+  autoAck: [true, false],
+  failsOn: 'numbers',
+  failsForMs: 'number',
+  onFailure: ['reject', 'requeue'],
+  crashOn: 'number',
+  crashPoint: ['midway', 'beforeAck'],
+}
+
+/** @type {Record<string, string>} */
+export const COMMANDS = {
+  exchange: 'exchange type=direct',
+  queue: 'queue ttlMs= maxLength= deadLetterExchange= deadLetterKey=',
+  bind: 'exchange queue pattern=',
+  unbind: 'exchange queue pattern=',
+  publisher: 'client exchange= keys= everyMs=500 count=∞ confirms=true persistent=true',
+  worker:
+    'client queue prefetch=1 workMs=300 autoAck=false failsOn= failsForMs=∞ onFailure=reject crashOn= crashPoint=midway',
+  crashQueueServer: '',
+  freezeQueueServer: '',
+  startQueueServer: '',
+}
+
+export const FIGURES = `published republished confirmed unconfirmed unrouted vanished queued ready unacked redelivered
+  finished finishedAgain overtaken rejected deadLettered discarded drainMs`.split(/\s+/)

@@ -1,0 +1,29 @@
+// What the engine answers about the queues of a run (lab/src/queues/scene.rs).
+import type { Consumer, Message, Producer, Scene, TraceEvent } from '../../views/picture/queues/types.js'
+import type { Process } from '../types.js'
+
+/** A client's `connection` and `id` are its position among the clients of queues, and stay when it connects again. */
+type Program = { label: string; state: Process; paceMs: number }
+
+export type Publisher = Producer &
+  Program & {
+    published: number
+    /** How many messages it publishes; null for no end. */
+    count: number | null
+    /** Null without confirms. */
+    confirmed: number | null
+    unconfirmed: number
+  }
+
+/** `finished`: its last messages, the newest first. There, `redelivered` marks a repeat. */
+export type Worker = Consumer & Program & { finished: Message[] }
+
+export interface QueueScene extends Omit<Scene, 'state' | 'consumers'> {
+  state: 'loading' | 'running' | 'blocked' | 'frozen' | 'killed'
+  producers: Publisher[]
+  consumers: Worker[]
+  /** The numbers of the last messages that no worker will get. */
+  gone: Record<'vanished' | 'unrouted' | 'discarded', number[]>
+  /** The last events of the server's trace. */
+  events: (TraceEvent & { at: number })[]
+}

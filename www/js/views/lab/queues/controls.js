@@ -1,0 +1,56 @@
+// What the reader can do in free play on the picture of queues.
+import { html } from 'lit'
+import { t } from '../../../i18n/index.js'
+import { nodeName } from '../../picture/names.js'
+import { freeName, openCommand, quickButton } from '../controls.js'
+
+/**
+ * @typedef {import('../../../lab/types.js').Command} Command
+ * @typedef {import('../../picture/queues/types.js').Parts} Parts
+ */
+
+/** The time that a worker added on the picture takes for a message, in ms: slow enough to be seen. */
+const WORK_MS = 1500
+
+/** @param {import('../../../lab/session.js').Session} session @param {import('../../../lab/types.js').Sight} sight @returns {Parts} */
+export function controls(session, sight) {
+  const { queues: scene, brokers } = sight.scene
+  const quick = (/** @type {Command} */ command, /** @type {string} */ label) => quickButton(session, command, label)
+  const asked = (/** @type {Command} */ command, /** @type {string} */ label) =>
+    quickButton(session, command, label, () => openCommand(session, sight, command))
+  const isUp = (state = 'running') => ['running', 'stopping'].includes(state)
+  const start = (/** @type {Command} */ command) => quick(command, t('lab.quick.start'))
+  const kill = (/** @type {Command} */ command) => quick(command, t('lab.quick.kill'))
+  const exchange = sight.script.commands.find((command) => command.do === 'exchange')?.exchange
+  const named = (/** @type {string} */ kind, field = kind) => ({ do: kind, [field]: freeName(sight, field, kind) })
+  return {
+    server: () =>
+      html`<span
+        >${scene?.state === 'running' ? quick({ do: 'freezeQueueServer' }, t('labQueues.quick.freeze')) : ''}
+        ${scene?.state === 'killed' || scene?.state === 'frozen' ? start({ do: 'startQueueServer' }) : ''}
+        ${scene?.state === 'killed' ? '' : kill({ do: 'crashQueueServer' })}</span
+      >`,
+    journal: () =>
+      html`<p class="lab-journal">
+        ${t('labQueues.journal')}
+        ${brokers.map(
+          ({ id: broker, state }) =>
+            html`<span class=${isUp(state) ? '' : 'bad'} data-broker=${broker}
+              >${nodeName(broker)} ${isUp(state) ? kill({ do: 'crash', broker }) : start({ do: 'start', broker })}</span
+            >`,
+        )}
+      </p>`,
+    producers: () => html`<p>${asked({ ...named('publisher', 'client'), exchange }, t('lab.quick.producer'))}</p>`,
+    exchanges: () => asked(named('exchange'), t('labQueues.quick.exchange')),
+    queues: () => asked(named('queue'), t('labQueues.quick.queue')),
+    producer: ({ label: client, state }) =>
+      isUp(state) ? quick({ do: 'send', client }, t('lab.quick.send')) : start({ do: 'startClient', client }),
+    queue: ({ name: queue }) =>
+      html`<span
+        >${asked({ do: 'bind', exchange, queue }, t('labQueues.quick.bind'))}
+        ${quick({ ...named('worker', 'client'), queue, workMs: WORK_MS }, t('labQueues.quick.worker'))}</span
+      >`,
+    consumer: ({ label: client, state }) =>
+      isUp(state) ? kill({ do: 'crashClient', client }) : start({ do: 'startClient', client }),
+  }
+}

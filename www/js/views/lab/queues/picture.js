@@ -1,0 +1,121 @@
+// The picture of a run's queues, on the run's clock. Beside it stands the picture of the log, if the run has topics.
+import { html } from 'lit'
+import { t } from '../../../i18n/index.js'
+import { View } from '../../../kit/view.js'
+import { EMPTY_SCENE } from '../../picture/queues/picture.js'
+import { controls } from './controls.js'
+
+/**
+ * @typedef {import('../../../lab/queues/types.js').QueueScene} QueueScene
+ * @typedef {import('../../../lab/queues/types.js').Publisher} Publisher
+ * @typedef {import('../../../lab/session.js').Session} Session
+ * @typedef {import('../../../lab/session.js').Run} Run
+ * @typedef {{ session: Session, run: Run, layers: string[], isFree: boolean, pick: (event: CustomEvent) => unknown }} Shown
+ */
+
+/** A chip's time from one card to the next at speed 1×, and its bounds at other speeds, in real ms. */
+const [HOP_MS, HOP_MIN_MS, HOP_MAX_MS] = [240, 60, 600]
+/** If the clock has moved further than this at speed 1×, in ms, it has jumped, and nothing flies. */
+const JUMP_MS = 400
+
+/** @type {QueueScene} */
+const NOT_STARTED = {
+  ...{ ...EMPTY_SCENE, state: 'loading', producers: [], consumers: [], events: [] },
+  gone: { vanished: [], unrouted: [], discarded: [] },
+}
+
+/** @param {Shown} shown @param {() => unknown} ofLog draws the picture of brokers and topics */
+export function pictures(shown, ofLog) {
+  const ofQueues = html`<tabmq-lab-queues .shown=${shown}></tabmq-lab-queues>`
+  if (!shown.run.sight.script.commands.some((command) => command.do === 'topic')) return ofQueues
+  return html`<div class="lab-twins ${shown.isFree ? '' : 'beside'}">
+    <div>
+      <p class="lab-twin">${t('labQueues.side.log')}</p>
+      ${ofLog()}
+    </div>
+    <div>
+      <p class="lab-twin">${t('labQueues.side.queue')}</p>
+      ${ofQueues}
+    </div>
+  </div>`
+}
+
+class LabQueues extends View {
+  static properties = { shown: { attribute: false } }
+  /** The run and the time up to which events were flown. @type {{ run: Run | null, now: number }} */
+  #flown = { run: null, now: 0 }
+
+  constructor() {
+    super()
+    /** @type {Shown | null} */ this.shown = null
+  }
+
+  willUpdate() {
+    if (!this.shown) return
+    const { session, run, layers } = this.shown
+    const { now } = run.sight.clock
+    const [before, picture] = [this.#flown, this.querySelector('tabmq-queue-picture')]
+    this.#flown = { run, now }
+    if (!picture || (run === before.run && now === before.now)) return
+    const { speed } = session
+    const drawn = /** @type {import('../../picture/queues/picture.js').QueuePicture} */ (picture)
+    const isSmooth = speed !== Infinity && now > before.now && now - before.now <= JUMP_MS * Math.max(1, speed)
+    if (run !== before.run || !isSmooth) return drawn.reset()
+    const events = (run.sight.scene.queues?.events ?? [])
+      .filter(({ at }) => at > before.now)
+      .map((event) =>
+        event.type === 'routed' ? { ...event, text: label(event.text, event.routingKey, layers) } : event,
+      )
+    if (events.length) drawn.play(events, Math.min(Math.max(HOP_MS / speed, HOP_MIN_MS), HOP_MAX_MS))
+  }
+
+  render() {
+    if (!this.shown) return ''
+    const { session, run, layers, isFree, pick } = this.shown
+    const scene = run.sight.scene.queues ?? NOT_STARTED
+    const free = isFree && run === session.run ? controls(session, run.sight) : {}
+    const queues = scene.queues.map((queue) => ({
+      ...queue,
+      messages: queue.messages.map((one) => ({ ...one, text: one.text && label(one.text, one.routing_key, layers) })),
+    }))
+    const consumers = scene.consumers.map((worker) => ({ ...worker, done: worker.finished }))
+    const hasWorkers = isFree || run.sight.script.commands.some((command) => command.do === 'worker')
+    const parts = {
+      ...free,
+      producer: (/** @type {Publisher} */ publisher) => [counts(publisher, layers), free.producer?.(publisher)],
+      journal: () => [gone(scene), free.journal?.()],
+    }
+    return html`<tabmq-queue-picture
+      class=${hasWorkers ? '' : 'unconsumed'}
+      .scene=${{ ...scene, queues, consumers }}
+      .producers=${scene.producers}
+      .parts=${parts}
+      .selection=${run === session.run ? session.focus.selection : null}
+      @pick=${pick}
+    ></tabmq-queue-picture>`
+  }
+}
+customElements.define('tabmq-lab-queues', LabQueues)
+
+/** A message's text, with its routing key if that layer is on. @param {string} text @param {string | undefined} key @param {string[]} layers */
+const label = (text, key, layers) => (key && layers.includes('keys') ? `${text} ${key}` : text)
+
+/** @param {Publisher} publisher @param {string[]} layers */
+function counts({ published, confirmed, unconfirmed }, layers) {
+  const hasConfirms = confirmed !== null && layers.includes('acks')
+  return html`<span class="pic-counts">
+    <small>${t('picture.count.sent', { count: published })}</small>
+    ${hasConfirms ? html`<small class="good">${t('labQueues.confirmed', { count: confirmed })}</small>` : ''}
+    ${hasConfirms && unconfirmed ? html`<small class="warn">${t('labQueues.unconfirmed', { count: unconfirmed })}</small>` : ''}
+  </span>`
+}
+
+/** The messages that no worker will get. @param {QueueScene} scene */
+const gone = (scene) =>
+  Object.entries(scene.gone).map(([why, numbers]) =>
+    numbers.length
+      ? html`<p class="lab-gone" data-gone=${why}>
+          ${t(`labQueues.gone.${why}`)} ${numbers.map((number) => html`<bdi>#${number}</bdi> `)}
+        </p>`
+      : '',
+  )
