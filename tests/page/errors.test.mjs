@@ -1,7 +1,8 @@
 // Errors and reasons reach the page as codes with values, and the page says them in the reader's language.
 import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
-import en from '../../www/js/i18n/en/errors.js'
+import ofLabQueues from '../../www/js/i18n/areas/queues-lab.en.js'
+import ofPage from '../../www/js/i18n/en/errors.js'
 import { explain, reasonOf, setLanguage } from '../../www/js/i18n/index.js'
 import { coded } from '../../www/sdk/base/coded.js'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
@@ -10,6 +11,8 @@ import { becomes, openPage, ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
+
+const en = { ...ofPage, ...ofLabQueues }
 
 /** The files of some folders as one text, without tests and comments. @param {string[]} folders */
 async function sourceOf(...folders) {
@@ -40,7 +43,7 @@ const textOf = (code) => JSON.stringify(Object(en)[`error.${code}`])
 
 /** Values that a text leaves out: the reader knows them from what they did, or `detail` has them. */
 const LEFT_OUT = `unknownConfig.scope notReplicas.name unanswered.id unanswered.ms brokerState.state clientState.state
-  notReady.cause scriptNotLoaded.cause`.split(/\s+/)
+  labServerState.state  notReady.cause scriptNotLoaded.cause`.split(/\s+/)
 
 // i18n.test.mjs checks that Korean has the same keys and values.
 test('each code of the brokers, the clients and the Lab has a text with its values, and each text has a code', async () => {

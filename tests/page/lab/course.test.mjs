@@ -43,7 +43,10 @@ test('each statement opens its lesson and has its released address, and no clust
   await page.waitForSelector('.statement')
   const listed = (selector, name) =>
     page.$$eval(selector, (all, name) => all.map((one) => one.getAttribute(name)), name)
-  assert.deepEqual(await listed('.statement:not([data-statement=disk])', 'data-statement'), RELEASED)
+  assert.deepEqual(await listed('.statement:not([data-statement=disk])', 'data-statement'), [
+    ...RELEASED,
+    ...Object.keys(CHAPTERS.rabbitmq),
+  ])
   assert.deepEqual(
     await listed('.statement .course-link', 'href'),
     LESSONS.map((id) => `#/lessons/${id}`),

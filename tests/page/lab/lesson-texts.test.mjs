@@ -3,14 +3,13 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { pack } from '../../../www/js/formats/packed-text.js'
-import en from '../../../www/js/i18n/en.js'
 import { setLanguage } from '../../../www/js/i18n/index.js'
 import { LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { LAYERS, layersAt, messageNames } from '../../../www/js/lab/lesson-format.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { saved, visit } from './tools.mjs'
+import { CATALOGUES, saved, visit } from './tools.mjs'
 
 const read = (path) => readFileSync(fromRoot(path), 'utf8')
 const COURSE = Object.fromEntries(LESSONS.map((id) => [id, JSON.parse(read(`www/lessons/${id}.json`))]))
@@ -34,7 +33,7 @@ const AVOIDED =
 
 /** Each part of a lesson: its texts, and the last step that the reader has seen by then. */
 function partsOf({ title, summary, question, answers, runs, steps, reason, figures }) {
-  const names = figures.map((figure) => ({ en: en[`lab.figure.${figure.split(':')[0]}`] }))
+  const names = figures.map((figure) => ({ en: CATALOGUES.en.texts[`lab.figure.${figure.split(':')[0]}`] }))
   return [
     {
       step: 0,
@@ -160,7 +159,8 @@ testMore('a verdict names only messages that the final picture draws', { timeout
       )
       assert.ok(named.length, `${id}, run ${run}`)
       const undrawn = async () => {
-        const drawn = (await page.locator('.pic-cell bdi').allTextContents()).map((text) => Number(text.slice(1)))
+        const cells = await page.locator('.pic-cell bdi, .qp .pic-received bdi, .lab-gone bdi').allTextContents()
+        const drawn = cells.map((text) => Number(/#(\d+)/.exec(text)?.[1]))
         return `${id}, run ${run}: ${named.filter((number) => !drawn.includes(number))}`
       }
       await becomes(undrawn, `${id}, run ${run}: `)

@@ -3,18 +3,21 @@ import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import { serve } from '../../../scripts/serve.mjs'
 import { pack } from '../../../www/js/formats/packed-text.js'
-import en from '../../../www/js/i18n/glossary/en.js'
-import ko from '../../../www/js/i18n/glossary/ko.js'
 import shownIn from '../../../www/js/i18n/glossary/lessons.js'
-import texts from '../../../www/js/i18n/en.js'
-import { COMMANDS, FIELDS, FIGURES } from '../../../www/js/lab/commands.js'
+import * as ofKafka from '../../../www/js/lab/commands.js'
 import { LESSONS } from '../../../www/js/lab/course.js'
+import * as ofQueues from '../../../www/js/lab/queues/commands.js'
 import { defer } from '../../support/defer.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
-import { nativeDigests, overflows, saved, visit, wording } from './tools.mjs'
+import { CATALOGUES, nativeDigests, overflows, saved, visit, wording } from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+
+const [en, ko, texts] = [CATALOGUES.en.glossary, CATALOGUES.ko.glossary, CATALOGUES.en.texts]
+const COMMANDS = { ...ofKafka.COMMANDS, ...ofQueues.COMMANDS }
+const FIELDS = { ...ofKafka.FIELDS, ...ofQueues.FIELDS }
+const FIGURES = [...ofKafka.FIGURES, ...ofQueues.FIGURES]
 
 const fileOf = (id) => fromRoot(`www/lessons/${id}.json`)
 const lessonOf = async (id) => JSON.parse(await readFile(fileOf(id), 'utf8'))
@@ -34,7 +37,8 @@ test('the course has each lesson once, in both languages, and the glossary has e
   }
   assert.deepEqual(Object.keys(ko), Object.keys(en))
   for (const term of Object.keys(en)) {
-    assert.ok(LESSONS.includes(shownIn[term]), term)
+    assert.ok(LESSONS.includes(shownIn[term] ?? ko[term].lesson), term)
+    assert.equal(en[term].lesson, ko[term].lesson, term)
     for (const { text } of [en[term], ko[term]]) assert.equal(text.match(/[.?]( |$)/g).length, 2, text)
   }
 })
@@ -173,7 +177,7 @@ for (const lang of ['en', 'ko']) {
     await t.test('a wrong link says where and what, and shows no lesson', async () => {
       const own = (change) => `#/lessons/own?lesson=${pack(JSON.stringify({ ...lesson, ...change }))}`
       for (const [hash, said] of /** @type {[string, RegExp][]} */ ([
-        [own({ version: 3, news: 1 }), /version: a later tabmq/],
+        [own({ version: 4, news: 1 }), /version: a later tabmq/],
         [own({ figures: ['luck'] }), /figures\[0\]: there is no figure `luck`/],
         [own({}).slice(0, 500), words('lab.link.damaged')],
         ['#/lessons/acks-2', words('lessons.unknown')],

@@ -1,12 +1,19 @@
 // Helpers for tests of the Lab and its lessons.
 import { execFileSync } from 'node:child_process'
 import { resolve } from 'node:path'
-import en from '../../../www/js/i18n/en.js'
-import ko from '../../../www/js/i18n/ko.js'
 import { fromRoot } from '../../support/browser.mjs'
 import { becomes } from '../../support/page.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
+
+/** A language's texts and glossary, with those that only the lessons about queues load. @param {string} lang */
+async function withQueues(lang) {
+  const files = [lang, ...['queues', 'queues-course', 'queues-lab'].map((area) => `areas/${area}.${lang}`)]
+  const modules = await Promise.all(files.map((file) => import(`../../../www/js/i18n/${file}.js`)))
+  const merged = (/** @type {string} */ part) => Object.assign({}, ...modules.map((module) => module[part]))
+  return { texts: merged('default'), glossary: merged('glossary') }
+}
+export const CATALOGUES = { en: await withQueues('en'), ko: await withQueues('ko') }
 
 /** Plays a file with the native Lab, which `cargo test --workspace` builds. Returns each run's digest. @param {string} file */
 export function nativeDigests(file) {
@@ -16,7 +23,7 @@ export function nativeDigests(file) {
 
 /** Matches texts of the catalogue, one after the other, whatever their parameters are. @param {string} lang @param {string[]} keys */
 export function wording(lang, ...keys) {
-  const texts = keys.map((key) => ({ en, ko })[lang][key]).map((entry) => entry.other ?? entry)
+  const texts = keys.map((key) => CATALOGUES[lang].texts[key]).map((entry) => entry.other ?? entry)
   return new RegExp(texts.map((text) => text.replace(/[.()?|+]/g, '\\$&').replace(/\{[^}]+\}/g, '.*?')).join('.*?'))
 }
 

@@ -1,0 +1,114 @@
+// The chapter about RabbitMQ as a learner and a teacher meet it, and queues in free play.
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
+import { becomes, says, violations } from '../../support/page.mjs'
+import { testMore } from '../../support/tiers.mjs'
+import { CATALOGUES, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
+
+const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
+const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
+const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
+
+async function open(t, hash, lang = 'en') {
+  const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 720 } } })
+  return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}${hash}`)
+}
+
+testMore('a learner takes the lesson about a worker that dies', async (t) => {
+  const page = await open(t, '#/lessons/decoupling', 'ko')
+  const lesson = await lessonOf('worker-dies')
+  const words = (...keys) => wording('ko', ...keys)
+
+  await t.test('a lesson about Kafka loads nothing of queues', async () => {
+    await page.waitForSelector('tabmq-picture [data-record]')
+    const loaded = await page.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => name))
+    assert.deepEqual(
+      loaded.filter((name) => /\bqueues\b/.test(new URL(name).pathname)),
+      [],
+    )
+  })
+
+  await t.test('predicts, sees the ticket go back, and gets the verdict', async () => {
+    await page.click('.lesson-all')
+    await page.click('[data-statement=deliveries] h3 a')
+    await page.focus('.lesson-text [data-term=queueAck]')
+    assert.ok((await page.innerText('.tip')).includes(CATALOGUES.ko.glossary.queueAck.text))
+    await page.keyboard.press('Escape')
+    await page.waitForSelector('.qp .pic-flight')
+    await page.locator('[name=prediction]').last().check()
+    await page.selectOption('[name=speed]', 'Infinity')
+    await page.click('[data-do=next]')
+    await reaches(page, endOf(lesson, 1))
+    await says(page, '.qp-consumer.crashed', /printer1.*#2.*#1/)
+    await says(page, '.qp-ready', /↻ #3.*#4.*#5/)
+    await page.click('[data-do=next]')
+    await shows(page, 2)
+    await page.click('[data-do=next]')
+    await says(page, '.lesson-prediction.warn', words('lessons.wrong'))
+    await says(page, '.lesson-verdict', /^#3 /)
+    assert.deepEqual(await violations(page), [])
+  })
+
+  await t.test('changes the setting, asks why tickets are lost, and goes back to before that', async () => {
+    await page.selectOption('[name=setting]', '1')
+    await says(page, '[data-gone=vanished]', /#3 #4 #5/)
+    await page.click('.clock-scrubber .queue')
+    await says(page, '.bench-details h2', words('labQueues.step.vanished'))
+    await says(page, '[data-list=causes]', words('lab.process.crashed'))
+    await scrub(page, endOf(lesson, 0))
+    await page.waitForSelector('[data-ready="5"]')
+    assert.equal(await page.locator('[data-gone]').count(), 0)
+  })
+
+  await t.test('sees the log beside the queue, also on a phone', async () => {
+    await visit(page, '#/lessons/log-or-queue?step=3')
+    await says(page, 'tabmq-picture .pic-cells', /#1.*#4/)
+    const [log, queue] = await Promise.all(['tabmq-picture', '.qp'].map((part) => page.locator(part).boundingBox()))
+    assert.ok(log && queue && log.x + log.width <= queue.x && queue.y + queue.height <= 720)
+    await page.setViewportSize({ width: 360, height: 740 })
+    await becomes(() => overflows(page), false)
+  })
+})
+
+testMore('queues in free play and in the editor', async (t) => {
+  const page = await open(t, '#/lab?t=0')
+  const words = (...keys) => wording('en', ...keys)
+
+  await t.test('a run with queues takes commands, and its link replays it', async () => {
+    await page.click('[data-do=new-queues]')
+    await page.waitForSelector('.qp')
+    await scrub(page, 2500)
+    await page.click('.qp-of-queue [data-quick=queue]')
+    await page.fill('dialog [name=deadLetterExchange]', 'nowhere')
+    await page.keyboard.press('Enter')
+    await says(page, 'dialog .lab-error', words('error.labNoExchange'))
+    await page.fill('dialog [name=deadLetterExchange]', '')
+    await page.keyboard.press('Enter')
+    await page.waitForSelector('dialog', { state: 'detached' })
+    await scrub(page, 3000)
+    await page.click('[data-quick=crashQueueServer]')
+    await page.click('[data-server=killed] ~ * [data-quick=startQueueServer]')
+    await scrub(page, 6000)
+    await says(page, '[data-list=story]', words('labQueues.step.redelivered', 'labQueues.step.loaded'))
+    await page.click('[data-panel=ledger]')
+    await says(page, '[data-row=shop] [data-figure=vanished]', /^0$/)
+    assert.deepEqual(await violations(page), [])
+    const digest = await page.getAttribute('[data-digest]', 'data-digest')
+    await page.reload()
+    await page.waitForSelector(`[data-digest="${digest}"]`)
+    await page.waitForSelector('[data-node="queue:queue-1"]')
+  })
+
+  await t.test('a copy of a lesson is changed, keeps its version, and is there after a reload', async () => {
+    await visit(page, '#/lessons/edit?from=prefetch')
+    await page.locator('[data-place="steps[0]"] [data-do=edit]').last().click()
+    await page.fill('dialog [name=workMs]', '1800')
+    await page.keyboard.press('Enter')
+    const { version, steps } = JSON.parse(await readFile(await saved(page, '[data-do=save]'), 'utf8'))
+    assert.deepEqual([version, steps[0].commands.at(-1).workMs], [3, 1800])
+    await page.reload()
+    await page.click('[data-do=try]')
+    await page.waitForSelector('.lesson .qp-consumer')
+  })
+})
