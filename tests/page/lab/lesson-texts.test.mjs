@@ -160,7 +160,7 @@ testMore('a verdict names only messages that the final picture draws', { timeout
       assert.ok(named.length, `${id}, run ${run}`)
       const undrawn = async () => {
         const cells = await page.locator('.pic-cell bdi, .qp .pic-received bdi, .lab-gone bdi').allTextContents()
-        const drawn = cells.map((text) => Number(/#(\d+)/.exec(text)?.[1]))
+        const drawn = cells.map((text) => Number(/\d+/.exec(text)?.[0]))
         return `${id}, run ${run}: ${named.filter((number) => !drawn.includes(number))}`
       }
       await becomes(undrawn, `${id}, run ${run}: `)
