@@ -256,7 +256,14 @@ impl QueueSide {
     /// The server's own scene, with the first `messages` of each queue and consumer.
     fn seen(&self, messages: u16) -> Value {
         match (self.host.queues(), &self.last_seen) {
-            (Some(queues), None) => management::scene(queues, VHOST, messages.into()),
+            (Some(queues), None) => {
+                let mut seen = management::scene(queues, VHOST, messages.into());
+                // The server offers each of Kafka's topics as a stream. The Lab draws those as logs.
+                if let Some(queues) = seen["queues"].as_array_mut() {
+                    queues.retain(|queue| queue["type"] != "stream");
+                }
+                seen
+            }
             (_, last) => last.as_deref().cloned().unwrap_or_default(),
         }
     }
