@@ -32,14 +32,14 @@ impl Topology {
     }
 
     /// True if the method names a queue that may be a new Kafka topic. The queues know at the next barrier.
-    pub fn finds_topic(&self, method: &Method, _queues: &mut Queues) -> bool {
+    pub fn finds_topic(&self, method: &Method, queues: &mut Queues) -> bool {
         let (Method::QueueDeclare { queue, passive: true, .. }
         | Method::QueueBind { queue, .. }
         | Method::BasicConsume { queue, .. }) = method
         else {
             return false;
         };
-        utf8(queue).is_ok_and(|name| !name.is_empty() && false)
+        utf8(queue).is_ok_and(|name| !name.is_empty() && queues.find_topic(self.session, name))
     }
 
     /// Returns the reply, unless the method has `nowait`. A method of another class is an exception.
