@@ -1,6 +1,50 @@
 // Where tabmq answers the program otherwise than RabbitMQ 4.2.5, and why. In the case's answers, `rabbitmq` becomes `tabmq`.
+
+const refusedTune = (what, limit) =>
+  `ConnectionClose replyCode=530 replyText=NOT_ALLOWED - negotiated ${what} allowed value (${limit}) classId=10 methodId=30`
+
 /** @type {{ name: string, reason: string, rabbitmq: RegExp, tabmq: string }[]} */
 const DIFFERENCES = [
+  {
+    name: 'limits of tune',
+    reason: 'tabmq says which value it refuses. RabbitMQ writes that into its log, and closes the socket.',
+    rabbitmq: /the socket is closed\n\{"frameMax":4096\}(.*)\n.*\n(.*)\n.*\n/,
+    tabmq: [
+      `${refusedTune('frame_max = 4096 is lower than the minimum', 8192)}\n{"frameMax":4096}$1`,
+      `${refusedTune('frame_max = 131073 is higher than the maximum', 131072)}\n$2`,
+      `${refusedTune('channel_max = 2048 is higher than the maximum', 2047)}\n`,
+    ].join('\n'),
+  },
+  {
+    name: 'another protocol gets the header of this one',
+    reason: 'RabbitMQ names AMQP 1.0, which tabmq does not speak.',
+    rabbitmq: /^"AMQP.*/gm,
+    tabmq: 'true',
+  },
+  {
+    name: 'frames that are wrong or out of place',
+    reason: 'RabbitMQ has no reply code for an unknown method: it fails with an exception.',
+    rabbitmq: /the socket is closed/,
+    tabmq: 'ConnectionClose replyCode=503 replyText=COMMAND_INVALID - unimplemented method classId=60 methodId=99',
+  },
+  {
+    name: 'what quorum queues and streams refuse',
+    reason: 'RabbitMQ fails with an exception at this offset.',
+    rabbitmq: /ConnectionClose replyCode=541.*/,
+    tabmq: `ChannelClose replyCode=406 replyText=PRECONDITION_FAILED - invalid arg 'x-stream-offset' for queue 's' in vhost 'v': {invalid_stream_offset_arg,{longstr,<<"somewhere">>}} classId=60 methodId=20`,
+  },
+  {
+    name: 'offsets of a stream',
+    reason: 'A message has the properties that it was published with. RabbitMQ converts it to AMQP 1.0 and back.',
+    rabbitmq: / deliveryMode=1/g,
+    tabmq: '',
+  },
+  {
+    name: 'what a crash leaves',
+    reason: "A delivery costs no write, so after a restart a quorum queue's messages count as redelivered too.",
+    rabbitmq: /quorum: mode-2 mode-1 mode-2/,
+    tabmq: 'quorum: mode-2(again) mode-1(again) mode-2(again)',
+  },
   {
     name: 'what a crash leaves',
     reason:

@@ -8,7 +8,7 @@ import queues from './cases/queues.mjs'
 import routing from './cases/routing.mjs'
 import { Connection } from './probe.mjs'
 
-/** RabbitMQ's answers, so that `make test` needs no RabbitMQ. `UPDATE=1 make compare` writes them. */
+/** RabbitMQ's answers, so that `make test-more` needs no RabbitMQ. `UPDATE=1 make compare` writes them. */
 export const RECORDING = new URL('answers.txt', import.meta.url)
 
 export const CASES = { ...connection, ...routing, ...queues, ...deadLetters, ...queueTypes, ...management }
