@@ -225,6 +225,13 @@ export default {
       await ch.drain('q')
     }
   },
+  async 'a channel that deletes the queue of its own consumer gets the reply first'({ ch, log }) {
+    await ch.queue('q')
+    await ch.consume('q')
+    ch.send('QueueDelete', { queue: 'q' })
+    await until('both have arrived', () => ch.connection.inbox(1).length === 2)
+    for (const { name } of ch.connection.inbox(1)) log(name)
+  },
   async 'a cancel does not requeue'({ ch }) {
     await ch.queue('q')
     ch.fill('q', 'a')
