@@ -12,7 +12,7 @@ export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Q
 export function openQueues(options: JournalOptions): Promise<Queues>
 
 export interface QueuesOptions {
-  /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()`. */
+  /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while these queues are open. */
   definitions?: Definitions | string
   /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 64 MiB. */
   cacheBytes?: number

@@ -22,6 +22,7 @@ export class Host {
   /** Of the last hold or release. @type {HoldResult} */ #result = {}
   #isFirst = true
   #isEnded = false
+  #isEndAbrupt = false
 
   /** @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings */
   constructor(link, settings) {
@@ -32,7 +33,10 @@ export class Host {
       trace: (events) => {
         for (const [to, { traces }] of this.#tabs) if (traces) link.post({ to, type: 'trace', events })
       },
-      lost: () => this.#tellAll({ type: 'lost' }),
+      lost: () => {
+        this.#isEndAbrupt = this.#isEnded
+        this.#tellAll({ type: 'lost' })
+      },
     })
   }
 
@@ -91,13 +95,14 @@ export class Host {
     this.#switchTrace()
   }
 
-  /** Ends the server for good. @param {{ cleanly: boolean }} how */
+  /** Ends the server for good. Returns false if it could not close its connections. @param {{ cleanly: boolean }} how */
   async end({ cleanly }) {
     this.#isEnded = true
     this.#tabs.clear()
     const stopping = this.#supervisor.stop({ state: 'closed', reason: undefined }, { cleanly })
     this.#admit()
     await stopping
+    return !this.#isEndAbrupt
   }
 
   /** The response while there is no server. */

@@ -98,6 +98,8 @@ export interface Link {
   disconnect(): void
   /** Makes an error an instance of the classes that 'tabmq' exports. */
   restored(plain: { name: string; message: string }): Error
+  /** Passes a worker's URL through the package's policy for Trusted Types. */
+  trusted?: typeof import('../platform/workers.js').trusted
   /** The queues, from the first call of `openQueues` until they are closed. */
   queues?: import('./queues.js').Queues | undefined
   /** The exports of 'tabmq/amqp', if the program has imported it. */

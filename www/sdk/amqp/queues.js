@@ -180,7 +180,6 @@ export class Queues {
     return (this.#closing ??= this.#route.close({ cleanly }).then(() => {
       this.#link.closed.removeEventListener('abort', this.#clusterClosed)
       this.#link.queues = undefined
-      this.#connections.hangUp()
       this.#set({ state: 'closed', reason: undefined })
     }))
   }
@@ -196,7 +195,8 @@ export class Queues {
 
   /** @param {StateChange} change */
   #set(change) {
-    if (change.state === this.state && change.reason === this.reason) return
+    // A new host does not know why the last server has ended.
+    if (change.state === this.state && (change.reason ?? this.reason) === this.reason) return
     this.#change = change
     emit(this.#stateListeners, { ...change })
   }

@@ -143,9 +143,10 @@ export class Route {
   async close(how) {
     this.#isClosed = true
     this.#unwatch()
-    await this.#host?.end(how)
+    // The worker closes its connections itself, after the last bytes for their clients.
+    if (!(await this.#host?.end(how))) this.#on.lost()
     this.#giveUp('the queues are closed')
-    this.#link.receive = undefined
+    this.#link.receive = (_, port) => port && refuse(port)
     this.#link.post({ type: 'leave' })
   }
 }

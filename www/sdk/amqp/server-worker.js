@@ -52,7 +52,7 @@ export class ServerWorker {
 
   /** @param {Settings} settings */
   async #start({ wasmUrl, workerUrl, cacheBytes }) {
-    const starting = startWorker(workerUrl, 'tabmq queues')
+    const starting = startWorker(workerUrl, 'tabmq queues', this.#link.trusted)
     const terminate = () => starting.then((worker) => worker.terminate()).catch(() => {})
     this.ended.then(terminate)
     const [module, worker] = await Promise.all([moduleAt(wasmUrl), starting])

@@ -25,9 +25,10 @@ let hubRefused = false
 /**
  * Starts a broker's worker. Resolves when its script runs.
  * @param {string | URL | undefined} given @param {string} name
+ * @param {typeof trusted} [trust] that of another bundle: a page may allow only one policy of a name
  * @returns {Promise<Worker>}
  */
-export async function startWorker(given, name) {
+export async function startWorker(given, name, trust = trusted) {
   const deadline = performance.now() + LOAD_WAIT_MS
   const file = given ?? workerFile()
   if (!given && workerText && workerBlob === undefined) workerBlob = blobOf(workerText)
@@ -35,7 +36,7 @@ export async function startWorker(given, name) {
   const refusals = []
   const attempt = async (/** @type {string | URL} */ url) => {
     try {
-      return await loaded(url, name, deadline - performance.now())
+      return await loaded(url, name, deadline - performance.now(), trust)
     } catch (error) {
       refusals.push(`${url}: ${error.message}`)
     }
@@ -58,11 +59,11 @@ export async function startWorker(given, name) {
   )
 }
 
-/** @param {string | URL} url @param {string} name @param {number} ms @returns {Promise<Worker>} */
-function loaded(url, name, ms) {
+/** @param {string | URL} url @param {string} name @param {number} ms @param {typeof trusted} trust @returns {Promise<Worker>} */
+function loaded(url, name, ms, trust) {
   return new Promise((resolve, reject) => {
     // In a sandboxed frame a module can't be a blob.
-    const worker = new Worker(trusted(url), { type: url === workerBlob ? 'classic' : 'module', name })
+    const worker = new Worker(trust(url), { type: url === workerBlob ? 'classic' : 'module', name })
     const failed = (/** @type {string} */ reason) => {
       clearTimeout(late)
       worker.terminate()
@@ -120,7 +121,7 @@ function absolute(url) {
 }
 
 /** A page with Trusted Types takes a worker's URL only from a policy. @param {string | URL} url @returns {any} */
-function trusted(url) {
+export function trusted(url) {
   const { trustedTypes } =
     /** @type {typeof globalThis & { trustedTypes?: { createPolicy: (name: string, rules: Policy) => Policy } }} */ (
       globalThis

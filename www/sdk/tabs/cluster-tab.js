@@ -332,7 +332,7 @@ export class ClusterTab {
   /** @type {import('../files/snapshot.js').HoldQueues} */
   #holdQueues = async (mode, work) => {
     /** @type {(mode?: string) => Promise<import('../amqp/messages.js').HoldResult>} */
-    const hold = async (mode) => this.#ownership.command('holdQueues', this.#ownership.host, mode)
+    const hold = (mode) => asking(async () => this.#ownership.command('holdQueues', this.#ownership.host, mode))
     const result = await hold(mode)
       .then(({ isEmpty = false }) => work(isEmpty))
       .catch(async (error) => {

@@ -1,5 +1,6 @@
 // What tabmq/amqp gets of a cluster's tab. It is bundled by itself, so it can't import the cluster's classes.
 import { restored } from '../base/index.js'
+import { trusted } from '../platform/index.js'
 import { workerOn } from './client-hosts.js'
 
 /**
@@ -23,5 +24,6 @@ export function queueLink(cluster, feed, ownership) {
     connect: (host, port, end) => ownership.connect(host, port, worker, end),
     disconnect: () => cluster.closed.aborted || ownership.workerEnded(worker, false),
     restored,
+    trusted,
   }
 }
