@@ -8,6 +8,7 @@
 //! sim --seed 17                    runs one
 //! sim --seed 17 --trace 1000       runs one and prints what happened, violation or not (`make sim SEED=17`)
 //! sim --seed 17 --faults 0,3       runs one with only these of its faults (`none`: without faults)
+//! sim --queues ...                 the same with the queue server and AMQP clients; counts what the runs reach
 //! ```
 //!
 //! The last line but one has a digest of everything that happened. The same seeds give the same digest in every build.
@@ -19,14 +20,28 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[cfg(not(target_arch = "wasm32"))]
 mod native {
+    use std::collections::BTreeMap;
     use std::process::ExitCode;
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-    use std::time::Instant;
+    use std::time::{Duration, Instant};
 
-    use tabmq::sim::{Failure, Plan, run_and_trace, run_seed, shrink};
+    use tabmq::queue_sim::simulation as queues;
+    use tabmq::sim::{Failure, Plan, run_and_trace, shrink};
+
+    /// The result of one seed, of either simulator.
+    struct Ran {
+        events: u64,
+        digest: u64,
+        duration: Duration,
+        reached: BTreeMap<&'static str, u64>,
+        trace: Vec<String>,
+        /// The shrunk failure, as it is printed.
+        failure: Option<String>,
+    }
 
     struct Arguments {
+        queues: bool,
         first: u64,
         seeds: u64,
         /// `None` for all faults of the seed.
@@ -39,9 +54,21 @@ mod native {
     fn arguments() -> Result<Arguments, String> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let (faults, trace_lines) = (None, None);
-        let mut read = Arguments { first: 1, seeds: 1, faults, threads: cores, violations: 1, trace_lines };
+        let mut read = Arguments {
+            queues: false,
+            first: 1,
+            seeds: 1,
+            faults,
+            threads: cores,
+            violations: 1,
+            trace_lines,
+        };
         let mut words = std::env::args().skip(1);
         while let Some(name) = words.next() {
+            if name == "--queues" {
+                read.queues = true;
+                continue;
+            }
             let value = words.next().ok_or(format!("{name} needs a value"))?;
             let number = || value.parse::<u64>().map_err(|_| format!("{name}: {value} is not a number"));
             match name.as_str() {
@@ -78,7 +105,9 @@ mod native {
         let (next, stop) = (AtomicU64::new(arguments.first), AtomicBool::new(false));
         let (done, events, millis) = (AtomicU64::new(0), AtomicU64::new(0), AtomicU64::new(0));
         let digest = AtomicU64::new(0);
-        let failures: Mutex<Vec<Failure>> = Mutex::new(Vec::new());
+        let failures: Mutex<Vec<String>> = Mutex::new(Vec::new());
+        // For each situation, in how many seeds and how often.
+        let reached: Mutex<BTreeMap<&str, (u64, u64)>> = Mutex::default();
         let end = arguments.first.saturating_add(arguments.seeds);
         std::thread::scope(|scope| {
             for _ in 0..arguments.threads {
@@ -88,13 +117,19 @@ mod native {
                         if seed >= end {
                             return;
                         }
-                        let (outcome, failure) = run_seed(seed);
+                        let outcome = run(seed, &arguments, false);
                         done.fetch_add(1, Ordering::Relaxed);
                         events.fetch_add(outcome.events, Ordering::Relaxed);
                         // Threads finish their seeds in any order, so the operation must not depend on it.
                         digest.fetch_xor(outcome.digest, Ordering::Relaxed);
                         millis.fetch_add(outcome.duration.as_millis() as u64, Ordering::Relaxed);
-                        if let Some(failure) = failure
+                        if let Ok(mut reached) = reached.lock() {
+                            for (what, times) in outcome.reached {
+                                let counts = reached.entry(what).or_default();
+                                *counts = (counts.0 + 1, counts.1 + times);
+                            }
+                        }
+                        if let Some(failure) = outcome.failure
                             && let Ok(mut failures) = failures.lock()
                         {
                             failures.push(failure);
@@ -106,9 +141,9 @@ mod native {
             }
         });
         let failures = failures.into_inner().unwrap_or_default();
-        for failure in failures.iter().cloned() {
-            let failure = with_lines(failure, &arguments);
-            println!("{failure}\n");
+        failures.iter().for_each(|failure| println!("{failure}\n"));
+        for (what, (seeds, times)) in reached.into_inner().unwrap_or_default() {
+            println!("{seeds:>7} seeds, {times:>9} times: {what}");
         }
         let (done, events) = (done.into_inner(), events.into_inner());
         let minutes = begun.elapsed().as_secs_f64() / 60.0;
@@ -123,22 +158,49 @@ mod native {
         if failures.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
 
-    fn with_lines(failure: Failure, arguments: &Arguments) -> Failure {
-        let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
-        Failure { trace_lines, ..failure }
+    fn run(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
+        if arguments.queues {
+            run_queues(seed, arguments, is_traced)
+        } else {
+            run_kafka(seed, arguments, is_traced)
+        }
+    }
+
+    fn run_kafka(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
+        let drawn = Plan::draw(seed);
+        let numbers = arguments.faults.clone().unwrap_or_else(|| (0..drawn.faults.len()).collect());
+        let plan = drawn.with_faults(&numbers);
+        let outcome = run_and_trace(&plan, is_traced);
+        let failure = outcome.violation.is_some().then(|| {
+            let failure = shrink(&plan, outcome.clone());
+            let kept = failure.kept.iter().filter_map(|at| numbers.get(*at).copied()).collect();
+            let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
+            Failure { kept, trace_lines, ..failure }.to_string()
+        });
+        let tabmq::sim::Outcome { events, digest, duration, trace, .. } = outcome;
+        Ran { events, digest, duration, reached: BTreeMap::new(), trace, failure }
+    }
+
+    fn run_queues(seed: u64, arguments: &Arguments, is_traced: bool) -> Ran {
+        let drawn = queues::Plan::draw(seed);
+        let numbers = arguments.faults.clone().unwrap_or_else(|| (0..drawn.faults().len()).collect());
+        let plan = drawn.with_faults(&numbers);
+        let outcome = if is_traced { queues::run_and_trace(&plan, true) } else { queues::run(&plan) };
+        let failure = outcome.violation.is_some().then(|| {
+            let failure = queues::shrink(&drawn, numbers, outcome.clone());
+            let trace_lines = arguments.trace_lines.unwrap_or(failure.trace_lines);
+            queues::Failure { trace_lines, ..failure }.to_string()
+        });
+        let queues::Outcome { events, digest, duration, reached, trace, .. } = outcome;
+        Ran { events, digest, duration, reached, trace, failure }
     }
 
     /// Runs one seed, and prints more about it than a run of many seeds does.
     fn replay(arguments: &Arguments) -> ExitCode {
-        let drawn = Plan::draw(arguments.first);
-        let numbers = arguments.faults.clone().unwrap_or_else(|| (0..drawn.faults.len()).collect());
-        let plan = drawn.with_faults(&numbers);
-        let outcome = run_and_trace(&plan, arguments.trace_lines.is_some());
-        let (events, failed) = (outcome.events, outcome.violation.is_some());
-        if failed {
-            let failure = shrink(&plan, outcome);
-            let kept = failure.kept.iter().filter_map(|at| numbers.get(*at).copied()).collect();
-            println!("{}\n", with_lines(Failure { kept, ..failure }, arguments));
+        let outcome = run(arguments.first, arguments, arguments.trace_lines.is_some());
+        let (events, failed) = (outcome.events, outcome.failure.is_some());
+        if let Some(failure) = outcome.failure {
+            println!("{failure}\n");
         } else {
             let lines = arguments.trace_lines.unwrap_or_default();
             let trace = outcome.trace.iter().skip(outcome.trace.len().saturating_sub(lines));

@@ -21,7 +21,7 @@ pub struct Login {
     pub vhost: String,
     /// The client property `connection_name`.
     pub label: String,
-    /// In seconds; 0 for none. The client answers each heartbeat with one, and sends no others.
+    /// In seconds; 0 for none. The client answers each heartbeat with one; `heartbeat` sends more.
     pub heartbeat: u16,
     /// The largest frame, in bytes.
     pub frame_max: u32,
@@ -96,6 +96,11 @@ impl AmqpClient {
         self.send(channel, &Method::BasicPublish { exchange, routing_key, mandatory, immediate: false });
         let to = self.early.as_mut().unwrap_or(&mut self.unsent);
         frame::write_content(to, channel, &message.properties, &message.body, self.login.frame_max);
+    }
+
+    /// Sends a heartbeat.
+    pub fn heartbeat(&mut self) {
+        frame::write_heartbeat(&mut self.unsent);
     }
 
     /// The bytes to send, if there are any.

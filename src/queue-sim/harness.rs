@@ -7,14 +7,13 @@ use bytes::Bytes;
 use tabmq_amqp::method::Method;
 use tabmq_base::config::{BrokerConfig, Profile};
 use tabmq_base::time::{Duration, Instant, earliest};
-use tabmq_base::types::{BrokerId, Compression, Offset, TopicPartition};
+use tabmq_base::types::{BrokerId, Compression, TopicPartition};
 use tabmq_client::{
     Admin, AdminCall, AdminReply, CallId, ClientError, ClientInput, Producer, ProducerCall, ProducerRecord,
     ProducerReply,
 };
 use tabmq_management::{Request, Response};
-use tabmq_protocol::batch::batches;
-use tabmq_protocol::records::{Record, decode_records};
+use tabmq_protocol::records::Record;
 use tabmq_queue_server::{SocketId, State};
 use tabmq_queues::{Event, Message};
 use tabmq_sim::{Latencies, World};
@@ -165,18 +164,7 @@ impl Harness {
 
     /// The committed records that a partition's leader has.
     pub fn records(&self, topic: &str, partition: i32) -> Vec<Record> {
-        let tp = partition_of(topic, partition);
-        let read = |id| {
-            let replicas = self.world.broker(id)?.replicas();
-            let (log, end): (_, Offset) = (replicas.log(&tp)?, replicas.status(&tp)?.high_watermark);
-            let start = log.log_start_offset();
-            Some((start, tabmq_sim::invariants::read(log, self.world.storage(id)?, start, end)))
-        };
-        let (start, bytes) =
-            self.leader(topic, partition).and_then(read).expect("the partition has a leader");
-        let data = batches(&bytes).map_while(Result::ok).filter(|(header, _)| !header.is_control());
-        let records = data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
-        records.filter(|record| record.offset >= start).collect()
+        kafka::committed(&self.world, &partition_of(topic, partition)).expect("the partition has a leader").1
     }
 
     /// A call of Kafka's admin client.

@@ -1,13 +1,16 @@
 //! Kafka's own clients beside the queue server, and a look at the brokers.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, TopicPartition};
+use tabmq_base::types::{BrokerId, Offset, TopicPartition};
 use tabmq_client::{
-    Admin, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner, Producer, ProducerOptions,
-    TransactionalOptions,
+    Admin, AdminCall, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner, Producer,
+    ProducerOptions, TransactionalOptions,
 };
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::records::{Record, decode_records};
 use tabmq_sim::{Said, ToClient, Wired, World};
 
 /// A client, with its results.
@@ -86,4 +89,25 @@ pub(crate) fn leader(world: &World, tp: &TopicPartition) -> Option<BrokerId> {
         world.ids().into_iter().filter_map(|id| Some((id, world.broker(id)?.replicas().status(tp)?)));
     let leaders = statuses.filter(|(_, status)| status.role == "leader");
     leaders.max_by_key(|(_, status)| status.leader_epoch).map(|(id, _)| id)
+}
+
+/// Gives a topic short segments, which are compacted at each chance.
+pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
+    const TOPIC: i8 = 2;
+    let changes = [("segment.ms", "300"), ("min.cleanable.dirty.ratio", "0.01")];
+    let changes = changes.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).to_vec();
+    AdminCall::AlterConfigs { resources: vec![(TOPIC, topic.to_owned(), changes)], validate_only: false }
+}
+
+/// The offsets of a partition's committed records on its leader, and the records that are left of them.
+pub(crate) fn committed(world: &World, tp: &TopicPartition) -> Option<(Range<Offset>, Vec<Record>)> {
+    let id = leader(world, tp)?;
+    let replicas = world.broker(id)?.replicas();
+    let log = replicas.log(tp)?;
+    let offsets = log.log_start_offset()..replicas.status(tp)?.high_watermark;
+    let bytes = tabmq_sim::invariants::read(log, world.storage(id)?, offsets.start, offsets.end);
+    let data = batches(&bytes).map_while(Result::ok).filter(|(header, _)| !header.is_control());
+    let records = data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
+    let records = records.filter(|record| offsets.contains(&record.offset)).collect();
+    Some((offsets, records))
 }

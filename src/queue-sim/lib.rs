@@ -1,4 +1,7 @@
 //! The queue server and AMQP clients in the simulator's world.
+//!
+//! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an AMQP client. `kafka`: Kafka's clients.
+//! - `harness`: all of these for tests. `simulation`: seeded runs with faults and invariants.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
@@ -9,6 +12,7 @@ mod host;
 mod kafka;
 pub mod methods;
 mod process;
+pub mod simulation;
 
 pub use client::{AmqpClient, Login, Received};
 pub use harness::{CHANNEL, Delivered, Harness, Peer};

@@ -1,0 +1,55 @@
+//! A delivered message was published to that queue, has its body and properties, and is not early: its transaction was committed,
+//! and its delay is over.
+
+use tabmq_base::time::Duration;
+use tabmq_queues::{Message, Properties};
+use tabmq_sim::invariants::{Checked, Violation};
+
+use crate::simulation::layout::Kind;
+use crate::simulation::ledger::{Fate, Ledger, Number, Seen};
+
+pub(super) fn number_of(ledger: &Ledger, message: &Message) -> Result<Number, Violation> {
+    let number = Number::read(&message.body).filter(|number| *number < ledger.next_number());
+    let beginning = || message.body.slice(..message.body.len().min(20));
+    number.ok_or_else(|| violation(format!("nobody has published {:?}", beginning())))
+}
+
+pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
+    let (published, sent) = (seen.published, &seen.published.message);
+    // A record of Kafka has no properties, and a dead letter has another route.
+    let is_record = seen.queue.kind == Kind::Stream || seen.queue.has_source;
+    let keeps_route = !is_record && seen.queue.origin.is_none();
+    let faults = [
+        (
+            !published.queues.contains(&seen.queue.origin.unwrap_or(seen.reader.queue)),
+            "it was not routed there",
+        ),
+        (published.fate == Fate::Uncommitted, "its transaction was not committed"),
+        (ledger.now < published.at + Duration::from_millis(published.delay_ms), "its delay is not over"),
+        (seen.message.body != sent.body, "its body has changed"),
+        (
+            !is_record && lasting(&seen.message.properties) != lasting(&sent.properties),
+            "its properties have changed",
+        ),
+        (
+            keeps_route
+                && (&seen.message.exchange, &seen.message.routing_key) != (&sent.exchange, &sent.routing_key),
+            "its exchange or routing key has changed",
+        ),
+    ];
+    match faults.iter().find(|(is_so, _)| *is_so) {
+        Some((_, fault)) => Err(violation(format!("{seen}, but {fault}"))),
+        None => Ok(()),
+    }
+}
+
+/// Without what the server adds or removes.
+fn lasting(properties: &Properties) -> Properties {
+    let mut headers = properties.headers.clone().unwrap_or_default();
+    headers.0.retain(|(name, _)| !name.starts_with(b"x-"));
+    Properties { headers: Some(headers), expiration: None, ..properties.clone() }
+}
+
+fn violation(what: String) -> Violation {
+    Violation { invariant: "content_intact", what }
+}

@@ -1,0 +1,58 @@
+//! Loading the journal gives the durable part of memory: a server that replaces one at rest has the same exchanges, bindings and
+//! queues, and the same messages in the same order.
+
+use std::collections::BTreeSet;
+
+use tabmq_queues::settings::QueueType;
+use tabmq_queues::{Destination, MessageView, Queues};
+use tabmq_sim::invariants::{Checked, Violation};
+
+use crate::simulation::layout::{Kind, Layout, Queue};
+
+/// The durable part of a server without clients, a line for each thing.
+pub(in crate::simulation) fn durable_part(layout: &Layout, queues: &Queues) -> BTreeSet<String> {
+    let mut lines = BTreeSet::new();
+    lines.extend(
+        queues.exchanges("/").map(|exchange| format!("exchange {}: {:?}", exchange.name, exchange.spec)),
+    );
+    for (source, binding) in queues.bindings("/") {
+        let (Destination::Queue(to) | Destination::Exchange(to)) = &binding.destination;
+        lines.insert(format!("binding of {to} to {source}: {:?}", binding.key));
+    }
+    for queue in queues.queues("/").filter(|queue| queue.is_declared && queue.spec.durable) {
+        lines.insert(format!("queue {}: {:?}", queue.name, queue.spec));
+        let planned = layout.queues.iter().find(|planned| planned.name == **queue.name);
+        if planned.is_some_and(|planned| changes_at_rest(layout, planned)) {
+            continue;
+        }
+        let is_quorum = queue.settings.kind == QueueType::Quorum;
+        let is_durable = |view: &MessageView<'_>| {
+            is_quorum || view.message.is_none_or(|message| message.properties.is_persistent())
+        };
+        let mut ids: Vec<u64> =
+            queues.ready_messages("/", queue.name).filter(is_durable).map(|view| view.id.0).collect();
+        // A quorum queue's turns between its two priorities are not stored.
+        if is_quorum {
+            ids.sort_unstable();
+        }
+        lines.insert(format!("messages of {}: {ids:?}", queue.name));
+    }
+    lines
+}
+
+fn changes_at_rest(layout: &Layout, queue: &Queue) -> bool {
+    let origin = queue.origin.map_or(queue, |origin| &layout.queues[origin]);
+    origin.ttl_ms.is_some() || queue.has_source || queue.kind == Kind::Stream
+}
+
+pub(in crate::simulation) fn compare(before: &BTreeSet<String>, after: &BTreeSet<String>) -> Checked {
+    if before == after {
+        return Ok(());
+    }
+    let (lost, new): (Vec<_>, Vec<_>) =
+        (before.difference(after).collect(), after.difference(before).collect());
+    Err(Violation {
+        invariant: "journal_matches_memory",
+        what: format!("memory had {lost:?}; the journal gives {new:?}"),
+    })
+}

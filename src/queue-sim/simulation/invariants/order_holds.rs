@@ -1,0 +1,71 @@
+//! The messages of one sender and priority reach a channel in the order of their publishes.
+//!
+//! With other readers, that holds for messages that are not redelivered. A reader that is alone on a classic queue can tell more:
+//! the order survives closed channels and restarts, a requeued message gets its place back, and a higher priority goes first.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq_sim::invariants::{Checked, Violation};
+
+use crate::simulation::layout::Kind;
+use crate::simulation::ledger::{Fate, Number, Reader, Seen, Sender};
+
+/// By channel.
+#[derive(Debug, Clone, Default)]
+pub(super) struct OrderHolds(BTreeMap<u64, Channel>);
+
+#[derive(Debug, Clone, Default)]
+struct Channel {
+    /// The deliveries, in order, with sender and rank.
+    log: Vec<(Number, (Sender, u8))>,
+    known: BTreeSet<Number>,
+    latest: BTreeMap<(Sender, u8), Number>,
+    lowest_rank: Option<u8>,
+    /// Messages that were settled and have not come again, with the length of `log` when they were known to be ready.
+    returned: BTreeMap<Number, Option<usize>>,
+}
+
+impl OrderHolds {
+    pub(super) fn settled(&mut self, reader: &Reader, number: Number) {
+        self.0.entry(reader.channel).or_default().returned.insert(number, None);
+    }
+
+    /// The server has handled the requeue, and the deliveries from before it have arrived.
+    pub(super) fn requeued(&mut self, reader: &Reader, number: Number) {
+        let channel = self.0.entry(reader.channel).or_default();
+        channel.returned.entry(number).and_modify(|since| *since = Some(channel.log.len()));
+    }
+
+    pub(super) fn delivered(&mut self, seen: &Seen<'_>) -> Checked {
+        let Seen { reader, number, published, queue, .. } = *seen;
+        if queue.origin.is_some() || published.delay_ms > 0 {
+            return Ok(());
+        }
+        let is_strict = reader.is_alone && matches!(queue.kind, Kind::Classic | Kind::Transient);
+        let channel = self.0.entry(reader.channel).or_default();
+        let rank = queue.rank(published.message.properties.priority);
+        let class = (published.sender, rank);
+        if let Some(since) = channel.returned.remove(&number).flatten().filter(|_| is_strict)
+            && let Some((later, _)) =
+                channel.log[since..].iter().find(|other| other.1 == class && other.0 > number)
+        {
+            return violation(format!("{seen} after {later}, which it had before it when it was requeued"));
+        }
+        channel.log.push((number, class));
+        if channel.known.insert(number) && (is_strict || !seen.redelivered) {
+            if let Some(later) = channel.latest.insert(class, number).filter(|later| *later > number) {
+                return violation(format!("{seen} after {later}"));
+            }
+            let was_waiting = matches!(published.fate, Fate::Confirmed(at) if at < reader.opened_at);
+            if is_strict && was_waiting && channel.lowest_rank.is_some_and(|lowest| lowest < rank) {
+                return violation(format!("{seen} after a message of a lower priority"));
+            }
+        }
+        channel.lowest_rank = Some(channel.lowest_rank.map_or(rank, |lowest| lowest.min(rank)));
+        Ok(())
+    }
+}
+
+fn violation(what: String) -> Checked {
+    Err(Violation { invariant: "order_holds", what })
+}

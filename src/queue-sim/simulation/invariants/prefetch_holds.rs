@@ -1,0 +1,14 @@
+//! A consumer never has more unacknowledged messages than its prefetch. It counts an ack when it sends it, which is before the
+//! server does.
+
+use tabmq_sim::invariants::{Checked, Violation};
+
+use crate::simulation::ledger::Seen;
+
+pub(super) fn delivered(seen: &Seen<'_>) -> Checked {
+    let prefetch = usize::from(seen.reader.prefetch);
+    if prefetch == 0 || seen.reader.held.len() < prefetch {
+        return Ok(());
+    }
+    Err(Violation { invariant: "prefetch_holds", what: format!("{seen}, beyond its prefetch of {prefetch}") })
+}

@@ -1,0 +1,57 @@
+//! After the last fault one server runs, commits what it has, and lets consumers empty each queue. The functions here return what
+//! is still missing; `run` sets the virtual time within which nothing may be missing.
+
+use tabmq_queue_server::State;
+use tabmq_queues::Queues;
+
+use crate::Host;
+use crate::simulation::layout::{DELAYED, Kind};
+use crate::simulation::ledger::{Fate, Ledger, Number};
+
+/// The queues of a server that runs and has nothing to commit or to release.
+pub(in crate::simulation) fn settled(host: &Host) -> Result<&Queues, String> {
+    let state = host.state(host.newest());
+    let queues = host.queues().filter(|_| state == Some(&State::Running));
+    let queues = queues.ok_or_else(|| format!("the server is {state:?}"))?;
+    let delayed = queues.exchange("/", DELAYED).map_or(0, |exchange| exchange.delayed);
+    match (queues.uncommitted_bytes(), delayed) {
+        (0, 0) => Ok(queues),
+        (bytes, _) => Err(format!("{bytes} bytes are not committed, and {delayed} messages are delayed")),
+    }
+}
+
+/// The server has no connections, and nobody holds a message.
+pub(in crate::simulation) fn at_rest(host: &Host) -> Result<(), String> {
+    let queues = settled(host)?;
+    if let Some(connection) = queues.connections().find(|connection| connection.client.protocol.is_some()) {
+        return Err(format!("{} is open", connection.client.name));
+    }
+    match queues.queues("/").find(|queue| queue.unacked > 0) {
+        Some(queue) => Err(format!("{} has {} unacknowledged messages", queue.name, queue.unacked)),
+        None => Ok(()),
+    }
+}
+
+/// Each queue is empty, and each confirmed record of a Kafka topic was delivered.
+pub(in crate::simulation) fn drained(host: &Host, ledger: &Ledger) -> Result<(), String> {
+    let queues = settled(host)?;
+    let planned = &ledger.layout.queues;
+    for queue in planned.iter().filter(|queue| queue.kind != Kind::Stream) {
+        if let Some(view) = queues.queue("/", &queue.name).filter(|view| view.ready + view.unacked > 0) {
+            return Err(format!(
+                "{} has {} ready and {} unacknowledged",
+                queue.name, view.ready, view.unacked
+            ));
+        }
+    }
+    let confirmed =
+        ledger.published.iter().enumerate().filter(|(_, one)| matches!(one.fate, Fate::Confirmed(_)));
+    let mut owed = confirmed.flat_map(|(at, one)| one.queues.iter().map(move |queue| (*queue, Number(at))));
+    let is_topic = |at: usize| planned[at].kind == Kind::Stream || planned[at].has_source;
+    match owed.find(|&(at, number)| {
+        is_topic(at) && ledger.entry(at, number).is_none_or(|entry| !entry.is_acked && !entry.is_rejected)
+    }) {
+        Some((at, number)) => Err(format!("{} has not delivered {number}", planned[at].name)),
+        None => Ok(()),
+    }
+}

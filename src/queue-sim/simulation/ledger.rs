@@ -1,0 +1,171 @@
+//! What the clients of a run have sent and seen. A publish without a confirm is unknown, never absent.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use bytes::Bytes;
+use tabmq_base::time::Instant;
+use tabmq_queues::Message;
+
+use super::layout::{Kind, Layout, Queue};
+use crate::ServerId;
+
+/// A message's number in a run. Its body begins with it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Number(pub(super) usize);
+
+impl Number {
+    pub(super) fn read(body: &[u8]) -> Option<Self> {
+        let digits = body.strip_prefix(b"m")?.split(|byte| *byte == b'.').next()?;
+        Some(Self(std::str::from_utf8(digits).ok()?.parse().ok()?))
+    }
+
+    /// A body in which pieces that change places would show.
+    pub(super) fn body(self, padding: usize) -> Bytes {
+        let filling = (0..padding).map(|at| b'a' + ((self.0 + at) % 23) as u8);
+        format!("{self}.").bytes().chain(filling).collect()
+    }
+}
+
+impl fmt::Display for Number {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "m{}", self.0)
+    }
+}
+
+/// What a publisher knows of a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fate {
+    /// In a transaction whose commit was not sent.
+    Uncommitted,
+    Unknown,
+    /// By a confirm, a commit-ok, or Kafka's ack.
+    Confirmed(Instant),
+    Refused,
+}
+
+/// The messages that must keep their order: those of one channel, or of one partition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Sender {
+    Channel(u64),
+    Partition(i32),
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Published {
+    pub(super) message: Message,
+    pub(super) queues: Vec<usize>,
+    pub(super) sender: Sender,
+    /// `None` for a record of a Kafka producer.
+    pub(super) server: Option<ServerId>,
+    pub(super) at: Instant,
+    pub(super) delay_ms: u64,
+    /// The first message of its transaction.
+    pub(super) transaction: Option<Number>,
+    pub(super) fate: Fate,
+}
+
+/// A message in one queue.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Entry {
+    /// The servers that have delivered it.
+    pub(super) delivered_by: BTreeSet<ServerId>,
+    /// The channel that holds it, of each server.
+    pub(super) holders: BTreeMap<ServerId, u64>,
+    /// True if an ack was sent, or none was needed.
+    pub(super) is_acked: bool,
+    /// True if a reject was sent.
+    pub(super) is_rejected: bool,
+    /// The servers that are known to have handled its ack or reject.
+    pub(super) removed_by: BTreeSet<ServerId>,
+    /// The server that has answered the commit of its ack or reject.
+    pub(super) stored_by: Option<ServerId>,
+}
+
+/// A channel that reads one queue.
+#[derive(Debug, Clone)]
+pub(super) struct Reader {
+    /// Unique in the run.
+    pub(super) channel: u64,
+    pub(super) server: ServerId,
+    pub(super) queue: usize,
+    pub(super) opened_at: Instant,
+    /// 0: no limit.
+    pub(super) prefetch: u16,
+    pub(super) no_ack: bool,
+    /// True if no other channel holds or takes messages of the queue.
+    pub(super) is_alone: bool,
+    /// True after its close was sent. The server has requeued what still arrives.
+    pub(super) is_closing: bool,
+    /// By delivery tag.
+    pub(super) held: BTreeMap<u64, Number>,
+}
+
+/// A delivery, before the ledger has it.
+pub(super) struct Seen<'a> {
+    pub(super) reader: &'a Reader,
+    pub(super) number: Number,
+    pub(super) message: &'a Message,
+    pub(super) redelivered: bool,
+    pub(super) published: &'a Published,
+    pub(super) queue: &'a Queue,
+    pub(super) entry: &'a Entry,
+}
+
+impl fmt::Display for Seen<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Reader { server, channel, .. } = self.reader;
+        write!(f, "server {} delivers {} of {} on channel {channel}", server.0, self.number, self.queue.name)
+    }
+}
+
+/// See the file's head.
+#[derive(Debug, Clone)]
+pub(super) struct Ledger {
+    pub(super) now: Instant,
+    pub(super) layout: Layout,
+    /// By number.
+    pub(super) published: Vec<Published>,
+    pub(super) entries: BTreeMap<(usize, Number), Entry>,
+    /// When each server has first reported that it runs.
+    pub(super) ran_at: BTreeMap<ServerId, Instant>,
+    /// The servers that have ended, or were asked to.
+    pub(super) ended: BTreeSet<ServerId>,
+    /// For each queue, when a consumer without acks has last lost what was on its way.
+    pub(super) spilled_at: BTreeMap<usize, Instant>,
+}
+
+impl Ledger {
+    pub(super) fn new(now: Instant, layout: Layout) -> Self {
+        Self {
+            now,
+            layout,
+            published: Vec::new(),
+            entries: BTreeMap::new(),
+            ran_at: BTreeMap::new(),
+            ended: BTreeSet::new(),
+            spilled_at: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn next_number(&self) -> Number {
+        Number(self.published.len())
+    }
+
+    pub(super) fn entry(&self, queue: usize, number: Number) -> Option<&Entry> {
+        self.entries.get(&(queue, number))
+    }
+
+    pub(super) fn entry_mut(&mut self, queue: usize, number: Number) -> &mut Entry {
+        self.entries.entry((queue, number)).or_default()
+    }
+
+    /// True if the message outlives the server in this queue.
+    pub(super) fn is_durable(&self, queue: usize, number: Number) -> bool {
+        match self.layout.queues[queue].kind {
+            Kind::Classic => self.published[number.0].message.properties.is_persistent(),
+            Kind::Quorum | Kind::Stream => true,
+            Kind::Transient => false,
+        }
+    }
+}

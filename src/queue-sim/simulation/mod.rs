@@ -1,0 +1,25 @@
+//! Seeded runs of the queue server with AMQP clients, under the faults of Kafka's simulator and some of its own.
+//! `docs/SIMULATOR.md` is the guide.
+//!
+//! - `plan`: what a seed draws, with `layout` (the queues) and `fault`.
+//! - `workload`: the clients, each a `publisher`, a `consumer` or the `declarer`, on a `link`. `servers`: starts and ends servers.
+//! - `ledger`: what the clients have sent and seen. `invariants`: the rules that must hold, one file each.
+//! - `run`: one seed from beginning to end. `shrink`: removes the faults that a failure does not need.
+
+mod consumer;
+mod declarer;
+mod fault;
+mod invariants;
+mod layout;
+mod ledger;
+mod link;
+mod plan;
+mod publisher;
+mod run;
+mod servers;
+mod shrink;
+mod workload;
+
+pub use plan::Plan;
+pub use run::{Outcome, run, run_and_trace};
+pub use shrink::{Failure, shrink};

@@ -1,0 +1,57 @@
+//! The plan of a run, which its seed determines.
+
+use tabmq_base::rng::Rng;
+
+use super::fault::{self, QueueFault};
+use super::layout::{Layout, one_in, pick};
+
+/// See the file's head. Its faults are numbered: first those of the cluster, then its own.
+#[derive(Debug, Clone)]
+pub struct Plan {
+    /// The brokers and their faults, as in Kafka's run with this seed.
+    pub(super) cluster: tabmq_sim::Plan,
+    pub(super) faults: Vec<QueueFault>,
+    pub(super) layout: Layout,
+    pub(super) cache_bytes: usize,
+    /// How many messages are larger than a record of the journal.
+    pub(super) large_bodies: u64,
+    /// True if the journal has tiny segments, so that it is compacted.
+    pub(super) compacts: bool,
+    /// True if the server is replaced when all is at rest, to compare the journal with memory.
+    pub(super) reloads: bool,
+}
+
+impl Plan {
+    /// Draws everything from the seed.
+    pub fn draw(seed: u64) -> Self {
+        let cluster = tabmq_sim::Plan::draw(seed);
+        let rng = &mut Rng::new(seed ^ 0x0a3c_9091);
+        Self {
+            faults: fault::draw(rng, cluster.span.as_millis() as u64),
+            cluster,
+            layout: Layout::draw(rng),
+            cache_bytes: pick(rng, &[0, 2000, 20_000, 64 << 20]),
+            large_bodies: if one_in(rng, 16) { 1 + rng.below(2) } else { 0 },
+            compacts: one_in(rng, 4),
+            reloads: !one_in(rng, 3),
+        }
+    }
+
+    /// The seed.
+    pub fn seed(&self) -> u64 {
+        self.cluster.seed
+    }
+
+    /// Each fault in words, by number.
+    pub fn faults(&self) -> Vec<String> {
+        let of_cluster = self.cluster.faults.iter().map(ToString::to_string);
+        of_cluster.chain(self.faults.iter().map(ToString::to_string)).collect()
+    }
+
+    /// The same plan with only these of its faults, by number.
+    pub fn with_faults(&self, kept: &[usize]) -> Self {
+        let own = (self.cluster.faults.len()..).zip(&self.faults).filter(|(at, _)| kept.contains(at));
+        let faults = own.map(|(_, fault)| fault.clone()).collect();
+        Self { cluster: self.cluster.with_faults(kept), faults, ..self.clone() }
+    }
+}

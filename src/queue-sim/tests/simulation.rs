@@ -1,0 +1,89 @@
+//! Seeded runs of the queue server under faults, and the known bugs that they must find.
+#![cfg(not(target_arch = "wasm32"))]
+
+use std::collections::BTreeSet;
+
+use tabmq_queue_sim::simulation::{Plan, run, run_and_trace, shrink};
+use tabmq_queues::mutation::{Mutation, switch_on};
+
+/// Each known bug, and the invariants that may report it.
+const KNOWN_BUGS: [(Mutation, &[&str]); 12] = [
+    (Mutation::ConfirmBeforeCommit, &[]),
+    (Mutation::DeliverBeforeCommit, &[]),
+    (Mutation::AckNotStored, &[]),
+    (Mutation::NoRequeueOnClose, &[]),
+    (Mutation::RequeueAtTail, &[]),
+    (Mutation::PrefetchOffByOne, &[]),
+    (Mutation::DeadLetterInTwoBatches, &[]),
+    (Mutation::SharedContentDeleted, &[]),
+    (Mutation::TrimLiveRecord, &[]),
+    (Mutation::JournalAcksOne, &[]),
+    (Mutation::LoadBeforeFence, &[]),
+    (Mutation::TimeoutMeansCommitted, &[]),
+];
+/// Each known bug shows within so many seeds.
+const SEEDS_MAX: u64 = 400;
+
+#[test]
+fn the_first_seeds_keep_all_invariants() {
+    let mut reached = BTreeSet::new();
+    for seed in 1..=30 {
+        let plan = Plan::draw(seed);
+        let outcome = run(&plan);
+        if outcome.violation.is_some() {
+            panic!("{}", shrink(&plan, (0..plan.faults().len()).collect(), outcome));
+        }
+        reached.extend(outcome.reached.into_keys());
+    }
+    for situation in [
+        "ack stored",
+        "dead: expired",
+        "dead: maxlen",
+        "dead: rejected",
+        "delivered after a delay",
+        "delivered again by a later server",
+        "delivered from a Kafka topic",
+        "delivered from a stream",
+        "journal trimmed",
+        "refused",
+        "server fenced",
+        "server killed with uncommitted records",
+        "transaction committed",
+    ] {
+        assert!(reached.contains(situation), "no run has reached: {situation}");
+    }
+}
+
+#[test]
+fn a_seed_gives_the_same_run_each_time() {
+    let plan = Plan::draw(7);
+    let [first, second] = [(); 2].map(|()| run_and_trace(&plan, true));
+    assert!(first.trace.len() > 100);
+    assert_eq!((first.digest, first.trace), (second.digest, second.trace));
+    assert_eq!(run(&plan).digest, first.digest, "the trace does not change the run");
+}
+
+#[test]
+fn a_failure_is_shrunk_and_says_how_to_replay_it() {
+    switch_on(Some(Mutation::PrefetchOffByOne));
+    let mut runs = (1..20).map(Plan::draw).map(|plan| (run(&plan), plan));
+    let (outcome, plan) = runs.find(|(outcome, _)| outcome.violation.is_some()).expect("the bug shows");
+    let text = shrink(&plan, (0..plan.faults().len()).collect(), outcome).to_string();
+    assert!(text.contains("violated: prefetch_holds"), "{text}");
+    assert!(text.ends_with(&format!("--queues --seed {} --faults none", plan.seed())), "{text}");
+}
+
+#[test]
+#[ignore = "takes about a minute"]
+fn known_bugs_of_the_queue_server_are_found() {
+    for (bug, invariants) in KNOWN_BUGS {
+        switch_on(Some(bug));
+        let violation = |seed| run_and_trace(&Plan::draw(seed), false).violation;
+        let found = (1..=SEEDS_MAX).find_map(|seed| Some((seed, violation(seed)?)));
+        let (seed, found) = found.unwrap_or_else(|| panic!("no seed finds {bug:?}"));
+        println!("{bug:?}: seed {seed}: {found}");
+        assert!(invariants.contains(&found.invariant), "{bug:?}: seed {seed}: {found}");
+        switch_on(None);
+        assert_eq!(violation(seed), None, "seed {seed} fails without {bug:?}, too");
+    }
+}
