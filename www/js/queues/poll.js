@@ -61,7 +61,7 @@ export class Poll {
   refresh() {
     this.#isWanted = true
     if (!this.#askedAt && !this.#timer)
-      this.#timer = window.setTimeout(() => this.#ask(), this.#restsUntil - Date.now())
+      this.#timer = window.setTimeout(() => this.#ask(), Math.max(0, this.#restsUntil - Date.now()))
   }
 
   async #ask() {

@@ -66,6 +66,7 @@ export default {
   'queues.unbindText': 'New messages no longer take this binding ({key}). Those in the queues stay.',
   'queues.deleteTitle': 'Delete {name}?',
   'queues.deleteText.queue': 'Its messages and bindings are deleted, and its consumers are cancelled.',
+  'queues.deleteText.stream': 'A stream is a Kafka topic. The topic is deleted with all its records, also for the clients of Kafka.',
   'queues.deleteText.exchange': 'Its bindings are deleted. The queues and their messages stay.',
   'queues.purge': 'Purge',
   'queues.purgeTitle': 'Purge {name}?',

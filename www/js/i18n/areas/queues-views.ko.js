@@ -60,6 +60,7 @@ export default {
   'queues.unbindText': '새 메시지는 이 바인딩({key})을 따라가지 않습니다. 큐에 있는 메시지는 그대로 남습니다.',
   'queues.deleteTitle': '{name}{을/를} 삭제할까요?',
   'queues.deleteText.queue': '메시지와 바인딩도 함께 삭제되고, 컨슈머는 취소됩니다.',
+  'queues.deleteText.stream': '스트림은 Kafka 토픽입니다. 토픽과 레코드가 모두 삭제되어 Kafka 클라이언트도 더는 읽을 수 없습니다.',
   'queues.deleteText.exchange': '바인딩도 함께 삭제됩니다. 큐와 그 안의 메시지는 남습니다.',
   'queues.purge': '비우기',
   'queues.purgeTitle': '{name}{을/를} 비울까요?',

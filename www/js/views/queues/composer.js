@@ -139,7 +139,7 @@ export class Composer {
       <div class="queue-keys whole" role="group" aria-label=${t('queues.suggestions')}>
         ${suggestions.map((one) => html`<button type="button" aria-pressed=${one === key} @click=${() => this.choose(exchange, one)}>${one}</button>`)}
       </div>
-      <button class="primary whole">${t('play.send')}</button>
+      <button class="primary">${t('play.send')}</button>
       <p class="note bad whole" role="alert" data-note="send">${this.#error()}</p>
     </form>`
   }

@@ -47,8 +47,8 @@ export function partsOf(play) {
     </button>`
   const queueNames = scene.queues.map(({ name }) => name)
   return {
-    server: () => html`${lastKnown(play.poll.silence)} ${play.vhostChooser()} ${serverButton()}`,
-    journal,
+    server: () => html`${play.vhostChooser()} ${serverButton()}`,
+    journal: () => html`${journal()} ${lastKnown(play.poll.silence)}`,
     exchanges: () => adds('exchange', () => addExchange(vhost, scene)),
     queues: () => adds('queue', () => addQueue(vhost, scene, composer.exchange)),
     consumers: () => adds('consumer', () => addConsumer(play, queueNames), queueNames.length > 0),
@@ -59,13 +59,13 @@ export function partsOf(play) {
         inspect('exchange', name),
         !/^(amq\.|$)/.test(name) && ['delete', t('topics.delete'), () => remove(vhost, 'exchange', name)],
       ]),
-    queue: ({ name }) =>
+    queue: ({ name, type }) =>
       menu(play, { kind: 'queue', name }, name, [
         ['consume', t('queues.add.consumer'), () => addConsumer(play, [name])],
         ['bind', `${t('queues.bind')}…`, () => addBinding(vhost, scene, 'queue', name, composer.exchange)],
         inspect('queue', name),
-        ['purge', t('queues.purge'), () => purge(vhost, name)],
-        ['delete', t('topics.delete'), () => remove(vhost, 'queue', name)],
+        type !== 'stream' && ['purge', t('queues.purge'), () => purge(vhost, name)],
+        ['delete', t('topics.delete'), () => remove(vhost, 'queue', name, type)],
       ]),
     consumer: (drawn) => consumerButtons(play, drawn),
     deliveries: (drawn) => settleButtons(play, drawn),
@@ -95,8 +95,8 @@ function journal() {
   if (!known) return ''
   const topic = html`<a href="#/topics/${JOURNAL}">${JOURNAL}</a>`
   const ids = [...known.isr].sort((a, b) => a - b).join(', ')
-  return html`<span data-journal
-      >${rich(ids ? 'queues.journal' : 'queues.journalOffline', { topic, ids, count: known.isr.length })}</span
+  return html`<small data-journal
+      >${rich(ids ? 'queues.journal' : 'queues.journalOffline', { topic, ids, count: known.isr.length })}</small
     >
     ${lastKnown(known.silence)}`
 }

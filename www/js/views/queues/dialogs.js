@@ -144,10 +144,10 @@ export async function unbind(vhost, binding) {
   })
 }
 
-/** @param {string} vhost @param {Kind} kind @param {string} name */
-export async function remove(vhost, kind, name) {
+/** @param {string} vhost @param {Kind} kind @param {string} name @param {string} [type] */
+export async function remove(vhost, kind, name, type) {
   const [title, action] = [t('queues.deleteTitle', { name }), t('topics.delete')]
-  const isSure = await confirm({ title, text: t(`queues.deleteText.${kind}`), action, danger: true })
+  const isSure = await confirm({ title, text: t(`queues.deleteText.${type === 'stream' ? type : kind}`), action, danger: true })
   return isSure && attempt(action, () => server.api('DELETE', path`${kind}s/${vhost}/${name}`))
 }
 

@@ -144,7 +144,7 @@ export class Inspector extends View {
   #entry(entry, details) {
     const { name, vhost, type, policy, effective_policy_definition: byPolicy = {} } = entry
     const { lead, buttons, main, side } = this.page(entry, details)
-    const deleted = async () => (await remove(vhost, this.#kind, name)) && navigate(`#/${this.#kind}s`)
+    const deleted = async () => (await remove(vhost, this.#kind, name, type)) && navigate(`#/${this.#kind}s`)
     const isBuiltIn = this.#kind === 'exchange' && /^(amq\.|$)/.test(name)
     return html`<div class="head queue-head">
         <h1><bdi>${exchangeName(name)}</bdi></h1>

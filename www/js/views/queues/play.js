@@ -155,7 +155,7 @@ export class QueuePlay extends View {
     return html`<label class="play-link queue-file"
         >${t('queues.file.open')}<input type="file" class="hidden" name="definitions" accept=".json" @change=${chosen}
       /></label>
-      ${this.scene.queues.length ? '' : html`<button type="button" class="small" data-do="example" @click=${example}>${t('queues.example')}</button>`}`
+      ${this.scene.queues.length && this.poll.value?.vhosts.includes(EXAMPLE) ? '' : html`<button type="button" class="small quiet queue-example" data-do="example" @click=${example}>${t('queues.example')}</button>`}`
   }
 
   vhostChooser() {
@@ -224,8 +224,10 @@ export class QueuePlay extends View {
       const missing = this.vhost
       // The cluster of a program or a test must not get the example by a slip.
       const isFirstVisit = !missing && option('demo') !== 'off' && !app.source.isFar && !vhosts.includes(EXAMPLE)
-      /** @type {{ vhost: string }[]} */
-      const queues = vhosts.includes(EXAMPLE) ? [] : await server.api('GET', 'queues')
+      /** @type {{ vhost: string, type: string }[]} */
+      const all = vhosts.includes(EXAMPLE) ? [] : await server.api('GET', 'queues')
+      // Each topic of Kafka is listed as a stream.
+      const queues = all.filter(({ type }) => type !== 'stream')
       if (isFirstVisit && !queues.length && !dropped.file) vhosts = await createExample().then(list)
       if (this.vhost === missing)
         this.vhost = vhosts.includes(EXAMPLE) ? EXAMPLE : (queues[0]?.vhost ?? vhosts[0] ?? '/')

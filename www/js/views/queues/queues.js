@@ -12,7 +12,7 @@ import { Inspector, facts, link } from './inspector.js'
 /**
  * @typedef {{ consumer_tag: string, prefetch_count: number, ack_required: boolean, active: boolean }} Consumer
  * @typedef {import('./inspector.js').Entry & { messages_ready: number, messages_unacknowledged: number, consumers: number,
- *   consumer_details?: Consumer[] }} Queue
+ *   consumer_details?: Consumer[], kafka_topic?: string }} Queue
  * @typedef {{ count: number, reason: string, queue: string, time: number }} Death
  * @typedef {{ payload: string, payload_encoding: string, payload_bytes: number, exchange: string, routing_key: string,
  *   redelivered: boolean, properties: { headers?: { 'x-death'?: Death[] } } }} Message
@@ -96,7 +96,7 @@ class Queues extends Inspector {
       buttons: html`${hasDeadLetters ? html`<button type="button" class="primary" data-do="retry" title=${t('queues.retryTitle')} @click=${() => this.act(retry(queue))}>${t('queues.retry')}</button>` : ''}
       ${type === 'stream' ? '' : html`<button type="button" data-do="purge" @click=${() => this.act(purge(vhost, name))}>${t('queues.purge')}</button>`}`,
       main: html`<section class="panel" data-panel="messages">
-        ${type === 'stream' ? html`<p>${t('queues.stream')} <a href="#/records">${t('nav.records')}</a></p>` : this.#messages(queue, details)}
+        ${type === 'stream' ? html`<p>${t('queues.stream')} <a href=${path`#/records?topic=${queue.kafka_topic ?? name}`}>${queue.kafka_topic}</a></p>` : this.#messages(queue, details)}
       </section>`,
       side: html`<section class="panel" data-panel="consumers">
           <h2>${t('picture.consumers')}</h2>
