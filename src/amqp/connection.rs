@@ -399,6 +399,7 @@ impl Connection {
     fn fail(&mut self, exception: Exception, queues: &mut Queues) {
         match self.state {
             State::Opening | State::Running => self.drain(Some(exception), queues),
+            // RabbitMQ only logs why it refuses the limits. There is no log here, so the client is told.
             State::Tuning if exception.code == Code::NOT_ALLOWED => self.drain(Some(exception), queues),
             State::Header | State::Starting | State::Tuning => self.await_socket_end(true),
             State::Draining { .. } | State::Closing { .. } | State::Closed => {}

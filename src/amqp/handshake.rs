@@ -52,7 +52,7 @@ pub fn start() -> Method {
         version_major: 0,
         version_minor: 9,
         server_properties: properties.into_iter().collect(),
-        mechanisms: Bytes::from_static(b"PLAIN AMQPLAIN"),
+        mechanisms: Bytes::from_static(b"PLAIN AMQPLAIN ANONYMOUS"),
         locales: Bytes::from_static(b"en_US"),
     }
 }
@@ -68,6 +68,8 @@ pub fn log_in(mechanism: &[u8], response: Bytes, queues: &Queues) -> Result<Name
     let login = match &*mechanism {
         "PLAIN" => read_plain(&response),
         "AMQPLAIN" => read_amqplain(response),
+        // RabbitMQ's default for `anonymous_login_user` and `anonymous_login_pass`.
+        "ANONYMOUS" => Some((Bytes::from_static(b"guest"), Bytes::from_static(b"guest"))),
         _ => return Err(Code::COMMAND_INVALID.because("unknown authentication mechanism")),
     };
     let (user, password) = login.ok_or_else(|| Code::SYNTAX_ERROR.because("invalid response"))?;

@@ -19,6 +19,8 @@ pub mod limits;
 pub mod method;
 mod outbox;
 mod publisher;
+#[cfg(test)]
+mod tests;
 mod topology;
 
 pub use connection::Connection;
