@@ -64,11 +64,26 @@ fn a_broker_survives_any_requests_about_transactions_and_groups() {
     drive("requests", bodies::requests::run, bodies::requests::seeds(), 100);
 }
 
+#[test]
+fn amqp_frames_and_tables_are_read_or_refused() {
+    drive("amqp_frames", bodies::amqp_frames::run, bodies::amqp_frames::seeds(), 6000);
+}
+
+#[test]
+fn the_queues_survive_any_bytes_of_an_amqp_connection() {
+    for seed in bodies::amqp_connection::seeds() {
+        assert!(bodies::amqp_connection::deliveries(&seed) > 1, "the fuzzer begins with valid conversations");
+    }
+    drive("amqp_connection", bodies::amqp_connection::run, bodies::amqp_connection::seeds(), 3000);
+}
+
 /// Writes the seeds for `scripts/fuzz.sh`, which sets the folder.
 #[test]
 fn seeds_are_written() {
     let Ok(folder) = std::env::var("TABMQ_FUZZ_SEEDS") else { return };
     for (name, seeds) in [
+        ("amqp_connection", bodies::amqp_connection::seeds()),
+        ("amqp_frames", bodies::amqp_frames::seeds()),
         ("batches", bodies::batches::seeds()),
         ("frames", bodies::frames::seeds()),
         ("import", bodies::import::seeds()),

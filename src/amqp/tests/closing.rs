@@ -122,3 +122,20 @@ fn the_queues_can_fail_a_channel() {
     rig.run();
     assert_eq!(rig.read(0), ["1 channel.close 406 0.0 PRECONDITION_FAILED - late"]);
 }
+
+#[test]
+fn a_reused_number_gets_no_output_of_the_channel_before() {
+    let mut rig = Rig::with_queue();
+    rig.call(0, confirm_select());
+    rig.is_committing = false;
+    rig.send(0, &[publish("q", "old"), on(1, get("q")), on(1, close_channel())].concat());
+    let old = rig.queues.take_batch().expect("the first publish");
+    rig.pass(8000);
+    let again = [on(1, Method::ChannelOpen), on(1, confirm_select()), publish("q", "new")].concat();
+    assert_eq!(rig.talk(0, &again), ["1 channel.close_ok", "1 channel.open_ok", "1 confirm.select_ok"]);
+    rig.committed(&old);
+    rig.run();
+    assert_eq!(rig.read(0), NOTHING);
+    rig.commit();
+    assert_eq!((rig.read(0), rig.counts()), (vec!["1 basic.ack 1".into()], (2, 0)));
+}

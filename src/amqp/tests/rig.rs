@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_queues::{ConnectionId, Options, Output, Properties, Queues, Table, TopicRequest, Value};
+use tabmq_queues::{ConnectionId, Options, Output, Properties, Queues, Record, Table, TopicRequest, Value};
 
 use crate::Connection;
 use crate::frame::{self, ContentHeader, Kind, PROTOCOL_HEADER, Splitter};
@@ -80,6 +80,12 @@ impl Rig {
         self.run();
     }
 
+    /// Commits the oldest batch that was taken.
+    pub fn committed(&mut self, batch: &[Record]) {
+        self.queues.committed(self.next_offset);
+        self.next_offset += batch.len() as i64;
+    }
+
     /// Ticks each connection at its deadlines, and at no other time.
     pub fn pass(&mut self, ms: u64) {
         let end = self.now + Duration::from_millis(ms);
@@ -126,8 +132,7 @@ impl Rig {
             } else if !self.is_committing {
                 return;
             } else if let Some(batch) = self.queues.take_batch() {
-                self.queues.committed(self.next_offset);
-                self.next_offset += batch.len() as i64;
+                self.committed(&batch);
             } else if let Some(request) = self.queues.pop_topic_request() {
                 if let TopicRequest::List { id } = request {
                     self.queues.topic_done(id, Ok(false));
