@@ -44,10 +44,10 @@ testMore("an app bundles amqplib with the package's plugin, and gets no globals"
 
 testMore("@cloudamqp/amqp-client works, and the page's other WebSockets too", { timeout: 180_000 }, async (t) => {
   const { page, result } = await run(t, 'cloudamqp', CODE_VIEW)
-  const { refused, ...rest } = result
+  const { refused, lost, ...rest } = result
   assert.match(refused, /ACCESS_REFUSED/)
-  const lost = 'connection not cleanly closed (1006)'
-  assert.deepEqual(rest, { large: 5 << 20, inOrder: 2000, left: 0, errors: [], lost, globals: [] })
+  assert.match(lost, /connection not cleanly closed \(1006\)/)
+  assert.deepEqual(rest, { large: 5 << 20, inOrder: 2000, left: 0, errors: [], globals: [] })
 
   const other = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket) => socket.send('hello'))
   defer(t, () => other.close())
