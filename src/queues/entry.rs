@@ -28,6 +28,8 @@ pub(crate) struct Entry {
     pub is_redelivered: bool,
     /// True if its `x-death` is the server's own.
     pub has_died: bool,
+    /// True once a dead-letter routing key has replaced its keys. Its `CC` and `BCC` then count no more.
+    pub has_one_key: bool,
 }
 
 impl Keyed for Entry {

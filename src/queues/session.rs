@@ -7,6 +7,7 @@ use tabmq_base::time::Instant;
 
 use crate::entry::{NEVER, QueueId};
 use crate::id_map::{IdMap, Keyed};
+use crate::mutation::{Mutation, mutated};
 use crate::store::Mark;
 use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
 
@@ -30,6 +31,8 @@ pub(crate) struct Consumer {
     pub is_started: bool,
     /// True while it is in its queue's `turns`.
     pub has_turn: bool,
+    /// The number of all deliveries when it was last served.
+    pub served_at: u64,
     pub unacked: u32,
     /// Of a stream: the records that were asked for and have not come.
     pub credit: u32,
@@ -38,7 +41,7 @@ pub(crate) struct Consumer {
 impl Consumer {
     /// True if its own prefetch allows no more.
     pub fn is_full(&self) -> bool {
-        let spare = u32::from(crate::mutation::mutated(crate::mutation::Mutation::PrefetchOffByOne));
+        let spare = u32::from(mutated(Mutation::PrefetchOffByOne));
         self.spec.prefetch > 0 && self.unacked.saturating_sub(spare) >= self.spec.prefetch
     }
 }
@@ -113,8 +116,8 @@ pub(crate) struct Session {
     pub is_listed: bool,
     /// Queues that wait for its outputs to leave.
     pub stalled: BTreeSet<QueueId>,
-    /// Consumers that have room, but are passed over because of the session.
-    pub passed_over: BTreeSet<ConsumerId>,
+    /// Consumers that have room, but are passed over because of the session. The one that was served longest ago comes first.
+    pub passed_over: BTreeSet<(u64, ConsumerId)>,
     /// What it has declared, bound, purged or deleted.
     pub defined: Mark,
     /// What it has published or settled.

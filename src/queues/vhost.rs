@@ -9,14 +9,17 @@ use crate::routing::{Bindings, ExchangeKind};
 use crate::settings::ExchangeSettings;
 use crate::{Binding, Destination, ExchangeSpec, Message, Name, Permission, Policy, Value, VhostSpec};
 
+/// RabbitMQ's exchange for copies of all messages. Tools expect it, but it gets none here.
+const TRACE: &str = "amq.rabbitmq.trace";
 /// The exchanges that each virtual host has. The journal does not hold them.
-const BUILT_IN: [(&str, &str, ExchangeKind); 6] = [
+const BUILT_IN: [(&str, &str, ExchangeKind); 7] = [
     ("", "direct", ExchangeKind::Direct),
     ("amq.direct", "direct", ExchangeKind::Direct),
     ("amq.fanout", "fanout", ExchangeKind::Fanout),
     ("amq.topic", "topic", ExchangeKind::Topic),
     ("amq.headers", "headers", ExchangeKind::Headers),
     ("amq.match", "headers", ExchangeKind::Headers),
+    (TRACE, "topic", ExchangeKind::Topic),
 ];
 
 #[derive(Debug, Clone)]
@@ -60,7 +63,12 @@ pub(crate) struct Vhost {
 impl Vhost {
     pub fn new(spec: VhostSpec) -> Self {
         let built_in = BUILT_IN.map(|(name, kind_name, kind)| {
-            let spec = ExchangeSpec { kind: kind_name.into(), durable: true, ..ExchangeSpec::default() };
+            let spec = ExchangeSpec {
+                kind: kind_name.into(),
+                durable: true,
+                internal: name == TRACE,
+                ..ExchangeSpec::default()
+            };
             (name.into(), Exchange::new(spec, ExchangeSettings { kind, is_delayed: false, alternate: None }))
         });
         let mut exchanges = BTreeMap::new();
@@ -75,15 +83,16 @@ impl Vhost {
         }
     }
 
-    /// Follows a message from this exchange on. Each exchange is passed once, so cycles end.
-    pub fn route(&self, first: &Name, message: &Message, is_traced: bool) -> Route {
+    /// Follows a message from this exchange on. Each exchange is passed once, so cycles end. With `has_one_key`, `CC` and `BCC`
+    /// don't count.
+    pub fn route(&self, first: &Name, message: &Message, has_one_key: bool, is_traced: bool) -> Route {
         let mut route = Route::default();
         let (mut ahead, mut seen) = (Vec::new(), BTreeSet::new());
         let mut next = Some(first);
         while let Some(name) = next {
             if let Some(exchange) = self.exchanges.get(name) {
                 route.exchanges.extend(is_traced.then(|| name.clone()));
-                self.pass(name, exchange, message, &mut route.queues, |other| {
+                self.pass(name, exchange, message, has_one_key, &mut route.queues, |other| {
                     if other != first && seen.insert(other) {
                         ahead.push(other);
                     }
@@ -100,19 +109,22 @@ impl Vhost {
         name: &str,
         exchange: &'a Exchange,
         message: &Message,
+        has_one_key: bool,
         queues: &mut Vec<QueueId>,
         mut go_to: impl FnMut(&'a Name),
     ) {
+        let has_keys =
+            !has_one_key && matches!(exchange.settings.kind, ExchangeKind::Direct | ExchangeKind::Topic);
+        let keys = keys(message).take(if has_keys { usize::MAX } else { 1 });
         if name.is_empty() {
-            return queues
-                .extend(keys(message).filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
+            return queues.extend(keys.filter_map(|key| self.queues.get(std::str::from_utf8(key).ok()?)));
         }
         if let Some(delayed) = exchange.delayed.filter(|_| delay(message).is_some()) {
             return queues.push(delayed);
         }
-        let has_keys = matches!(exchange.settings.kind, ExchangeKind::Direct | ExchangeKind::Topic);
+
         let mut is_matched = false;
-        for key in keys(message).take(if has_keys { usize::MAX } else { 1 }) {
+        for key in keys {
             exchange.bindings.matches(key, message.properties.headers.as_ref(), |binding| {
                 is_matched = true;
                 match &binding.destination {

@@ -164,6 +164,7 @@ impl Queues {
             priority,
             is_started: false,
             has_turn: false,
+            served_at: 0,
             unacked: 0,
             credit: 0,
         };
@@ -176,7 +177,7 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };
         if let Some(session) = self.sessions.get_mut(&consumer.session) {
             session.consumers.remove(&id);
-            session.passed_over.remove(&id);
+            session.passed_over.remove(&(consumer.served_at, id));
             session.reply_queue.take_if(|_| queue.role == Role::Reply);
         }
         queue.consumers.remove(&id);

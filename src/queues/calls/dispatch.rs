@@ -1,7 +1,5 @@
 //! Serving a queue: expiry, deliveries, length limits and dead letters, in this order.
 
-use std::sync::Arc;
-
 use tabmq_base::time::Duration;
 
 use super::publish::Origin;
@@ -95,7 +93,7 @@ impl Queues {
             }
         }
         if session.is_writable {
-            for consumer in std::mem::take(&mut session.passed_over) {
+            for (_, consumer) in std::mem::take(&mut session.passed_over) {
                 self.offer(consumer);
             }
         }
@@ -116,7 +114,7 @@ impl Queues {
                 let needs_ack = !consumer.spec.no_ack;
                 let is_limited = needs_ack && queue.settings.kind == QueueType::Classic;
                 if !session.is_writable || is_limited && session.is_full() {
-                    session.passed_over.insert(next);
+                    session.passed_over.insert((consumer.served_at, next));
                 } else if !consumer.is_full() {
                     // The queue waits, so that the order of turns holds. A sole message is no backlog, and may expire at once.
                     if session.is_far_ahead() && queue.ready.len() > 1 {
@@ -125,6 +123,7 @@ impl Queues {
                     }
                     turns.get_mut().rotate_left(1);
                     consumer.unacked += u32::from(needs_ack);
+                    consumer.served_at = self.counters.delivered + 1;
                     let session = consumer.session;
                     self.deliver(id, entry, session, Some(next), needs_ack);
                     return true;
@@ -249,7 +248,7 @@ impl Queues {
     }
 
     /// Replaces an entry by a new message, in one batch.
-    fn route_on(&mut self, id: QueueId, Leaving { entry, reason, .. }: Leaving, old: &Arc<Message>) {
+    fn route_on(&mut self, id: QueueId, Leaving { entry, reason, .. }: Leaving, old: &Message) {
         let Some(queue) = self.queues.get(&id) else { return };
         let (exchange, message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
             (None, _) => (queue.name.clone(), without_delay(old)),
@@ -262,14 +261,32 @@ impl Queues {
                     message: entry.message,
                     reason,
                 });
-                (exchange.clone(), self.dead_letter(queue, &entry, reason, exchange, old))
+                let (key, has_died_before) = (queue.settings.dead_letter_key.clone(), entry.has_died);
+                let death = Death {
+                    queue: &queue.name,
+                    reason,
+                    time: self.now,
+                    exchange: exchange.clone(),
+                    key,
+                    has_died_before,
+                };
+                (exchange, dead_letter(old, death))
             }
         };
         let vhost = queue.vhost.clone();
-        let route = self.vhosts.get(&vhost).map(|vhost| vhost.route(&exchange, &message, self.trace.is_on));
+        let has_one_key = entry.has_one_key || queue.settings.dead_letter_key.is_some();
+        let route = self
+            .vhosts
+            .get(&vhost)
+            .map(|vhost| vhost.route(&exchange, &message, has_one_key, self.trace.is_on));
         let (cause, is_dead_letter) = (Some(entry.message), reason.is_some());
-        let origin =
-            Origin { cause, has_died: is_dead_letter || entry.has_died, is_dead_letter, ..Origin::default() };
+        let origin = Origin {
+            cause,
+            has_died: is_dead_letter || entry.has_died,
+            has_one_key,
+            is_dead_letter,
+            ..Origin::default()
+        };
         if mutated(Mutation::DeadLetterInTwoBatches) {
             self.store.remove_entry(id, &entry);
             self.store.journal.seal();
@@ -283,31 +300,6 @@ impl Queues {
             None => self.store.remove_entry(id, &entry),
         }
         self.store.journal.end();
-    }
-
-    fn dead_letter(
-        &self,
-        queue: &Queue,
-        entry: &Entry,
-        reason: DeathReason,
-        exchange: crate::Name,
-        old: &Message,
-    ) -> Message {
-        let key = queue.settings.dead_letter_key.clone();
-        let has_own_key = key.is_some();
-        let death = Death {
-            queue: &queue.name,
-            reason,
-            time: self.now,
-            exchange,
-            key,
-            has_died_before: entry.has_died,
-        };
-        let mut message = dead_letter(old, death);
-        if let Some(headers) = message.properties.headers.as_mut().filter(|_| has_own_key) {
-            headers.remove("BCC");
-        }
-        message
     }
 }
 

@@ -45,6 +45,10 @@ impl Queues {
         }
         self.store.set_disk_full(is_full);
         if is_full {
+            // Its leases would keep messages that consumers are about to free.
+            for id in self.rewrite.take().into_iter().flat_map(|pass| pass.leased) {
+                self.store.end_lease(id);
+            }
             let sessions = self.sessions.iter().filter(|(_, session)| !session.outputs.is_empty());
             for session in Vec::from_iter(sessions.map(|(id, _)| *id)) {
                 self.recall_uncommitted(session);

@@ -30,6 +30,7 @@ pub(super) struct Origin {
     /// The message that it was before it died or became due.
     pub cause: Option<MessageId>,
     pub has_died: bool,
+    pub has_one_key: bool,
     /// It has just died, so it enters no queue that would close a cycle.
     pub is_dead_letter: bool,
     /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes only once.
@@ -76,7 +77,7 @@ impl Queues {
         if let Some(name) = state.reply_queue.as_ref().filter(|_| asks_for_reply(&message)) {
             message.properties.reply_to = Some(Bytes::copy_from_slice(name.as_bytes()));
         }
-        let route = vhost.route(&message.exchange, &message, self.trace.is_on);
+        let route = vhost.route(&message.exchange, &message, false, self.trace.is_on);
         // A reply counts as routed even if its requester has gone.
         let is_reply = || {
             message.routing_key.strip_prefix(REPLY_TO.as_bytes()).is_some_and(|rest| rest.starts_with(b"."))
@@ -222,6 +223,7 @@ impl Queues {
                 is_stored: queue.stores(is_persistent),
                 is_redelivered: false,
                 has_died: origin.has_died,
+                has_one_key: origin.has_one_key,
             };
             match admit(queue, message, origin) {
                 Admission::Enqueue => self.enqueue(queue_id, entry),

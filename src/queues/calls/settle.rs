@@ -36,12 +36,16 @@ impl Queues {
     pub(super) fn take_delivery(&mut self, session: SessionId, delivery: DeliveryId) -> Option<Held> {
         let session = self.sessions.get_mut(&session)?;
         let held = session.held.remove(delivery.0)?;
+        let was_full = session.is_full();
         session.limited -= u32::from(held.is_limited);
         if let Some(id) = held.consumer.filter(|_| held.needs_ack)
             && let Some(consumer) = self.consumers.get_mut(&id)
         {
             consumer.unacked -= 1;
-            if !consumer.has_turn {
+            if !consumer.has_turn && was_full {
+                // It shares the room with the session's other consumers, at the next `resume`.
+                session.passed_over.insert((consumer.served_at, id));
+            } else if !consumer.has_turn {
                 self.offer(id);
             }
         }

@@ -153,6 +153,8 @@ impl Queues {
         }
         self.apply_queue_policy(id);
         self.store_queue(id);
+        // The list of topics may be older than a deletion.
+        self.create_topic(id, None);
     }
 
     /// Asks for what a new queue needs of Kafka.
@@ -327,7 +329,7 @@ impl Queues {
         let Some(consumer) = self.consumers.get_mut(&id) else { return };
         let Some(session) = self.sessions.get_mut(&consumer.session) else { return };
         if !session.is_writable || session.is_far_ahead() {
-            session.passed_over.insert(id);
+            session.passed_over.insert((consumer.served_at, id));
             return;
         }
         let room = consumer.spec.prefetch.saturating_sub(consumer.unacked).min(CREDIT_MAX);

@@ -112,6 +112,7 @@ impl Store {
                     continue;
                 };
                 content.users += 1;
+                self.users += 1;
                 if offset < content.offset {
                     // The server ended after it wrote the content again, and before it did that for this entry.
                     self.extent.pin(offset);

@@ -31,6 +31,7 @@ impl Store {
         } else {
             self.transient_bytes += content.memory();
         }
+        self.users += u64::from(users);
         self.contents.insert(content);
     }
 
@@ -86,6 +87,7 @@ impl Store {
     pub(super) fn release(&mut self, id: MessageId) {
         let Some(content) = self.contents.get_mut(id.0) else { return };
         content.users -= 1;
+        self.users -= 1;
         if content.users > 0 {
             return;
         }

@@ -19,6 +19,7 @@ impl Store {
         let content = self.contents.get_mut(id.0);
         let (cursor, result) = content.map_or((0, Some(Fetched::Lost)), |content| {
             content.users += 1;
+            self.users += 1;
             (content.offset, content.message.clone().map(Fetched::Message))
         });
         let wanted = self.wanted.entry(id).or_insert_with(|| {

@@ -10,6 +10,8 @@ use crate::{Message, MessageId};
 const DEFINITIONS_AFTER_BYTES: u64 = 32 << 10;
 /// Old messages are written again when the journal has this many bytes, plus 4 times those of the live records.
 const MESSAGES_AFTER_BYTES: u64 = 128 << 10;
+/// What an entry takes in the journal.
+const ENTRY_BYTES: u64 = 52;
 /// The most messages and bytes of one step.
 const STEP: (usize, u64) = (1024, 1 << 20);
 
@@ -33,7 +35,7 @@ impl Store {
     pub fn rewrite_horizon(&mut self) -> Option<i64> {
         let (length, middle) = self.extent.measure();
         // The definitions alone hold up to 17 times their bytes.
-        let live = self.live_bytes + 5 * self.definition_bytes;
+        let live = self.live_bytes + ENTRY_BYTES * self.users + 5 * self.definition_bytes;
         // A search costs as much as there are messages, so as much must be written between two.
         let is_rested = self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
         (is_rested && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
@@ -54,7 +56,7 @@ impl Store {
             self.contents.iter_from(from.0).filter(|it| it.users > 0 && (0..horizon).contains(&it.offset));
         let step = old.take(STEP.0).take_while(|content| {
             let has_room = bytes < STEP.1;
-            bytes += content.journal_bytes();
+            bytes += content.journal_bytes() + ENTRY_BYTES * u64::from(content.users);
             has_room
         });
         let ids: Vec<_> = step.map(|content| content.id).collect();

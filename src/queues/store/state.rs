@@ -45,9 +45,9 @@ impl Content {
         })
     }
 
-    /// About what its records and one entry take in the journal.
+    /// About what its records take in the journal.
     pub fn journal_bytes(&self) -> u64 {
-        u64::from(self.bytes) + 80
+        u64::from(self.bytes) + 30
     }
 }
 
@@ -78,6 +78,8 @@ pub(crate) struct Store {
     pub(super) contents: IdMap<Content>,
     /// The sum of `journal_bytes` of the stored contents that have users.
     pub(super) live_bytes: u64,
+    /// The sum of `users` of all contents: about the number of entries.
+    pub(super) users: u64,
     pub(super) transient_bytes: usize,
     pub(super) scratch: Vec<u8>,
 

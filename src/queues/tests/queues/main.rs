@@ -1,0 +1,12 @@
+//! The queues through their public calls, with a journal in memory.
+
+#![cfg(not(target_arch = "wasm32"))]
+
+mod consumers;
+mod dead_letters;
+mod definitions;
+mod harness;
+mod journal;
+mod loading_gives_the_durable_state;
+mod routing;
+mod streams;
