@@ -37,3 +37,6 @@ impl Keyed for Entry {
         self.message.0
     }
 }
+
+// A backlog's index is one of these and one `Content` for each message.
+const _: () = assert!(size_of::<Entry>() <= 32);

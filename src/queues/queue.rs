@@ -10,6 +10,7 @@ use crate::ready::Ready;
 use crate::settings::{Overflow, QueueType, Resource};
 use crate::{
     ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
+    SessionId,
 };
 
 /// What a queue is for.
@@ -40,6 +41,15 @@ pub(crate) struct Leaving {
     pub is_leased: bool,
 }
 
+/// A session whose barriers wait until a message has left.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Rejection {
+    pub message: MessageId,
+    pub session: SessionId,
+    /// Its number in the session's `unwritten`.
+    pub id: u64,
+}
+
 /// The reader of a queue with `x-kafka-topic`.
 #[derive(Debug, Clone)]
 pub(crate) struct Source {
@@ -66,6 +76,8 @@ pub(crate) struct Queue {
     pub held: IdMap<Entry>,
     pub held_bytes: u64,
     pub leaving: VecDeque<Leaving>,
+    /// The sessions that wait for `leaving`, in its order.
+    pub rejections: VecDeque<Rejection>,
     /// Oldest first.
     pub consumers: BTreeSet<ConsumerId>,
     /// The consumers that may have room, by priority and in the order of their turns. No list is empty.
@@ -105,6 +117,7 @@ impl Queue {
             held: IdMap::default(),
             held_bytes: 0,
             leaving: VecDeque::new(),
+            rejections: VecDeque::new(),
             consumers: BTreeSet::new(),
             turns: BTreeMap::new(),
             has_exclusive_consumer: false,

@@ -86,11 +86,11 @@ pub(crate) struct Outgoing {
 /// An output that waits in a session.
 #[derive(Debug, Clone)]
 pub(crate) enum Pending {
-    /// It waits for a mark, and for the session's topic requests and appends up to these ids.
+    /// It waits for the session's `requests` and `unwritten` up to these ids, and then for a mark.
     Barrier {
         mark: Mark,
-        requests: u64,
-        appends: u64,
+        requests: Option<u64>,
+        unwritten: Option<u64>,
     },
     Delivery(Outgoing),
     Cancelled(ConsumerId),
@@ -124,8 +124,8 @@ pub(crate) struct Session {
     pub written: Mark,
     /// Its topic requests that are under way, other than appends.
     pub requests: BTreeSet<u64>,
-    /// Its messages that are on their way into a stream.
-    pub appends: BTreeSet<u64>,
+    /// Its messages that are on their way into a stream, and its rejections whose dead letters wait for a read.
+    pub unwritten: BTreeSet<u64>,
     /// The exchange that it was last allowed to publish to.
     pub permitted: Option<Name>,
     /// When its timer is set for.
@@ -152,9 +152,21 @@ impl Session {
             defined: Mark::default(),
             written: Mark::default(),
             requests: BTreeSet::new(),
-            appends: BTreeSet::new(),
+            unwritten: BTreeSet::new(),
             permitted: None,
             timer: NEVER,
+        }
+    }
+
+    /// If the next output is a barrier whose other waits have ended, makes it wait for the records that these have led to.
+    pub fn advance_barrier(&mut self) {
+        let Some(Pending::Barrier { mark, requests, unwritten }) = self.outputs.front_mut() else { return };
+        for (last, open, written) in
+            [(requests, &self.requests, self.defined), (unwritten, &self.unwritten, self.written)]
+        {
+            if last.take_if(|last| open.first().is_none_or(|first| first > last)).is_some() {
+                *mark = written.max(*mark);
+            }
         }
     }
 

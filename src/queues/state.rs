@@ -69,17 +69,12 @@ pub(crate) enum Timer {
     Session(SessionId),
 }
 
-/// A session, as something that outlives it names it.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Publisher {
-    pub session: SessionId,
-    pub serial: u64,
-}
-
 /// A confirm that has not left.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Confirm {
-    pub publisher: Publisher,
+    pub session: SessionId,
+    /// The session's, since its number may be used again before the commit.
+    pub serial: u64,
     pub ticket: u64,
     pub accepted: bool,
     pub mark: Mark,
@@ -155,11 +150,10 @@ pub(crate) struct Appending {
     /// The streams that have not answered.
     pub left: u32,
     pub bytes: usize,
-    pub refusal: Option<String>,
-    pub publisher: Option<Publisher>,
+    pub is_refused: bool,
+    pub session: Option<SessionId>,
     pub confirm: Option<Confirm>,
-    /// True in a transaction, whose session must fail if a stream refuses the message.
-    pub is_in_transaction: bool,
+
     /// The entry that it replaces, which the journal keeps until the streams have it.
     pub origin: Option<(QueueId, Entry)>,
 }

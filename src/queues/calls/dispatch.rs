@@ -244,6 +244,13 @@ impl Queues {
                 Fetched::Message(message) => self.route_on(id, leaving, &message),
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Deleted),
             }
+            while let Some(rejection) = self
+                .queues
+                .get_mut(&id)
+                .and_then(|queue| queue.rejections.pop_front_if(|it| it.message == message))
+            {
+                self.end_rejection(rejection);
+            }
         }
     }
 

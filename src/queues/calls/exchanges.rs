@@ -90,6 +90,7 @@ impl Queues {
         let is_durable =
             is_durable.ok_or_else(|| not_found(resource_of(&client.vhost, &binding.destination)))?;
         let is_stored = is_durable && exchange.spec.durable;
+        self.check_destination(session, &client.vhost, &binding.destination)?;
         exchange.bindings.check(&binding)?;
         if let Destination::Queue(name) = &binding.destination
             && let Some(topic) = self.lookup(&client.vhost, name).filter(|queue| !queue.is_declared())
@@ -109,7 +110,12 @@ impl Queues {
     pub fn unbind(&mut self, session: SessionId, source: &str, binding: Binding) -> Result<(), Error> {
         let source: Name = clean(source).into();
         let binding = self.check_binding(session, &source, binding)?;
-        let (client, _) = self.caller(session)?;
+        let (client, vhost) = self.caller(session)?;
+        let bindings = vhost.bound_to.get(&binding.destination);
+        if !bindings.is_some_and(|all| all.contains(&(source.clone(), binding.clone()))) {
+            return Ok(());
+        }
+        self.check_destination(session, &client.vhost, &binding.destination)?;
         self.change(session, |queues| {
             if queues.remove_binding(&client.vhost, source.clone(), binding) {
                 queues.remove_destination(&client.vhost, Destination::Exchange(source));
@@ -128,15 +134,26 @@ impl Queues {
         vhost.permit(&client, Access::Write, resource_of(&client.vhost, &destination))?;
         check_not_default(source)?;
         vhost.permit(&client, Access::Read, exchange_named(&client.vhost, source))?;
-        match &destination {
-            Destination::Exchange(name) => check_not_default(name)?,
-            Destination::Queue(name) => {
-                self.lookup(&client.vhost, name).map_or(Ok(()), |it| check_owner(it, session))?
-            }
+        if let Destination::Exchange(name) = &destination {
+            check_not_default(name)?;
         }
         check_length("the routing key", &binding.key)?;
         let (key, arguments) = (Bytes::copy_from_slice(&binding.key), detach(&binding.arguments)?.sorted());
         Ok(Binding { destination, key, arguments })
+    }
+
+    fn check_destination(
+        &self,
+        session: SessionId,
+        vhost: &str,
+        destination: &Destination,
+    ) -> Result<(), Error> {
+        match destination {
+            Destination::Queue(name) => {
+                self.lookup(vhost, name).map_or(Ok(()), |queue| check_owner(queue, session))
+            }
+            Destination::Exchange(_) => Ok(()),
+        }
     }
 
     /// `None` if it does not exist.

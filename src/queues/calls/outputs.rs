@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::session::{Outgoing, Pending};
+use crate::state::Confirm;
 use crate::store::Fetched;
 use crate::vhost::header;
 use crate::{Delivery, DropReason, Error, Event, Message, Output, Queues, SessionId, Table, Value};
@@ -13,9 +14,9 @@ impl Queues {
     pub fn barrier(&mut self, session: SessionId, all: bool) {
         let Some(state) = self.sessions.get_mut(&session) else { return };
         let mark = if all { state.defined.max(state.written) } else { state.defined };
-        let requests = state.requests.last().copied().unwrap_or(0);
-        let appends = state.appends.last().copied().filter(|_| all).unwrap_or(0);
-        self.agenda.send(session, state, Pending::Barrier { mark, requests, appends });
+        let requests = state.requests.last().copied();
+        let unwritten = state.unwritten.last().copied().filter(|_| all);
+        self.agenda.send(session, state, Pending::Barrier { mark, requests, unwritten });
     }
 
     /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
@@ -81,16 +82,10 @@ impl Queues {
             let committed =
                 self.agenda.confirms.pop_front_if(|confirm| self.store.journal.is_committed(confirm.mark));
             let confirm = committed.or_else(|| self.agenda.due_confirms.pop_front())?;
-            let publisher = confirm.publisher;
-            if let Some(session) =
-                self.sessions.get_mut(&publisher.session).filter(|it| it.serial == publisher.serial)
-            {
-                session.unconfirmed -= 1;
-                return Some(Output::Confirm {
-                    session: publisher.session,
-                    ticket: confirm.ticket,
-                    accepted: confirm.accepted,
-                });
+            let Confirm { session, serial, ticket, accepted, .. } = confirm;
+            if let Some(state) = self.sessions.get_mut(&session).filter(|it| it.serial == serial) {
+                state.unconfirmed -= 1;
+                return Some(Output::Confirm { session, ticket, accepted });
             }
         }
     }
@@ -99,12 +94,11 @@ impl Queues {
     fn pop_of(&mut self, id: SessionId) -> Option<Output> {
         loop {
             let session = self.sessions.get_mut(&id)?;
-            let (store, requests, appends) = (&self.store, session.requests.first(), session.appends.first());
+            session.advance_barrier();
+            let store = &self.store;
             let pending = session.outputs.pop_front_if(|pending| match pending {
-                Pending::Barrier { mark, requests: last_request, appends: last_append } => {
-                    store.journal.is_committed(*mark)
-                        && requests.is_none_or(|first| first > last_request)
-                        && appends.is_none_or(|first| first > last_append)
+                Pending::Barrier { mark, requests, unwritten } => {
+                    requests.is_none() && unwritten.is_none() && store.journal.is_committed(*mark)
                 }
                 Pending::Delivery(outgoing) => {
                     store.journal.is_committed(outgoing.mark)

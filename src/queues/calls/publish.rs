@@ -10,7 +10,7 @@ use crate::mutation::{Mutation, mutated};
 use crate::queue::{Leaving, Queue};
 use crate::session::Session;
 use crate::settings::{Overflow, expiration};
-use crate::state::{Confirm, Publisher};
+use crate::state::Confirm;
 use crate::store::Mark;
 use crate::vhost::{Route, Vhost, delay, header};
 use crate::{
@@ -176,13 +176,13 @@ impl Queues {
         if let Some(session) = self.sessions.get_mut(&id) {
             session.written = session.written.max(placed.mark);
             session.unconfirmed += u64::from(ticket.is_some());
-            let publisher = Publisher { session: id, serial: session.serial };
+            let serial = session.serial;
             let mark = if mutated(Mutation::ConfirmBeforeCommit) { Mark::default() } else { placed.mark };
-            let confirm = ticket.map(|ticket| Confirm { publisher, ticket, accepted: placed.accepted, mark });
+            let confirm =
+                ticket.map(|ticket| Confirm { session: id, serial, ticket, accepted: placed.accepted, mark });
             if let Some(appending) = self.topics.appending.get_mut(&placed.id) {
-                (appending.publisher, appending.confirm) = (Some(publisher), confirm);
-                appending.is_in_transaction = self.store.journal.is_in_group();
-                session.appends.insert(placed.id.0);
+                (appending.session, appending.confirm) = (Some(id), confirm);
+                session.unwritten.insert(placed.id.0);
             } else if let Some(confirm) = confirm {
                 self.confirm(confirm);
             }

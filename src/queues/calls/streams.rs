@@ -64,7 +64,7 @@ impl Queues {
         }
         match purpose {
             Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
-            Purpose::Append(message) => self.appended(message, result.err()),
+            Purpose::Append(message) => self.appended(message, result.is_err()),
             Purpose::Other => {}
         }
         self.wake();
@@ -206,7 +206,11 @@ impl Queues {
         match (result, session) {
             (Ok(true), _) => {
                 queue.role = Role::Stream { topic, is_declared: true, owns_topic: true };
+                let key = record::key(record::QUEUE, &[&queue.vhost, &queue.name]);
                 self.store_queue(id);
+                if let Some(session) = session {
+                    self.await_definition(session, &key);
+                }
             }
             (Err(why), Some(session)) => {
                 let text = format!("cannot create the topic of {}: {why}", queue.resource());
@@ -272,10 +276,9 @@ impl Queues {
         let appending = Appending {
             left: topics.len() as u32,
             bytes,
-            refusal: None,
-            publisher: None,
+            is_refused: false,
+            session: None,
             confirm: None,
-            is_in_transaction: false,
             origin: None,
         };
         self.topics.appending.insert(id, appending);
@@ -285,9 +288,9 @@ impl Queues {
         }
     }
 
-    fn appended(&mut self, id: MessageId, refusal: Option<String>) {
+    fn appended(&mut self, id: MessageId, is_refused: bool) {
         let Some(appending) = self.topics.appending.get_mut(&id) else { return };
-        appending.refusal = appending.refusal.take().or(refusal);
+        appending.is_refused |= is_refused;
         appending.left -= 1;
         let Some(appending) = (appending.left == 0).then(|| self.topics.appending.remove(&id)).flatten()
         else {
@@ -299,14 +302,10 @@ impl Queues {
             self.atomically(|queues| queues.store.remove_entry(queue, &entry));
         }
         if let Some(confirm) = appending.confirm {
-            self.confirm(Confirm { accepted: confirm.accepted && appending.refusal.is_none(), ..confirm });
+            self.confirm(Confirm { accepted: confirm.accepted && !appending.is_refused, ..confirm });
         }
-        if let Some(publisher) = appending.publisher
-            && self.sessions.get_mut(&publisher.session).is_some_and(|session| session.appends.remove(&id.0))
-            && let Some(why) = appending.refusal.filter(|_| appending.is_in_transaction)
-        {
-            let text = format!("partial tx completion: a stream has refused a message: {why}");
-            self.fail(publisher.session, ErrorKind::PreconditionFailed.because(text));
+        if let Some(session) = appending.session.and_then(|session| self.sessions.get_mut(&session)) {
+            session.unwritten.remove(&id.0);
         }
     }
 

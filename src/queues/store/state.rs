@@ -149,3 +149,5 @@ impl Store {
         }
     }
 }
+
+const _: () = assert!(size_of::<Content>() <= 40);

@@ -101,7 +101,9 @@ fn a_shared_prefetch_acts_at_once_and_starves_no_queue() {
         h.declare("r", &[]);
         h.send("r", "b b b b b b");
         h.set_session_prefetch(A, 1).unwrap();
-        ["q", "r"].map(|queue| h.subscribe(A, queue, prefetch(own)));
+        for queue in ["q", "r"] {
+            h.subscribe(A, queue, prefetch(own));
+        }
         let mut order = String::new();
         for _ in 0..6 {
             let held = h.deliveries();

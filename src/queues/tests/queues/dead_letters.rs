@@ -62,7 +62,9 @@ fn a_time_to_live_counts_from_the_publish_and_zero_is_now_or_never() {
     let mut h = with_dead(&[]);
     h.put(expiring("never", "0"));
     h.subscribe(B, "q", prefetch(2));
-    ["0", "50"].map(|ms| h.put(expiring(ms, ms)));
+    for ms in ["0", "50"] {
+        h.put(expiring(ms, ms));
+    }
     assert_eq!(h.seen(), "B:0 B:50");
     h.wait(40);
     h.close_session(B);
@@ -161,9 +163,25 @@ fn a_retry_by_hand_moves_a_dead_letter_back_unless_its_queue_is_full() {
     let mut h = with_dead(&[("x-max-length", int(1)), ("x-overflow", text("reject-publish-dlx"))]);
     h.send("q", "a");
     h.reject("q");
+    h.flush();
     let letter = h.take("dead");
     let results = [(); 2].map(|()| h.publish_to_queue(A, "q", (*letter.message).clone()));
     assert_eq!(results, [Ok(true), Ok(false)]);
     h.reject("q");
     assert_eq!(Vec::from_iter(h.peek("dead").iter().flat_map(deaths)), ["q rejected 2"]);
+}
+
+#[test]
+fn a_barrier_waits_for_the_dead_letter_of_a_message_that_must_be_read_first() {
+    for deletes_queue in [false, true] {
+        let mut h = with_dead(&[]);
+        h.send("q", "a");
+        h.reject("q");
+        h.barrier(A, true);
+        assert!(h.pop_output().is_none());
+        if deletes_queue {
+            h.delete_queue(B, "q", false, false).unwrap();
+        }
+        assert_eq!([show(&h.outputs()), h.seen()], ["", "barrier"]);
+    }
 }

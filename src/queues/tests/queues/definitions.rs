@@ -26,6 +26,7 @@ fn wrong_calls_are_refused_and_write_nothing() {
     h.declare_x("x", "direct", &[]);
     h.bind(A, "x", to_queue("q", "")).unwrap();
     h.declare_queue(A, "mine", Some(QueueSpec { exclusive: true, ..durable(&[]) })).unwrap();
+    h.bind(A, "x", to_queue("mine", "")).unwrap();
     h.send("q", "a");
     h.consume(A, "q", ConsumerSpec { exclusive: true, ..no_ack() }).unwrap();
     h.set_session_prefetch(A2, 1).unwrap();
@@ -52,6 +53,7 @@ fn wrong_calls_are_refused_and_write_nothing() {
         ),
         (|h| h.declare_queue(B, "mine", None).err(), Locked, "locked"),
         (|h| h.get(B, "mine", true).err(), Locked, "locked"),
+        (|h| h.unbind(B, "x", to_queue("mine", "")).err(), Locked, "locked"),
         (|h| h.purge(B, "mine").err(), Locked, "locked"),
         (|h| h.delete_queue(B, "mine", false, false).err(), Locked, "locked"),
         (|h| h.bind(B, "x", to_queue("mine", "")).err(), Locked, "locked"),
@@ -89,7 +91,7 @@ fn wrong_calls_are_refused_and_write_nothing() {
     ];
     expect_refusals(&mut h, table);
     assert_eq!((h.delete_queue(A, "no", true, true), h.delete_exchange(A, "no", true)), (Ok(0), Ok(())));
-    assert_eq!(h.unbind(A, "no", to_queue("no", "")), Ok(()));
+    assert_eq!(["no", "mine"].map(|queue| h.unbind(B, "x", to_queue(queue, "other"))), [Ok(()), Ok(())]);
 }
 
 #[test]
@@ -228,9 +230,12 @@ fn deleting_a_virtual_host_leaves_no_record_of_it() {
     assert_eq!(h.queue("v", "q").unwrap().settings.delivery_limit, Some(20));
     h.declare_exchange(ANN, "x", Some(exchange("x-delayed-message", &[("x-delayed-type", text("direct"))])))
         .unwrap();
-    ["x", "amq.topic"].map(|source| h.bind(ANN, source, to_queue("q", "")).unwrap());
-    [0, 100]
-        .map(|ms| h.publish(ANN, with_headers(message("x", "", ""), &[("x-delay", int(ms))]), None).unwrap());
+    for source in ["x", "amq.topic"] {
+        h.bind(ANN, source, to_queue("q", "")).unwrap();
+    }
+    for ms in [0, 100] {
+        h.publish(ANN, with_headers(message("x", "", ""), &[("x-delay", int(ms))]), None).unwrap();
+    }
     h.delete_vhost("v").unwrap();
     h.sync(ANN);
     assert_eq!([show(&h.outputs()), h.seen()], ["evicted3(vhost 'v' is deleted)", "barrier"]);

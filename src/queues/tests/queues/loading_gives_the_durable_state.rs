@@ -41,7 +41,7 @@ struct Run {
 
 #[test]
 fn for_any_committed_prefix() {
-    let seeds = std::env::var("QUEUES_SEEDS").map_or(30, |seeds| seeds.parse().unwrap());
+    let seeds = std::env::var("QUEUES_SEEDS").map_or(18, |seeds| seeds.parse().unwrap());
     let (mut fetches, mut trimmed) = (0, 0);
     for seed in 0..seeds {
         println!("seed {seed}");

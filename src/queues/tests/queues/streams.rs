@@ -40,6 +40,9 @@ fn a_stream_deletes_only_a_topic_that_it_has_created() {
         h.barrier(A, false);
         assert_eq!(h.seen(), "");
         answer(&mut h, "create s", Ok(is_new));
+        if is_new {
+            assert_eq!(show(&h.outputs()), "");
+        }
         assert_eq!(h.seen(), "barrier");
         h.restart();
         answer(&mut h, "create s", Ok(false));
@@ -64,7 +67,7 @@ fn a_stream_that_cannot_have_its_name_as_its_topic_gets_one_that_no_other_stream
     let names = ["a b", "a/b", "__queues"];
     names.iter().for_each(|name| h.declare(name, &stream()));
     let topics = names.map(|name| h.queue("/", name).unwrap().topic.unwrap().clone());
-    assert_eq!(&*topics[0], "amq.stream.-.a-b.HASH");
+    assert_eq!(&*topics[0], "amq.stream.-.a-b.1b1d17abd8307bc3");
     assert!(topics[0] != topics[1] && topics[2].starts_with("amq.stream."));
     h.set_topics(Vec::from_iter(topics.map(|topic| (topic, 7))));
     assert_eq!((h.queues("/").count(), h.counts("a b").0), (3, 7));
@@ -95,7 +98,9 @@ fn a_confirm_waits_for_the_streams_and_the_journal() {
         let mut h = Harness::new();
         h.set_topics(vec![("t".into(), 0)]);
         h.declare("q", &[]);
-        ["t", "q"].map(|queue| h.bind(A, "amq.fanout", to_queue(queue, "")).unwrap());
+        for queue in ["t", "q"] {
+            h.bind(A, "amq.fanout", to_queue(queue, "")).unwrap();
+        }
         h.flush();
         h.restart();
         h.publish(A, message("amq.fanout", "", "a"), Some(1)).unwrap();
