@@ -142,7 +142,7 @@ impl Client {
                 Program::Publisher(publisher) => {
                     publisher.hear(recorder, at.ledger, connection, said, at.server_end)
                 }
-                Program::Worker(worker) => worker.hear(connection, said),
+                Program::Worker(worker) => worker.hear(recorder, at.ledger, connection, said, at.server_end),
             }
         }
         match program {

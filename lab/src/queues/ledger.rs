@@ -41,7 +41,7 @@ pub struct Ledger {
     pub messages: Vec<(Name, i32)>,
     counts: BTreeMap<Counted, BTreeMap<Place, usize>>,
     /// Published, and not routed yet.
-    under_way: BTreeSet<i32>,
+    pub under_way: BTreeSet<i32>,
     /// What the server has, ready or unacked, by queue and the server's id.
     held: BTreeMap<(Name, u64), i32>,
     /// The server's last id of each message in each queue.
@@ -151,6 +151,13 @@ impl Ledger {
             let gone = theirs.map(|((number, queue), _)| (number, Some(queue))).collect();
             self.lose(to, worker, Some(end), gone);
         }
+    }
+
+    /// The server has ended before its deliveries without acks reached a worker, but for those that it `has`.
+    pub fn miss(&mut self, to: &mut Recorder, worker: &Name, has: impl Fn(i32) -> bool, end: Option<FactId>) {
+        let missed = self.holders.extract_if(.., |(number, _), holder| holder == worker && !has(*number));
+        let gone = missed.map(|((number, queue), _)| (number, Some(queue))).collect();
+        self.lose(to, &Name::of(SERVER), end, gone);
     }
 
     /// What a publisher, or any, has sent and the server has not routed will never arrive.

@@ -38,6 +38,7 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
     let list = |name: &str| Value::from_iter(each(&seen[name]).cloned());
     json!({
         "exchanges": list("exchanges"), "bindings": list("bindings"), "queues": list("queues"), "connections": [],
+        "underWay": Value::from_iter(ledger.under_way.iter().copied().take(MESSAGES_MAX.into())),
         "producers": producers, "consumers": consumers,
         "gone": { "vanished": last(Counted::Vanished), "unrouted": last(Counted::Unrouted), "discarded": last(Counted::Discarded) },
     })

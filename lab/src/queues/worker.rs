@@ -11,7 +11,7 @@ use super::ledger::{Ledger, number_in};
 use super::publisher::POISON;
 use super::spec::{CrashPoint, OnFailure, WorkerSpec};
 use super::status::Status;
-use crate::fact::Process;
+use crate::fact::{FactId, Process};
 use crate::recorder::Recorder;
 
 #[derive(Clone)]
@@ -37,7 +37,15 @@ impl Worker {
         Self { spec, tasks: VecDeque::new(), since: None, failed_at: BTreeMap::new() }
     }
 
-    pub fn hear(&mut self, via: &mut Connection, said: Said) {
+    /// `server_end` is the fact of the server's last end.
+    pub fn hear(
+        &mut self,
+        to: &mut Recorder,
+        ledger: &mut Ledger,
+        via: &mut Connection,
+        said: Said,
+        server_end: Option<FactId>,
+    ) {
         match said {
             Said::Opened => {
                 via.send(&methods::qos(self.spec.prefetch.0 as u16));
@@ -48,7 +56,10 @@ impl Worker {
             Said::Refused(_) | Said::Closed if !self.spec.auto_ack => {
                 (self.tasks, self.since) = Default::default()
             }
-            Said::Refused(_) | Said::Closed => {}
+            Said::Refused(_) | Said::Closed => {
+                let has = |number| self.tasks.iter().any(|task| task.number == number);
+                ledger.miss(to, &self.spec.client, has, server_end);
+            }
         }
     }
 

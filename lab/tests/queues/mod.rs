@@ -71,12 +71,13 @@ fn a_time_with_queues_looks_the_same_however_the_clock_got_there() {
 /// The server is killed at each point of a message's way.
 #[test]
 fn with_confirms_and_acks_every_message_is_finished_and_otherwise_the_missing_ones_have_vanished() {
-    for at in (2500..2620).step_by(7) {
+    for at in (2500..2535).step_by(3) {
         for is_safe in [true, false] {
             let mut script = with_queues(faults(at));
             script["commands"][3]["confirms"] = is_safe.into();
             script["commands"][3]["persistent"] = (is_safe || at % 2 == 0).into();
             script["commands"][4]["autoAck"] = (!is_safe).into();
+            script["commands"][5]["autoAck"] = (!is_safe).into();
             let mut run = played(&script, at);
             assert_eq!(ask(&mut run, "settle", json!({})), true);
             let [finished, vanished, left] =

@@ -5,6 +5,7 @@ export default {
   'labQueues.side.queue': 'A queue (RabbitMQ)',
   'labQueues.confirmed': '{count} confirmed',
   'labQueues.unconfirmed': '{count} not confirmed',
+  'labQueues.gone.unread': 'Sent, but not read by the server:',
   'labQueues.gone.vanished': 'Lost:',
   'labQueues.gone.unrouted': 'Reached no queue:',
   'labQueues.gone.discarded': 'Dropped by a queue:',

@@ -4,6 +4,7 @@ export default {
   'labQueues.side.queue': '큐 (RabbitMQ)',
   'labQueues.confirmed': '확인됨 {count}',
   'labQueues.unconfirmed': '확인 대기 {count}',
+  'labQueues.gone.unread': '보냈지만 서버가 읽지 못함:',
   'labQueues.gone.vanished': '유실:',
   'labQueues.gone.unrouted': '갈 곳이 없어 버림:',
   'labQueues.gone.discarded': '큐가 버림:',

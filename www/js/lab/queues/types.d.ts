@@ -22,6 +22,8 @@ export interface QueueScene extends Omit<Scene, 'state' | 'consumers'> {
   state: 'loading' | 'running' | 'blocked' | 'frozen' | 'killed'
   producers: Publisher[]
   consumers: Worker[]
+  /** The numbers of the first messages that were published, and that the server has not read. */
+  underWay: number[]
   /** The numbers of the last messages that no worker will get. */
   gone: Record<'vanished' | 'unrouted' | 'discarded', number[]>
   /** The last events of the server's trace. */

@@ -1,6 +1,6 @@
 // The picture of a run's queues, on the run's clock. Beside it stands the picture of the log, if the run has topics.
 import { html } from 'lit'
-import { t } from '../../../i18n/index.js'
+import { duration, t } from '../../../i18n/index.js'
 import { View } from '../../../kit/view.js'
 import { EMPTY_SCENE } from '../../picture/queues/picture.js'
 import { controls } from './controls.js'
@@ -8,6 +8,7 @@ import { controls } from './controls.js'
 /**
  * @typedef {import('../../../lab/queues/types.js').QueueScene} QueueScene
  * @typedef {import('../../../lab/queues/types.js').Publisher} Publisher
+ * @typedef {import('../../picture/queues/types.js').Queue} Queue
  * @typedef {import('../../../lab/session.js').Session} Session
  * @typedef {import('../../../lab/session.js').Run} Run
  * @typedef {{ session: Session, run: Run, layers: string[], isFree: boolean, pick: (event: CustomEvent) => unknown }} Shown
@@ -20,7 +21,7 @@ const JUMP_MS = 400
 
 /** @type {QueueScene} */
 const NOT_STARTED = {
-  ...{ ...EMPTY_SCENE, state: 'loading', producers: [], consumers: [], events: [] },
+  ...{ ...EMPTY_SCENE, state: 'loading', producers: [], consumers: [], underWay: [], events: [] },
   gone: { vanished: [], unrouted: [], discarded: [] },
 }
 
@@ -83,7 +84,8 @@ class LabQueues extends View {
     const parts = {
       ...free,
       producer: (/** @type {Publisher} */ publisher) => [counts(publisher, layers), free.producer?.(publisher)],
-      journal: () => [gone(scene), free.journal?.()],
+      queue: (/** @type {Queue} */ queue) => [limits(queue), free.queue?.(queue)],
+      journal: () => [unread(scene), gone(scene), free.journal?.()],
     }
     return html`<tabmq-queue-picture
       class=${hasWorkers ? '' : 'unconsumed'}
@@ -110,12 +112,21 @@ function counts({ published, confirmed, unconfirmed }, layers) {
   </span>`
 }
 
-/** The messages that no worker will get. @param {QueueScene} scene */
-const gone = (scene) =>
-  Object.entries(scene.gone).map(([why, numbers]) =>
-    numbers.length
-      ? html`<p class="lab-gone" data-gone=${why}>
-          ${t(`labQueues.gone.${why}`)} ${numbers.map((number) => html`<bdi>#${number}</bdi> `)}
-        </p>`
-      : '',
-  )
+/** @param {Queue} queue */
+function limits({ arguments: { 'x-message-ttl': ms } }) {
+  return typeof ms === 'number' ? html`<small>TTL ${duration(ms)}</small>` : ''
+}
+
+/** A line with messages that are in no queue. @param {string} why @param {number[]} numbers */
+const outside = (why, numbers) =>
+  numbers.length
+    ? html`<p class="lab-gone" data-gone=${why}>
+        ${t(`labQueues.gone.${why}`)} ${numbers.map((number) => html`<bdi>#${number}</bdi> `)}
+      </p>`
+    : ''
+
+/** @param {QueueScene} scene */
+const unread = ({ state, underWay }) => outside('unread', state === 'frozen' ? underWay : [])
+
+/** @param {QueueScene} scene */
+const gone = (scene) => Object.entries(scene.gone).map(([why, numbers]) => outside(why, numbers))
