@@ -2,8 +2,8 @@
 
 use tabmq_base::time::Instant;
 
-use crate::MessageId;
 use crate::id_map::Keyed;
+use crate::{DeathReason, MessageId};
 
 /// A queue, for as long as it exists. A queue that is declared again has a new id, so the old one's entries can't reach it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +30,8 @@ pub(crate) struct Entry {
     pub has_died: bool,
     /// True once a dead-letter routing key has replaced its keys. Its `CC` and `BCC` then count no more.
     pub has_one_key: bool,
+    /// Set if a client has made it die, and its dead letter has to wait. Loading then does not make it ready.
+    pub death: Option<DeathReason>,
 }
 
 impl Keyed for Entry {

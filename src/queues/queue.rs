@@ -10,7 +10,6 @@ use crate::ready::Ready;
 use crate::settings::{Overflow, QueueType, Resource};
 use crate::{
     ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
-    SessionId,
 };
 
 /// What a queue is for.
@@ -39,15 +38,14 @@ pub(crate) struct Leaving {
     /// `None` for a delayed message that is due.
     pub reason: Option<DeathReason>,
     pub is_leased: bool,
+    /// True once a call has ended without routing it on.
+    pub has_waited: bool,
 }
 
-/// A session whose barriers wait until a message has left.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Rejection {
-    pub message: MessageId,
-    pub session: SessionId,
-    /// Its number in the session's `unwritten`.
-    pub id: u64,
+impl Leaving {
+    pub fn new(entry: Entry, reason: Option<DeathReason>) -> Self {
+        Self { entry, reason, is_leased: false, has_waited: entry.death.is_some() }
+    }
 }
 
 /// The reader of a queue with `x-kafka-topic`.
@@ -76,8 +74,7 @@ pub(crate) struct Queue {
     pub held: IdMap<Entry>,
     pub held_bytes: u64,
     pub leaving: VecDeque<Leaving>,
-    /// The sessions that wait for `leaving`, in its order.
-    pub rejections: VecDeque<Rejection>,
+
     /// Oldest first.
     pub consumers: BTreeSet<ConsumerId>,
     /// The consumers that may have room, by priority and in the order of their turns. No list is empty.
@@ -117,7 +114,7 @@ impl Queue {
             held: IdMap::default(),
             held_bytes: 0,
             leaving: VecDeque::new(),
-            rejections: VecDeque::new(),
+
             consumers: BTreeSet::new(),
             turns: BTreeMap::new(),
             has_exclusive_consumer: false,
@@ -174,6 +171,9 @@ impl Queue {
 
     /// Adds a new or a loaded entry.
     pub fn add(&mut self, entry: Entry) {
+        if entry.death.is_some() {
+            return self.leaving.push_back(Leaving::new(entry, entry.death));
+        }
         if let Role::Delay(due) = &mut self.role {
             due.insert((entry.deadline, entry.message));
         }

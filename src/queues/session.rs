@@ -86,11 +86,11 @@ pub(crate) struct Outgoing {
 /// An output that waits in a session.
 #[derive(Debug, Clone)]
 pub(crate) enum Pending {
-    /// It waits for the session's `requests` and `unwritten` up to these ids, and then for a mark.
+    /// It waits for the session's `requests` and `appends` up to these ids, and then for a mark.
     Barrier {
         mark: Mark,
         requests: Option<u64>,
-        unwritten: Option<u64>,
+        appends: Option<u64>,
     },
     Delivery(Outgoing),
     Cancelled(ConsumerId),
@@ -124,8 +124,8 @@ pub(crate) struct Session {
     pub written: Mark,
     /// Its topic requests that are under way, other than appends.
     pub requests: BTreeSet<u64>,
-    /// Its messages that are on their way into a stream, and its rejections whose dead letters wait for a read.
-    pub unwritten: BTreeSet<u64>,
+    /// Its messages that are on their way into a stream.
+    pub appends: BTreeSet<u64>,
     /// The exchange that it was last allowed to publish to.
     pub permitted: Option<Name>,
     /// When its timer is set for.
@@ -152,7 +152,7 @@ impl Session {
             defined: Mark::default(),
             written: Mark::default(),
             requests: BTreeSet::new(),
-            unwritten: BTreeSet::new(),
+            appends: BTreeSet::new(),
             permitted: None,
             timer: NEVER,
         }
@@ -160,9 +160,9 @@ impl Session {
 
     /// If the next output is a barrier whose other waits have ended, makes it wait for the records that these have led to.
     pub fn advance_barrier(&mut self) {
-        let Some(Pending::Barrier { mark, requests, unwritten }) = self.outputs.front_mut() else { return };
+        let Some(Pending::Barrier { mark, requests, appends }) = self.outputs.front_mut() else { return };
         for (last, open, written) in
-            [(requests, &self.requests, self.defined), (unwritten, &self.unwritten, self.written)]
+            [(requests, &self.requests, self.defined), (appends, &self.appends, self.written)]
         {
             if last.take_if(|last| open.first().is_none_or(|first| first > last)).is_some() {
                 *mark = written.max(*mark);

@@ -242,7 +242,7 @@ impl Queues {
         let entries =
             leaving.into_iter().map(|it| it.entry).chain(queue.held.drain()).chain(queue.ready.drain());
         self.drop_entries(&queue, entries, DropReason::Deleted);
-        queue.rejections.iter().for_each(|rejection| self.end_rejection(*rejection));
+
         self.close_topics(&queue, session);
     }
 

@@ -24,8 +24,7 @@ const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
 impl Queues {
     /// Serves all queues that were touched.
     pub(super) fn run(&mut self) {
-        // A transaction takes its dead letters along.
-        let mut budget = if self.store.journal.is_in_group() { 16 * ROUTED_ON_MAX } else { ROUTED_ON_MAX };
+        let mut budget = ROUTED_ON_MAX;
         while let Some(id) = self.agenda.dirty.pop_front() {
             self.serve(id, &mut budget);
         }
@@ -62,6 +61,7 @@ impl Queues {
         let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
         if has_leaving {
             self.route_leaving(id, budget);
+            self.store_deaths(id);
         }
         if has_source {
             self.ask_source(id);
@@ -194,7 +194,7 @@ impl Queues {
         if let Some(reason) = reason.filter(|_| queue.settings.dead_letter_exchange.is_none()) {
             return self.discard(id, &entry, DropReason::Died(reason));
         }
-        queue.leaving.push_back(Leaving { entry, reason, is_leased: false });
+        queue.leaving.push_back(Leaving::new(entry, reason));
         self.agenda.touch(queue);
     }
 
@@ -221,7 +221,7 @@ impl Queues {
             }
             let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
             let message = next.entry.message;
-            let fetched = if unwritten > UNWRITTEN_BYTES_MAX && !self.store.journal.is_in_group() {
+            let fetched = if unwritten > UNWRITTEN_BYTES_MAX {
                 None
             } else if next.is_leased {
                 self.store.redeem(message)
@@ -244,13 +244,15 @@ impl Queues {
                 Fetched::Message(message) => self.route_on(id, leaving, &message),
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Deleted),
             }
-            while let Some(rejection) = self
-                .queues
-                .get_mut(&id)
-                .and_then(|queue| queue.rejections.pop_front_if(|it| it.message == message))
-            {
-                self.end_rejection(rejection);
-            }
+        }
+    }
+
+    /// Tells the store of the entries that have just begun to wait.
+    fn store_deaths(&mut self, id: QueueId) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        for leaving in queue.leaving.iter_mut().rev().take_while(|leaving| !leaving.has_waited) {
+            leaving.has_waited = true;
+            self.store.write_death(id, leaving.entry, leaving.reason);
         }
     }
 
@@ -303,7 +305,10 @@ impl Queues {
         self.store.journal.begin();
         let placed = self.place(&vhost, &message, route.unwrap_or_default(), origin);
         match self.topics.appending.get_mut(&placed.id) {
-            Some(appending) => appending.origin = Some((id, entry)),
+            Some(appending) => {
+                appending.origin = Some((id, entry));
+                self.store.write_death(id, entry, reason);
+            }
             None => self.store.remove_entry(id, &entry),
         }
         self.store.journal.end();

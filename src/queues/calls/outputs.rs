@@ -15,8 +15,8 @@ impl Queues {
         let Some(state) = self.sessions.get_mut(&session) else { return };
         let mark = if all { state.defined.max(state.written) } else { state.defined };
         let requests = state.requests.last().copied();
-        let unwritten = state.unwritten.last().copied().filter(|_| all);
-        self.agenda.send(session, state, Pending::Barrier { mark, requests, unwritten });
+        let appends = state.appends.last().copied().filter(|_| all);
+        self.agenda.send(session, state, Pending::Barrier { mark, requests, appends });
     }
 
     /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
@@ -97,8 +97,8 @@ impl Queues {
             session.advance_barrier();
             let store = &self.store;
             let pending = session.outputs.pop_front_if(|pending| match pending {
-                Pending::Barrier { mark, requests, unwritten } => {
-                    requests.is_none() && unwritten.is_none() && store.journal.is_committed(*mark)
+                Pending::Barrier { mark, requests, appends } => {
+                    requests.is_none() && appends.is_none() && store.journal.is_committed(*mark)
                 }
                 Pending::Delivery(outgoing) => {
                     store.journal.is_committed(outgoing.mark)

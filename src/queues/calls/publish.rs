@@ -182,7 +182,7 @@ impl Queues {
                 ticket.map(|ticket| Confirm { session: id, serial, ticket, accepted: placed.accepted, mark });
             if let Some(appending) = self.topics.appending.get_mut(&placed.id) {
                 (appending.session, appending.confirm) = (Some(id), confirm);
-                session.unwritten.insert(placed.id.0);
+                session.appends.insert(placed.id.0);
             } else if let Some(confirm) = confirm {
                 self.confirm(confirm);
             }
@@ -224,6 +224,7 @@ impl Queues {
                 is_redelivered: false,
                 has_died: origin.has_died,
                 has_one_key: origin.has_one_key,
+                death: None,
             };
             match admit(queue, message, origin) {
                 Admission::Enqueue => self.enqueue(queue_id, entry),
@@ -234,11 +235,7 @@ impl Queues {
                 Admission::Bounce => {
                     accepted = false;
                     let entry = Entry { is_stored: false, ..entry };
-                    queue.leaving.push_back(Leaving {
-                        entry,
-                        reason: Some(DeathReason::Maxlen),
-                        is_leased: false,
-                    });
+                    queue.leaving.push_back(Leaving::new(entry, Some(DeathReason::Maxlen)));
                     self.agenda.touch(queue);
                 }
                 Admission::Drop(reason) => {

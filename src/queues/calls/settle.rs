@@ -1,10 +1,8 @@
 //! Acks, requeues and rejections.
 
-use std::collections::BTreeSet;
-
 use crate::entry::{Entry, QueueId};
 use crate::mutation::{Mutation, mutated};
-use crate::queue::Rejection;
+
 use crate::session::Held;
 use crate::{DeathReason, DeliveryId, Event, MessageId, Outcome, Queues, SessionId};
 
@@ -13,12 +11,10 @@ impl Queues {
     pub fn settle(&mut self, session: SessionId, deliveries: &[DeliveryId], outcome: Outcome) {
         let before = self.store.journal.mark();
         let was_full = self.sessions.get(&session).is_some_and(|session| session.is_full());
-        let mut returned_to = BTreeSet::new();
+
         for delivery in deliveries {
             let Some(held) = self.take_delivery(session, *delivery) else { continue };
-            if outcome != Outcome::Ack {
-                returned_to.insert(held.queue);
-            }
+
             match outcome {
                 Outcome::Ack => self.acknowledge(&held),
                 Outcome::Requeue => self.requeue(held.queue, held.message, true),
@@ -36,31 +32,6 @@ impl Queues {
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
             session.written = after;
-        }
-        for queue in returned_to {
-            self.await_leaving(session, queue);
-        }
-    }
-
-    /// Makes a session's barriers wait for those dead letters of a queue that could not be routed at once.
-    fn await_leaving(&mut self, session: SessionId, queue: QueueId) {
-        if let Some(queue) = self.queues.get_mut(&queue)
-            && let Some(last) = queue.leaving.back()
-            && let Some(state) = self.sessions.get_mut(&session)
-        {
-            let id = self.store.journal.next_id();
-            state.unwritten.insert(id);
-            queue.rejections.push_back(Rejection { message: last.entry.message, session, id });
-        }
-    }
-
-    /// The dead letter that a session has waited for is written, or gone.
-    pub(super) fn end_rejection(&mut self, rejection: Rejection) {
-        if let Some(session) = self.sessions.get_mut(&rejection.session)
-            && session.unwritten.remove(&rejection.id)
-        {
-            session.written = self.store.journal.mark();
-            self.agenda.list(rejection.session, session);
         }
     }
 

@@ -305,7 +305,7 @@ impl Queues {
             self.confirm(Confirm { accepted: confirm.accepted && !appending.is_refused, ..confirm });
         }
         if let Some(session) = appending.session.and_then(|session| self.sessions.get_mut(&session)) {
-            session.unwritten.remove(&id.0);
+            session.appends.remove(&id.0);
         }
     }
 

@@ -9,7 +9,7 @@ use super::record::{self, PIECE_BYTES};
 use super::state::{Content, Store, TRANSIENT, UNCOMMITTED};
 use crate::entry::{Entry, QueueId};
 use crate::mutation::{Mutation, mutated};
-use crate::{Message, MessageId, Record};
+use crate::{DeathReason, Message, MessageId, Record};
 
 impl Store {
     /// A copy of a message in one buffer of its own, so that it holds on to no large input. That buffer is its content.
@@ -49,6 +49,14 @@ impl Store {
             let key = self.journal.copy(&record::entry_key(queue, entry.message));
             let value = Some(self.journal.copy(&record::entry(entry)));
             self.journal.write(Record { key, value }, None);
+        }
+    }
+
+    /// Writes that an entry has died, when its dead letter has to wait. That keeps a client's rejection, and its transaction whole.
+    /// Other reasons arise again after a restart.
+    pub fn write_death(&mut self, queue: QueueId, entry: Entry, death: Option<DeathReason>) {
+        if matches!(death, Some(DeathReason::Rejected | DeathReason::DeliveryLimit)) {
+            self.write_entry(queue, &Entry { death, ..entry });
         }
     }
 

@@ -21,7 +21,8 @@
 //! 16 content     u64 message id, u32 piece             u32 length of the whole value, short exchange, short routing key,
 //!                                                      properties, body. The whole value, with its version, is cut into pieces
 //!                                                      of 512 KiB, numbered from 0
-//! 17 entry       u64 queue id, u64 message id          u8 flags (1 is a dead letter, 2 CC and BCC count no more),
+//! 17 entry       u64 queue id, u64 message id          u8 flags (1 is a dead letter, 2 CC and BCC count no more,
+//!                                                      4 was rejected, 8 is beyond its delivery limit),
 //!                                                      u8 priority level, u32 bytes of the body,
 //!                                                      u32 returns, u64 expiry or due time (ms since 1970; all ones: none)
 //! ```
@@ -39,8 +40,8 @@ use crate::codec::{
 };
 use crate::entry::{Entry, QueueId};
 use crate::{
-    Binding, Destination, ExchangeSpec, LoadError, Message, MessageId, Name, Permission, Policy, QueueSpec,
-    User, VhostSpec,
+    Binding, DeathReason, Destination, ExchangeSpec, LoadError, Message, MessageId, Name, Permission, Policy,
+    QueueSpec, User, VhostSpec,
 };
 
 const VERSION: u8 = 1;
@@ -173,7 +174,12 @@ pub(crate) fn entry_key(queue: QueueId, message: MessageId) -> [u8; 17] {
 pub(crate) fn entry(entry: &Entry) -> [u8; 19] {
     let mut value = [VERSION; 19];
     let mut to = &mut value[1..];
-    to.put_u8(u8::from(entry.has_died) | u8::from(entry.has_one_key) << 1);
+    let death = match entry.death {
+        None => 0,
+        Some(DeathReason::DeliveryLimit) => 8,
+        Some(_) => 4,
+    };
+    to.put_u8(u8::from(entry.has_died) | u8::from(entry.has_one_key) << 1 | death);
     to.put_u8(entry.level);
     to.put_u32(entry.body_bytes);
     to.put_u32(entry.returns);
@@ -189,6 +195,11 @@ pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, 
         message,
         has_died: flags & 1 != 0,
         has_one_key: flags & 2 != 0,
+        death: match flags & 12 {
+            0 => None,
+            4 => Some(DeathReason::Rejected),
+            _ => Some(DeathReason::DeliveryLimit),
+        },
         level: value.try_get_u8()?,
         body_bytes: value.try_get_u32()?,
         returns: value.try_get_u32()?,

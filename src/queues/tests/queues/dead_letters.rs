@@ -172,16 +172,17 @@ fn a_retry_by_hand_moves_a_dead_letter_back_unless_its_queue_is_full() {
 }
 
 #[test]
-fn a_barrier_waits_for_the_dead_letter_of_a_message_that_must_be_read_first() {
-    for deletes_queue in [false, true] {
-        let mut h = with_dead(&[]);
+fn a_committed_rejection_holds_although_its_message_was_not_read_yet() {
+    for (outcome, expected) in [(Outcome::Reject, "q rejected 1"), (Outcome::Requeue, "q delivery_limit 1")] {
+        let mut h = with_dead(&[("x-queue-type", text("quorum")), ("x-delivery-limit", int(0))]);
         h.send("q", "a");
-        h.reject("q");
+        let delivery = h.take("q");
+        h.end(A, &[delivery], outcome);
         h.barrier(A, true);
-        assert!(h.pop_output().is_none());
-        if deletes_queue {
-            h.delete_queue(B, "q", false, false).unwrap();
-        }
-        assert_eq!([show(&h.outputs()), h.seen()], ["", "barrier"]);
+        assert!(h.pop_output().is_none() && h.commit());
+        assert!(matches!(h.pop_output(), Some(Output::Barrier(_))));
+        h.restart();
+        assert_eq!(h.bodies("q"), "");
+        assert_eq!(deaths(&h.take("dead")), [expected]);
     }
 }

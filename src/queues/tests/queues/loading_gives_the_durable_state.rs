@@ -95,18 +95,30 @@ fn definitions(queues: &Queues) -> Vec<String> {
     all
 }
 
-fn ready(queues: &Queues) -> BTreeSet<(Name, MessageId)> {
-    QUEUES
-        .iter()
-        .flat_map(|name| queues.ready_messages("/", name).map(|it| ((*name).into(), it.id)))
-        .collect()
+/// The entries of a server that has just loaded: the ready ones, and those that were rejected and are still to be routed.
+fn stored(loaded: &Harness) -> BTreeSet<(Name, MessageId)> {
+    let ready =
+        QUEUES.iter().flat_map(|name| loaded.ready_messages("/", name).map(|it| ((*name).into(), it.id)));
+    let mut later = Harness { queues: loaded.queues.clone(), log: loaded.log.clone(), ..*loaded };
+    later.set_tracing(true);
+    later.outputs();
+    let rejected = std::iter::from_fn(|| later.pop_event()).filter_map(|event| match event {
+        Event::DeadLettered {
+            queue,
+            message,
+            reason: DeathReason::Rejected | DeathReason::DeliveryLimit,
+            ..
+        } => Some((queue, message)),
+        _ => None,
+    });
+    ready.chain(rejected).collect()
 }
 
 impl Run {
     fn new(mut h: Harness, rng: Rng) -> Self {
         h.set_tracing(true);
         Self {
-            entries: ready(&h).into_iter().map(|entry| (entry, true)).collect(),
+            entries: stored(&h).into_iter().map(|entry| (entry, true)).collect(),
             h,
             rng,
             texts: BTreeMap::new(),
@@ -298,7 +310,7 @@ impl Run {
     fn check_load(&mut self) {
         self.follow_events();
         let mut loaded = Harness::load(self.h.log.clone(), self.h.now(), self.h.cache_bytes);
-        let mut found = Durable { definitions: definitions(&loaded), entries: ready(&loaded) };
+        let mut found = Durable { definitions: definitions(&loaded), entries: stored(&loaded) };
         if let Some(expected) = &self.committed {
             if self.has_trimmed_early {
                 found.entries.extend(expected.entries.intersection(&self.finished).cloned());

@@ -112,7 +112,7 @@ fn a_confirm_waits_for_the_streams_and_the_journal() {
 
 #[test]
 fn a_dead_letter_stays_in_the_journal_until_its_stream_has_it() {
-    for (is_answered, expected) in [(false, "a*"), (true, "")] {
+    for (is_answered, expected) in [(false, "append t"), (true, "")] {
         let mut h = Harness::new();
         h.set_topics(vec![("t".into(), 0)]);
         h.declare("q", &dead_to("t", &[]));
@@ -123,7 +123,8 @@ fn a_dead_letter_stays_in_the_journal_until_its_stream_has_it() {
         }
         h.flush();
         h.restart();
-        assert_eq!(h.bodies("q"), expected);
+        h.set_topics(vec![("t".into(), 0)]);
+        assert_eq!([h.bodies("q"), requests(&mut h).0], ["", expected]);
     }
 }
 
