@@ -3,6 +3,7 @@
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, TopicPartition};
 use tabmq_client::{AdminCall, ProducerRecord};
+use tabmq_protocol::batch::batches;
 use tabmq_queue_server::{JOURNAL_TOPIC, State};
 use tabmq_queue_sim::methods::*;
 use tabmq_queue_sim::{Harness, Method};
@@ -253,14 +254,20 @@ fn a_confirm_costs_one_write_and_acks_share_it() {
     h.host.latency_spread = Duration::ZERO;
     let socket = publisher(&mut h);
     h.call(socket, consume("q", false, Table::default()));
-    let batches = |h: &Harness| {
-        let mut stamps: Vec<i64> =
-            h.records(JOURNAL_TOPIC, 0).iter().map(|record| record.timestamp).collect();
-        stamps.dedup();
-        stamps.len()
+    let writes = |h: &Harness| {
+        let log = h
+            .world
+            .broker(BrokerId(1))
+            .unwrap()
+            .replicas()
+            .log(&TopicPartition::new(JOURNAL_TOPIC, 0))
+            .unwrap();
+        let storage = h.world.storage(BrokerId(1)).unwrap();
+        batches(&tabmq_sim::invariants::read(log, storage, log.log_start_offset(), log.log_end_offset()))
+            .count()
     };
     h.world.set_latencies(Duration::from_millis(5), Latencies::default());
-    let before = batches(&h);
+    let before = writes(&h);
     for number in 0..20 {
         publish(&mut h, socket, number..number + 1, 10);
         let sent_at = h.world.now();
@@ -270,7 +277,7 @@ fn a_confirm_costs_one_write_and_acks_share_it() {
         h.send(socket, ack(tag));
         h.run_for(Duration::from_millis(1));
     }
-    assert!(batches(&h) <= before + 21, "{} batches", batches(&h) - before);
+    assert!(writes(&h) <= before + 21, "{} writes", writes(&h) - before);
 }
 
 #[test]

@@ -23,10 +23,10 @@ fn clients_that_come_early_wait_until_the_server_runs() {
 fn a_client_that_does_not_read_gets_one_window() {
     let mut h = Harness::new(2, 1);
     let (socket, lazy) = (publisher(&mut h), h.connect());
-    h.call(lazy, consume("q", true, Table::default()));
-    h.host.set_reading(lazy, false);
     publish(&mut h, socket, 0..500, 10_000);
     assert!(h.confirmed(socket, 500));
+    h.host.set_reading(lazy, false);
+    h.send(lazy, consume("q", true, Table::default()));
     h.run_for(SECOND);
     let ready = h.api("GET", "/api/queues/%2F/q", "").1["messages_ready"].as_u64().unwrap();
     assert!(500 - ready < 2 * WINDOW_BYTES as u64 / 10_000 + 100, "{ready} are left");

@@ -59,12 +59,12 @@ fn sorted(mut numbers: Vec<u64>) -> Vec<u64> {
 fn a_new_topic_is_found_at_once_and_read_from_any_offset() {
     let mut h = Harness::new(1, 3);
     send(&mut h, 0..10, Compression::None);
+    let socket = h.connect();
+    assert!(matches!(h.call(socket, check_queue("t")), Method::QueueDeclareOk { message_count: 10, .. }));
     h.run_for(2 * SECOND);
     let between = h.world.now().0 / 1000;
     send(&mut h, 10..20, Compression::None);
     send(&mut h, 20..30, Compression::None);
-    let socket = h.connect();
-    assert!(matches!(h.call(socket, check_queue("t")), Method::QueueDeclareOk { message_count: 30, .. }));
     h.admin(AdminCall::DeleteRecords { topic: "t".to_owned(), partitions: vec![(0, 3)] }).unwrap();
     let starts = [
         (Value::text("first"), 3),
@@ -90,7 +90,7 @@ fn a_missing_or_internal_topic_is_no_stream() {
         check_queue("missing"),
         check_queue(JOURNAL_TOPIC),
         consume("__transaction_state", false, Table::default()),
-        declare_queue(JOURNAL_TOPIC, stream()),
+        declare_queue("q", argument("x-kafka-topic", Value::text(JOURNAL_TOPIC))),
     ] {
         let socket = h.connect();
         let reply = h.call(socket, method);
