@@ -77,7 +77,7 @@ testMore(
     assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'it fits the window')
     await says(page, '[data-journal]', /__queues, on brokers 1, 2, 3/)
     await page.evaluate(() => {
-      const flights = /** @type {any} */ ((globalThis).flights = [])
+      const flights = /** @type {any} */ (globalThis.flights = [])
       const { animate } = Element.prototype
       Element.prototype.animate = function (frames, options) {
         flights.push(frames)
@@ -85,7 +85,7 @@ testMore(
       }
     })
     await page.click('main .primary')
-    await says(page, SENTENCE, /orders routed “tea” to bar\. barista-\d (has|acked) it/)
+    await says(page, SENTENCE, /orders routed “tea” to the queue bar\. barista-\d (has|acked) it/)
     /** The keys at whose left end a chip has been. */
     const passed = () =>
       page.$$eval('.qp-key', (keys) => {
@@ -123,7 +123,11 @@ testMore('acks by hand, a prefetch, a killed consumer and a killed queue server 
   await page.click('[data-do=requeue-cook]')
   await holds(page, 'cook', ['↻ b'])
   await page.click('[data-do=reject-cook]')
-  await says(page, SENTENCE, /cook rejected “b”\. As a dead letter, it went through failed to rejected/)
+  await says(
+    page,
+    SENTENCE,
+    /cook rejected “b”\. As a dead letter, it went through the exchange “failed” to “rejected”/,
+  )
   await waitsIn(page, 'rejected', ['b'])
 
   await choose(page, 'cook', 'settings')
@@ -139,7 +143,8 @@ testMore('acks by hand, a prefetch, a killed consumer and a killed queue server 
   await holds(page, 'worker-1', ['e', '↻ c', '↻ d'])
 
   await page.click('[data-do=kill-server]')
-  await says(page, '.qp-head', /killed.*last known/)
+  await says(page, '.qp-head', /killed/)
+  await says(page, '.qp-foot', /last known/)
   await send(page, 'food.x', 'late')
   await says(page, '[data-note=send]', /not running/)
   assert.equal(await page.inputValue('[name=message]'), 'late')
@@ -164,7 +169,7 @@ testMore(
     await page.click('[data-do=add-queue]')
     await page.fill('dialog [name=name]', 'amq.mine')
     await page.keyboard.press('Enter')
-    await says(page, 'dialog .note', /refuses.*amq\./)
+    await says(page, 'dialog .error', /belong to the queue server/)
     await submit(page, { name: MARKUP, source: 'a/b #1', key: 'size=big' })
     await choose(page, 'a/b #1', 'send')
     await page.fill('[name=headers]', 'size=big')
@@ -305,7 +310,7 @@ testMore("Code: each snippet for RabbitMQ's clients runs, and Stop closes the co
   const page = await open(t, { view: 'code', query: 'demo=off&storage=memory' })
   await page.click('.product-tabs >> text=RabbitMQ')
   const outputs = {
-    amqpWork: /8 tasks are confirmed.*task 8/,
+    amqpWork: /(?=.*8 tasks are confirmed).*task 8/,
     amqpTopics: /no route for login.ok.*errors <- payment.error.*errors <- login.error.*payments <- payment.card.ok/,
     amqpRetry: /attempt 2 fails.*attempt 3 succeeds/,
     amqpRpc: /12 squared is 144/,

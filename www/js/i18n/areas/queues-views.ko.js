@@ -42,6 +42,7 @@ export default {
   'queues.type': '종류',
   'queues.none': '없음',
   'queues.long': '{max}바이트 이하로 입력하세요.',
+  'queues.reserved': 'amq.으로 시작하는 이름은 큐 서버만 쓸 수 있습니다.',
   'queues.taken': '이미 있는 이름입니다.',
   'queues.routes.direct': '메시지는 라우팅 키와 키가 똑같은 바인딩을 따라갑니다.',
   'queues.routes.topic': '키는 점으로 이은 단어들입니다. 바인딩에서 *는 단어 하나, #은 0개 이상의 단어를 뜻합니다.',
@@ -60,7 +61,8 @@ export default {
   'queues.unbindText': '새 메시지는 이 바인딩({key})을 따라가지 않습니다. 큐에 있는 메시지는 그대로 남습니다.',
   'queues.deleteTitle': '{name}{을/를} 삭제할까요?',
   'queues.deleteText.queue': '메시지와 바인딩도 함께 삭제되고, 컨슈머는 취소됩니다.',
-  'queues.deleteText.stream': '스트림은 Kafka 토픽입니다. 토픽과 레코드가 모두 삭제되어 Kafka 클라이언트도 더는 읽을 수 없습니다.',
+  'queues.deleteText.stream':
+    '스트림은 Kafka 토픽입니다. 토픽과 레코드가 모두 삭제되어 Kafka 클라이언트도 더는 읽을 수 없습니다.',
   'queues.deleteText.exchange': '바인딩도 함께 삭제됩니다. 큐와 그 안의 메시지는 남습니다.',
   'queues.purge': '비우기',
   'queues.purgeTitle': '{name}{을/를} 비울까요?',
@@ -86,7 +88,7 @@ export default {
   'queues.say.missing': '가상 호스트 “{missing}”{이/가} 없어 다른 가상 호스트를 보여 줍니다.',
   'queues.say.imported':
     '{name}에서 큐 {queues}개와 익스체인지 {exchanges}개를 가져왔습니다. 메시지를 보내 어디로 가는지 보세요.',
-  'queues.say.routed': '{exchange}{이/가} “{text}”{을/를} {queues} 큐에 넣었습니다.',
+  'queues.say.routed': '{exchange} 익스체인지가 “{text}”{을/를} {queues} 큐에 넣었습니다.',
   'queues.say.unroutable':
     '{exchange}에는 “{key}”에 맞는 바인딩이 없어서 “{text}”{은/는} 어느 큐에도 들어가지 못했습니다.',
   'queues.say.waits': '받을 수 있는 컨슈머를 기다립니다.',
@@ -94,8 +96,8 @@ export default {
   'queues.say.redelivered': '메시지는 {name}에게 다시 전달되었습니다.',
   'queues.say.acked': '{name}{이/가} ack 해서 {queue}에서 지워졌습니다.',
   'queues.say.requeued': '메시지는 {queue}에서 다시 대기합니다.',
-  'queues.say.forwarded': '메시지는 데드 레터가 되어 {exchange}{을/를} 거쳐 {queues} 큐로 갔습니다.',
-  'queues.say.notForwarded': '메시지는 데드 레터가 되어 {exchange}{으로/로} 갔지만, 그다음 갈 곳이 없습니다.',
+  'queues.say.forwarded': '메시지는 데드 레터가 되어 {exchange} 익스체인지를 거쳐 {queues} 큐로 갔습니다.',
+  'queues.say.notForwarded': '메시지는 데드 레터가 되어 {exchange} 익스체인지로 갔지만, 그다음 갈 곳이 없습니다.',
   'queues.say.did.ack': '{name}{이/가} “{text}”{을/를} ack 했으므로 {queue}에서 지워집니다.',
   'queues.say.did.requeue': '{name}{이/가} “{text}”{을/를} {queue}에 되돌렸습니다.',
   'queues.say.did.reject': '{name}{이/가} “{text}”{을/를} 거부했습니다.',

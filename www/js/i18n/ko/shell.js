@@ -33,7 +33,7 @@ export default {
   'shell.theme.light': '테마: 밝게',
   'shell.theme.dark': '테마: 어둡게',
   'shell.trademark':
-    'tabmq는 Apache Software Foundation 및 Broadcom과 관련이 없습니다. Kafka와 RabbitMQ는 각각 그들의 상표입니다.',
+    'Kafka는 Apache Software Foundation의, RabbitMQ는 Broadcom의 상표입니다. tabmq는 두 곳과 관련이 없습니다.',
   'nav.play': '해 보기',
   'nav.learn': '배우기',
   'nav.inspect': '살펴보기',

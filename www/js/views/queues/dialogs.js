@@ -28,6 +28,7 @@ export const shortText = (text) =>
 const newName = (taken) => (text, values) =>
   needed()(text, values) ||
   shortText(text, values) ||
+  (text.startsWith('amq.') ? t('queues.reserved') : '') ||
   (taken.some(({ name }) => name === text) ? t('queues.taken') : '')
 
 /** @param {number} min @returns {Rule} */
@@ -84,7 +85,7 @@ async function bind(vhost, scene, kind, name, { source, key }) {
 
 /** @param {string} vhost @param {Scene} scene @param {string} source the exchange that is offered first */
 export function addQueue(vhost, scene, source) {
-  const exchanges = [{ value: '', label: t('queues.none') }, ...exchangesOf(scene)]
+  const exchanges = () => [{ value: '', label: t('queues.none') }, ...exchangesOf(scene)]
   /** @param {Record<string, string>} values */
   async function work({ name, type, deadLetters, ttl, length, ...binding }) {
     const given = {
@@ -108,7 +109,7 @@ export function addQueue(vhost, scene, source) {
           <summary>${t('queues.arguments')}</summary>
           <div class="row">
             ${field(form, 'type', { label: t('queues.type'), type: 'select', options: ['classic', 'quorum'] })}
-            ${field(form, 'deadLetters', { label: t('queues.deadLetterExchange'), type: 'select', options: exchanges })}
+            ${field(form, 'deadLetters', { label: t('queues.deadLetterExchange'), type: 'select', options: exchanges() })}
             ${field(form, 'ttl', { label: t('queues.ttl'), type: 'number', width: 10 })}
             ${field(form, 'length', { label: t('queues.maxLength'), type: 'number', width: 10 })}
           </div>
@@ -147,7 +148,12 @@ export async function unbind(vhost, binding) {
 /** @param {string} vhost @param {Kind} kind @param {string} name @param {string} [type] */
 export async function remove(vhost, kind, name, type) {
   const [title, action] = [t('queues.deleteTitle', { name }), t('topics.delete')]
-  const isSure = await confirm({ title, text: t(`queues.deleteText.${type === 'stream' ? type : kind}`), action, danger: true })
+  const isSure = await confirm({
+    title,
+    text: t(`queues.deleteText.${type === 'stream' ? type : kind}`),
+    action,
+    danger: true,
+  })
   return isSure && attempt(action, () => server.api('DELETE', path`${kind}s/${vhost}/${name}`))
 }
 

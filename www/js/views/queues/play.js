@@ -86,6 +86,10 @@ export class QueuePlay extends View {
       if (was !== 'running' && was !== 'blocked' && server.isUp && this.poll.value)
         this.sentence.begin(() => t('queues.say.back'))
       was = server.state
+      if (server.isUp) return
+      // The next server gives the same ids to other things.
+      this.#picture?.reset()
+      this.#others.clear()
     }
     const trace = () => this.#trace()
     this.own(server.onChange(stateChanged))
@@ -170,6 +174,7 @@ export class QueuePlay extends View {
   /** Does what the user has chosen, and shows the outcome. @param {() => unknown} run */
   async act(run) {
     app.store.pause(false)
+    this.#trace()
     this.#closeMenu()
     await run()
     this.#changed()
@@ -189,6 +194,7 @@ export class QueuePlay extends View {
 
   /** Resolves when the user's connection is open and known, so that its message can be followed. */
   async ready() {
+    this.#trace()
     await producerOf(this.vhost)
     if (this.#producer === undefined) await this.#load()
     this.requestUpdate()
@@ -211,6 +217,7 @@ export class QueuePlay extends View {
     if (this.isConnected) history.replaceState(history.state, '', path`#/rabbitmq/${vhost}`)
     this.sentence.begin(null)
     this.composer.choose(null)
+    if (this.#picture) this.#picture.filter = ''
     this.#picture?.reset()
     app.store.pause(false)
     this.poll.restart({ keepsValue: true })
@@ -266,11 +273,12 @@ export class QueuePlay extends View {
   /** The server traces only while the picture is seen. */
   #trace() {
     const { queues } = server
-    if (queues && this.isConnected && !document.hidden && !app.store.paused)
-      this.#endTrace ??= queues.on('trace', (events) => this.#heard(events))
-    else {
+    if (!queues || !this.isConnected || document.hidden || app.store.paused) {
       this.#endTrace?.()
       this.#endTrace = null
+    } else if (!this.#endTrace) {
+      this.sentence.forgetEffect()
+      this.#endTrace = queues.on('trace', (events) => this.#heard(events))
     }
   }
 
@@ -278,8 +286,7 @@ export class QueuePlay extends View {
   #heard(all) {
     const events = all.filter(({ vhost }) => vhost === this.vhost)
     if (!events.length) return
-    const nameOf = (/** @type {number} */ id) =>
-      this.scene.connections.find((one) => one.id === id)?.label || t('queues.aConsumer')
+    const nameOf = (/** @type {number} */ id) => this.scene.connections.find((one) => one.id === id)?.label ?? ''
     for (const event of events) {
       this.sentence.hear(event, this.#producer, nameOf)
       if (event.type === 'routed' && event.connection !== null && event.connection !== this.#producer)

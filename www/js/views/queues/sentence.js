@@ -18,7 +18,7 @@ export class Sentence {
   /** @type {(() => unknown) | null} */ #cause = null
   /** @type {() => unknown} */ #effect = () => ''
   /** The ids of the messages that are followed. @type {Set<number>} */ #followed = new Set()
-  /** By queue: the name of the consumer that has the followed message. @type {Map<string, string>} */ #holders =
+  /** By queue: the name of the consumer that has the followed message. @type {Map<string, () => string>} */ #holders =
     new Map()
 
   /** @param {(() => unknown) | null} cause @param {{ id: number }[]} [messages] to follow from now on */
@@ -27,25 +27,39 @@ export class Sentence {
     this.#holders.clear()
   }
 
+  /** Steps may have been missed, so the last one that was heard may not hold any more. */
+  forgetEffect() {
+    this.#effect = () => ''
+  }
+
   /** @param {TraceEvent} event @param {number | undefined} producer the user's connection @param {(connection: number) => string} nameOf */
   hear(event, producer, nameOf) {
     if (event.type === 'routed') return this.#routed(event, producer)
     if (!this.#followed.has(event.message)) return
     const { queue } = event
     if (event.type === 'delivered') {
-      const name = nameOf(event.connection)
+      // A new connection is in the scene only a moment later, and a closed one not any more.
+      let known = nameOf(event.connection)
+      const name = () => (known ||= nameOf(event.connection)) || t('queues.aConsumer')
       this.#holders.set(queue, name)
-      this.#effect = () => t(event.redelivered ? 'queues.say.redelivered' : 'queues.say.delivered', { name })
+      const key = event.redelivered ? 'queues.say.redelivered' : 'queues.say.delivered'
+      this.#effect = () => t(key, { name: name() })
     } else if (event.type === 'acked' && this.#holders.has(queue)) {
       const name = this.#holders.get(queue)
-      this.#effect = () => t('queues.say.acked', { name, queue })
+      this.#effect = () => t('queues.say.acked', { name: name?.(), queue })
     } else if (event.type === 'requeued') this.#effect = () => t('queues.say.requeued', { queue })
     else if (event.type === 'dropped') this.#effect = () => `${queue}: ${t(`queues.dropped.${event.reason}`)}.`
   }
 
   /** @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number | undefined} producer */
   #routed({ message, connection, cause, routingKey: key, text, exchanges: [first = ''], queues }, producer) {
-    const params = () => ({ text: quoted(text), key, exchange: exchangeName(first), queues: listed(queues) })
+    const params = () => ({
+      text: quoted(text),
+      key,
+      exchange: exchangeName(first),
+      queues: listed(queues),
+      count: queues.length,
+    })
     if (cause === null && connection === producer) {
       this.begin(() => rich(queues.length ? 'queues.say.routed' : 'queues.say.unroutable', params()), [{ id: message }])
       if (queues.length) this.#effect = () => t('queues.say.waits')

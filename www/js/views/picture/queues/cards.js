@@ -79,8 +79,11 @@ export const exchangeCard = (drawing, exchange) =>
     },
   )
 
-/** The keys of the bindings that lead to one card. @param {Drawing} drawing @param {Binding[]} bindings */
-export function keys({ picks, selected }, bindings = []) {
+/**
+ * The keys of the bindings that lead to one card.
+ * @param {Drawing} drawing @param {Binding[]} bindings @param {string} home the exchange beside which the card stands
+ */
+export function keys({ picks, selected }, bindings, home) {
   const key = (/** @type {Binding} */ binding) => {
     const [node, text] = [bindingNode(binding), keyText(binding)]
     const route = `${exchangeName(binding.source)} → ${binding.destination}`
@@ -91,7 +94,9 @@ export function keys({ picks, selected }, bindings = []) {
       title="${text} (${route})"
       @click=${picks({ kind: 'binding', binding })}
     >
-      <bdi>${text || t('queues.noKey')}</bdi><span class="hidden"> (${route})</span>
+      ${binding.source === home ? '' : html`<span class="qp-from" aria-hidden="true">${exchangeName(binding.source)}: </span>`}<bdi
+        >${text || t('queues.noKey')}</bdi
+      ><span class="hidden"> (${route})</span>
     </button>`
   }
   const more = bindings.length - KEYS_MAX

@@ -85,7 +85,6 @@ export class QueuePicture extends View {
   reset() {
     this.flights = new Flights(this)
     this.#published.clear()
-    this.filter = ''
     this.querySelector('.pic-flights')?.replaceChildren()
     this.requestUpdate()
   }
@@ -188,12 +187,12 @@ export class QueuePicture extends View {
           ({ exchange, queues }) =>
             html`<div class="qp-group" ${css({ '--rows': String(queues.length || 1) })}>
               <div class="qp-source">
-                ${keys(drawing, this.bindingsTo(nodeOf('exchange', exchange.name)))}${exchangeCard(drawing, exchange)}
+                ${keys(drawing, this.bindingsTo(nodeOf('exchange', exchange.name)), exchange.name)}${exchangeCard(drawing, exchange)}
               </div>
               ${repeat(
                 queues,
                 ({ name }) => name,
-                (queue) => this.#row(drawing, queue, labels),
+                (queue) => this.#row(drawing, queue, exchange.name, labels),
               )}
             </div>`,
         )}
@@ -203,12 +202,12 @@ export class QueuePicture extends View {
     </div>`
   }
 
-  /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {Map<number, string | null>} labels */
-  #row(drawing, queue, labels) {
+  /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {string} home its exchange @param {Map<number, string | null>} labels */
+  #row(drawing, queue, home, labels) {
     const consumers = this.#consumers.get(queue.name) ?? []
     const more = consumers.length - CONSUMERS_MAX
     return html`<div class="qp-row ${this.colourOf(queue.name)}">
-      ${keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)))} ${queueCard(drawing, queue)}
+      ${keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)), home)} ${queueCard(drawing, queue)}
       <div class="qp-consumers">
         ${repeat(
           consumers.slice(0, CONSUMERS_MAX),
