@@ -65,6 +65,7 @@ pub struct Channel {
     unacked: Unacked,
     /// For the consumers that start from now on.
     prefetch: u16,
+    is_finding_topic: bool,
     is_getting: bool,
     is_selecting_confirms: bool,
     /// Kept for its capacity.
@@ -87,6 +88,7 @@ impl Channel {
             consumers: Consumers::default(),
             unacked: Unacked::default(),
             prefetch: 0,
+            is_finding_topic: false,
             is_getting: false,
             is_selecting_confirms: false,
             settled: Vec::new(),
@@ -126,7 +128,7 @@ impl Channel {
     /// Only a client that does not wait for its replies sends such a frame.
     pub fn is_busy_for(&self, frame: &Frame) -> bool {
         let Some(id) = frame.method_id().filter(|_| self.is_open()) else { return false };
-        matches!(self.replies.back(), Some(Reply::Handle(_)))
+        self.is_finding_topic
             || id != CLOSE && self.publisher.is_committing()
             || id == PUBLISH && self.is_selecting_confirms
             || id == GET && self.is_getting
@@ -152,6 +154,7 @@ impl Channel {
             }
             Some(Reply::Handle(Method::BasicConsume { .. })) if !self.is_open() => None,
             Some(Reply::Handle(method)) => {
+                self.is_finding_topic = false;
                 let result = self.handle_named(method, context);
                 self.catch(result, context)?;
                 None
@@ -188,9 +191,16 @@ impl Channel {
     }
 
     /// Takes an `Output::Cancelled`. `notify`: the client understands basic.cancel.
-    pub fn cancelled(&mut self, consumer: ConsumerId, notify: bool, outbox: &mut Outbox) {
-        if let Some(consumer_tag) = self.consumers.remove(consumer).filter(|_| notify && self.is_open()) {
-            outbox.method(self.number(), &Method::BasicCancel { consumer_tag, nowait: true });
+    pub fn cancelled(&mut self, consumer: ConsumerId, notify: bool, context: &mut Context) {
+        let Some(consumer_tag) = self.consumers.remove(consumer).filter(|_| notify && self.is_open()) else {
+            return;
+        };
+        let cancel = Method::BasicCancel { consumer_tag, nowait: true };
+        // If this channel has deleted the queue, delete-ok comes first. py-amqp fails on the other order.
+        if self.replies.is_empty() {
+            context.outbox.method(self.number(), &cancel);
+        } else {
+            self.reply(Some(cancel), context);
         }
     }
 
@@ -261,6 +271,7 @@ impl Channel {
         }
         let method = decode(&frame)?;
         if self.topology.finds_topic(&method, context.queues) {
+            self.is_finding_topic = true;
             self.wait(Reply::Handle(method), context);
             return Ok(());
         }

@@ -145,7 +145,7 @@ impl Connection {
                 Output::Delivery(_, delivery) => channel.deliver(&delivery, context.outbox),
                 Output::Confirm { ticket, accepted, .. } => channel.confirm(ticket, accepted, context),
                 Output::Barrier(_) => channel.barrier(context)?,
-                Output::Cancelled(_, id) => channel.cancelled(id, self.understands_cancel, context.outbox),
+                Output::Cancelled(_, id) => channel.cancelled(id, self.understands_cancel, context),
                 Output::Failed(_, error) => channel.catch(Err(error.into()), context)?,
                 Output::Evicted { .. } => {}
             }

@@ -135,6 +135,14 @@ fn a_cancelled_tag_is_free_at_once_and_a_deleted_queue_cancels() {
 }
 
 #[test]
+fn a_channel_that_deletes_its_own_queue_gets_delete_ok_before_the_cancel() {
+    let mut rig = Rig::with_queue();
+    rig.call(0, consume("q", "c", false));
+    let delete = Method::QueueDelete { queue: text("q"), if_unused: false, if_empty: false, nowait: false };
+    assert_eq!(rig.call(0, delete), ["1 queue.delete_ok", "1 basic.cancel c"]);
+}
+
+#[test]
 fn a_transaction_holds_publishes_and_acks_until_its_commit() {
     let mut rig = Rig::with_queue();
     rig.talk(0, &[publish("q", "a"), on(1, get("q")), on(1, Method::TxSelect)].concat());

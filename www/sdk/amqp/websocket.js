@@ -47,7 +47,7 @@ function install(Ours, href) {
     }
   }
   // Node 20 has no WebSocket.
-  const Other = before ?? class extends Object.defineProperties(Missing, STATES) {}
+  const Other = before ?? /** @type {typeof WebSocket} */ (Object.defineProperties(Missing, STATES))
   const routing = new Proxy(Other, {
     construct: (target, [url, ...rest], newTarget) =>
       isOurs(url) ? new Ours(url, ...rest) : Reflect.construct(target, [url, ...rest], newTarget),
