@@ -57,7 +57,8 @@ class Bench extends Part {
       <section class="bench-panel ${isOpen ? 'open' : ''}" aria-label=${t('lab.panels')}>
         <div class="bench-bar">
           <div class="bench-tabs">${panels.map(tab)}</div>
-          ${this.#paging(run)} ${this.isFree ? layerSwitches(this.layers, (layers) => (this.layers = layers)) : ''}
+          ${this.#paging(run)}
+          ${this.isFree ? layerSwitches(this.layers, (layers) => (this.layers = layers), queuePart?.layersOf(run.sight.script)) : ''}
         </div>
         ${this.#isDrawn(run, isOpen) ? noChange : isOpen ? this.#content(run, panel, shown) : ''}
       </section>`

@@ -6,7 +6,7 @@ import * as own from '../../../lab/queues/commands.js'
 
 export { details } from './details.js'
 export { ledgerView } from './ledger.js'
-export { pictures } from './picture.js'
+export { layersOf, pictures } from './picture.js'
 export { stepWords } from './words.js'
 
 useStyles('./queues.css', import.meta.url)

@@ -2,6 +2,7 @@
 import { html } from 'lit'
 import { duration, t } from '../../../i18n/index.js'
 import { View } from '../../../kit/view.js'
+import { hasQueues } from '../../../lab/queue-part.js'
 import { EMPTY_SCENE } from '../../picture/queues/picture.js'
 import { controls } from './controls.js'
 
@@ -25,10 +26,19 @@ const NOT_STARTED = {
   gone: { vanished: [], unrouted: [], discarded: [] },
 }
 
+/** @param {import('../../../lab/types.js').Script} script */
+const hasTopics = ({ commands }) => commands.some((command) => command.do === 'topic')
+
+/**
+ * The layers that change a run's picture; undefined for all.
+ * @param {import('../../../lab/types.js').Script} script @returns {import('../../../lab/types.js').Layer[] | undefined}
+ */
+export const layersOf = (script) => (hasQueues(script) && !hasTopics(script) ? ['keys', 'acks'] : undefined)
+
 /** @param {Shown} shown @param {() => unknown} ofLog draws the picture of brokers and topics */
 export function pictures(shown, ofLog) {
   const ofQueues = html`<tabmq-lab-queues .shown=${shown}></tabmq-lab-queues>`
-  if (!shown.run.sight.script.commands.some((command) => command.do === 'topic')) return ofQueues
+  if (!hasTopics(shown.run.sight.script)) return ofQueues
   return html`<div class="lab-twins ${shown.isFree ? '' : 'beside'}">
     <div>
       <p class="lab-twin">${t('labQueues.side.log')}</p>
