@@ -5,7 +5,7 @@ import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { TabmqListenError, TabmqOptionError } from '../../../dist/sdk/node.js'
 import { freePorts, open, socketTo, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { api, client, listening, takenPort } from './queue-tools.mjs'
+import { api, client, listening, take, takenPort } from './queue-tools.mjs'
 
 test('amqplib publishes and consumes through the port, until the cluster closes it with a reason', async (t) => {
   const { cluster, addresses, amqpUrl, managementUrl } = await listening(t)
@@ -15,7 +15,7 @@ test('amqplib publishes and consumes through the port, until the cluster closes 
   const body = Buffer.alloc(3 << 20, 'tabmq')
   channel.sendToQueue('orders', body, { persistent: true })
   await channel.waitForConfirms()
-  assert.ok(body.equals((await channel.get('orders')).content))
+  assert.ok(body.equals(await take(channel)))
   const [{ name }] = (await api(managementUrl, 'connections')).body
   assert.equal(name, `127.0.0.1:${socket.localPort} -> 127.0.0.1:${socket.remotePort}`)
   await cluster.close()
@@ -107,7 +107,7 @@ testMore('1,000 connections each publish and get a message', async (t) => {
     clients.map(async ({ channel }, at) => {
       channel.sendToQueue('orders', Buffer.from(String(at)), { persistent: true })
       await channel.waitForConfirms()
-      return String((await channel.get('orders', { noAck: true })).content)
+      return String(await take(channel))
     }),
   )
   assert.equal(new Set(got).size, 1000)

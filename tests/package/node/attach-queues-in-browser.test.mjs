@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { openChromium, startSite } from '../../support/browser.mjs'
 import { gateway } from '../../support/node.mjs'
 import { testMore } from '../../support/tiers.mjs'
-import { api, client } from './queue-tools.mjs'
+import { api, client, take } from './queue-tools.mjs'
 
 testMore('a page that has not imported tabmq/amqp serves amqplib, and keeps its queue over a reload', async (t) => {
   const [site, browser] = [await startSite(t), await openChromium(t)]
@@ -25,5 +25,5 @@ testMore('a page that has not imported tabmq/amqp serves amqplib, and keeps its 
   await closed
   await attach()
   assert.equal((await api(managementUrl, 'queues/%2F/orders')).body.messages, 1)
-  assert.equal(String((await (await client(t, amqpUrl)).channel.get('orders')).content), 'two apples')
+  assert.equal(String(await take((await client(t, amqpUrl)).channel)), 'two apples')
 })

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import WebSocket from 'ws'
 import { freePorts, gateway, open, tabmq, until } from '../../support/node.mjs'
 import { testMore } from '../../support/tiers.mjs'
-import { DEFINITIONS, api, client, fileOf, serving, takenPort } from './queue-tools.mjs'
+import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from './queue-tools.mjs'
 
 const JSON_TEXT = JSON.stringify({ ...DEFINITIONS, parameters: [{ name: 'copy', component: 'shovel' }] }, null, 2)
 
@@ -75,7 +75,7 @@ testMore('with --journal, queues outlive the command, and a second command takes
   await api(first.managementUrl, 'vhosts/late', 'PUT').catch(() => {})
   assert.deepEqual(await first.closed, [1, null])
   assert.match(first.printed.err, /^tabmq: the queue server has failed: /)
-  assert.equal(String((await (await client(t, second.amqpUrl)).channel.get('orders')).content), 'two')
+  assert.equal(String(await take((await client(t, second.amqpUrl)).channel)), 'two')
   assert.equal((await api(second.managementUrl, 'vhosts/late')).status, 404)
 })
 
@@ -109,7 +109,7 @@ testMore('attach leads both ports to the queues of one page after another', asyn
   const message = { routing_key: 'orders', payload, payload_encoding: 'string', properties: {} }
   await api(managementUrl, 'exchanges/%2F/amq.default/publish', 'POST', message)
   const { channel, closed } = await client(t, amqpUrl)
-  channel.sendToQueue('orders', (await channel.get('orders', { noAck: true })).content)
+  channel.sendToQueue('orders', await take(channel))
   await channel.waitForConfirms()
   assert.ok((await api(managementUrl, 'tabmq/queues/%2F/orders/messages')).body[0].payload === payload)
 

@@ -33,13 +33,20 @@ export async function serving(t, ...options) {
 /** A connection of amqplib with a confirm channel. `closed` has the error that ends it. @param {TestContext} t @param {string} url */
 export async function client(t, url) {
   const connection = await amqplib.connect(url, { noDelay: true })
-  /** @type {import('node:net').Socket} */ const socket = connection.connection.stream
+  /** @type {import('node:net').Socket} */ const socket = Object(connection.connection).stream
   /** @type {Promise<Error | undefined>} */
   const closed = new Promise((resolve) => connection.on('error', () => {}).on('close', resolve))
   defer(t, () => socket.destroy(new Error('the test has ended')))
   const channel = await connection.createConfirmChannel()
   channel.on('error', () => {})
   return { connection, channel, socket, closed }
+}
+
+/** The body of the next message of `orders`. @param {import('amqplib').Channel} channel */
+export async function take(channel) {
+  const message = await channel.get('orders', { noAck: true })
+  if (!message) throw new Error('the queue is empty')
+  return message.content
 }
 
 /** A request as guest. @param {string} url @param {string} path after /api/ @param {unknown} [body] */
