@@ -140,6 +140,8 @@ impl Agenda {
 pub(crate) enum Purpose {
     Create(QueueId, Name),
     Append(MessageId),
+    /// See `Topics::is_listing`.
+    FirstList,
     /// Only a session's barrier waits for it.
     Other,
 }
@@ -163,6 +165,8 @@ pub(crate) struct Appending {
 pub(crate) struct Topics {
     /// Each with its number of records.
     pub known: BTreeMap<Name, u64>,
+    /// True while dead letters wait for the first list after loading, because some may be for a topic.
+    pub is_listing: bool,
     pub requests: VecDeque<TopicRequest>,
     /// The requests without an answer, each with the session that waits for it.
     pub open: BTreeMap<u64, (Purpose, Option<SessionId>)>,

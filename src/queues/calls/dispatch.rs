@@ -221,7 +221,7 @@ impl Queues {
             }
             let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
             let message = next.entry.message;
-            let fetched = if unwritten > UNWRITTEN_BYTES_MAX {
+            let fetched = if unwritten > UNWRITTEN_BYTES_MAX || self.topics.is_listing {
                 None
             } else if next.is_leased {
                 self.store.redeem(message)

@@ -46,6 +46,7 @@ impl Queues {
             self.create_topic(id, None);
             self.open_source(id, positions.remove(&id).unwrap_or_default());
         }
+        self.list_for_dead_letters();
         if is_new {
             self.put_vhost(
                 "/",

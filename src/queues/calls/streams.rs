@@ -65,6 +65,7 @@ impl Queues {
         match purpose {
             Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
             Purpose::Append(message) => self.appended(message, result.is_err()),
+            Purpose::FirstList => self.topics.is_listing = false,
             Purpose::Other => {}
         }
         self.wake();
@@ -105,6 +106,20 @@ impl Queues {
             self.request(Purpose::Other, Some(session), |id| TopicRequest::List { id });
         }
         is_possible
+    }
+
+    /// After loading, asks for the topics if a queue's dead letters may go to one that no stream was declared for.
+    pub(super) fn list_for_dead_letters(&mut self) {
+        let mut settings =
+            self.queues.values().filter(|queue| &*queue.vhost == "/").map(|queue| &queue.settings);
+        self.topics.is_listing = settings.any(|settings| {
+            let key = settings.dead_letter_key.as_deref().and_then(|key| std::str::from_utf8(key).ok());
+            settings.dead_letter_exchange.as_deref() == Some("")
+                && key.is_some_and(|key| is_plain_topic(key) && self.lookup("/", key).is_none())
+        });
+        if self.topics.is_listing {
+            self.request(Purpose::FirstList, None, |id| TopicRequest::List { id });
+        }
     }
 
     pub(super) fn stream_role(vhost: &str, name: &Name, owns_topic: bool) -> Role {

@@ -95,12 +95,19 @@ fn definitions(queues: &Queues) -> Vec<String> {
     all
 }
 
+fn list_no_topics(h: &mut Harness) {
+    if let Some(TopicRequest::List { id }) = h.pop_topic_request() {
+        h.topic_done(id, Ok(false));
+    }
+}
+
 /// The entries of a server that has just loaded: the ready ones, and those that were rejected and are still to be routed.
 fn stored(loaded: &Harness) -> BTreeSet<(Name, MessageId)> {
     let ready =
         QUEUES.iter().flat_map(|name| loaded.ready_messages("/", name).map(|it| ((*name).into(), it.id)));
     let mut later = Harness { queues: loaded.queues.clone(), log: loaded.log.clone(), ..*loaded };
     later.set_tracing(true);
+    list_no_topics(&mut later);
     later.outputs();
     let rejected = std::iter::from_fn(|| later.pop_event()).filter_map(|event| match event {
         Event::DeadLettered {
@@ -116,9 +123,11 @@ fn stored(loaded: &Harness) -> BTreeSet<(Name, MessageId)> {
 
 impl Run {
     fn new(mut h: Harness, rng: Rng) -> Self {
+        let entries = stored(&h).into_iter().map(|entry| (entry, true)).collect();
         h.set_tracing(true);
+        list_no_topics(&mut h);
         Self {
-            entries: stored(&h).into_iter().map(|entry| (entry, true)).collect(),
+            entries,
             h,
             rng,
             texts: BTreeMap::new(),

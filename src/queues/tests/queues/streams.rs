@@ -123,7 +123,9 @@ fn a_dead_letter_stays_in_the_journal_until_its_stream_has_it() {
         }
         h.flush();
         h.restart();
+        h.wait(1);
         h.set_topics(vec![("t".into(), 0)]);
+        answer(&mut h, "list", Ok(false));
         assert_eq!([h.bodies("q"), requests(&mut h).0], ["", expected]);
     }
 }
