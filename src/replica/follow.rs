@@ -158,6 +158,8 @@ fn take_fetched(
             partition.diverged(epoch, Offset(data.diverging_epoch.end_offset), turn.fx)
         }
         None if refused && data.records.as_ref().is_some_and(|records| !records.is_empty()) => {
+            // Deleting what the leader has deleted may be the only way to get room.
+            partition.adopt_log_start(Offset(data.log_start_offset), turn);
             Outcome::Failed
         }
         None => partition.take_data(turn, data),
@@ -210,11 +212,15 @@ impl Partition {
                 }
             }
         }
-        let leader_start = Offset(data.log_start_offset).min(self.high_watermark);
-        if leader_start > self.log.log_start_offset() {
-            self.log.delete_before(leader_start, turn.now);
-        }
+        self.adopt_log_start(Offset(data.log_start_offset), turn);
         Outcome::Taken
+    }
+
+    fn adopt_log_start(&mut self, leader_start: Offset, turn: &Turn<'_>) {
+        let start = leader_start.min(self.high_watermark);
+        if start > self.log.log_start_offset() {
+            self.log.delete_before(start, turn.now);
+        }
     }
 
     /// The logs diverge after the leader's end of `epoch`: truncates there, or at the end of the largest lower epoch in

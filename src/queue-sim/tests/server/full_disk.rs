@@ -22,6 +22,7 @@ fn with_backlog(seed: u64, brokers: i32) -> (Harness, SocketId) {
 #[test]
 fn consumers_empty_the_queues_and_publishers_go_on() {
     empty_a_full_disk(1);
+    empty_a_full_disk(3);
 }
 
 fn empty_a_full_disk(brokers: i32) {
