@@ -6,9 +6,10 @@
 //! - `log`: a partition's log in IndexedDB;
 //! - `workers`: three brokers in Web Workers, a producer and a consumer;
 //! - `rebalance`: the members of a group share a topic;
-//! - `election`: a leader is killed, and no acknowledged record is lost.
+//! - `election`: a leader is killed, and no acknowledged record is lost;
+//! - `queues`: an AMQP client publishes and consumes, through a queue server that is killed in between.
 //!
-//! `cluster` runs the brokers and clients for the last three, and shows how to embed the wasm without the npm package.
+//! `cluster` runs the brokers and clients for the last four, and shows how to embed the wasm without the npm package.
 //! `broker`, `storage` and `turns` test the browser layer in detail.
 #![cfg(target_arch = "wasm32")]
 
@@ -17,6 +18,7 @@ mod cluster;
 mod election;
 mod log;
 mod partitioner;
+mod queues;
 mod rebalance;
 mod storage;
 mod support;

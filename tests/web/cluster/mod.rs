@@ -17,6 +17,7 @@ mod admin;
 mod broker_worker;
 mod consumer;
 mod producer;
+mod queue_server;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -34,6 +35,7 @@ use admin::Admin;
 use broker_worker::BrokerWorker;
 pub use consumer::Consumer;
 pub use producer::Producer;
+pub use queue_server::QueueServer;
 
 /// The ids of the brokers. Each is also a voter of the Raft quorum that elects the controller.
 pub const BROKERS: [i32; 3] = [1, 2, 3];
@@ -114,6 +116,11 @@ impl Cluster {
     /// A new member of `group`. Where the group has committed no offset, it reads `topic` from the beginning.
     pub async fn consumer(&self, group: &str, topic: &str) -> Consumer {
         Consumer::join(&client_options("consumer"), self.connector(), group, topic).await
+    }
+
+    /// A queue server whose journal is in this cluster, with one client.
+    pub fn queue_server(&self) -> QueueServer {
+        QueueServer::start(BROKERS.map(|id| (host(id), PORT)).to_vec(), self.connector())
     }
 
     /// The `connect(host, port)` of a client. It returns a port, or nothing if that broker is down.
