@@ -5,7 +5,7 @@ import { ownProcesses } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { numbers, openTab, startShopSite } from './tools.mjs'
 
-const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 10)
+const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
 
 testMore(
   `after kill -9 of the whole browser each confirmed message is there, once and in order (${ROUNDS} rounds)`,

@@ -1,7 +1,7 @@
 // The cluster's `snapshot`, `restore` and `reset` include the queues.
 import assert from 'node:assert/strict'
+import { strFromU8, unzipSync } from 'fflate'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
-import { checkTopicFiles } from '../../../dist/sdk/node.js'
 import { open, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { ONE_BROKER, channelOf, counts, drain, numbers, openShop, publish } from './tools.mjs'
@@ -42,35 +42,33 @@ test('the journal is an internal topic', async (t) => {
 })
 
 testMore('a compacted journal of three brokers is restored on one, before any queue server runs', async (t) => {
-  const { cluster, queues } = await openShop(t, {})
+  const { cluster, queues } = await openShop(t, { config: { 'log.cleaner.backoff.ms': 100 } })
   const admin = cluster.kafka().admin()
-  const configs = { 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0', 'delete.retention.ms': '0' }
+  const configs = { 'segment.ms': '50', 'min.cleanable.dirty.ratio': '0', 'min.compaction.lag.ms': '0' }
   const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
   await admin.alterConfigs({ resources: [{ type: 2, name: '__queues', configEntries }] })
   const channel = await channelOf(t, queues)
   await channel.assertQueue('busy')
   await channel.consume('busy', (message) => channel.ack(message))
   const kept = []
-  await until('the journal has gaps', async () => {
+  const file = await until('a snapshot has gaps in its journal', async () => {
     await publish(channel, 'busy', numbers(20))
-    await publish(channel, 'orders', [String(kept.push(String(kept.length)) - 1)])
-    const files = await cluster.exportTopic('__queues').catch(() => null)
-    const [{ low, high }] = await admin.fetchTopicOffsets('__queues')
-    return files && (await checkTopicFiles(files)).records < (Number(high) - Number(low)) / 2
+    await until('all are acked', async () => (await counts(queues)).busy === 0)
+    kept.push(String(kept.length))
+    await publish(channel, 'orders', kept.slice(-1))
+    const file = await cluster.snapshot()
+    const [{ start, end, records }] = JSON.parse(strFromU8(unzipSync(file)['manifest.json'])).topics[0].partitions
+    return records < end - start && file
   })
-  await publish(channel, 'busy', numbers(20))
-  await until('all are acked', async () => (await counts(queues)).busy === 0)
-  await publish(channel, 'orders', ['last'])
-  const file = await cluster.snapshot()
 
   const other = await open(t, ONE_BROKER)
   await other.restore(file)
   await assert.rejects(other.restore(file), { why: 'topicsExist' })
   const restored = await openQueues(other)
-  assert.deepEqual(await counts(restored), { busy: 0, orders: kept.length + 1 })
+  assert.deepEqual(await counts(restored), { busy: 0, orders: kept.length })
   const reader = await channelOf(t, restored)
   await publish(reader, 'orders', ['new'])
-  assert.deepEqual(await drain(reader, 'orders'), [...kept, 'last', 'new'])
+  assert.deepEqual(await drain(reader, 'orders'), [...kept, 'new'])
 })
 
 testMore('snapshots under load have each message that was confirmed before them', async (t) => {
