@@ -287,6 +287,7 @@ export class QueuePlay extends View {
     const events = all.filter(({ vhost }) => vhost === this.vhost)
     if (!events.length) return
     const nameOf = (/** @type {number} */ id) => this.scene.connections.find((one) => one.id === id)?.label ?? ''
+    const { version } = this.sentence
     for (const event of events) {
       this.sentence.hear(event, this.#producer, nameOf)
       if (event.type === 'routed' && event.connection !== null && event.connection !== this.#producer)
@@ -294,7 +295,9 @@ export class QueuePlay extends View {
     }
     this.#others = new Set([...this.#others].slice(-OTHERS_MAX))
     this.#picture?.play(events)
-    this.#changed()
+    // Under heavy traffic, only the next scene is drawn.
+    if (version !== this.sentence.version) this.requestUpdate()
+    this.poll.refresh()
   }
 }
 customElements.define('tabmq-rabbitmq', QueuePlay)

@@ -21,6 +21,11 @@ export class Sentence {
   /** By queue: the name of the consumer that has the followed message. @type {Map<string, () => string>} */ #holders =
     new Map()
 
+  /** Differs after each change of the sentence. */
+  get version() {
+    return this.#effect
+  }
+
   /** @param {(() => unknown) | null} cause @param {{ id: number }[]} [messages] to follow from now on */
   begin(cause, messages = []) {
     ;[this.#cause, this.#effect, this.#followed] = [cause, () => '', new Set(messages.map(({ id }) => id))]

@@ -17,6 +17,8 @@ import { curve, measure, middle, pointOn } from './lines.js'
 
 /** More steps than these can't be followed by eye. Further events are not flown. */
 const STEPS_MAX = 40
+/** While this many messages are under way, no further one begins its flight. */
+const MESSAGES_MAX = 10
 /** The most messages whose texts are remembered. */
 const TRIPS_MAX = 500
 const NOTE_MS = 4000
@@ -26,6 +28,7 @@ export class Flights {
   #picture
   /** @type {Map<number, Trip>} */ #trips = new Map()
   #steps = 0
+  /** The number of steps under way, by message. @type {Map<Trip, number>} */ #flying = new Map()
   /** Why a message has just ended at a card, by its node. @type {Map<string, () => string>} */ notes = new Map()
 
   /** @param {import('./picture.js').QueuePicture} picture */
@@ -40,6 +43,8 @@ export class Flights {
 
   /** @param {TraceEvent} event @param {number} ms for the way from one card to the next */
   play(event, ms) {
+    const known = this.#trips.get(event.type === 'routed' ? (event.cause ?? event.message) : event.message)
+    if (this.#flying.size >= MESSAGES_MAX && !(known && this.#flying.has(known))) return
     const trip = this.#trip(event.message)
     if (event.type === 'routed') return this.#routed(trip, event, ms)
     const { queue } = event
@@ -96,13 +101,22 @@ export class Flights {
   /** @param {Trip} trip @param {string[]} queues @param {Promise<unknown> | undefined} before @param {() => unknown} run */
   async #step(trip, queues, before, run) {
     if (this.#steps >= STEPS_MAX) return
-    this.#steps++
+    this.#count(trip, 1)
+    this.#picture.requestUpdate()
     const step = Promise.resolve(before).then(run)
     for (const queue of queues) trip.steps.set(queue, step)
     await step
-    this.#steps--
+    this.#count(trip, -1)
     for (const queue of queues) if (trip.steps.get(queue) === step) trip.steps.delete(queue)
     this.#picture.requestUpdate()
+  }
+
+  /** @param {Trip} trip @param {number} steps that begin, or end if negative */
+  #count(trip, steps) {
+    this.#steps += steps
+    const left = (this.#flying.get(trip) ?? 0) + steps
+    if (left) this.#flying.set(trip, left)
+    else this.#flying.delete(trip)
   }
 
   /** Moves a chip from card to card. At a single card, it falls and fades. @param {string[]} nodes @param {Chip} chip */

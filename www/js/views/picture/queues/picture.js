@@ -77,7 +77,6 @@ export class QueuePicture extends View {
     for (const event of flown)
       if (event.type === 'routed' && this.producers.some(({ connection }) => connection === event.connection))
         this.#published.set(Number(event.connection), event.exchanges[0] ?? '')
-    this.requestUpdate()
     return Promise.all(flown.map((event) => this.flights.play(event, ms)))
   }
 
