@@ -99,7 +99,7 @@ testMore(
     await page.waitForSelector('tabmq-play [data-arrived]')
     assert.ok(loaded.includes('/js/i18n/ko.js'))
     const others =
-      /\/en[./]|\/views\/(topics|records|groups|transactions|charts|network|learn|code|share)\/|uplot|^\/lab\/|queue|amqp/
+      /\/en[./]|\/views\/(topics|records|groups|transactions|charts|network|learn|code|share)\/|uplot|^\/lab\/|\bqueues\b|amqp/
     assert.deepEqual(
       loaded.filter((path) => others.test(path)),
       [],

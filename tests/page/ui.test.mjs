@@ -68,3 +68,16 @@ testMore('a page without the token gets nothing from the cluster', async (t) => 
     'it offers nothing that concerns the clusters of this browser',
   )
 })
+
+testMore('the page of npx tabmq --ui plays with the queues in Node, and adds no example by itself', async (t) => {
+  const { printed } = tabmq(t, '--port', '0', '--ui')
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []
+  const page = await (await openChromium(t)).open(`${url}&lang=en#/rabbitmq`)
+  await says(page, '[data-sentence]', /has no queue/)
+  await page.click('[data-do=example]')
+  await page.waitForSelector('.qp-consumer.running [data-do=kill-cook]')
+  await page.click('.queue-keys >> text=food.cake')
+  await page.click('main .primary')
+  await says(page, '[data-sentence]', /to the queue kitchen\. cook has it/)
+})

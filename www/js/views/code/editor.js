@@ -145,7 +145,7 @@ class Editor extends View {
             ...mirror.defaultKeymap,
             ...mirror.historyKeymap,
           ]),
-          EditorView.contentAttributes.of({ 'aria-label': this.label, 'data-editor': 'code' }),
+          EditorView.contentAttributes.of({ tabindex: '0', 'aria-label': this.label, 'data-editor': 'code' }),
           EditorView.updateListener.of((update) => {
             if (update.docChanged) this.#typed(update.state.doc.toString())
           }),

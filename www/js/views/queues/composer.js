@@ -20,6 +20,7 @@ const UNSENT_MAX = 20
 export class Composer {
   #host
   #unsent = 0
+  /** Keeps the order of messages that wait for the connection. */ #ready = Promise.resolve()
   /** @type {() => string} */ #error = () => ''
   /** What the user has chosen; null until then. @type {string | null} */ #exchange = null
   /** @type {string | null} */ #key = null
@@ -77,7 +78,8 @@ export class Composer {
     app.store.pause(false)
     try {
       await during(t('queues.confirming'), async () => {
-        await this.#host.ready()
+        const ready = () => this.#host.ready()
+        await (this.#ready = this.#ready.then(ready, ready))
         await publish(vhost, { exchange, key, text: typed || field.placeholder, headers: headersOf(headers) })
       })
     } catch (error) {
