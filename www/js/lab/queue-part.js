@@ -1,11 +1,21 @@
 // The Lab's part about queues. It is loaded when a run, a lesson or a draft first has them.
 import { QUEUES_VERSION } from './lesson-format.js'
 
-/** Null until it is loaded. @type {typeof import('../views/lab/queues/index.js') | null} */
-export let queuePart = null
+/** @typedef {typeof import('../views/lab/queues/index.js')} QueuePart */
 
+/** Null until it is loaded. @type {QueuePart | null} */
+export let queuePart = null
+/** @type {(() => Promise<QueuePart>) | null} */
+let load = null
+
+/** The part is made of views, so the views say how to load it. @param {() => Promise<QueuePart>} loader */
+export function provideQueuePart(loader) {
+  load = loader
+}
+
+/** Resolves with null if no view draws a run. */
 export async function loadQueuePart() {
-  return (queuePart ??= await import('../views/lab/queues/index.js'))
+  return (queuePart ??= load && (await load()))
 }
 
 /** Only a script with commands about queues has version 2. @param {import('./types.js').Script} script */

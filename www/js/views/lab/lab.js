@@ -144,7 +144,8 @@ class Lab extends Part {
 
   async #openQueues() {
     try {
-      await this.#open((await loadQueuePart()).FIRST_RUN)
+      const part = await loadQueuePart()
+      if (part) await this.#open(part.FIRST_RUN)
     } catch (error) {
       await this.session.fail(error)
     }

@@ -1,4 +1,4 @@
-// The Lab's part about queues (lab/queue-part.js loads it): its picture, its words, and its commands for the forms.
+// The Lab's part about queues (see lab/queue-part.js): its picture, its words, and its commands for the forms.
 import { addTexts } from '../../../i18n/index.js'
 import { stylesReady, useStyles } from '../../../kit/styles.js'
 import { COMMANDS, FIELDS, FIGURES, SUBJECTS } from '../../../lab/commands.js'
