@@ -58,6 +58,7 @@ test('of 1,000 queues or exchanges the limit is drawn, and the filter finds any 
 })
 
 test('a topic pattern takes the keys that a plain recursion says', () => {
+  /** @type {(pattern: string[], words: string[]) => boolean} */
   const model = ([part, ...parts], words) =>
     part === undefined
       ? words.length === 0

@@ -82,10 +82,8 @@ export function layoutOf(scene, filter, inUse) {
   const unplaced = new Map(queues.map((queue) => [queue.name, queue]))
   let room = DRAWN_MAX
   const groups = exchanges.map((exchange) => {
-    const bound = new Set(
-      outgoing.get(exchange.name)?.map((one) => one.destination_type === 'queue' && one.destination),
-    )
-    const own = [...bound].flatMap((name) => (name !== false && unplaced.get(name)) || [])
+    const bound = outgoing.get(exchange.name)?.filter((one) => one.destination_type === 'queue') ?? []
+    const own = [...new Set(bound.flatMap(({ destination }) => unplaced.get(destination) ?? []))]
     for (const { name } of own) unplaced.delete(name)
     const drawn = own.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })).slice(0, room)
     room -= drawn.length
