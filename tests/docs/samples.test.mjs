@@ -1,9 +1,10 @@
 // The code in the documentation runs as it is written.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { test } from 'node:test'
-import { transform } from 'esbuild'
+import { pathToFileURL } from 'node:url'
+import { build, transform } from 'esbuild'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 import { samplesOf } from './pages.mjs'
 
 /**
@@ -14,7 +15,7 @@ import { samplesOf } from './pages.mjs'
 async function run(t, code, prepare) {
   const site = await startSite(t)
   const browser = await openChromium(t)
-  const names = { tabmq: '/sdk/index.js', 'tabmq/': '/sdk/' }
+  const names = { tabmq: '/sdk/index.js', 'tabmq/': '/sdk/', 'tabmq/amqp': '/sdk/amqp.js' }
   const imports = JSON.stringify({ imports: { ...names, 'tabmq/inline': '/sdk/inline.js' } })
   const body = `<!doctype html><script type="importmap">${imports}</script><script type="module">${code}\ndocument.title = 'done'</script>`
   await browser.context.route('**/sample.html', (route) => route.fulfill({ contentType: 'text/html', body }))
@@ -38,6 +39,22 @@ test("the README's code sends and reads, and the guides go on from there", { tim
   await until('the codes are printed', () => printed.includes('invalidConfig retention.ms notWhole'))
   await until('the event is printed', () => printed.includes('copy has 1 partitions'))
   assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).result), { records: 1, offsetsKept: true })
+})
+
+testMore("the code for RabbitMQ's clients sends and reads", { timeout: 120_000 }, async (t) => {
+  const { amqplibForEsbuild } = await import(pathToFileURL(fromRoot('dist/sdk/amqp-plugin.js')).href)
+  const { outputFiles } = await build({
+    stdin: { contents: samplesOf('docs/RABBITMQ.md').join(''), resolveDir: fromRoot('.') },
+    alias: { 'tabmq/amqp/shims': './dist/sdk/amqp-shims.js' },
+    absWorkingDir: fromRoot('.'),
+    external: ['tabmq'],
+    plugins: [amqplibForEsbuild()],
+    bundle: true,
+    format: 'esm',
+    write: false,
+  })
+  const { printed } = await run(t, outputFiles[0].text)
+  await until('both messages are printed', () => printed.includes('two apples') && printed.includes('three pears'))
 })
 
 test('the code of the snapshot restores a cluster', { timeout: 120_000 }, async (t) => {
