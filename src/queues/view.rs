@@ -75,6 +75,8 @@ pub struct MessageView<'a> {
     pub message: Option<&'a Arc<Message>>,
     /// The flag of its next delivery if it is ready, and else of the one that is held.
     pub redelivered: bool,
+    /// True if the journal keeps it in this queue.
+    pub is_stored: bool,
 }
 
 /// A consumer.

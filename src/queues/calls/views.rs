@@ -223,6 +223,7 @@ impl Queues {
             id: entry.message,
             message: self.store.message(entry.message),
             redelivered: entry.is_redelivered,
+            is_stored: entry.is_stored,
         }
     }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use tabmq_queues::settings::QueueType;
-use tabmq_queues::{Destination, MessageView, Queues};
+use tabmq_queues::{Destination, Queues};
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::{Kind, Layout, Queue};
@@ -26,11 +26,8 @@ pub(in crate::simulation) fn durable_part(layout: &Layout, queues: &Queues) -> B
             continue;
         }
         let is_quorum = queue.settings.kind == QueueType::Quorum;
-        let is_durable = |view: &MessageView<'_>| {
-            is_quorum || view.message.is_none_or(|message| message.properties.is_persistent())
-        };
         let mut ids: Vec<u64> =
-            queues.ready_messages("/", queue.name).filter(is_durable).map(|view| view.id.0).collect();
+            queues.ready_messages("/", queue.name).filter(|view| view.is_stored).map(|view| view.id.0).collect();
         // A quorum queue's turns between its two priorities are not stored.
         if is_quorum {
             ids.sort_unstable();

@@ -105,7 +105,9 @@ impl Judge {
         };
         let checked = self.check_delivery(reader, number, redelivered, message);
         self.note(checked);
+        let is_stream = self.ledger.layout.queues[reader.queue].kind == Kind::Stream;
         let entry = self.ledger.entry_mut(reader.queue, number);
+        entry.is_acked |= is_stream;
         let is_after_restart = entry.delivered_by.first().is_some_and(|first| *first < reader.server);
         entry.delivered_by.insert(reader.server);
         if reader.no_ack {
@@ -121,7 +123,7 @@ impl Judge {
             ("delivered again by a later server", is_after_restart),
             ("delivered after a delay", self.ledger.published[number.0].delay_ms > 0),
             ("delivered with a large body", message.body.len() > 512 << 10),
-            ("delivered from a stream", self.ledger.layout.queues[reader.queue].kind == Kind::Stream),
+            ("delivered from a stream", is_stream),
             ("delivered from a Kafka topic", self.ledger.layout.queues[reader.queue].has_source),
             ("delivered without an ack", reader.no_ack),
         ];
