@@ -5,6 +5,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicId};
 use tabmq_effects::{Effects, PeerResult, RequestId, Turn};
+use tabmq_protocol::batch::batches;
 use tabmq_protocol::messages::fetch_response::PartitionData;
 use tabmq_protocol::{ErrorCode, Response};
 
@@ -201,7 +202,18 @@ impl Partition {
 
     /// Appends the leader's records.
     fn take_data(&mut self, turn: &mut Turn<'_>, data: PartitionData) -> Outcome {
+        let end = self.log.log_end_offset();
+        // With its records the leader has deleted their epochs, so it can't tell whether this log's last ones diverge.
+        let is_unchecked = self.high_watermark < end && self.log.latest_epoch() != Some(self.leader_epoch);
+        if is_unchecked && data.log_start_offset >= end.0 {
+            self.start_at(end);
+        }
         if let Some(records) = data.records.filter(|records| !records.is_empty()) {
+            // DeleteRecords may leave the leader's log start within a batch, which comes whole (KAFKA-6975).
+            let first = batches(&records).next().and_then(Result::ok).map(|(header, _)| header.base_offset);
+            if let Some(base) = first.filter(|base| *base < end && self.log.log_start_offset() == end) {
+                self.start_at(base);
+            }
             match self.log.append_as_follower(&records, turn.now) {
                 Err(_) => return Outcome::Failed,
                 Ok(info) => {
@@ -252,10 +264,14 @@ impl Partition {
         if leader_start <= from {
             return Outcome::Failed;
         }
-        self.log.truncate_fully_and_start_at(leader_start);
-        self.high_watermark = leader_start;
+        self.start_at(leader_start);
         let (topic, partition) = (self.tp.topic.clone(), self.tp.partition);
         fx.event(ClusterEvent::Truncated { topic, partition, from, to: leader_start });
         Outcome::Taken
+    }
+
+    fn start_at(&mut self, offset: Offset) {
+        self.log.truncate_fully_and_start_at(offset);
+        self.high_watermark = offset;
     }
 }

@@ -3,7 +3,7 @@
 use super::harness::*;
 use crate::RoleChange;
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch};
+use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition};
 use tabmq_log::io::IoError;
 use tabmq_protocol::ErrorCode;
 
@@ -160,19 +160,58 @@ fn a_follower_behind_its_leaders_log_start_begins_there() {
     for i in 0..30 {
         cluster.produce_and_wait(1, &tp, 1, &[&format!("value {i}")]);
     }
-    let log = log_of(&tp);
-    cluster.with(BrokerId(1), |manager, turn| {
-        let replicas = &mut manager.replicas;
-        let partition = replicas.partitions.get_mut(&log).unwrap();
-        partition.log.delete_before(Offset(20), turn.now);
-        replicas.ios.submit_log(turn, partition);
-    });
-    cluster.run_for(10);
+    delete_before(&mut cluster, 1, &tp, 20);
     cluster.start(BrokerId(2));
     cluster.run_for(1_500);
     let status = cluster.status(2, &tp);
     assert_eq!((status.log_start, status.log_end), (Offset(20), Offset(30)));
     assert_eq!(cluster.status(1, &tp).isr.len(), 2);
+}
+
+#[test]
+fn a_follower_begins_at_a_log_start_within_a_batch() {
+    let mut cluster = Cluster::new(2);
+    let tp = cluster.create("t", &[1, 2], 1);
+    cluster.run_for(20);
+    cluster.crash(BrokerId(2));
+    cluster.elect(&tp, Some(1), &[1]);
+    cluster.produce_and_wait(1, &tp, 1, &["a", "b"]);
+    cluster.produce_and_wait(1, &tp, 1, &["c", "d", "e"]);
+    delete_before(&mut cluster, 1, &tp, 3);
+    cluster.start(BrokerId(2));
+    cluster.run_for(3_000);
+    let status = cluster.status(2, &tp);
+    assert_eq!((status.log_start, status.log_end), (Offset(3), Offset(5)));
+    assert_eq!(cluster.status(1, &tp).isr.len(), 2);
+}
+
+#[test]
+fn a_follower_never_commits_records_that_diverge_below_its_leaders_log_start() {
+    let mut cluster = Cluster::new(2);
+    let tp = cluster.create("t", &[1, 2], 1);
+    cluster.run_for(20);
+    cluster.set_cut(1, 2, true);
+    cluster.produce_and_wait(1, &tp, 1, &["lost"]);
+    cluster.elect(&tp, Some(2), &[2]);
+    cluster.produce_and_wait(2, &tp, -1, &["a"]);
+    cluster.produce_and_wait(2, &tp, -1, &["b"]);
+    delete_before(&mut cluster, 2, &tp, 1);
+    cluster.set_cut(1, 2, false);
+    cluster.run_until(60_000, "the follower commits", |cluster| {
+        cluster.status(1, &tp).high_watermark > Offset(0)
+    });
+    assert_eq!(cluster.status(1, &tp).log_start, Offset(1));
+}
+
+fn delete_before(cluster: &mut Cluster, leader: i32, tp: &TopicPartition, offset: i64) {
+    cluster.run_for(20);
+    cluster.with(BrokerId(leader), |manager, turn| {
+        let replicas = &mut manager.replicas;
+        let partition = replicas.partitions.get_mut(&log_of(tp)).unwrap();
+        partition.log.delete_before(Offset(offset), turn.now);
+        replicas.ios.submit_log(turn, partition);
+    });
+    cluster.run_for(10);
 }
 
 #[test]

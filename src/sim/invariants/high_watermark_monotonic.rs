@@ -10,7 +10,8 @@ use super::{Checked, Look, Violation};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct HighWatermarkMonotonic {
-    last: BTreeMap<(BrokerId, LogId), (u64, Offset)>,
+    /// The life, the high watermark and the log start offset.
+    last: BTreeMap<(BrokerId, LogId), (u64, Offset, Offset)>,
 }
 
 impl HighWatermarkMonotonic {
@@ -20,11 +21,14 @@ impl HighWatermarkMonotonic {
     }
 
     pub(super) fn look(&mut self, look: &Look<'_>) -> Checked {
-        let now = (look.life, look.high_watermark);
+        let now = (look.life, look.high_watermark, look.log.log_start_offset());
         let last = self.last.insert((look.broker, look.id), now).unwrap_or(now);
+        // An empty follower goes back to the beginning of the batch that has its leader's log start.
+        let is_at_start =
+            look.leads.is_none() && look.high_watermark == look.log.log_start_offset() && last.1 == last.2;
         let what = if look.high_watermark > look.log.log_end_offset() {
             format!("is {}, beyond the log end offset {}", look.high_watermark, look.log.log_end_offset())
-        } else if last.0 == look.life && look.high_watermark < last.1 {
+        } else if last.0 == look.life && look.high_watermark < last.1 && !is_at_start {
             format!("went back from {} to {}", last.1, look.high_watermark)
         } else {
             return Ok(());
