@@ -126,7 +126,7 @@ impl Changes {
         if self.producer_at.is_none_or(|at| at > now) {
             return;
         }
-        self.producer.turn(now);
+        self.producer.handle(now, ClientInput::Tick);
         self.producer_at = loop {
             match self.producer.poll_output() {
                 ClientOutput::Net(output) => send(output),

@@ -15,6 +15,9 @@ use crate::partition::Fetched;
 
 /// The pause before a batch that can't be decoded is fetched again.
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(1);
+/// A leader that is cut off and was replaced has a shorter log. Only a log that ends before a cursor for this long is a new one,
+/// which is read from its start.
+const SHORT_LOG_WAIT: Duration = Duration::from_secs(30);
 
 /// Where a reader is in a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +41,8 @@ pub struct Cursor {
     pub not_before: Instant,
     /// The records before this offset are not given to the queues.
     given_to: i64,
+    /// The offset that is not in the leader's log, and since when.
+    out_of_range: Option<(i64, Instant)>,
     /// Fetched batches with their base offsets. Each is decoded when it is needed, since it may grow to 64 MiB.
     batches: VecDeque<(i64, Bytes)>,
 }
@@ -51,6 +56,7 @@ impl Cursor {
             is_asking: false,
             not_before: Instant::default(),
             given_to,
+            out_of_range: None,
             batches: VecDeque::new(),
         }
     }
@@ -60,9 +66,22 @@ impl Cursor {
         !self.is_asking && self.batches.is_empty() && self.not_before <= now
     }
 
+    /// The leader's log does not have the position, so its start is needed.
+    pub fn found_out_of_range(&mut self, now: Instant) {
+        if let Position::At(at) = self.position {
+            self.out_of_range.get_or_insert((at, now));
+        }
+        self.position = Position::Sought(StreamOffset::First);
+    }
+
     /// Takes the offset for the timestamp that `timestamp_of` has given.
-    pub fn located(&mut self, found: i64) {
+    pub fn located(&mut self, now: Instant, found: i64) {
         let Position::Sought(start) = self.position else { return };
+        self.out_of_range.take_if(|(at, since)| *at < found || now.since(*since) >= SHORT_LOG_WAIT);
+        if let Some((at, _)) = self.out_of_range {
+            self.position = Position::At(at);
+            return;
+        }
         let (position, given_to) = match start {
             StreamOffset::Time(_) if found < 0 => (Position::Sought(StreamOffset::Next), 0),
             // The whole last batch.
@@ -152,6 +171,7 @@ impl Reader {
     pub fn fetched(&mut self, index: i32, fetched: &Fetched) {
         let Some(cursor) = self.cursors.get_mut(&index) else { return };
         let Position::At(at) = cursor.position else { return };
+        cursor.out_of_range = None;
         let new = fetched.batches.iter().filter(|(header, _)| header.next_offset().0 > at);
         cursor.batches.extend(new.map(|(header, batch)| (header.base_offset.0, batch.clone())));
         cursor.position = Position::At(at.max(fetched.next));

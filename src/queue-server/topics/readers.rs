@@ -233,7 +233,7 @@ impl Readers {
             let found = listed(answer);
             return self.each_cursor(now, net, &asked, found.as_ref().err(), |reader, _| {
                 let cursor = reader.cursors.get_mut(&asked.partition.index);
-                cursor.into_iter().zip(&found).for_each(|(cursor, found)| cursor.located(*found));
+                cursor.into_iter().zip(&found).for_each(|(cursor, found)| cursor.located(now, *found));
             });
         }
         let Some((_, mut plan)) = self.fetches.remove(&tag) else { return };
@@ -276,10 +276,10 @@ impl Readers {
             cursor.is_asking = false;
             match failure {
                 None => succeeded(reader, *id),
-                Some(Failure::Code(ErrorCode::OffsetOutOfRange)) => {
-                    cursor.position = Position::Sought(StreamOffset::First)
-                }
-                Some(_) => {
+                Some(failure) => {
+                    if *failure == Failure::Code(ErrorCode::OffsetOutOfRange) {
+                        cursor.found_out_of_range(now);
+                    }
                     cursor.not_before = now + FAILURE_PAUSE;
                     net.refresh(now);
                 }
