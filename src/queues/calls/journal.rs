@@ -1,6 +1,6 @@
 //! The server's calls for the journal: writing, reading again, trimming, and a full disk.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::entry::{Entry, QueueId};
@@ -81,13 +81,17 @@ impl Queues {
     }
 
     /// Takes back the deliveries to consumers that wait for a commit, so that they hold up neither the session nor its prefetch.
+    /// Those behind them go back too, which keeps the order.
     fn recall_uncommitted(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
-        let mut recalled = Vec::new();
+        let (mut recalled, mut consumers) = (Vec::new(), BTreeSet::new());
         session.outputs.retain(|pending| match pending {
             Pending::Delivery(outgoing)
-                if outgoing.consumer.is_some() && !self.store.journal.is_committed(outgoing.mark) =>
+                if outgoing.consumer.is_some_and(|consumer| {
+                    consumers.contains(&consumer) || !self.store.journal.is_committed(outgoing.mark)
+                }) =>
             {
+                consumers.extend(outgoing.consumer);
                 recalled.push(outgoing.clone());
                 false
             }
