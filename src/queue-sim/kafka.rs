@@ -94,7 +94,8 @@ pub(crate) fn leader(world: &World, tp: &TopicPartition) -> Option<BrokerId> {
 /// Gives a topic short segments, which are compacted at each chance.
 pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
     const TOPIC: i8 = 2;
-    let changes = [("segment.ms", "300"), ("min.cleanable.dirty.ratio", "0.01")];
+    let changes =
+        [("segment.ms", "300"), ("min.cleanable.dirty.ratio", "0.01"), ("min.compaction.lag.ms", "0")];
     let changes = changes.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).to_vec();
     AdminCall::AlterConfigs { resources: vec![(TOPIC, topic.to_owned(), changes)], validate_only: false }
 }

@@ -85,7 +85,7 @@ pub(super) fn draw(rng: &mut Rng, span_ms: u64) -> Vec<QueueFault> {
     let mut faults = Vec::new();
     for _ in 0..rng.below(5) {
         let (client, seed) = (rng.next_u64(), rng.next_u64());
-        let (kind, for_max_ms) = match rng.below(16) {
+        let (kind, for_max_ms) = match rng.below(18) {
             0..=2 => (Kind::Kill, 300),
             3 => (Kind::ShutDown, 500),
             4 => (Kind::Pause, 5000),
@@ -95,7 +95,7 @@ pub(super) fn draw(rng: &mut Rng, span_ms: u64) -> Vec<QueueFault> {
             11 => (Kind::CrashLeader { seed }, 2500),
             12 | 13 => (Kind::IsolateLeader, 4000),
             14 => (Kind::HideLeader, 7000),
-            _ => (Kind::FullDisks, 4000),
+            _ => (Kind::FullDisks, 5000),
         };
         let fault = QueueFault { at_ms: rng.below(span_ms), for_ms: 1 + rng.below(for_max_ms), kind };
         // A server has most to lose while its writes are not committed.

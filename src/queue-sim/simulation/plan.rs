@@ -15,6 +15,8 @@ pub struct Plan {
     pub(super) cache_bytes: usize,
     /// How many messages are larger than a record of the journal.
     pub(super) large_bodies: u64,
+    /// The size of the larger of the other bodies. With kilobytes, the server writes old records again.
+    pub(super) body_bytes: u64,
     /// True if the journal has tiny segments, so that it is compacted.
     pub(super) compacts: bool,
     /// True if the server is replaced when all is at rest, to compare the journal with memory.
@@ -32,6 +34,7 @@ impl Plan {
             layout: Layout::draw(rng),
             cache_bytes: pick(rng, &[0, 2000, 20_000, 64 << 20]),
             large_bodies: if one_in(rng, 16) { 1 + rng.below(2) } else { 0 },
+            body_bytes: pick(rng, &[400, 400, 400, 8000]),
             compacts: one_in(rng, 4),
             reloads: !one_in(rng, 3),
         }

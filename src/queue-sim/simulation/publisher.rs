@@ -25,6 +25,7 @@ pub(super) enum Mode {
 pub(super) struct Publisher {
     mode: Mode,
     pause_max_ms: u64,
+    body_bytes: u64,
     large_bodies: u64,
     /// By their numbers on the channel.
     unconfirmed: BTreeMap<u64, Number>,
@@ -36,9 +37,18 @@ pub(super) struct Publisher {
 }
 
 impl Publisher {
-    pub(super) fn new(mode: Mode, pause_max_ms: u64, large_bodies: u64) -> Self {
+    pub(super) fn new(mode: Mode, pause_max_ms: u64, body_bytes: u64, large_bodies: u64) -> Self {
         let (unconfirmed, committing) = (BTreeMap::new(), Vec::new());
-        Self { mode, pause_max_ms, large_bodies, unconfirmed, sent: 0, committing, has_probed: false }
+        Self {
+            mode,
+            pause_max_ms,
+            body_bytes,
+            large_bodies,
+            unconfirmed,
+            sent: 0,
+            committing,
+            has_probed: false,
+        }
     }
 
     fn publish(&mut self, link: &mut Link, context: &mut Context<'_>, transaction: Option<Number>) -> Number {
@@ -63,14 +73,19 @@ impl Publisher {
         let may_expire = exchange != FANOUT && layout.queues[queues[0]].ttl_ms.is_some();
         let properties = Properties {
             headers: Some(headers),
-            delivery_mode: Some(if one_in(rng, 6) { 1 } else { 2 }),
+            // A delayed exchange stores each message, and may release one again that is transient in its queue.
+            delivery_mode: Some(if delay_ms == 0 && one_in(rng, 6) { 1 } else { 2 }),
             priority: one_in(rng, 2).then(|| pick(rng, &[0, 1, 7])),
             expiration: (may_expire && one_in(rng, 3)).then(|| (1 + rng.below(500)).to_string().into()),
             ..Properties::default()
         };
         let is_large = self.large_bodies > 0 && one_in(rng, 15);
         self.large_bodies -= u64::from(is_large);
-        let padding = if is_large { 520_000 + rng.below(700_000) } else { pick(rng, &[0, 10, 10, 60, 400]) };
+        let padding = if is_large {
+            520_000 + rng.below(700_000)
+        } else {
+            pick(rng, &[0, 10, 10, 60, self.body_bytes])
+        };
         let routed =
             methods::message(exchange, &layout.queues[queues[0]].name, number.body(padding as usize));
         let message = Message { properties, ..routed };
@@ -154,7 +169,7 @@ impl Role for Publisher {
     }
 
     fn end(&mut self, _: &mut Judge) {
-        *self = Self::new(self.mode, self.pause_max_ms, self.large_bodies);
+        *self = Self::new(self.mode, self.pause_max_ms, self.body_bytes, self.large_bodies);
     }
 
     fn waits_for(&self, phase: Phase) -> Option<&'static str> {

@@ -24,8 +24,8 @@ use crate::{Heard, Host};
 const PHASE_MAX: Duration = Duration::from_secs(40);
 /// How often the end of a phase and the length limits are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
-/// A run with more turns is in a loop.
-const TURNS_MAX: u64 = 1_000_000;
+/// A run with more turns between two such checks is in a loop.
+const TURNS_MAX: u64 = 20_000;
 
 /// The result of a run.
 #[derive(Debug, Clone)]
@@ -225,6 +225,7 @@ impl<'a> Run<'a> {
         let end = self.world.now() + PHASE_MAX;
         loop {
             let until = self.world.now() + LOOK_EVERY;
+            self.turns = 0;
             while self.step(until)? {}
             if let Some(queues) = self.host.queues() {
                 length_limit::look(&self.plan.layout, queues)?;
@@ -288,7 +289,10 @@ impl<'a> Run<'a> {
         }
         self.turns += 1;
         if self.turns > TURNS_MAX {
-            return Err(Violation { invariant: "progress", what: format!("more than {TURNS_MAX} turns") });
+            return Err(Violation {
+                invariant: "progress",
+                what: format!("more than {TURNS_MAX} turns within {LOOK_EVERY:?}"),
+            });
         }
         self.workload.judge.violation.take().map_or(Ok(()), Err)
     }

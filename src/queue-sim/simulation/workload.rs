@@ -59,7 +59,7 @@ impl Workload {
         for (mode, large_bodies) in
             [(Mode::Confirms, plan.large_bodies), (Mode::Confirms, 0), (last, plan.large_bodies / 2)]
         {
-            roles.push(Box::new(Publisher::new(mode, 200 + rng.below(800), large_bodies)));
+            roles.push(Box::new(Publisher::new(mode, 200 + rng.below(800), plan.body_bytes, large_bodies)));
         }
         let first_consumer = roles.len();
         for (at, queue) in plan.layout.queues.iter().enumerate() {

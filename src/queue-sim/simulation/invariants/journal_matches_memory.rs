@@ -26,8 +26,11 @@ pub(in crate::simulation) fn durable_part(layout: &Layout, queues: &Queues) -> B
             continue;
         }
         let is_quorum = queue.settings.kind == QueueType::Quorum;
-        let mut ids: Vec<u64> =
-            queues.ready_messages("/", queue.name).filter(|view| view.is_stored).map(|view| view.id.0).collect();
+        let mut ids: Vec<u64> = queues
+            .ready_messages("/", queue.name)
+            .filter(|view| view.is_stored)
+            .map(|view| view.id.0)
+            .collect();
         // A quorum queue's turns between its two priorities are not stored.
         if is_quorum {
             ids.sort_unstable();
