@@ -63,6 +63,11 @@ impl Committed {
         self.batches.get(&base)
     }
 
+    /// The batch that has `offset`, and begins before it.
+    pub fn batch_around(&self, offset: Offset) -> Option<&BatchMark> {
+        self.batches.range(..offset).next_back().map(|(_, batch)| batch).filter(|batch| batch.next > offset)
+    }
+
     /// The record at `offset`.
     pub fn record(&self, offset: Offset) -> Option<&Record> {
         self.records.get(&offset)

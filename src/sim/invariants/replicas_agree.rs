@@ -27,7 +27,10 @@ impl ReplicasAgree {
             }
             at = Some(found.next);
         }
-        if at.is_some_and(|at| at >= look.high_watermark) {
+        // After a restart a leader's high watermark is its log start, which DeleteRecords may have left within a batch.
+        let around = history.log(look.id).and_then(|log| log.batch_around(look.high_watermark));
+        let is_within = around.is_some_and(|batch| at.is_none_or(|at| at == batch.base));
+        if is_within || at.is_some_and(|at| at >= look.high_watermark) {
             return Ok(());
         }
         let what = format!(
