@@ -109,6 +109,7 @@ impl Writer {
     pub fn fill(&mut self, now: Instant, queues: &mut Queues) {
         while self.batches.len() < self.window(now) {
             while self.open.0.size_in_bytes() < FULL_BYTES
+                && (self.open.0.is_empty() || !mutated(Mutation::DeadLetterInTwoBatches))
                 && let Some(records) = queues.take_batch()
             {
                 for record in &records {

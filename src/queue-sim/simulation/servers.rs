@@ -61,6 +61,11 @@ impl Servers {
     pub(super) fn changed(&mut self, id: ServerId, state: &State, judge: &mut Judge) {
         judge.tell(format_args!("server {} is {state:?}", id.0));
         let now = judge.ledger.now;
+        let ledger = &mut judge.ledger;
+        let has_rival = ledger.ran_at.keys().any(|other| *other < id && !ledger.ended.contains(other));
+        if has_rival && matches!(state, State::Blocked(_)) && !ledger.ran_at.contains_key(&id) {
+            ledger.unfenced.insert(id);
+        }
         match state {
             State::Loading | State::Stopped => {}
             State::Running => drop(judge.ledger.ran_at.entry(id).or_insert(now)),

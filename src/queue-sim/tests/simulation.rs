@@ -6,23 +6,23 @@ use std::collections::BTreeSet;
 use tabmq_queue_sim::simulation::{Plan, run, run_and_trace, shrink};
 use tabmq_queues::mutation::{Mutation, switch_on};
 
-/// Each known bug, and the invariants that may report it.
-const KNOWN_BUGS: [(Mutation, &[&str]); 12] = [
-    (Mutation::ConfirmBeforeCommit, &[]),
-    (Mutation::DeliverBeforeCommit, &[]),
-    (Mutation::AckNotStored, &[]),
-    (Mutation::NoRequeueOnClose, &[]),
-    (Mutation::RequeueAtTail, &[]),
-    (Mutation::PrefetchOffByOne, &[]),
-    (Mutation::DeadLetterInTwoBatches, &[]),
-    (Mutation::SharedContentDeleted, &[]),
-    (Mutation::TrimLiveRecord, &[]),
-    (Mutation::JournalAcksOne, &[]),
-    (Mutation::LoadBeforeFence, &[]),
-    (Mutation::TimeoutMeansCommitted, &[]),
+/// Each known bug, and an invariant that must report it.
+const KNOWN_BUGS: [(Mutation, &str); 12] = [
+    (Mutation::ConfirmBeforeCommit, "confirmed_kept"),
+    (Mutation::DeliverBeforeCommit, "confirmed_kept"),
+    (Mutation::AckNotStored, "acks_are_final"),
+    (Mutation::NoRequeueOnClose, "progress"),
+    (Mutation::RequeueAtTail, "order_holds"),
+    (Mutation::PrefetchOffByOne, "prefetch_holds"),
+    (Mutation::DeadLetterInTwoBatches, "confirmed_kept"),
+    (Mutation::SharedContentDeleted, "confirmed_kept"),
+    (Mutation::TrimLiveRecord, "journal_matches_memory"),
+    (Mutation::JournalAcksOne, "confirmed_kept"),
+    (Mutation::LoadBeforeFence, "fenced_confirms_nothing"),
+    (Mutation::TimeoutMeansCommitted, "confirmed_kept"),
 ];
 /// Each known bug shows within so many seeds.
-const SEEDS_MAX: u64 = 400;
+const SEEDS_MAX: u64 = 600;
 
 #[test]
 fn the_first_seeds_keep_all_invariants() {
@@ -76,13 +76,13 @@ fn a_failure_is_shrunk_and_says_how_to_replay_it() {
 #[test]
 #[ignore = "takes about a minute"]
 fn known_bugs_of_the_queue_server_are_found() {
-    for (bug, invariants) in KNOWN_BUGS {
+    for (bug, invariant) in KNOWN_BUGS {
         switch_on(Some(bug));
         let violation = |seed| run_and_trace(&Plan::draw(seed), false).violation;
-        let found = (1..=SEEDS_MAX).find_map(|seed| Some((seed, violation(seed)?)));
-        let (seed, found) = found.unwrap_or_else(|| panic!("no seed finds {bug:?}"));
-        println!("{bug:?}: seed {seed}: {found}");
-        assert!(invariants.contains(&found.invariant), "{bug:?}: seed {seed}: {found}");
+        let seed =
+            (1..=SEEDS_MAX).find(|seed| violation(*seed).is_some_and(|found| found.invariant == invariant));
+        let seed = seed.unwrap_or_else(|| panic!("{invariant} finds {bug:?} with no seed"));
+        println!("{invariant} finds {bug:?} with seed {seed}");
         switch_on(None);
         assert_eq!(violation(seed), None, "seed {seed} fails without {bug:?}, too");
     }
