@@ -74,7 +74,7 @@ fn a_failure_is_shrunk_and_says_how_to_replay_it() {
 }
 
 #[test]
-#[ignore = "takes about a minute"]
+#[ignore = "runs about a hundred seeds"]
 fn known_bugs_of_the_queue_server_are_found() {
     for (bug, invariant) in KNOWN_BUGS {
         switch_on(Some(bug));

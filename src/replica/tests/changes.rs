@@ -180,8 +180,10 @@ fn a_follower_begins_at_a_log_start_within_a_batch() {
     delete_before(&mut cluster, 1, &tp, 3);
     cluster.start(BrokerId(2));
     cluster.run_for(3_000);
+    // The follower begins at the batch, and takes the leader's start from a later response.
+    cluster.produce_and_wait(1, &tp, -1, &["f"]);
     let status = cluster.status(2, &tp);
-    assert_eq!((status.log_start, status.log_end), (Offset(3), Offset(5)));
+    assert_eq!((status.log_start, status.log_end), (Offset(3), Offset(6)));
     assert_eq!(cluster.status(1, &tp).isr.len(), 2);
 }
 
