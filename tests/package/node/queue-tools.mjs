@@ -37,6 +37,8 @@ export async function client(t, url) {
   /** @type {Promise<Error | undefined>} */
   const closed = new Promise((resolve) => connection.on('error', () => {}).on('close', resolve))
   defer(t, () => socket.destroy(new Error('the test has ended')))
+  // amqplib does not notice a socket that a test resets, and its heartbeats would keep the process alive for minutes.
+  socket.on('close', () => Object(connection.connection).heartbeater?.clear())
   const channel = await connection.createConfirmChannel()
   channel.on('error', () => {})
   return { connection, channel, socket, closed }
