@@ -29,6 +29,7 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(5);
 /// `request.timeout.ms` for brokers.
 const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
+const LOW_ON_MEMORY: &str = "low on memory";
 const ENDED: &str = "The queue server has ended.";
 
 /// See the crate's head.
@@ -190,7 +191,7 @@ impl Server {
 
     fn receive(&mut self, id: SocketId, bytes: Bytes) {
         let Some(queues) = &mut self.queues else { return self.sockets.keep(id, bytes) };
-        let block = block(&self.journal, queues);
+        let block = block(&self.journal, queues, self.alarm);
         self.sockets.receive(self.now, id, bytes, block, queues);
     }
 
@@ -253,7 +254,7 @@ impl Server {
                     _ => self.requests.output(output, queues),
                 }
             }
-            let alarm = block(&self.journal, queues).filter(|block| block.is_alarm);
+            let alarm = block(&self.journal, queues, self.alarm).filter(|block| block.is_alarm);
             if std::mem::replace(&mut self.alarm, alarm) != alarm
                 && let Some(alarm) = alarm
             {
@@ -264,7 +265,7 @@ impl Server {
             }
             // Each may have a window of publishes waiting, so they go on one by one.
             let has_unblocked =
-                block(&self.journal, queues).is_none() && self.sockets.unblock_next(now, queues);
+                block(&self.journal, queues, self.alarm).is_none() && self.sockets.unblock_next(now, queues);
             if !has_unblocked && !self.sockets.flush(queues, &mut self.outputs) {
                 break;
             }
@@ -308,12 +309,14 @@ impl Server {
     }
 }
 
-/// Why publishers must wait now.
-fn block(journal: &Journal, queues: &Queues) -> Option<Block> {
+/// Why publishers must wait now. `alarm` is the one in force: it ends well below its bound, or each message would raise it anew.
+fn block(journal: &Journal, queues: &Queues, alarm: Option<Block>) -> Option<Block> {
+    let is_low = alarm.is_some_and(|alarm| alarm.reason == LOW_ON_MEMORY);
+    let transient_bytes_max = if is_low { TRANSIENT_BYTES_MAX / 8 * 7 } else { TRANSIENT_BYTES_MAX };
     let is_behind = queues.uncommitted_bytes() > UNCOMMITTED_BYTES_MAX;
     let (reason, is_alarm) = match journal.stall() {
         Some(Stall::DiskFull) => ("low on disk", true),
-        _ if queues.transient_bytes() > TRANSIENT_BYTES_MAX => ("low on memory", true),
+        _ if queues.transient_bytes() > transient_bytes_max => (LOW_ON_MEMORY, true),
         Some(Stall::Unavailable) if is_behind => ("journal unavailable", true),
         _ if is_behind => ("flow", false),
         _ => return None,

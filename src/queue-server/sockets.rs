@@ -95,7 +95,7 @@ impl Sockets {
         Some(socket)
     }
 
-    /// Takes bytes of a client. Its publishes wait if there is a block, or if those of others still do.
+    /// Takes bytes of a client. Its publishes wait if there is a block.
     pub fn receive(
         &mut self,
         now: Instant,

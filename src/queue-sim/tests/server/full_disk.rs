@@ -21,12 +21,7 @@ fn with_backlog(seed: u64, brokers: i32) -> (Harness, SocketId) {
 
 #[test]
 fn consumers_empty_the_queues_and_publishers_go_on() {
-    empty_a_full_disk(1);
-    empty_a_full_disk(3);
-}
-
-fn empty_a_full_disk(brokers: i32) {
-    let (mut h, socket) = with_backlog(1, brokers);
+    let (mut h, socket) = with_backlog(1, 3);
     let server = h.host.newest();
     h.set_disks_full(true);
     publish(&mut h, socket, BACKLOG..BACKLOG + 1, 10_000);

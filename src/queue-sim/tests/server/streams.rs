@@ -58,9 +58,12 @@ fn sorted(mut numbers: Vec<u64>) -> Vec<u64> {
 #[test]
 fn a_new_topic_is_found_at_once_and_read_from_any_offset() {
     let mut h = Harness::new(1, 3);
+    // The server has listed the topics, and won't again for seconds.
+    h.run_for(SECOND);
     send(&mut h, 0..10, Compression::None);
     let socket = h.connect();
-    assert!(matches!(h.call(socket, check_queue("t")), Method::QueueDeclareOk { message_count: 10, .. }));
+    let found = Method::QueueDeclareOk { queue: "t".into(), message_count: 10, consumer_count: 0 };
+    assert_eq!(h.call(socket, check_queue("t")), found);
     h.run_for(2 * SECOND);
     let between = h.world.now().0 / 1000;
     send(&mut h, 10..20, Compression::None);
