@@ -42,14 +42,14 @@ testMore('a full disk blocks publishers, until consumers have emptied the queue'
   // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
   await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 120_000_000 })
   await tab.openAll()
-  const count = 250
+  const count = 220
   await tab.publishLarge(count)
   const slowly = { timeoutMs: 120_000 }
-  await until(
-    'the publisher is blocked',
-    async () => (await tab.status()).isBlocked && (await tab.status()).state === 'blocked',
-    slowly,
-  )
+  await until('the disk is full', async () => (await tab.status()).state === 'blocked', slowly)
+  // A client hears of it at its next publish, and the first one waits for a confirm.
+  await tab.connect()
+  await tab.publishNowhere()
+  await until('the publisher is blocked', async () => (await tab.status()).isBlocked)
   const { reason, confirmed } = await tab.status()
   assert.equal(reason, 'diskFull')
   assert.ok(confirmed < count)

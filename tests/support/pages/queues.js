@@ -44,11 +44,11 @@ export async function openAll() {
   await connect()
 }
 
-const send = (body) => channel.basicPublish('', 'orders', body, { deliveryMode: 2 })
+const send = (body, on = channel) => on.basicPublish('', 'orders', body, { deliveryMode: 2 })
 
 /** Resolves when all are confirmed. @param {string[]} texts */
 export async function publish(texts) {
-  await Promise.all(texts.map(send))
+  await Promise.all(texts.map((text) => send(text)))
 }
 
 /** Publishes numbers without end, five at a time, and reports each confirm to the test. @param {number} first */
@@ -61,10 +61,19 @@ export async function publishForever(first) {
 
 /** Begins to publish large messages, one by one. Each has its number in its first byte. @param {number} count */
 export async function publishLarge(count) {
+  const own = channel
   const run = async () => {
-    for (; seen.confirmed < count; seen.confirmed++) await send(noise(200_000).fill(seen.confirmed, 0, 1))
+    for (; seen.confirmed < count; seen.confirmed++) {
+      await until('the connection is not blocked', () => !own.connection.blocked)
+      await send(noise(200_000).fill(seen.confirmed, 0, 1), own)
+    }
   }
   run().catch(() => {})
+}
+
+/** Begins to publish a message that no queue gets. */
+export async function publishNowhere() {
+  channel.basicPublish('', 'nowhere', '').catch(() => {})
 }
 
 /** Takes and acks all messages, on a connection of its own. @param {boolean} [isLarge] gives first bytes, not texts */
