@@ -65,6 +65,11 @@ impl Policy {
         self.pattern.as_str()
     }
 
+    /// True if the pattern is found in this name.
+    pub(crate) fn fits(&self, name: &str) -> bool {
+        self.pattern.matches(name)
+    }
+
     /// The policy that applies to a queue or exchange, of those of its virtual host.
     pub fn choose<'a>(
         policies: impl IntoIterator<Item = (&'a Name, &'a Policy)>,
@@ -79,8 +84,7 @@ impl Policy {
             "streams" => target == Target::Stream,
             _ => true,
         };
-        let matching =
-            policies.into_iter().filter(|(_, policy)| applies(policy) && policy.pattern.matches(name));
+        let matching = policies.into_iter().filter(|(_, policy)| applies(policy) && policy.fits(name));
         matching.max_by_key(|(_, policy)| policy.priority)
     }
 }

@@ -87,6 +87,7 @@ pub(crate) struct Queue {
     pub timer: Instant,
     /// True while it is in the list of queues to serve.
     pub is_dirty: bool,
+    pub is_deferred: bool,
     pub counters: Counters,
 }
 
@@ -122,6 +123,7 @@ impl Queue {
             used_at: now,
             timer: NEVER,
             is_dirty: false,
+            is_deferred: false,
             counters: Counters::default(),
         }
     }

@@ -112,10 +112,31 @@ impl Bindings {
         self.by_key.values().flatten()
     }
 
-    /// Calls `found` with each binding that a message matches. Several may have the same destination.
-    pub fn matches<'a>(&'a self, key: &[u8], headers: Option<&Table>, mut found: impl FnMut(&'a Binding)) {
+    /// Calls `found` once with each binding that a message matches, by its key or one of `more`. Several may have the same destination.
+    pub fn matches<'a, 'k>(
+        &'a self,
+        key: &'k [u8],
+        more: impl Iterator<Item = &'k [u8]>,
+        headers: Option<&Table>,
+        mut found: impl FnMut(&'a Binding),
+    ) {
         let with_key = |key: &[u8]| self.by_key.get(key).into_iter().flatten();
+        let mut more = more.peekable();
         match self.kind {
+            // Many keys that each match many bindings must not multiply.
+            ExchangeKind::Direct | ExchangeKind::Topic if more.peek().is_some() => {
+                let mut bound = BTreeSet::new();
+                for key in more.chain([key]) {
+                    if self.kind == ExchangeKind::Direct {
+                        bound.insert(key);
+                    } else {
+                        bound.extend(
+                            self.patterns.reach(key).into_iter().filter_map(|node| node.key.as_deref()),
+                        );
+                    }
+                }
+                bound.into_iter().flat_map(with_key).for_each(found);
+            }
             ExchangeKind::Direct => with_key(key).for_each(found),
             ExchangeKind::Fanout => self.iter().for_each(found),
             ExchangeKind::Topic => {
@@ -200,7 +221,9 @@ mod tests {
 
     fn found(bindings: &Bindings, key: &str, headers: Option<&Table>) -> BTreeSet<Bytes> {
         let mut keys = BTreeSet::new();
-        bindings.matches(key.as_bytes(), headers, |binding| keys.extend([binding.key.clone()]));
+        bindings.matches(key.as_bytes(), std::iter::empty(), headers, |binding| {
+            keys.extend([binding.key.clone()])
+        });
         keys
     }
 
@@ -236,6 +259,21 @@ mod tests {
             let expected: BTreeSet<Bytes> = bound.difference(&unbound).filter(fits).map(|key| key.clone().into()).collect();
             prop_assert_eq!(found(&bindings, &sent, None), expected);
             prop_assert_eq!(bindings.is_empty(), bindings.patterns.next.is_empty() && bindings.patterns.key.is_none());
+        }
+    }
+
+    #[test]
+    fn a_binding_is_found_once_however_many_keys_match_it() {
+        for (kind, expected) in
+            [(ExchangeKind::Direct, vec!["a", "b"]), (ExchangeKind::Topic, vec!["#", "a", "b"])]
+        {
+            let mut bindings = Bindings::new(kind);
+            for key in ["#", "a", "b", "c"] {
+                bindings.insert(binding(key, Table::default()));
+            }
+            let (more, mut keys) = (["b", "b", "d"].map(str::as_bytes), Vec::new());
+            bindings.matches(b"a", more.into_iter(), None, |binding| keys.push(binding.key.clone()));
+            assert_eq!(keys, expected);
         }
     }
 

@@ -85,6 +85,10 @@ pub(crate) struct Confirm {
 pub(crate) struct Agenda {
     /// Queues that may have something to deliver or drop.
     pub dirty: VecDeque<QueueId>,
+    /// Queues whose dead letters or due messages wait for the clock to move.
+    pub deferred: VecDeque<QueueId>,
+    /// The copies of such messages that were made since it last moved.
+    pub routed_on: usize,
     /// Sessions that may have an output.
     pub listed: VecDeque<SessionId>,
     /// Those that wait for a commit, a read or a topic.
@@ -105,6 +109,13 @@ impl Agenda {
     pub fn touch(&mut self, queue: &mut Queue) {
         if !std::mem::replace(&mut queue.is_dirty, true) {
             self.dirty.push_back(queue.id);
+        }
+    }
+
+    /// Has a queue served when the clock has moved, after those that already wait for this.
+    pub fn defer(&mut self, queue: &mut Queue) {
+        if !std::mem::replace(&mut queue.is_deferred, true) {
+            self.deferred.push_back(queue.id);
         }
     }
 

@@ -124,19 +124,18 @@ impl Vhost {
         }
 
         let mut is_matched = false;
-        for key in keys {
-            exchange.bindings.matches(key, message.properties.headers.as_ref(), |binding| {
+        exchange.bindings.matches(
+            &message.routing_key,
+            keys.skip(1),
+            message.properties.headers.as_ref(),
+            |binding| {
                 is_matched = true;
                 match &binding.destination {
                     Destination::Queue(queue) => queues.extend(self.queues.get(queue)),
                     Destination::Exchange(other) => go_to(other),
                 }
-            });
-            // Many keys that each match many bindings must not multiply in memory.
-            if queues.len() > 2 * self.queues.len() + 64 {
-                dedup(queues);
-            }
-        }
+            },
+        );
         if let Some(alternate) = exchange.settings.alternate.as_ref().filter(|_| !is_matched) {
             go_to(alternate);
         }

@@ -16,21 +16,34 @@ use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Event, Message, Que
 
 /// The longest wait for an ack, unless the queue says otherwise.
 pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// The most messages that one call routes on. The rest follows at the next `tick`, so that other clients get their turns.
-const ROUTED_ON_MAX: u32 = 4096;
+/// The most copies of dead letters and due messages that are made at one time of the clock, by all calls together. The rest follows
+/// when the clock has moved, so that other clients get their turns.
+const ROUTED_ON_MAX: usize = 4096;
 /// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that expires would fill memory.
 const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
 
 impl Queues {
     /// Serves all queues that were touched.
     pub(super) fn run(&mut self) {
-        let mut budget = ROUTED_ON_MAX;
         while let Some(id) = self.agenda.dirty.pop_front() {
-            self.serve(id, &mut budget);
+            self.serve(id);
         }
     }
 
-    fn serve(&mut self, id: QueueId, budget: &mut u32) {
+    /// Goes on with the queues that `ROUTED_ON_MAX` has stopped. They take turns.
+    pub(super) fn run_deferred(&mut self) {
+        while self.agenda.routed_on < ROUTED_ON_MAX
+            && let Some(id) = self.agenda.deferred.pop_front()
+        {
+            if let Some(queue) = self.queues.get_mut(&id) {
+                queue.is_deferred = false;
+                self.agenda.touch(queue);
+                self.run();
+            }
+        }
+    }
+
+    fn serve(&mut self, id: QueueId) {
         let now = self.now;
         let Some(mut queue) = self.queues.get_mut(&id) else { return };
         queue.is_dirty = false;
@@ -60,7 +73,7 @@ impl Queues {
         self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
         let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
         if has_leaving {
-            self.route_leaving(id, budget);
+            self.route_leaving(id);
             self.store_deaths(id);
         }
         if has_source {
@@ -212,12 +225,12 @@ impl Queues {
     }
 
     /// Routes a queue's dead letters or due messages on, in order, as far as they are in memory.
-    fn route_leaving(&mut self, id: QueueId, budget: &mut u32) {
+    fn route_leaving(&mut self, id: QueueId) {
         while let Some(queue) = self.queues.get_mut(&id)
             && let Some(next) = queue.leaving.front_mut()
         {
-            if *budget == 0 {
-                return self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, self.now);
+            if self.agenda.routed_on >= ROUTED_ON_MAX {
+                return self.agenda.defer(queue);
             }
             let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
             let message = next.entry.message;
@@ -239,7 +252,7 @@ impl Queues {
                 return;
             };
             queue.leaving.pop_front();
-            *budget -= 1;
+            self.agenda.routed_on += 1;
             match fetched {
                 Fetched::Message(message) => self.route_on(id, leaving, &message),
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Deleted),
@@ -288,6 +301,7 @@ impl Queues {
             .vhosts
             .get(&vhost)
             .map(|vhost| vhost.route(&exchange, &message, has_one_key, self.trace.is_on));
+        self.agenda.routed_on += route.as_ref().map_or(0, |route| route.queues.len().saturating_sub(1));
         let (cause, is_dead_letter) = (Some(entry.message), reason.is_some());
         let origin = Origin {
             cause,

@@ -78,8 +78,8 @@ impl Queues {
             }
             Definition::Policy { vhost: vhost_name, name, policy } => {
                 let Some(vhost) = self.vhosts.get_mut(&vhost_name) else { return Ok(false) };
-                vhost.policies.insert(name, policy);
-                self.apply_policies(&vhost_name);
+                vhost.policies.insert(name.clone(), policy);
+                self.policy_changed(&vhost_name, &name);
             }
             Definition::Exchange { vhost, name, spec, delayed } => {
                 self.store.journal.skip_ids(delayed.0);

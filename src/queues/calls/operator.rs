@@ -96,7 +96,7 @@ impl Queues {
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
         let is_new = self.vhost_mut(vhost)?.policies.insert(name.into(), policy).is_none();
-        self.apply_policies(vhost);
+        self.policy_changed(vhost, name);
         self.run();
         Ok(is_new)
     }
@@ -105,7 +105,7 @@ impl Queues {
     pub fn delete_policy(&mut self, vhost: &str, name: &str) -> Result<(), Error> {
         self.vhost_mut(vhost)?.policies.remove(name).ok_or_else(|| missing("policy", name))?;
         self.store.undefine(&record::key(record::POLICY, &[vhost, name]));
-        self.apply_policies(vhost);
+        self.policy_changed(vhost, name);
         self.run();
         Ok(())
     }
@@ -122,12 +122,21 @@ impl Queues {
         self.rng.next_u64()
     }
 
-    pub(super) fn apply_policies(&mut self, vhost_name: &str) {
+    /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No others can change.
+    pub(super) fn policy_changed(&mut self, vhost_name: &str, changed: &str) {
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return };
+        let policy = vhost.policies.get(changed);
+        let is_concerned = |name: &str, current: Option<&str>| {
+            current == Some(changed) || policy.is_some_and(|policy| policy.fits(name))
+        };
         for (name, exchange) in &mut vhost.exchanges {
-            exchange.apply_policy(exchange_named(vhost_name, name), &vhost.policies);
+            if is_concerned(name, exchange.policy.as_deref()) {
+                exchange.apply_policy(exchange_named(vhost_name, name), &vhost.policies);
+            }
         }
-        for queue in Vec::from_iter(vhost.queues.values().copied()) {
+        let queues = vhost.queues.values().filter_map(|id| self.queues.get(id));
+        let concerned = queues.filter(|queue| is_concerned(&queue.name, queue.policy.as_deref()));
+        for queue in Vec::from_iter(concerned.map(|queue| queue.id)) {
             self.apply_queue_policy(queue);
         }
     }

@@ -18,6 +18,8 @@ use crate::{
     SessionId, StreamOffset, Table, TopicRequest, Value,
 };
 
+/// `max.message.bytes` of a stream's topic: room for the largest body and its properties.
+const RECORD_BYTES_MAX: usize = 17 << 20;
 /// The most records that a reader is asked for at a time.
 const CREDIT_MAX: u32 = 256;
 /// A queue takes no more from its topic while it has this many ready messages, or this many bytes of their bodies.
@@ -190,6 +192,7 @@ impl Queues {
         let mut configs = vec![
             ("retention.ms", limit(settings.max_age.map(|age| age.as_millis() as u64))),
             ("retention.bytes", limit(settings.max_bytes)),
+            ("max.message.bytes", RECORD_BYTES_MAX.to_string()),
         ];
         // Within the bounds that Kafka allows.
         let segment_bytes = settings.segment_bytes.map(|bytes| bytes.clamp(1 << 20, i32::MAX as u64));

@@ -1,6 +1,6 @@
 //! Time, and what is due.
 
-use tabmq_base::time::{Duration, Instant};
+use tabmq_base::time::{Duration, Instant, earliest};
 
 use super::dispatch::CONSUMER_TIMEOUT;
 use crate::entry::NEVER;
@@ -10,7 +10,9 @@ use crate::{ErrorKind, Queues, SessionId};
 impl Queues {
     /// Sets the time, and does what is due. Cheap if nothing is. The server calls it before each input.
     pub fn tick(&mut self, now: Instant) {
-        self.now = self.now.max(now);
+        if now > self.now {
+            (self.now, self.agenda.routed_on) = (now, 0);
+        }
         while let Some(&(at, timer)) = self.agenda.timers.first()
             && at <= self.now
         {
@@ -25,13 +27,15 @@ impl Queues {
                 }
             }
         }
+        self.run_deferred();
         self.run();
     }
 
-    /// When `tick` is due. That is now while long work goes on in steps.
+    /// When `tick` is due. That is the next ms while long work goes on in steps.
     pub fn deadline(&self) -> Option<Instant> {
         let timer = self.agenda.timers.first().map(|(at, _)| *at);
-        if self.agenda.dirty.is_empty() { timer } else { Some(self.now) }
+        let step = self.agenda.deferred.front().map(|_| self.now + Duration::from_millis(1));
+        if self.agenda.dirty.is_empty() { earliest(timer, step) } else { Some(self.now) }
     }
 
     /// The time of the last `tick`.

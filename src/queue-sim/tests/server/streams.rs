@@ -176,6 +176,16 @@ fn an_exchange_feeds_a_topic_in_order_and_once() {
 }
 
 #[test]
+fn a_stream_that_makes_its_topic_takes_more_than_kafkas_default_size() {
+    let mut h = Harness::new(6, 1);
+    let socket = h.connect();
+    h.call(socket, declare_queue("t", stream()));
+    h.call(socket, confirm_select());
+    h.publish(socket, &message("", "t", body(1, 2_000_000)));
+    assert!(h.confirmed(socket, 1));
+}
+
+#[test]
 fn a_message_that_is_too_large_for_its_topic_gets_a_nack() {
     let mut h = Harness::new(6, 1);
     create_topic(&mut h, "t", 1, &[("max.message.bytes", "1000000")]);

@@ -1,5 +1,6 @@
 //! Expiry, length limits, delivery limits, and where a message goes then.
 
+use tabmq_base::time::Duration;
 use tabmq_queues::*;
 
 use crate::harness::*;
@@ -153,8 +154,9 @@ fn a_backlog_that_expires_at_once_is_routed_in_steps_and_in_order() {
     h.declare("dead", &[]);
     let words = Vec::from_iter((0..9000).map(|n| n.to_string())).join(" ");
     h.send("q", &words);
-    h.tick(tabmq_base::time::Instant(START.0 + 10));
-    assert_eq!((h.counts("dead").0, h.deadline()), (4096, Some(h.now())));
+    h.tick(START + Duration::from_millis(10));
+    assert_eq!((h.counts("dead").0, h.deadline()), (4096, Some(h.now() + Duration::from_millis(1))));
+    h.wait(2);
     assert_eq!(h.bodies("dead"), words);
 }
 
@@ -185,4 +187,25 @@ fn a_committed_rejection_holds_although_its_message_was_not_read_yet() {
         assert_eq!(h.bodies("q"), "");
         assert_eq!(deaths(&h.take("dead")), [expected]);
     }
+}
+
+#[test]
+fn dead_letters_that_multiply_are_made_in_steps_and_other_queues_get_their_turns() {
+    let mut h = Harness::new();
+    h.declare_x("all", "fanout", &[]);
+    for name in (0..11).map(|n| format!("loop{n}")) {
+        h.declare(&name, &[("x-message-ttl", int(0)), ("x-dead-letter-exchange", text("all"))]);
+        h.bind(A, "all", to_queue(&name, "")).unwrap();
+    }
+    h.declare("q", &dead_to("dead", &[("x-message-ttl", int(0))]));
+    h.declare("dead", &[]);
+    h.put(with(message("all", "", "many"), |it| it.delivery_mode = None));
+    let copies = |h: &Harness| h.queue("/", "loop0").unwrap().counters.published;
+    let first = copies(&h);
+    h.send("q", "one");
+    h.flush();
+    assert!(first < 4096 / 11 && copies(&h) == first, "no call adds to a step");
+    h.wait(12);
+    assert_eq!(h.bodies("dead"), "one");
+    assert!(copies(&h) > first);
 }

@@ -218,6 +218,20 @@ fn a_policy_applies_to_what_exists_and_survives_a_restart() {
 }
 
 #[test]
+fn a_policy_with_a_new_pattern_leaves_its_old_queues_to_the_next_policy() {
+    let mut h = Harness::new();
+    h.declare("a", &[]);
+    h.declare("b", &[]);
+    for (name, pattern, length) in [("all", "", 1), ("one", "^a", 2), ("one", "^b", 2)] {
+        let policy = Policy::new(pattern, "queues", length, table(&[("max-length", int(length))]));
+        h.put_policy("/", name, policy.unwrap()).unwrap();
+    }
+    h.send("a", "1 2 3");
+    h.send("b", "1 2 3");
+    assert_eq!([h.bodies("a"), h.bodies("b")], ["3", "2 3"]);
+}
+
+#[test]
 fn deleting_a_virtual_host_leaves_no_record_of_it() {
     let mut h = Harness::new();
     let before = h.log.records.len();
