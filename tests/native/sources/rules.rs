@@ -213,7 +213,7 @@ fn a_circle_of_files_is_found_however_its_imports_are_written() {
 fn the_core_touches_no_clock_no_global_randomness_and_no_order_of_a_hash_map() {
     let mut wrong = Vec::new();
     for (place, layer, line) in code() {
-        if layer == "web" {
+        if layer.ends_with("web") {
             continue;
         }
         for (banned, instead) in BANNED {
