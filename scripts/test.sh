@@ -38,7 +38,10 @@ ignored_tests() {
   "${test[@]}" "$@"
 }
 # Tests the simulator: it must find each known bug.
-step_bugs() { ignored_tests known_bugs; }
+step_bugs() {
+  ignored_tests known_bugs
+  cargo test --quiet --test simulation -- --ignored
+}
 # Kafka's Java client and tools, and kafka-python.
 step_clients() {
   if command -v javac >/dev/null && command -v mvn >/dev/null; then
