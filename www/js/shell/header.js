@@ -27,7 +27,7 @@ const icon = (/** @type {string} */ name) =>
 class Header extends View {
   static properties = { shown: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
   /** Play and Inspect open at the tab at which they were left. @type {Record<string, string>} */
-  #tabs = { inspect: TABS[0] }
+  #tabs = {}
 
   constructor() {
     super()
@@ -129,7 +129,10 @@ class Header extends View {
 
   /** @param {string} entry */
   #address(entry) {
-    return `#/${this.#tabs[entry] ?? entry}`
+    // Code, and Inspect at first, follow the switch of Play.
+    /** @type {Record<string, string>} */
+    const first = this.#tabs.play === 'rabbitmq' ? { inspect: 'queues', code: 'code/rabbitmq' } : { inspect: TABS[0] }
+    return `#/${this.#tabs[entry] ?? first[entry] ?? entry}`
   }
 
   #status() {

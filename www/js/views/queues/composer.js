@@ -60,7 +60,12 @@ export class Composer {
           source !== exchange ? [] : type === 'topic' ? filled(key) : key,
         )
       : queues.map(({ name }) => name)
-    return [...new Set(keys)].filter(Boolean).slice(0, SUGGESTIONS_MAX)
+    // The key for a binding of wildcards alone says nothing, so it comes last.
+    const isVague = (/** @type {string} */ key) => Number(type === 'topic' && /^x(\.x)*$/.test(key))
+    return [...new Set(keys)]
+      .filter(Boolean)
+      .sort((a, b) => isVague(a) - isVague(b))
+      .slice(0, SUGGESTIONS_MAX)
   }
 
   /** @param {Event} event @param {string} exchange @param {string} key @param {string} headers */

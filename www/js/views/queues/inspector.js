@@ -190,7 +190,12 @@ export class Inspector extends View {
         value: (one) => one[end],
         cell: (one) => link(end === 'source' ? 'exchange' : one.destination_type, vhost, one[end]),
       },
-      { id: 'key', label: t('queues.bindingKey'), value: keyText, cell: (one) => html`<code>${keyText(one)}</code>` },
+      {
+        id: 'key',
+        label: t('queues.bindingKey'),
+        value: keyText,
+        cell: (one) => (keyText(one) ? html`<code>${keyText(one)}</code>` : t('queues.noKey')),
+      },
       {
         id: 'actions',
         label: '',
