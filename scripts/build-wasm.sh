@@ -7,8 +7,7 @@ cd "$ROOT"
 
 case $#-${1-}-${2-} in
   3-sdk-release | 3-sdk-quick) what="the engine" crate=web name=tabmq profile=$2 options=(--omit-default-module-path) ;;
-  3-queues-release) what="the queue server" crate=queue-web name=queues profile=lab options=(--omit-default-module-path) ;;
-  3-queues-quick) what="the queue server" crate=queue-web name=queues profile=quick options=(--omit-default-module-path) ;;
+  3-queues-release | 3-queues-quick) what="the queue server" crate=queue-web name=queues profile=$2 options=(--omit-default-module-path) ;;
   3-lab-release) what="the Lab" crate=lab name=lab profile=lab options=() ;;
   3-lab-quick) what="the Lab" crate=lab name=lab profile=quick options=() ;;
   *) die "usage: scripts/build-wasm.sh sdk|queues|lab release|quick FOLDER" ;;

@@ -92,6 +92,6 @@ export function read(options, help, args) {
   try {
     return parseArgs({ options, ...(args && { args }) }).values
   } catch (error) {
-    refuse(`${error.message.split('. ')[0]}. See ${help} --help`, 2)
+    refuse(`${error.message.split(/\.\s/)[0]}. See ${help} --help`, 2)
   }
 }
