@@ -81,13 +81,16 @@ export class Connection {
   #lastChannel = 0
 
   constructor(url, log, options) {
-    Object.assign(this, { url: new URL(url), log, options })
+    this.url = new URL(url)
+    this.log = log
+    this.options = options
   }
 
   async dial() {
     this.socket?.destroy()
     const socket = connect({ host: this.url.hostname, port: Number(this.url.port), noDelay: true })
-    Object.assign(this, { socket, isEnded: false, received: Buffer.alloc(0), inboxes: new Map() })
+    this.socket = socket
+    Object.assign(this, { isEnded: false, received: Buffer.alloc(0), inboxes: new Map() })
     socket.on('error', () => {})
     socket.on('close', () => socket === this.socket && Object.assign(this, { isEnded: true, isOpen: false }))
     socket.on('data', (bytes) => this.#receive(bytes))
@@ -182,7 +185,9 @@ class Channel {
   #consumers = 0
 
   constructor(connection, number) {
-    Object.assign(this, { connection, number, log: connection.log })
+    this.connection = connection
+    this.number = number
+    this.log = connection.log
   }
 
   async open() {
