@@ -1,7 +1,6 @@
 //! The channels of a connection, with the sums and deadlines that are bounded for all of them together.
 
-use std::collections::BTreeMap;
-
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::{ConnectionId, SessionId};
 
@@ -15,9 +14,9 @@ pub struct Channels {
     connection: ConnectionId,
     /// The negotiated `channel_max`. As in RabbitMQ it limits how many are open, not their numbers.
     pub count_max: u16,
-    by_number: BTreeMap<u16, Box<Channel>>,
+    by_number: SortedMap<u16, Box<Channel>>,
     /// When each draining channel stops waiting.
-    drains: BTreeMap<u16, Instant>,
+    drains: SortedMap<u16, Instant>,
     pending_replies: usize,
     held_bytes: usize,
 }
@@ -27,8 +26,8 @@ impl Channels {
         Self {
             connection,
             count_max: 0,
-            by_number: BTreeMap::new(),
-            drains: BTreeMap::new(),
+            by_number: SortedMap::new(),
+            drains: SortedMap::new(),
             pending_replies: 0,
             held_bytes: 0,
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use tabmq_base::sorted::SortedMap;
 use tabmq_queues::{ConsumerId, DeliveryId};
 
 use crate::exception::{Code, Exception};
@@ -16,9 +17,9 @@ struct Consumer {
 #[derive(Debug, Clone, Default)]
 pub struct Consumers {
     /// Those that are not cancelled. The tag of a cancelled one is free at once.
-    active: BTreeMap<Bytes, ConsumerId>,
+    active: SortedMap<Bytes, ConsumerId>,
     /// Also the cancelled ones whose last deliveries may still come.
-    all: BTreeMap<ConsumerId, Consumer>,
+    all: SortedMap<ConsumerId, Consumer>,
 }
 
 impl Consumers {

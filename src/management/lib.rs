@@ -28,8 +28,9 @@ mod topology;
 mod transfer;
 mod url;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_queues::{ConnectionId, Output, Queues, SessionId};
 
@@ -60,7 +61,7 @@ pub struct Request {
 /// The requests that are under way.
 #[derive(Debug, Clone, Default)]
 pub struct Management {
-    waiting: BTreeMap<ConnectionId, Waiting>,
+    waiting: SortedMap<ConnectionId, Waiting>,
     responses: VecDeque<(ConnectionId, Response)>,
     blocked: Option<&'static str>,
 }

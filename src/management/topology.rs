@@ -77,7 +77,7 @@ pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         let mut queues: Vec<_> = call.queues.queues(&vhost).collect();
-        queues.sort_by_key(|queue| queue.name);
+        queues.sort_unstable_by_key(|queue| queue.name);
         list.extend(queues.iter().map(|queue| queue_json(call.queues, &vhost, queue)));
     }
     Ok(list.into())

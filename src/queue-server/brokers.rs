@@ -1,8 +1,9 @@
 //! The server's connections to brokers. Three clients number their own; the host sees one range of numbers.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::convert::Infallible;
 
+use tabmq_base::sorted::SortedSet;
 use tabmq_client::{ClientInput, ConnId, NetOutput};
 
 /// The client that a connection belongs to.
@@ -23,7 +24,7 @@ const COUNT: u64 = OWNERS.len() as u64;
 #[derive(Debug, Clone, Default)]
 pub struct Brokers {
     /// By the host's numbers.
-    open: BTreeSet<ConnId>,
+    open: SortedSet<ConnId>,
     outputs: VecDeque<NetOutput>,
 }
 

@@ -1,7 +1,8 @@
 //! The requests of the management API. Each gets exactly one response.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_client::CallId;
 use tabmq_management::{Management, Request, Response};
@@ -19,9 +20,9 @@ const REQUESTS_MAX: usize = 10_000;
 pub struct Requests {
     management: Management,
     /// Those that wait for the queues to be loaded.
-    waiting: BTreeMap<ConnectionId, Request>,
+    waiting: SortedMap<ConnectionId, Request>,
     /// Those without a response, with their deadlines, which grow with the ids.
-    unanswered: BTreeMap<ConnectionId, (CallId, Instant)>,
+    unanswered: SortedMap<ConnectionId, (CallId, Instant)>,
     /// The number of those that `management` has not finished, also after their deadlines.
     begun: usize,
 }
@@ -44,7 +45,7 @@ impl Requests {
 
     /// Begins the waiting requests.
     pub fn start(&mut self, now: Instant, queues: &mut Queues) {
-        while let Some((connection, request)) = self.waiting.pop_first() {
+        for (connection, request) in std::mem::take(&mut self.waiting) {
             self.begun += 1;
             self.management.request(now, connection, request, queues);
         }
@@ -68,8 +69,10 @@ impl Requests {
                 self.unanswered.remove(&connection).map(|(call, _)| Output::Response(call, response)),
             );
         }
-        while let Some(oldest) = self.unanswered.first_entry().filter(|oldest| oldest.get().1 <= now) {
-            let (connection, (call, _)) = oldest.remove_entry();
+        while let Some((&connection, &(call, _))) =
+            self.unanswered.iter().next().filter(|(_, (_, due))| *due <= now)
+        {
+            self.unanswered.remove(&connection);
             self.waiting.remove(&connection);
             outputs.push_back(unavailable(call, "The journal was not available for 30 s."));
         }

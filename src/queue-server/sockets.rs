@@ -1,8 +1,9 @@
 //! The sockets of clients: their protocols, timers and windows. A turn touches only the sockets that it concerns.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::{ConnectionId, Queues};
 
@@ -39,10 +40,10 @@ struct Waiting {
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub struct Sockets {
-    connections: BTreeMap<SocketId, ConnectionId>,
-    waiting: BTreeMap<ConnectionId, Waiting>,
-    open: BTreeMap<ConnectionId, Socket>,
-    timers: BTreeSet<(Instant, ConnectionId)>,
+    connections: SortedMap<SocketId, ConnectionId>,
+    waiting: SortedMap<ConnectionId, Waiting>,
+    open: SortedMap<ConnectionId, Socket>,
+    timers: SortedSet<(Instant, ConnectionId)>,
     /// Those that may have something for the host.
     touched: Vec<ConnectionId>,
     /// Those that were told of a block, in that order.
@@ -62,7 +63,8 @@ impl Sockets {
 
     /// Begins to serve the oldest waiting socket. Returns it with the bytes that it has received.
     pub fn start(&mut self, now: Instant) -> Option<(SocketId, Vec<Bytes>)> {
-        let (connection, Waiting { id, name, received }) = self.waiting.pop_first()?;
+        let connection = *self.waiting.keys().next()?;
+        let Waiting { id, name, received } = self.waiting.remove(&connection)?;
         let protocol = Protocol::new(now, connection, name);
         let socket = Socket {
             id,

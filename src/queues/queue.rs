@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
 use crate::entry::{Entry, NEVER, QueueId};
@@ -55,7 +56,7 @@ pub(crate) struct Source {
     /// The records that it was asked for and has not given.
     pub credit: u32,
     /// The next offset of each partition from which a record was taken.
-    pub positions: BTreeMap<i32, i64>,
+    pub positions: SortedMap<i32, i64>,
 }
 
 /// See the file's head.

@@ -1,6 +1,6 @@
 //! The messages of a queue that wait for a consumer, in the order of delivery.
 
-use std::collections::BTreeMap;
+use tabmq_base::sorted::SortedMap;
 
 use crate::MessageId;
 use crate::entry::Entry;
@@ -11,7 +11,7 @@ use crate::mutation::{Mutation, mutated};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ready {
     /// By `Entry::level`. A level stays when it is empty.
-    levels: BTreeMap<u8, IdMap<Entry>>,
+    levels: SortedMap<u8, IdMap<Entry>>,
     len: u64,
     bytes: u64,
     /// In a quorum queue the lower level gets every third turn. This counts the higher one's turns in a row.

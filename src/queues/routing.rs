@@ -147,7 +147,8 @@ impl Bindings {
             ExchangeKind::Headers => {
                 // Reversed, so that the first of two equal names stays.
                 let fields = headers.into_iter().flat_map(|headers| headers.0.iter().rev());
-                let headers = fields.map(|(name, value)| (name, value)).collect();
+                let mut headers = BTreeMap::new();
+                headers.extend(fields.map(|(name, value)| (name, value)));
                 self.iter().filter(|binding| fits(&binding.arguments, &headers)).for_each(found);
             }
         }

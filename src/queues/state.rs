@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use tabmq_base::rng::Rng;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
 
 use crate::entry::{Entry, QueueId};
@@ -22,10 +23,10 @@ pub struct Queues {
     pub(crate) rng: Rng,
     pub(crate) store: Store,
     pub(crate) loading: Loading,
-    pub(crate) users: BTreeMap<Name, User>,
-    pub(crate) vhosts: BTreeMap<Name, Vhost>,
+    pub(crate) users: SortedMap<Name, User>,
+    pub(crate) vhosts: SortedMap<Name, Vhost>,
     pub(crate) queues: BTreeMap<QueueId, Box<Queue>>,
-    pub(crate) connections: BTreeMap<ConnectionId, Connection>,
+    pub(crate) connections: SortedMap<ConnectionId, Connection>,
     pub(crate) sessions: BTreeMap<SessionId, Box<Session>>,
     pub(crate) consumers: BTreeMap<ConsumerId, Consumer>,
     pub(crate) agenda: Agenda,
@@ -43,10 +44,10 @@ impl Queues {
             rng: Rng::new(options.seed),
             store: Store::new(options.cache_bytes),
             loading: Loading::default(),
-            users: BTreeMap::new(),
-            vhosts: BTreeMap::new(),
+            users: SortedMap::new(),
+            vhosts: SortedMap::new(),
             queues: BTreeMap::new(),
-            connections: BTreeMap::new(),
+            connections: SortedMap::new(),
             sessions: BTreeMap::new(),
             consumers: BTreeMap::new(),
             agenda: Agenda::default(),
@@ -93,7 +94,7 @@ pub(crate) struct Agenda {
     pub listed: VecDeque<SessionId>,
     /// Those that wait for a commit, a read or a topic.
     pub waiting_queues: BTreeSet<QueueId>,
-    pub waiting_sessions: BTreeSet<SessionId>,
+    pub waiting_sessions: SortedSet<SessionId>,
     /// Outputs of no session.
     pub outputs: VecDeque<Output>,
     /// Those that wait for nothing.
@@ -175,7 +176,7 @@ pub(crate) struct Appending {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Topics {
     /// Each with its number of records.
-    pub known: BTreeMap<Name, u64>,
+    pub known: SortedMap<Name, u64>,
     /// True while dead letters wait for the first list after loading, because some may be for a topic.
     pub is_listing: bool,
     pub requests: VecDeque<TopicRequest>,
@@ -184,7 +185,7 @@ pub(crate) struct Topics {
     pub appending: BTreeMap<MessageId, Appending>,
     pub appending_bytes: usize,
     /// The readers of queues with `x-kafka-topic`. That of a stream's consumer has the consumer's number.
-    pub sources: BTreeMap<ReaderId, QueueId>,
+    pub sources: SortedMap<ReaderId, QueueId>,
 }
 
 /// A pass that writes old messages again, in steps.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Duration;
 
 use crate::entry::QueueId;
@@ -52,7 +53,7 @@ pub(crate) struct Route {
 pub(crate) struct Vhost {
     pub spec: VhostSpec,
     /// By user.
-    pub permissions: BTreeMap<Name, Permission>,
+    pub permissions: SortedMap<Name, Permission>,
     pub policies: BTreeMap<Name, Policy>,
     pub exchanges: BTreeMap<Name, Exchange>,
     pub queues: BTreeMap<Name, QueueId>,
@@ -75,7 +76,7 @@ impl Vhost {
         exchanges.extend(built_in);
         Self {
             spec,
-            permissions: BTreeMap::new(),
+            permissions: SortedMap::new(),
             policies: BTreeMap::new(),
             exchanges,
             queues: BTreeMap::new(),

@@ -14,7 +14,7 @@ export function openQueues(options: JournalOptions): Promise<Queues>
 export interface QueuesOptions {
   /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while these queues are open. */
   definitions?: Definitions | string
-  /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 64 MiB. */
+  /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 16 MiB. */
   cacheBytes?: number
   /** The time in which the server must have loaded, also after `start`, in ms. Default: 60000. */
   timeout?: number

@@ -1,7 +1,8 @@
 //! Tells the queues which topics exist, and how many records each has: every few seconds, and on request.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_client::net::{Lane, Net, Tag};
@@ -46,7 +47,7 @@ struct Count {
 #[derive(Debug, Clone, Default)]
 pub struct Catalog {
     /// What the queues were told.
-    topics: BTreeMap<Name, u64>,
+    topics: SortedMap<Name, u64>,
     /// The number of the last round that has begun.
     round: u64,
     due_at: Instant,
@@ -54,9 +55,9 @@ pub struct Catalog {
     /// False after a failure, when any broker is asked.
     asks_any: bool,
     /// The round whose offsets are awaited.
-    counts: Option<BTreeMap<Name, Count>>,
+    counts: Option<SortedMap<Name, Count>>,
     /// Its requests, each with the sign of its offsets.
-    lookups: BTreeMap<Tag, i64>,
+    lookups: SortedMap<Tag, i64>,
     waiters: VecDeque<Waiter>,
 }
 
@@ -91,8 +92,8 @@ impl Catalog {
     }
 
     /// Returns the round.
-    fn publish(&mut self, counts: BTreeMap<Name, Count>, queues: &mut Queues) -> u64 {
-        let mut topics = BTreeMap::new();
+    fn publish(&mut self, counts: SortedMap<Name, Count>, queues: &mut Queues) -> u64 {
+        let mut topics = SortedMap::new();
         for (name, count) in counts {
             let last = self.topics.get(&name).copied().unwrap_or(0);
             topics.insert(name, if count.offsets_missing == 0 { count.records.max(0) as u64 } else { last });
@@ -133,8 +134,8 @@ impl Catalog {
     }
 
     fn count(&mut self, now: Instant, net: &mut Net, mut body: MetadataResponse) {
-        let (mut counts, mut partitions) = (BTreeMap::new(), 0);
-        let mut by_leader: BTreeMap<BrokerId, Vec<ListOffsetsTopic>> = BTreeMap::new();
+        let (mut counts, mut partitions) = (SortedMap::new(), 0);
+        let mut by_leader: SortedMap<BrokerId, Vec<ListOffsetsTopic>> = SortedMap::new();
         for topic in std::mem::take(&mut body.topics) {
             let is_listed = topic.error_code == 0 && !topic.is_internal;
             let Some(name) = topic.name.filter(|name| is_listed && name.as_str() != JOURNAL_TOPIC) else {

@@ -1,8 +1,9 @@
 //! Creates and deletes the topics of streams, and appends to them. The changes of one topic take effect in order.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::Compression;
 use tabmq_client::net::{Net, Tag};
@@ -51,10 +52,10 @@ struct Topic {
 /// See the file's head.
 #[derive(Clone)]
 pub struct Changes {
-    topics: BTreeMap<Name, Topic>,
+    topics: SortedMap<Name, Topic>,
     /// The topics whose `waiting` is not empty.
-    busy: BTreeSet<Name>,
-    requests: BTreeMap<Tag, Name>,
+    busy: SortedSet<Name>,
+    requests: SortedMap<Tag, Name>,
     /// The topic of each append that the producer has.
     appends: BTreeMap<u64, Name>,
     producer: Producer,

@@ -1,8 +1,9 @@
 //! One reader of a topic: its position in each partition, and the records that wait for its credit.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{TopicName, Uuid};
 use tabmq_client::net::TopicMeta;
@@ -110,7 +111,7 @@ pub struct Reader {
     /// The id of the topic that `cursors` belong to; `None` until there is one.
     pub topic_id: Option<Uuid>,
     /// By partition.
-    pub cursors: BTreeMap<i32, Cursor>,
+    pub cursors: SortedMap<i32, Cursor>,
     /// Until its starts are known, when it gives up waiting for them.
     pub opens_until: Option<Instant>,
     /// The id of the topic that had the name before. A broker that lags behind may still name it.
@@ -132,7 +133,7 @@ impl Reader {
         positions: Vec<(i32, i64)>,
         opens_until: Instant,
     ) -> Self {
-        let mut cursors = BTreeMap::new();
+        let mut cursors = SortedMap::new();
         cursors
             .extend(positions.into_iter().map(|(index, offset)| (index, Cursor::new(Position::At(offset)))));
         let (ready, decoded) = Default::default();

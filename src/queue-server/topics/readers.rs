@@ -4,8 +4,7 @@
 //! end of their logs, and one that does not wait, for the others. A Fetch names a partition once, so the cursors at the same
 //! offset share it, and the others take turns.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, TopicName};
 use tabmq_client::net::{Lane, Net, Tag};
@@ -37,16 +36,16 @@ struct Asked {
     readers: Vec<ReaderId>,
 }
 
-type Plan = BTreeMap<(TopicName, i32), Asked>;
+type Plan = SortedMap<(TopicName, i32), Asked>;
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub struct Readers {
-    readers: BTreeMap<ReaderId, Reader>,
+    readers: SortedMap<ReaderId, Reader>,
     /// The number of readers of each topic.
-    topics: BTreeMap<TopicName, usize>,
-    lookups: BTreeMap<Tag, Asked>,
-    fetches: BTreeMap<Tag, (Route, Plan)>,
+    topics: SortedMap<TopicName, usize>,
+    lookups: SortedMap<Tag, Asked>,
+    fetches: SortedMap<Tag, (Route, Plan)>,
     /// When the cursors are looked at next.
     due_at: Option<Instant>,
     metadata_version: u64,
@@ -110,10 +109,10 @@ impl Readers {
             return;
         }
         self.due_at = None;
-        let mut plans = BTreeMap::new();
-        let taken: BTreeSet<Route> = self.fetches.values().map(|(route, _)| *route).collect();
-        let (later, earlier) =
-            (self.readers.range(ReaderId(self.first)..), self.readers.range(..ReaderId(self.first)));
+        let mut plans = SortedMap::new();
+        let taken: SortedSet<Route> = self.fetches.values().map(|(route, _)| *route).collect();
+        let later = self.readers.range(ReaderId(self.first)..);
+        let earlier = self.readers.iter().take_while(|(id, _)| id.0 < self.first);
         let mut left_out = None;
         for id in later.chain(earlier).map(|(id, _)| *id).collect::<Vec<_>>() {
             if self.follow(now, net, id, queues, &is_busy) && !self.plan(now, net, id, &taken, &mut plans) {
@@ -169,8 +168,8 @@ impl Readers {
         now: Instant,
         net: &mut Net,
         id: ReaderId,
-        taken: &BTreeSet<Route>,
-        plans: &mut BTreeMap<Route, Plan>,
+        taken: &SortedSet<Route>,
+        plans: &mut SortedMap<Route, Plan>,
     ) -> bool {
         let Some(reader) = self.readers.get_mut(&id) else { return true };
         let Some(topic_id) = reader.topic_id else { return true };
@@ -237,7 +236,7 @@ impl Readers {
             });
         }
         let Some((_, mut plan)) = self.fetches.remove(&tag) else { return };
-        let mut names = BTreeMap::new();
+        let mut names = SortedMap::new();
         names.extend(plan.values().map(|asked| (asked.partition.topic_id, asked.partition.topic.clone())));
         let topics = if let Ok(Response::Fetch(body)) = answer { body.responses } else { Vec::new() };
         for topic in topics {

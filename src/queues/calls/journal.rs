@@ -1,7 +1,8 @@
 //! The server's calls for the journal: writing, reading again, trimming, and a full disk.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+
+use tabmq_base::sorted::{SortedMap, SortedSet};
 
 use crate::entry::{Entry, QueueId};
 use crate::session::Pending;
@@ -84,7 +85,7 @@ impl Queues {
     /// Those behind them go back too, which keeps the order.
     fn recall_uncommitted(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
-        let (mut recalled, mut consumers) = (Vec::new(), BTreeSet::new());
+        let (mut recalled, mut consumers) = (Vec::new(), SortedSet::new());
         session.outputs.retain(|pending| match pending {
             Pending::Delivery(outgoing)
                 if outgoing.consumer.is_some_and(|consumer| {
@@ -138,8 +139,8 @@ impl Queues {
     }
 
     /// The ready and the held entries of these messages, whose ids rise.
-    fn entries_of(&self, messages: &[MessageId]) -> BTreeMap<MessageId, Vec<(QueueId, Entry)>> {
-        let mut found = BTreeMap::new();
+    fn entries_of(&self, messages: &[MessageId]) -> SortedMap<MessageId, Vec<(QueueId, Entry)>> {
+        let mut found = SortedMap::new();
         found.extend(messages.iter().map(|id| (*id, Vec::new())));
         let (Some(first), Some(last)) = (messages.first(), messages.last()) else { return found };
         for queue in self.queues.values() {

@@ -1,7 +1,6 @@
 //! Loading the journal.
 
-use std::collections::BTreeMap;
-
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
 use super::checks::{exchange_named, queue_named};
@@ -28,7 +27,7 @@ impl Queues {
         self.store.journal.skip_ids(now.0.saturating_mul(IDS_PER_MS).min(1 << 52));
         let definitions = self.store.loaded_definitions();
         let is_new = definitions.is_empty();
-        let (mut orphans, mut positions) = (Vec::new(), BTreeMap::new());
+        let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
         for (key, value) in definitions {
             if !self.restore(Definition::read(key.clone(), value)?, &mut positions)? {
                 orphans.push(key);
@@ -64,7 +63,7 @@ impl Queues {
     fn restore(
         &mut self,
         definition: Definition,
-        positions: &mut BTreeMap<QueueId, BTreeMap<i32, i64>>,
+        positions: &mut SortedMap<QueueId, SortedMap<i32, i64>>,
     ) -> Result<bool, LoadError> {
         match definition {
             Definition::Vhost { name, spec } => drop(self.vhosts.insert(name, Vhost::new(spec))),

@@ -1,6 +1,6 @@
 //! Kafka's topics: as streams, and as the sources of queues with `x-kafka-topic`.
 
-use std::collections::BTreeMap;
+use tabmq_base::sorted::SortedMap;
 
 use super::checks::refuse;
 use super::dispatch::CONSUMER_TIMEOUT;
@@ -177,7 +177,7 @@ impl Queues {
     /// Asks for what a new queue needs of Kafka.
     pub(super) fn open_topics(&mut self, id: QueueId, session: Option<SessionId>) {
         self.create_topic(id, session);
-        self.open_source(id, BTreeMap::new());
+        self.open_source(id, SortedMap::new());
     }
 
     /// Asks for the topic, if this queue is a stream.
@@ -398,7 +398,7 @@ impl Queues {
     }
 
     /// Begins to read the topic, if this queue has `x-kafka-topic`.
-    pub(super) fn open_source(&mut self, id: QueueId, positions: BTreeMap<i32, i64>) {
+    pub(super) fn open_source(&mut self, id: QueueId, positions: SortedMap<i32, i64>) {
         let reader = ReaderId(self.next_id());
         let Some(queue) = self.queues.get_mut(&id) else { return };
         let Some(topic) = queue.settings.source_topic.clone() else { return };

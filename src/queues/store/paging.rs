@@ -3,11 +3,12 @@
 //! Who needs one takes a lease, which keeps the content in the journal until `redeem` or `end_lease`. The live messages that come
 //! with the same fetch go into the cache, which is the read-ahead.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+
+use tabmq_base::sorted::SortedMap;
 
 use super::record::{self, Key};
 use super::state::{Fetched, Store, Wanted};
@@ -24,7 +25,7 @@ impl Store {
         });
         let wanted = self.wanted.entry(id).or_insert_with(|| {
             self.wanted_order.extend(result.is_none().then_some(id));
-            Wanted { leases: 0, cursor, pieces: BTreeMap::new(), result }
+            Wanted { leases: 0, cursor, pieces: SortedMap::new(), result }
         });
         wanted.leases += 1;
     }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use tabmq_base::sorted::SortedMap;
+
 use super::extent::Extent;
 use super::journal::{Journal, Mark};
 use crate::id_map::{IdMap, Keyed};
@@ -65,7 +67,7 @@ pub(super) struct Wanted {
     pub leases: u32,
     /// Where reading goes on.
     pub cursor: i64,
-    pub pieces: BTreeMap<u32, Bytes>,
+    pub pieces: SortedMap<u32, Bytes>,
     pub result: Option<Fetched>,
 }
 

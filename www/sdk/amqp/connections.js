@@ -13,7 +13,8 @@ export class Connections {
     const close = client.close.bind(client)
     client.close = () => {
       // Browsers don't tell the other end of a port that it was closed.
-      if (forget()) client.postMessage(null)
+      if (this.#ports.has(client)) client.postMessage(null)
+      forget()
       close()
     }
     client.addEventListener('close', forget)

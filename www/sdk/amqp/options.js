@@ -27,7 +27,7 @@ const ssl = {
 
 const COMMON = {
   definitions,
-  cacheBytes: by(whole(1 << 20, 1 << 30), 64 << 20),
+  cacheBytes: by(whole(1 << 20, 1 << 30), 16 << 20),
   timeout: by(whole(100, DAY_MS), 60000),
   signal: abortSignal,
   wasmUrl: url,
