@@ -38,8 +38,9 @@ const inNode = async (brokers) =>
 /** @param {number} brokers */
 async function inTab(brokers) {
   const browser = await openChromium()
+  const page = await browser.open()
   /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
-  const call = callsOf(await browser.open())
+  const call = callsOf(page)
   await call('open', brokers)
   /** @type {Setup} */
   const setup = {
@@ -47,7 +48,7 @@ async function inTab(brokers) {
     fill: (round) => call('fill', round),
     empty: (round) => call('empty', round),
   }
-  return { browser, setup }
+  return { browser, page, setup }
 }
 
 /** The rates of each kind of work, round by round. They take turns, so that other load slows all. @param {(() => Promise<number>)[]} works */
@@ -101,9 +102,10 @@ async function underLoad() {
 }
 
 async function backlog() {
-  const { browser, setup } = await inTab(1)
+  const { browser, page, setup } = await inTab(1)
   /** The memory of the tab's process, which has the page, the broker and the queue server. */
   async function megabytes() {
+    await page.requestGC()
     const tabs = (await browser.processes()).filter(({ type }) => type === 'renderer')
     const statuses = await Promise.all(tabs.map(({ id }) => readFile(`/proc/${id}/status`, 'utf8')))
     return Math.max(...statuses.map((status) => (Number(/RssAnon:\s*(\d+)/.exec(status)?.[1]) * 1024) / 1e6))
