@@ -8,8 +8,10 @@ use tabmq_base::types::BrokerId;
 use tabmq_log::io::IoError;
 
 use super::contest;
-use super::run::VOTERS;
 use super::world::World;
+
+/// The number of voters at the beginning.
+pub(super) const VOTERS: usize = 3;
 
 /// One fault.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::Broker;
 
-use super::fault::{self, Fault};
+use super::fault::{self, Fault, VOTERS};
 use super::invariants::{Checker, Violation, all_caught_up, metadata_caught_up};
 use super::schedule::Schedule;
 use super::workload::{CONSUMERS, Workload};
@@ -25,8 +25,6 @@ const TURNS_MAX: u64 = 1_000_000;
 /// and group has caught up. The slowest timeouts in it are a producer's delivery timeout (8 s) and a rebalance that
 /// waits for a dead member.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
-/// The number of voters at the beginning.
-pub(super) const VOTERS: usize = 3;
 
 /// The plan of a run, which its seed determines.
 #[derive(Debug, Clone)]

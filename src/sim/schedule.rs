@@ -4,9 +4,8 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::Broker;
 
-use super::fault::{Fault, FaultKind};
+use super::fault::{Fault, FaultKind, VOTERS};
 use super::invariants::{Checker, metadata_caught_up};
-use super::run::VOTERS;
 use super::world::World;
 
 /// A broker notices every pause that is at least this long: a session in the profile `lab`.

@@ -27,7 +27,7 @@ const CIRCLES: &[(&str, &[&str])] = &[
     ("controller", &["quotas", "record", "topics"]),
     ("log", &["cleaner", "config", "partition_log", "truncation"]),
     ("protocol", &["api", "wire"]),
-    ("sim", &["fault", "invariants", "run", "schedule", "workload"]),
+    ("sim", &["fault", "invariants", "run", "workload"]),
 ];
 
 fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
