@@ -101,7 +101,9 @@ impl Store {
                 continue;
             }
             let offset = self.contents.get(id.0).map_or(0, |content| content.offset);
-            let has_more = !wanted.pieces.is_empty() && offsets.end < self.extent.end();
+            // A message can leave the cache when its first piece is committed, and its last one is not.
+            let is_at_end = offsets.end >= self.extent.end() && self.journal.uncommitted_bytes() == 0;
+            let has_more = !wanted.pieces.is_empty() && !is_at_end;
             if offset >= offsets.end || has_more || may_move {
                 wanted.cursor = offsets.end.max(offset);
             } else {

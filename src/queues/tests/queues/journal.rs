@@ -185,6 +185,19 @@ fn a_large_body_is_whole_or_gone_after_a_crash_between_its_batches() {
 }
 
 #[test]
+fn a_large_body_that_leaves_the_cache_between_its_batches_is_delivered() {
+    let large: String = (0..3000).map(kib).collect();
+    for batches in 0..7 {
+        let mut h = backlog(0, &[], 0);
+        h.publish(A, message("", "q", &large), None).unwrap();
+        (0..batches).for_each(|_| _ = h.commit());
+        h.subscribe(B, "q", prefetch(1));
+        let delivered = h.deliveries();
+        assert!(delivered.len() == 1 && delivered[0].message.body == large, "after {batches} batches");
+    }
+}
+
+#[test]
 fn a_transaction_larger_than_a_batch_is_all_or_nothing() {
     for batches in 0.. {
         let mut h = backlog(1 << 20, &[], 1);
