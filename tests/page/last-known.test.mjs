@@ -17,6 +17,7 @@ const sentence = (lang, key, facts = {}) =>
   new RegExp(
     CATALOGUES[lang][key]
       .replace(/[.*+?^$()|[\]\\]/g, '\\$&')
+      .replace(/\{([가-힣]+)\/([가-힣]+)\}/g, '(?:$1|$2)')
       .replace(/\{(\w+)\}/g, (_, name) => (facts[name] === undefined ? '.+?' : String(facts[name]))),
   )
 
