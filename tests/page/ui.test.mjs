@@ -74,6 +74,7 @@ testMore('the page of npx tabmq --ui plays with the queues in Node, and adds no 
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []
   const page = await (await openChromium(t)).open(`${url}&lang=en#/rabbitmq`)
+  await page.click('[data-do=start-server]')
   await says(page, '[data-sentence]', /has no queue/)
   await page.click('[data-do=example]')
   await page.waitForSelector('.qp-consumer.running [data-do=kill-cook]')

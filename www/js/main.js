@@ -42,6 +42,7 @@ try {
   )
   // A reload must not take the cluster over again.
   if (option('takeOver')) history.replaceState(null, '', withOption('takeOver', null))
+  app.isPlayground = !app.source.isFar && (storage === 'memory' || isOwn(name))
   app.store = new Store(app.source)
   measureLags()
   explainWaits(hindranceOfChanges)
@@ -54,9 +55,8 @@ try {
   } else makeClients()
   await shell.opened(performance.now() - started)
   document.body.dataset.ready = 'true'
-  // A link with a scenario must not start the demo, and the cluster of a test or of an app must not get its topic.
-  const isDemo = option('demo') !== 'off' && !hasScenario && !app.source.isFar
-  if (isDemo && (storage === 'memory' || isOwn(name))) await app.demo.begin()
+  // A link with a scenario must not start the demo.
+  if (app.isPlayground && option('demo') !== 'off' && !hasScenario) await app.demo.begin()
 } catch (error) {
   console.warn(error)
   shell.failure = { error, cluster: name }

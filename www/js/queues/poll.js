@@ -36,11 +36,13 @@ export class Poll {
       this.refresh()
     }
     this.#host.own(server.onChange(changed))
-    this.#host.own(app.store.every(EVERY_MS, () => (this.silence ? changed() : this.refresh())))
+    // The server's state shows a failure.
+    const open = () => server.waitsForUser || server.open().then(changed, () => {})
+    const tick = () => (server.state === 'loading' ? open() : this.silence ? changed() : this.refresh())
+    this.#host.own(app.store.every(EVERY_MS, tick))
     document.addEventListener('visibilitychange', changed)
     this.#host.own(() => document.removeEventListener('visibilitychange', changed))
-    // The server's state shows a failure.
-    server.open().then(changed, () => {})
+    open()
   }
 
   /** For `lastKnown`; null while the value is current. @returns {import('../state/sources.js').Silence | null} */

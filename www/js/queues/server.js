@@ -1,4 +1,5 @@
-// The queue server of the open cluster, for all views of queues. It starts when the first of them is opened.
+// The queue server of the open cluster, for all views of queues. It starts with the first of them, but in a cluster of an
+// app or a test that has no queues only when the user asks.
 import { openQueues } from '../../sdk/amqp.js'
 import { app } from '../app.js'
 import { addTexts, explain, t } from '../i18n/index.js'
@@ -7,6 +8,8 @@ import { Notifier } from '../notifier.js'
 await Promise.all([addTexts('queues'), addTexts('queues-views')])
 
 /** @typedef {import('../../sdk/amqp.js').Queues} Queues */
+
+export const JOURNAL = '__queues'
 
 /** The path of the management API with these names: path`queues/${vhost}/${name}`. @param {TemplateStringsArray} parts @param {string[]} names */
 export const path = (parts, ...names) => String.raw(parts, ...names.map(encodeURIComponent))
@@ -22,7 +25,12 @@ class Server extends Notifier {
 
   /** @returns {Queues['state']} */
   get state() {
-    return this.queues?.state ?? (this.#failure ? 'failed' : 'loading')
+    return this.queues?.state ?? (this.#failure ? 'failed' : this.waitsForUser ? 'closed' : 'loading')
+  }
+
+  /** True while a start would add the journal to somebody else's cluster. */
+  get waitsForUser() {
+    return !this.#opening && !this.absence && !app.isPlayground && !app.store.model.topics.has(JOURNAL)
   }
 
   get isUp() {

@@ -5,7 +5,7 @@ import { rich, t } from '../../i18n/index.js'
 import { navigate } from '../../kit/router.js'
 import { toast } from '../../kit/toasts.js'
 import { Consumer, consumers, textOf } from '../../queues/clients.js'
-import { server } from '../../queues/server.js'
+import { JOURNAL, server } from '../../queues/server.js'
 import { lastKnown } from '../last-known.js'
 import { exchangeName } from '../picture/queues/cards.js'
 import { CONSUMERS_MAX } from '../picture/queues/picture.js'
@@ -20,7 +20,6 @@ import { quoted } from './sentence.js'
  * @typedef {[action: string, text: string, run: () => unknown]} Entry
  */
 
-const JOURNAL = '__queues'
 const OUTCOMES = /** @type {const} */ (['ack', 'requeue', 'reject'])
 
 /** @param {Drawn} drawn */

@@ -230,7 +230,7 @@ export class QueuePlay extends View {
     if (!vhosts.includes(this.vhost)) {
       const missing = this.vhost
       // The cluster of a program or a test must not get the example by a slip.
-      const isFirstVisit = !missing && option('demo') !== 'off' && !app.source.isFar && !vhosts.includes(EXAMPLE)
+      const isFirstVisit = !missing && option('demo') !== 'off' && app.isPlayground && !vhosts.includes(EXAMPLE)
       /** @type {{ vhost: string, type: string }[]} */
       const all = vhosts.includes(EXAMPLE) ? [] : await server.api('GET', 'queues')
       // Each topic of Kafka is listed as a stream.
