@@ -6,8 +6,8 @@
 //! records, since then none was removed.
 
 use tabmq_base::time::{Duration, Instant};
-use tabmq_client::EARLIEST;
 use tabmq_client::net::{Net, Tag};
+use tabmq_client::{EARLIEST, LATEST};
 use tabmq_protocol::ApiKey;
 use tabmq_queues::{LoadError, Options, Queues};
 
@@ -25,7 +25,8 @@ pub struct Load {
     options: Options,
     /// `delete.retention.ms`.
     tombstones_kept: Duration,
-    /// The offset after the last record to load. If it is not given, the first high watermark that is seen.
+    /// The offset after the last record to load. If it is not given, the leader is asked with ListOffsets, which a new
+    /// leader refuses while its high watermark lags (KIP-207).
     until: Option<i64>,
     term: Option<Term>,
     pass: Option<Pass>,
@@ -71,6 +72,7 @@ impl Load {
         }
         if self.retry.is_free(now) {
             self.retry.sent(match &self.pass {
+                None if self.until.is_none() => partition.list_offset(now, net, LATEST),
                 None => partition.list_offset(now, net, EARLIEST),
                 Some(pass) => partition.fetch(now, net, pass.next, FETCH_BYTES),
             });
@@ -93,6 +95,10 @@ impl Load {
 
     fn begin(&mut self, now: Instant, answer: Answer) -> Result<bool, End> {
         match listed(answer) {
+            Ok(end) if self.until.is_none() => {
+                self.until = Some(end);
+                Ok(true)
+            }
             // Only a successor trims beyond the fence.
             Ok(start) if self.until.is_some_and(|until| start > until) => Err(End::Fenced),
             Ok(next) => {
@@ -105,10 +111,9 @@ impl Load {
     }
 
     fn read(&mut self, answer: Answer) -> Result<bool, End> {
-        let Some(pass) = &mut self.pass else { return Ok(false) };
-        match self.pages.read(answer, pass.next..self.until.unwrap_or(i64::MAX))? {
-            Page::Records { records, offsets, high_watermark } => {
-                let until = *self.until.get_or_insert(high_watermark);
+        let (Some(pass), Some(until)) = (&mut self.pass, self.until) else { return Ok(false) };
+        match self.pages.read(answer, pass.next..until)? {
+            Page::Records { records, offsets, .. } => {
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;
                 for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY) {

@@ -72,12 +72,19 @@ fn consumers_also_free_a_disk_that_only_the_followers_have_found_full() {
 }
 
 #[test]
-fn a_server_that_could_not_fence_ends_if_its_predecessor_writes() {
+fn a_server_that_could_not_fence_ends_and_changes_nothing_if_its_predecessor_writes() {
     let mut h = Harness::new(4, 1);
     let (first, socket) = (h.host.newest(), publisher(&mut h));
     h.set_disks_full(true);
     let second = h.start_server();
     assert_eq!(h.state_of(second), State::Blocked("diskFull"));
+    // To the second server the queue is empty.
+    let cleaner = h.connect();
+    h.send(
+        cleaner,
+        Method::QueueDelete { queue: "q".into(), if_unused: false, if_empty: true, nowait: false },
+    );
+    h.run_for(SECOND);
     h.host.set_paused(second, true);
     h.run_for(SECOND);
     h.set_disks_full(false);
