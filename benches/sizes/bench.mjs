@@ -10,6 +10,7 @@ export async function measure() {
     '... of which `tabmq_bg.wasm`': await gzipped(join(job.dist, 'sdk/tabmq_bg.wasm')),
     '... of which `index.js`': await gzipped(join(job.dist, 'sdk/index.js')),
     'the page and its libraries, without the parts below': weights.page + weights.libraries,
+    "the queue server's wasm": await gzipped(join(job.dist, 'sdk/queues_bg.wasm')),
     'the code editor': weights.editor,
     "the Lab's views and lessons": weights.lab,
     "the Lab's wasm and its glue": weights.labWasm,
