@@ -111,7 +111,7 @@ class Editor extends View {
     const style = HighlightStyle.define([
       { tag: [tags.keyword, tags.operatorKeyword, tags.controlKeyword, tags.modifier], color: 'var(--series-4)' },
       { tag: [tags.string, tags.special(tags.string), tags.regexp], color: 'var(--good)' },
-      { tag: [tags.number, tags.bool, tags.null], color: 'var(--series-3)' },
+      { tag: [tags.number, tags.bool, tags.null], color: 'var(--warn)' },
       { tag: [tags.comment], color: 'var(--soft)', fontStyle: 'italic' },
       { tag: [tags.function(tags.variableName), tags.function(tags.propertyName)], color: 'var(--accent)' },
     ])
