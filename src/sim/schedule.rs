@@ -143,6 +143,15 @@ impl Schedule {
         quiet && metadata_caught_up(world).is_none()
     }
 
+    /// True if a broker may register anew without a further fault, which counts as a loss of its records. A leader whose
+    /// write has failed does so when a follower stays away. (In Kafka, the failed write itself ends the broker.)
+    fn may_step_aside(&self, world: &World) -> bool {
+        let has_begun = |number| !self.due.iter().any(|due| due.begins && due.fault == number);
+        let mut faults = self.faults.iter().enumerate();
+        faults.any(|(number, fault)| matches!(fault.kind, FaultKind::FailWrites { .. }) && has_begun(number))
+            && !self.may_lose_power(world)
+    }
+
     /// True if the broker may lose its storage. Of each partition, another running replica has every committed record.
     /// The other voters are a majority without it, and all know its directory id. No other fault ends a broker in the
     /// meantime.
@@ -163,6 +172,6 @@ impl Schedule {
         let ends =
             self.active.iter().filter_map(|at| self.faults.get(*at)).any(|fault| fault.kind.ends_brokers());
         let all_run = ids.len() == brokers().filter(|broker| broker.is_running()).count();
-        all_run && !ends && spared && brokers().all(others_elect) && is_idle
+        all_run && !ends && !self.may_step_aside(world) && spared && brokers().all(others_elect) && is_idle
     }
 }

@@ -131,6 +131,8 @@ pub(super) struct Ledger {
     pub(super) ran_at: BTreeMap<ServerId, Instant>,
     /// The servers that have loaded without a fence, which a full disk refused, while an earlier one could still write.
     pub(super) unfenced: BTreeSet<ServerId>,
+    /// The servers that have been blocked.
+    pub(super) blocked: BTreeSet<ServerId>,
     /// The servers that have ended, or were asked to.
     pub(super) ended: BTreeSet<ServerId>,
     /// For each queue, when a consumer without acks has last lost what was on its way.
@@ -146,6 +148,7 @@ impl Ledger {
             entries: BTreeMap::new(),
             ran_at: BTreeMap::new(),
             unfenced: BTreeSet::new(),
+            blocked: BTreeSet::new(),
             ended: BTreeSet::new(),
             spilled_at: BTreeMap::new(),
         }

@@ -142,6 +142,7 @@ impl<'a> Run<'a> {
             let topic = NewTopic {
                 topic: SOURCE.to_owned(),
                 partitions: Some(SOURCE_PARTITIONS),
+                configs: vec![("min.insync.replicas".to_owned(), "2".to_owned())],
                 ..NewTopic::default()
             };
             self.administer(AdminCall::CreateTopics { topics: vec![topic], validate_only: false })?;
@@ -189,11 +190,27 @@ impl<'a> Run<'a> {
                 .map(|queues| journal_matches_memory::durable_part(&run.plan.layout, queues))
                 .unwrap_or_default()
         };
+        if self.was_trimmed_by_predecessor() {
+            self.workload.judge.reach("journal trimmed by a predecessor");
+            self.replace_server()?;
+        }
         let before = durable_part(self);
+        self.replace_server()?;
+        journal_matches_memory::compare(&before, &durable_part(self))
+    }
+
+    fn replace_server(&mut self) -> Checked {
         servers::kill(&mut self.world, &mut self.host, &mut self.workload.judge);
         servers::start(&mut self.world, &mut self.host, &mut self.workload.judge);
-        self.until("a new server loads the journal", |run| progress::at_rest(&run.host))?;
-        journal_matches_memory::compare(&before, &durable_part(self))
+        self.until("a new server loads the journal", |run| progress::at_rest(&run.host))
+    }
+
+    /// On a full disk, a server trims messages whose removal it can't store. If the trim takes effect after the next server has
+    /// loaded them, that one rightly has more than the journal. `confirmed_kept` still asks for the reason of each removal.
+    fn was_trimmed_by_predecessor(&self) -> bool {
+        let start = kafka::committed(&self.world, &journal()).map_or(0, |(offsets, _)| offsets.start.0);
+        self.workload.judge.ledger.blocked.first().is_some_and(|first| *first < self.host.newest())
+            && self.host.queues().is_some_and(|queues| queues.trim_offset() < start)
     }
 
     fn journal_log(&self) -> Option<LogId> {

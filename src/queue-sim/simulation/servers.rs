@@ -63,8 +63,11 @@ impl Servers {
         let now = judge.ledger.now;
         let ledger = &mut judge.ledger;
         let has_rival = ledger.ran_at.keys().any(|other| *other < id && !ledger.ended.contains(other));
-        if has_rival && matches!(state, State::Blocked(_)) && !ledger.ran_at.contains_key(&id) {
-            ledger.unfenced.insert(id);
+        if matches!(state, State::Blocked(_)) {
+            ledger.blocked.insert(id);
+            if has_rival && !ledger.ran_at.contains_key(&id) {
+                ledger.unfenced.insert(id);
+            }
         }
         match state {
             State::Loading | State::Stopped => {}

@@ -282,6 +282,9 @@ impl Checker {
             leads: (status.role == "leader").then_some(status.leader_epoch),
         };
         if self.unchecked.contains(&look.id) {
+            if look.leads.is_some() {
+                self.losses.isr_is(look.id, &status.isr, broker.image());
+            }
             return Ok(());
         }
         self.epochs.partition(&look, status.leader_epoch)?;
@@ -446,8 +449,8 @@ impl Checker {
 
     /// Call this before a broker loses the writes that it has not flushed.
     pub fn loses_power(&mut self, world: &World, broker: BrokerId) {
-        let logs: BTreeSet<LogId> =
-            self.watches.keys().filter(|(id, _)| *id == broker).map(|(_, log)| *log).collect();
+        let watched = self.watches.keys().filter(|(id, _)| *id == broker).map(|(_, log)| *log);
+        let logs: BTreeSet<LogId> = watched.chain(self.unchecked.iter().copied()).collect();
         logs.iter().for_each(|log| self.log_matching.forget(broker, *log));
         self.losses.happens(world, broker, logs);
     }

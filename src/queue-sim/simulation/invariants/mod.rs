@@ -146,7 +146,7 @@ impl Judge {
         }
         content_intact::delivered(ledger, &seen)?;
         prefetch_holds::delivered(&seen)?;
-        self.order.delivered(&seen)?;
+        self.order.delivered(ledger, &seen)?;
         if queue.kind == Kind::Stream {
             return self.streams.delivered(&seen);
         }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::Kind;
-use crate::simulation::ledger::{Fate, Number, Reader, Seen, Sender};
+use crate::simulation::ledger::{Fate, Ledger, Number, Reader, Seen, Sender};
 
 /// By channel.
 #[derive(Debug, Clone, Default)]
@@ -36,7 +36,7 @@ impl OrderHolds {
         channel.returned.entry(number).and_modify(|since| *since = Some(channel.log.len()));
     }
 
-    pub(super) fn delivered(&mut self, seen: &Seen<'_>) -> Checked {
+    pub(super) fn delivered(&mut self, ledger: &Ledger, seen: &Seen<'_>) -> Checked {
         let Seen { reader, number, published, queue, .. } = *seen;
         if queue.origin.is_some() || published.delay_ms > 0 {
             return Ok(());
@@ -57,7 +57,14 @@ impl OrderHolds {
                 return violation(format!("{seen} after {later}"));
             }
             let was_waiting = matches!(published.fate, Fate::Confirmed(at) if at < reader.opened_at);
-            if is_strict && was_waiting && channel.lowest_rank.is_some_and(|lowest| lowest < rank) {
+            // On a full disk, a transient message can stand behind one of its priority that is not stored. Lower ones go on.
+            let may_be_held_up = published.message.properties.delivery_mode != Some(2)
+                && ledger.blocked.contains(&reader.server);
+            if is_strict
+                && was_waiting
+                && !may_be_held_up
+                && channel.lowest_rank.is_some_and(|lowest| lowest < rank)
+            {
                 return violation(format!("{seen} after a message of a lower priority"));
             }
         }

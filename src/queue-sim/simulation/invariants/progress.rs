@@ -8,11 +8,14 @@ use crate::Host;
 use crate::simulation::layout::{DELAYED, Kind};
 use crate::simulation::ledger::{Fate, Ledger, Number};
 
-/// The queues of a server that runs and has nothing to commit or to release.
+/// The queues of a server that runs and has nothing to commit, to read or to release.
 pub(in crate::simulation) fn settled(host: &Host) -> Result<&Queues, String> {
     let state = host.state(host.newest());
     let queues = host.queues().filter(|_| state == Some(&State::Running));
     let queues = queues.ok_or_else(|| format!("the server is {state:?}"))?;
+    if let Some(offset) = queues.wanted_offset() {
+        return Err(format!("the server reads the journal at {offset}"));
+    }
     let delayed = queues.exchange("/", DELAYED).map_or(0, |exchange| exchange.delayed);
     match (queues.uncommitted_bytes(), delayed) {
         (0, 0) => Ok(queues),
