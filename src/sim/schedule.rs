@@ -148,7 +148,7 @@ impl Schedule {
     fn may_step_aside(&self, world: &World) -> bool {
         let has_begun = |number| !self.due.iter().any(|due| due.begins && due.fault == number);
         let mut faults = self.faults.iter().enumerate();
-        faults.any(|(number, fault)| matches!(fault.kind, FaultKind::FailWrites { .. }) && has_begun(number))
+        faults.any(|(number, fault)| matches!(fault.kind, FaultKind::FailDisk { .. }) && has_begun(number))
             && !self.may_lose_power(world)
     }
 
