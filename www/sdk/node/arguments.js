@@ -82,6 +82,17 @@ export function printQueueUrls({ amqpUrl, managementUrl }) {
   if (managementUrl) console.log(`the management API is at ${managementUrl}`)
 }
 
+/** What to try with the ports for RabbitMQ's clients, as whole lines. @param {{ amqpUrl?: string, managementUrl?: string }} urls */
+export function queueHint({ amqpUrl, managementUrl }) {
+  const amqp = `Try it with amqp-tools, in another terminal:
+    amqp-declare-queue -u ${amqpUrl} -d -q greetings.queue
+    amqp-publish -u ${amqpUrl} -p -r greetings.queue -b hello
+    amqp-get -u ${amqpUrl} -q greetings.queue
+`
+  const management = `List the queues with curl:\n    curl -u guest:guest ${managementUrl}/api/queues\n`
+  return (amqpUrl ? amqp : '') + (managementUrl ? management : '')
+}
+
 /**
  * Reads the options. An unknown one ends the process.
  * @template {NonNullable<import('node:util').ParseArgsConfig['options']>} Options

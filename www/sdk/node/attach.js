@@ -12,6 +12,7 @@ import {
   flagOf,
   portOf,
   printQueueUrls,
+  queueHint,
   queuePortsOf,
   read,
   refuse,
@@ -199,7 +200,7 @@ function serve(socket, host, first, queues) {
       console.error("tabmq: RabbitMQ's clients are refused: this page has an older tabmq, without queues. Update it")
     console.log(`ready
 
-Try it with kcat, in another terminal:
+${queues.urls && server ? queueHint(queues.urls) : ''}Try it with kcat, in another terminal:
     echo hello | kcat -b ${addresses[0]?.address} -P -t greetings
     kcat -b ${addresses[0]?.address} -C -t greetings -e`)
   }

@@ -2,7 +2,17 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqOptionError, TabmqSnapshotError, createCluster } from '../index.js'
 import { placeAt } from '../base/index.js'
-import { FOR_QUEUES, endWhenAsked, flagOf, number, printQueueUrls, queuePortsOf, read, refuse } from './arguments.js'
+import {
+  FOR_QUEUES,
+  endWhenAsked,
+  flagOf,
+  number,
+  printQueueUrls,
+  queueHint,
+  queuePortsOf,
+  read,
+  refuse,
+} from './arguments.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './cli-queues.js'
 import { openQueuePorts } from './queue-ports.js'
 
@@ -139,7 +149,7 @@ async function runCluster() {
   if (ui) console.log(`the page is at ${await cluster.ui()}`)
   console.log(`ready
 
-Try it with kcat, in another terminal:
+${queueHint(urls)}Try it with kcat, in another terminal:
     echo hello | kcat -b ${addresses[0]} -P -t greetings
     kcat -b ${addresses[0]} -C -t greetings -e
 Ctrl-C ends the cluster.`)
@@ -156,11 +166,12 @@ async function runOnJournal(journal) {
   await probe.close()
   const queues = await startQueues({ journal }, definitions).catch((error) => refuse(`${error.message} (--journal)`, 1))
   await refuseOpenGuest(queues, host)
-  printQueueUrls(await serveQueues(queues))
+  const urls = await serveQueues(queues)
+  printQueueUrls(urls)
   console.log(`the journal is the topic __queues at ${journal}
 ready
 
-Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
+${queueHint(urls)}Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
 }
 
 /** Opens the ports, and resolves with their URLs. @param {import('../amqp.js').Queues} queues */
