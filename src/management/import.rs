@@ -102,6 +102,10 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
             session.connection.0 -= 1;
             let _ =
                 (scratch.put_vhost(vhost, spec.clone()), open_session(&mut scratch, session, vhost, None));
+            // They count towards the limit.
+            for (name, policy) in real.policies(vhost) {
+                let _ = scratch.store_policy(vhost, name, policy.clone());
+            }
         }
         if let Some(exchange) = real.exchange(vhost, name) {
             let _ = scratch.declare_exchange(session, name, Some(exchange.spec.clone()));
@@ -153,6 +157,9 @@ impl Import<'_> {
                     *sentence = format!("{}: {sentence}", label(name, at, item));
                 }
             }
+            if *name == "policies" && !list(definitions, name)?.is_empty() {
+                self.queues.apply_policies();
+            }
         }
         self.report_rest(definitions)
     }
@@ -165,11 +172,11 @@ impl Import<'_> {
                     item["name"].as_str(),
                     Some("internal_cluster_id" | "cluster_name" | "cluster_tags")
                 ) {
-                    self.ignored.push(format!(
-                        "{}: tabmq has no {}",
-                        label(name, at, item),
-                        name.replace('_', " ")
-                    ));
+                    let what = match item["component"].as_str() {
+                        Some(component) => format!("{component:.255}"),
+                        None => name.replace('_', " "),
+                    };
+                    self.ignored.push(format!("{}: tabmq has no {what}", label(name, at, item)));
                 }
             }
         }
@@ -210,7 +217,7 @@ impl Import<'_> {
 
     fn policy(&mut self, fields: Fields) -> Result<(), Error> {
         let vhost = self.open(fields)?;
-        self.queues.put_policy(&vhost, fields.name("name")?, accounts::policy_of(fields)?).map(drop)
+        self.queues.store_policy(&vhost, fields.name("name")?, accounts::policy_of(fields)?).map(drop)
     }
 
     fn exchange(&mut self, fields: Fields) -> Result<(), Error> {

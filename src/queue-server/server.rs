@@ -167,11 +167,16 @@ impl Server {
         &self.state
     }
 
+    /// Why it stays `Loading`, if a broker has told.
+    pub fn obstacle(&self) -> Option<String> {
+        self.journal.obstacle(self.now).filter(|_| !self.has_ended())
+    }
+
     fn has_ended(&self) -> bool {
         matches!(self.state, State::Fenced | State::Failed(_) | State::Stopped)
     }
 
-    /// After a pause, heartbeats and expiries are not all due at once.
+    /// After a pause, the deadlines of clients are not all due at once. Messages have grown older all the same.
     fn set_time(&mut self, now: Instant) {
         let before = std::mem::replace(&mut self.now, now);
         let late = self.wake_at.map_or(Duration::ZERO, |at| now.since(at.max(before)));

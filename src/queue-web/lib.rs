@@ -115,6 +115,11 @@ impl QueueServer {
         self.take(now, Input::ShutDown);
     }
 
+    /// Why the state stays `loading`, if a broker has told.
+    pub fn obstacle(&self) -> Option<String> {
+        self.server.obstacle()
+    }
+
     /// Acts on all inputs since the last turn. Returns the time of the next `tick`, if one is needed.
     pub fn turn(&mut self, now: f64) -> Option<f64> {
         self.server.turn(instant(now));

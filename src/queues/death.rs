@@ -69,9 +69,17 @@ pub fn dead_letter(message: &Message, death: Death) -> Message {
 
 /// True if a dead letter has died in this queue, and no consumer has rejected it then or since.
 pub fn is_cycle(dead_letter: &Message, queue: &str) -> bool {
-    let is = |death: &Table, name, text| death.get(name).and_then(Value::as_str) == Some(text);
+    unrejected_deaths(dead_letter).any(|death| has(death, "queue", queue))
+}
+
+/// The deaths since a consumer has last rejected it.
+pub(crate) fn unrejected_deaths(dead_letter: &Message) -> impl Iterator<Item = &Table> {
     let deaths = dead_letter.properties.headers.iter().flat_map(deaths);
-    deaths.take_while(|death| !is(death, "reason", "rejected")).any(|death| is(death, "queue", queue))
+    deaths.take_while(|death| !has(death, "reason", "rejected"))
+}
+
+fn has(death: &Table, name: &str, text: &str) -> bool {
+    death.get(name).and_then(Value::as_str) == Some(text)
 }
 
 /// The newest first.

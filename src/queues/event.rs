@@ -1,4 +1,5 @@
-//! What happens to each message, for the page's picture, the Lab and the simulator's invariants. Made only while tracing is on.
+//! What happens to each message, for the page's picture, the Lab and the simulator's invariants. Made only while tracing is on,
+//! except the drops that are faults.
 
 use serde::Serialize;
 
@@ -65,6 +66,12 @@ pub enum DropReason {
     Refused,
     /// It has come back to a queue in which it died, with no rejection on the way.
     Cycle,
+    /// A fault: dead letters multiply in a cycle, beyond the limit.
+    TooManyCopies,
+    /// A fault: the journal does not have its content.
+    Lost,
+    /// A fault: the stream's topic has not taken it.
+    TopicRefused,
     /// It died in a queue without a dead-letter exchange.
     #[serde(untagged)]
     Died(DeathReason),

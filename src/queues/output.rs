@@ -108,9 +108,9 @@ pub enum TopicRequest {
     Append { id: u64, topic: Name, message: Arc<Message> },
     /// Get the newest list of topics, then call `set_topics` and `topic_done`.
     List { id: u64 },
-    /// Begin to read all partitions: those in `positions` at these offsets, the others at `from`. When these offsets are known, call
-    /// `topic_done` with the reader's number.
-    Open { reader: ReaderId, topic: Name, from: StreamOffset, positions: Vec<(i32, i64)> },
+    /// Begin to read all partitions: those that `positions` gives at these offsets, the others at `from`. When these offsets are
+    /// known, call `topic_done` with the reader's number.
+    Open { reader: ReaderId, topic: Name, from: StreamOffset },
     /// The reader takes this many more records through `topic_record`.
     Credit { reader: ReaderId, records: u32 },
     /// The reader has ended.

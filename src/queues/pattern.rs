@@ -10,6 +10,8 @@ const COMPILED_BYTES_MAX: usize = 1 << 20;
 #[derive(Debug, Clone)]
 pub struct Pattern {
     text: String,
+    /// What each name that matches contains. Looking for it is much quicker than the expression.
+    literal: String,
     /// Each expression, and whether it must match or must not.
     parts: Vec<(Regex, bool)>,
 }
@@ -28,7 +30,7 @@ impl Pattern {
             rest = format!("^{after}");
         }
         parts.push((compile(&rest)?, true));
-        Ok(Self { text: text.to_owned(), parts })
+        Ok(Self { text: text.to_owned(), literal: literal(text), parts })
     }
 
     /// The expression as it was given.
@@ -38,7 +40,8 @@ impl Pattern {
 
     /// True if the expression is found in this name.
     pub fn matches(&self, name: &str) -> bool {
-        self.parts.iter().all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
+        name.contains(self.literal.as_str())
+            && self.parts.iter().all(|(part, is_wanted)| part.is_match(name) == *is_wanted)
     }
 }
 
@@ -49,6 +52,26 @@ impl PartialEq for Pattern {
 }
 
 impl Eq for Pattern {}
+
+/// The plain characters with which an expression without alternatives begins.
+fn literal(text: &str) -> String {
+    let mut literal = String::new();
+    let mut characters = text.strip_prefix('^').unwrap_or(text).chars();
+    while let Some(character) = characters.next() {
+        match character {
+            '\\' if characters.next() == Some('.') => literal.push('.'),
+            'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | ':' | '/' => literal.push(character),
+            _ => {
+                // A repetition may leave the last one out, also one that follows a `+` or flags.
+                if !matches!(character, '$' | '.') {
+                    literal.pop();
+                }
+                break;
+            }
+        }
+    }
+    if text.contains('|') { String::new() } else { literal }
+}
 
 /// Splits `^(?!ahead)after` or `^(?=ahead)after`, unless an alternative follows to which the lookahead would not apply.
 fn lookahead(text: &str) -> Option<(&str, bool, &str)> {
@@ -79,6 +102,12 @@ mod tests {
         for (pattern, name, expected) in [
             ("der", "orders", true),
             ("^der", "orders", false),
+            ("^ox?r", "orders", true),
+            ("ox{0}r", "orders", true),
+            ("ox+?r|s", "orders", true),
+            (r"^a\.*\d", "a1", true),
+            (r"^a\.b$", "a.b", true),
+            ("o(?i)R", "orders", true),
             (r"^(?!amq\.).*", "amq.gen-1", false),
             (r"^(?!amq\.).*", "amqp", true),
             (r"^(?!(a|b)[)])(?=.*z$)[a-c]", "c)z", true),

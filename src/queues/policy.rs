@@ -72,7 +72,7 @@ impl Policy {
 
     /// The policy that applies to a queue or exchange, of those of its virtual host.
     pub fn choose<'a>(
-        policies: impl IntoIterator<Item = (&'a Name, &'a Policy)>,
+        policies: impl IntoIterator<Item = (&'a Name, &'a Policy), IntoIter: DoubleEndedIterator>,
         target: Target,
         name: &str,
     ) -> Option<(&'a Name, &'a Policy)> {
@@ -84,8 +84,17 @@ impl Policy {
             "streams" => target == Target::Stream,
             _ => true,
         };
-        let matching = policies.into_iter().filter(|(_, policy)| applies(policy) && policy.fits(name));
-        matching.max_by_key(|(_, policy)| policy.priority)
+        let mut best: Option<(&Name, &Policy)> = None;
+        // Of those with the same priority the last one wins, so the others need not be matched.
+        for (key, policy) in policies.into_iter().rev() {
+            if best.is_none_or(|(_, best)| policy.priority > best.priority)
+                && applies(policy)
+                && policy.fits(name)
+            {
+                best = Some((key, policy));
+            }
+        }
+        best
     }
 }
 

@@ -55,8 +55,18 @@ pub(crate) struct Source {
     pub reader: ReaderId,
     /// The records that it was asked for and has not given.
     pub credit: u32,
+    /// The id of the topic that it reads.
+    pub topic_id: u128,
+    pub positions: Positions,
+}
+
+/// How far a queue has taken the records of its `x-kafka-topic`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Positions {
+    /// The topic in which the offsets hold; 0 if that is not known. A topic that is created again has another id.
+    pub topic_id: u128,
     /// The next offset of each partition from which a record was taken.
-    pub positions: SortedMap<i32, i64>,
+    pub offsets: SortedMap<i32, i64>,
 }
 
 /// See the file's head.
@@ -170,6 +180,12 @@ impl Queue {
     /// True if it is too full for a publish with such a body.
     pub fn refuses(&self, body_bytes: usize) -> bool {
         self.settings.overflow != Overflow::DropHead && self.exceeds_limit(1, body_bytes as u64)
+    }
+
+    /// True if a dead letter that enters it can become one again without a consumer.
+    pub fn makes_dead_letters(&self) -> bool {
+        let QueueSettings { dead_letter_exchange, message_ttl, max_length, max_bytes, .. } = &self.settings;
+        dead_letter_exchange.is_some() && (message_ttl.is_some() || max_length.or(*max_bytes).is_some())
     }
 
     /// Adds a new or a loaded entry.

@@ -12,8 +12,8 @@ use crate::session::{Connection, Consumer, Pending, Session};
 use crate::store::{Loading, Mark, Store};
 use crate::vhost::Vhost;
 use crate::{
-    ConnectionId, ConsumerId, Counters, Event, MessageId, Name, Options, Output, ReaderId, SessionId,
-    TopicRequest, User,
+    ConnectionId, ConsumerId, Counters, DropReason, Event, MessageId, Name, Options, Output, ReaderId,
+    SessionId, TopicRequest, User,
 };
 
 /// See the crate's head.
@@ -151,7 +151,8 @@ impl Agenda {
 #[derive(Debug, Clone)]
 pub(crate) enum Purpose {
     Create(QueueId, Name),
-    Append(MessageId),
+    /// With the stream.
+    Append(MessageId, QueueId),
     /// See `Topics::is_listing`.
     FirstList,
     /// Only a session's barrier waits for it.
@@ -205,6 +206,16 @@ pub(crate) struct Trace {
 }
 
 impl Trace {
+    /// A message goes nowhere. A drop that no client has asked for is told while tracing is off too, for the host's log.
+    pub fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
+        let is_fault =
+            matches!(reason, DropReason::Lost | DropReason::TopicRefused | DropReason::TooManyCopies);
+        if is_fault || self.is_on && !queue.is_delay() {
+            let (vhost, queue) = (queue.vhost.clone(), queue.name.clone());
+            self.events.push_back(Event::Dropped { vhost, queue, message, reason });
+        }
+    }
+
     /// Makes an event of a queue from the names of its virtual host and itself.
     pub fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
         if self.is_on && !queue.is_delay() {

@@ -55,7 +55,7 @@ export type QueuesState = 'loading' | 'running' | 'blocked' | 'killed' | 'failed
 
 export interface StateChange {
   state: QueuesState
-  /** For `blocked` and `failed`; for `loading`, why the last server has ended. */
+  /** For `blocked` and `failed`; for `loading`, why the last server has ended, or what this one waits for. */
   reason: string | undefined
 }
 
@@ -129,4 +129,6 @@ export type TraceEvent = { vhost: string; message: number } & (
   | { type: 'acked' | 'requeued'; queue: string }
   | { type: 'deadLettered'; queue: string; reason: DeathReason }
   | { type: 'dropped'; queue: string; reason: DeathReason | 'purged' | 'deleted' | 'refused' | 'cycle' }
+  /** A drop because of a fault, of which the console gets a warning too. */
+  | { type: 'dropped'; queue: string; reason: 'lost' | 'topic_refused' | 'too_many_copies' }
 )

@@ -93,9 +93,25 @@ fn items_may_name_what_exists_and_what_is_ignored_is_reported() {
         "queues[0] 'old': it exists, and stays as it is: inequivalent arg 'durable' for queue 'old' in vhost '/': received 'true' but current is 'false'",
         "queues[1] 'amq.gen-1': names that begin with 'amq.' are reserved",
         "bindings[1] 'x' -> 'amq.gen-1': names that begin with 'amq.' are reserved",
-        "parameters[0] 'copy': tabmq has no parameters",
+        "parameters[0] 'copy': tabmq has no shovel",
         "queus: tabmq knows no such list",
     ]});
     server.check(&format!("POST definitions {definitions} => 200 {ignored}"));
     server.check(r#"GET exchanges/%2F/x/bindings/source?columns=destination => 200 [{"destination":"old"}]"#);
+}
+
+#[test]
+fn policies_are_applied_once_and_have_a_limit() {
+    let mut server = Server::new();
+    let queues = Vec::from_iter((0..300).map(|n| json!({ "name": format!("q{n}") })));
+    server.check(&format!("POST definitions {} => 204", json!({ "queues": queues })));
+    let policy = |n: i32| json!({ "name": format!("p{n}"), "pattern": ".*", "priority": -n, "definition": { "max-length": n } });
+    // With a choice after each policy, this would match 300 million times.
+    let policies = Vec::from_iter((0..1000).map(policy));
+    server.check(&format!("POST definitions {} => 204", json!({ "policies": policies })));
+    server.check(r#"GET queues/%2F/q7?columns=policy => 200 {"policy":"p0"}"#);
+    let more = json!({ "vhosts": [{ "name": "new" }], "policies": [policy(0), policy(1000)] });
+    server.check(&format!("POST definitions {more} => 400 has 1000 policies\n GET vhosts/new => 404"));
+    Server::loading(server.journal, 0)
+        .check(r#"GET exchanges/%2F/amq.topic?columns=policy => 200 {"policy":"p0"}"#);
 }

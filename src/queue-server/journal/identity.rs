@@ -1,7 +1,7 @@
 //! Gets the server's producer id and epoch. All servers of a cluster share one transactional id, so each gets a higher epoch
 //! than its predecessor (KIP-98). They write no transactions.
 
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerId, ProducerEpoch, ProducerId};
 use tabmq_client::net::{Lane, Net, Tag};
 use tabmq_protocol::messages::{self, FindCoordinatorRequest, InitProducerIdRequest};
@@ -15,11 +15,15 @@ use crate::retry::{Answer, Retry};
 const TRANSACTIONAL_ID: &str = "tabmq-queues";
 /// FindCoordinator's `key_type` for a transactional id.
 const TRANSACTION: i8 = 1;
+/// A cluster that has to create its topic of transactions refuses for less than this.
+const REFUSAL_USUAL: Duration = Duration::from_secs(5);
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]
 pub struct Identity {
     coordinator: Option<BrokerId>,
+    /// The last error of a broker, and when the first one came.
+    refusal: Option<(ErrorCode, Instant)>,
     /// The request to the coordinator, or for it.
     pub retry: Retry,
 }
@@ -61,11 +65,19 @@ impl Identity {
                 Err(End::Fenced)
             }
             Err(failure) => {
+                if let Failure::Code(error) = failure {
+                    self.refusal.get_or_insert((error, now)).0 = error;
+                }
                 self.coordinator = None;
                 self.retry.failed(now, net);
                 End::unless_retriable(&failure, "get a producer id for").map(|()| None)
             }
         }
+    }
+
+    /// The error with which brokers have refused for unusually long.
+    pub fn refusal(&self, now: Instant) -> Option<ErrorCode> {
+        self.refusal.filter(|(_, since)| now.since(*since) >= REFUSAL_USUAL).map(|(error, _)| error)
     }
 
     fn read(&mut self, net: &mut Net, answer: Answer) -> Result<Option<Producer>, Failure> {

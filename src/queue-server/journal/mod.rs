@@ -26,7 +26,7 @@ use tabmq_protocol::{ApiKey, ErrorCode};
 use tabmq_queues::mutation::{Mutation, mutated};
 use tabmq_queues::{Options, Queues};
 
-use crate::partition::Partition;
+use crate::partition::{Failure, Partition};
 use crate::retry::Answer;
 use identity::Identity;
 use load::Load;
@@ -230,6 +230,15 @@ impl Journal {
             Phase::Open(open) => open.stall,
             _ => None,
         }
+    }
+
+    /// Why step 1 does not end.
+    pub fn obstacle(&self, now: Instant) -> Option<String> {
+        let failure = Failure::Code(self.identity.refusal(now).filter(|_| self.writer.is_none())?);
+        Some(format!(
+            "the journal's cluster gives no transactional id: {failure}. Its topic __transaction_state needs as many \
+             running brokers as transaction.state.log.replication.factor and transaction.state.log.min.isr say"
+        ))
     }
 
     /// True if all that `send` has taken is committed.

@@ -83,8 +83,8 @@ impl Topics {
             TopicRequest::Append { id, topic, message } => {
                 self.changes.push(now, id, topic, Change::Append(message))
             }
-            TopicRequest::Open { reader, topic, from, positions } => {
-                self.readers.open(now, reader, (*topic).into(), from, positions);
+            TopicRequest::Open { reader, topic, from } => {
+                self.readers.open(now, reader, (*topic).into(), from);
             }
             TopicRequest::List { id } => self.catalog.finish_after_round(now, id, false),
             TopicRequest::Credit { reader, records } => self.readers.credit(now, reader, records, queues),

@@ -126,17 +126,9 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// A reader of all partitions: those in `positions` at these offsets, the others at `from`.
-    pub fn new(
-        topic: TopicName,
-        from: StreamOffset,
-        positions: Vec<(i32, i64)>,
-        opens_until: Instant,
-    ) -> Self {
-        let mut cursors = SortedMap::new();
-        cursors
-            .extend(positions.into_iter().map(|(index, offset)| (index, Cursor::new(Position::At(offset)))));
-        let (ready, decoded) = Default::default();
+    /// A reader of all partitions. It begins at `from` in those for which the queues have no position.
+    pub fn new(topic: TopicName, from: StreamOffset, opens_until: Instant) -> Self {
+        let (cursors, ready, decoded) = Default::default();
         Self {
             topic,
             topic_id: None,
@@ -151,11 +143,14 @@ impl Reader {
     }
 
     /// Follows the topic's metadata. A partition or a topic that appears later is read from its start.
-    pub fn follow(&mut self, meta: &TopicMeta) {
+    pub fn follow(&mut self, meta: &TopicMeta, id: ReaderId, queues: &mut Queues) {
         if meta.error.is_none() && self.deleted_id != Some(meta.id) {
-            if let Some(deleted) = self.topic_id.replace(meta.id).filter(|id| *id != meta.id) {
-                self.deleted_id = Some(deleted);
+            if self.topic_id != Some(meta.id) {
+                self.deleted_id = self.topic_id.replace(meta.id);
                 self.cursors.clear();
+                for (index, offset) in queues.positions(id, meta.id.as_u128()) {
+                    self.cursors.insert(index, Cursor::new(Position::At(offset)));
+                }
                 self.ready.clear();
                 self.decoded.1.clear();
             }

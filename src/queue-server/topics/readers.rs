@@ -55,16 +55,9 @@ pub struct Readers {
 
 impl Readers {
     /// Adds a reader. `Queues::topic_done` follows when its starts are known.
-    pub fn open(
-        &mut self,
-        now: Instant,
-        id: ReaderId,
-        topic: TopicName,
-        from: StreamOffset,
-        positions: Vec<(i32, i64)>,
-    ) {
+    pub fn open(&mut self, now: Instant, id: ReaderId, topic: TopicName, from: StreamOffset) {
         *self.topics.entry(topic.clone()).or_default() += 1;
-        self.readers.insert(id, Reader::new(topic, from, positions, now + OPEN_TIMEOUT));
+        self.readers.insert(id, Reader::new(topic, from, now + OPEN_TIMEOUT));
         self.wake(now);
     }
 
@@ -142,7 +135,7 @@ impl Readers {
             net.want_topic(now, &reader.topic);
         }
         let meta = net.topic(&reader.topic);
-        meta.into_iter().for_each(|meta| reader.follow(meta));
+        meta.into_iter().for_each(|meta| reader.follow(meta, id, queues));
         if let Some(until) = reader.opens_until {
             let is_located = |cursor: &Cursor| matches!(cursor.position, Position::At(_));
             let result = match meta.map(|meta| meta.error) {

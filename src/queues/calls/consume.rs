@@ -38,7 +38,7 @@ impl Queues {
         let (queue, topic) = (queue.id, queue.topic().cloned());
         let consumer = self.add_consumer(session, queue, spec, settings.priority);
         if let Some(topic) = topic {
-            self.open_reader(ReaderId(consumer.0), topic, settings.offset, Vec::new(), Some(session));
+            self.open_reader(ReaderId(consumer.0), topic, settings.offset, Some(session));
         }
         Ok(consumer)
     }

@@ -12,8 +12,8 @@ use crate::settings::QueueType;
 use crate::state::Timer;
 use crate::store::record;
 use crate::{
-    Declared, Destination, DropReason, Error, Event, Name, Policy, QueueSettings, QueueSpec, Queues,
-    SessionId, Value,
+    Declared, Destination, DropReason, Error, Name, Policy, QueueSettings, QueueSpec, Queues, SessionId,
+    Value,
 };
 
 impl Queues {
@@ -248,12 +248,7 @@ impl Queues {
 
     fn drop_entries(&mut self, queue: &Queue, entries: impl Iterator<Item = Entry>, reason: DropReason) {
         for entry in entries {
-            self.trace.emit(queue, |vhost, queue| Event::Dropped {
-                vhost,
-                queue,
-                message: entry.message,
-                reason,
-            });
+            self.trace.dropped(queue, entry.message, reason);
             self.store.remove_entry(queue.id, &entry);
         }
     }

@@ -3,7 +3,7 @@
 use tabmq_base::time::Duration;
 
 use super::publish::Origin;
-use crate::death::{Death, dead_letter};
+use crate::death::{Death, dead_letter, is_cycle, unrejected_deaths};
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::mutation::{Mutation, mutated};
 use crate::queue::{Leaving, Queue};
@@ -19,6 +19,10 @@ pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// The most copies of dead letters and due messages that are made at one time of the clock, by all calls together. The rest follows
 /// when the clock has moved, so that other clients get their turns.
 const ROUTED_ON_MAX: usize = 4096;
+/// So many bytes of a body count as one more copy.
+const ROUTED_ON_BYTES: usize = 8 << 10;
+/// The most copies, and bytes of their bodies, that one message may become in one round of a cycle of dead letters.
+const CYCLE_COPIES_MAX: (usize, usize) = (10_000, 256 << 20);
 /// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that expires would fill memory.
 const UNWRITTEN_BYTES_MAX: usize = 32 << 20;
 
@@ -214,12 +218,7 @@ impl Queues {
     /// Deletes an entry that is neither ready nor held any more.
     pub(super) fn discard(&mut self, id: QueueId, entry: &Entry, reason: DropReason) {
         if let Some(queue) = self.queues.get(&id) {
-            self.trace.emit(queue, |vhost, queue| Event::Dropped {
-                vhost,
-                queue,
-                message: entry.message,
-                reason,
-            });
+            self.trace.dropped(queue, entry.message, reason);
         }
         self.store.remove_entry(id, entry);
     }
@@ -252,10 +251,10 @@ impl Queues {
                 return;
             };
             queue.leaving.pop_front();
-            self.agenda.routed_on += 1;
+            self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
             match fetched {
                 Fetched::Message(message) => self.route_on(id, leaving, &message),
-                Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Deleted),
+                Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Lost),
             }
         }
     }
@@ -308,6 +307,8 @@ impl Queues {
             has_died: is_dead_letter || entry.has_died,
             has_one_key,
             is_dead_letter,
+            has_too_many_copies: is_dead_letter
+                && route.as_ref().is_some_and(|route| self.multiplies(&message, &route.queues)),
             ..Origin::default()
         };
         if mutated(Mutation::DeadLetterInTwoBatches) {
@@ -326,6 +327,22 @@ impl Queues {
             None => self.store.remove_entry(id, &entry),
         }
         self.store.journal.end();
+    }
+
+    /// True if a dead letter is in a cycle whose copies would exceed `CYCLE_COPIES_MAX`. With N queues that are bound to their own
+    /// dead-letter exchange, each copy enters all in which it has not died, which gives N! in the end.
+    fn multiplies(&self, letter: &Message, route: &[QueueId]) -> bool {
+        let (mut visited, mut new) = (0, 0);
+        for queue in
+            route.iter().filter_map(|id| self.queues.get(id)).filter(|queue| queue.makes_dead_letters())
+        {
+            *if is_cycle(letter, &queue.name) { &mut visited } else { &mut new } += 1;
+        }
+        let earlier = (1..=unrejected_deaths(letter).count()).map(|round| new + round.min(visited));
+        let copies = earlier.fold(new, usize::saturating_mul);
+        visited > 0
+            && new > 1
+            && (copies > CYCLE_COPIES_MAX.0 || copies.saturating_mul(letter.body.len()) > CYCLE_COPIES_MAX.1)
     }
 }
 

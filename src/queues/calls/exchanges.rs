@@ -253,7 +253,7 @@ impl Exchange {
     pub(super) fn apply_policy<'a>(
         &mut self,
         resource: Resource,
-        policies: impl IntoIterator<Item = (&'a Name, &'a Policy)>,
+        policies: impl IntoIterator<Item = (&'a Name, &'a Policy), IntoIter: DoubleEndedIterator>,
     ) {
         let policy =
             Policy::choose(policies, Target::Exchange, resource.name).filter(|_| !resource.name.is_empty());

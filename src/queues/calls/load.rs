@@ -5,11 +5,11 @@ use tabmq_base::time::Instant;
 
 use super::checks::{exchange_named, queue_named};
 use crate::entry::QueueId;
-use crate::queue::{Queue, Role};
+use crate::queue::{Positions, Queue, Role};
 use crate::settings::{ExchangeSettings, QueueType};
 use crate::store::record::{self, Definition};
 use crate::vhost::{Exchange, Vhost};
-use crate::{LoadError, Permission, Queues, Record, User, VhostSpec};
+use crate::{DropReason, LoadError, Permission, Queues, Record, User, VhostSpec};
 
 /// A server takes its first id from the clock, so that it repeats none of an earlier server that the journal has forgotten.
 const IDS_PER_MS: u64 = 1024;
@@ -28,18 +28,27 @@ impl Queues {
         let definitions = self.store.loaded_definitions();
         let is_new = definitions.is_empty();
         let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
+        let mut has_policies = false;
         for (key, value) in definitions {
+            // Once, for the exchanges that each virtual host begins with. What follows chooses its policy when it is added.
+            if key.first() > Some(&record::POLICY) && !std::mem::replace(&mut has_policies, true) {
+                self.apply_policies();
+            }
             if !self.restore(Definition::read(key.clone(), value)?, &mut positions)? {
                 orphans.push(key);
             }
         }
         orphans.iter().for_each(|key| self.store.undefine(key));
-        self.store.loaded(std::mem::take(&mut self.loading), |queue, entry| {
-            self.queues
-                .get_mut(&queue)
-                .filter(|queue| queue.topic().is_none())
-                .map(|queue| queue.add(entry))
-                .is_some()
+        self.store.loaded(std::mem::take(&mut self.loading), |queue, entry, has_content| {
+            let Some(queue) = self.queues.get_mut(&queue).filter(|queue| queue.topic().is_none()) else {
+                return false;
+            };
+            if has_content {
+                queue.add(entry);
+            } else {
+                self.trace.dropped(queue, entry.message, DropReason::Lost);
+            }
+            true
         });
         for id in Vec::from_iter(self.queues.keys().copied()) {
             self.create_topic(id, None);
@@ -63,7 +72,7 @@ impl Queues {
     fn restore(
         &mut self,
         definition: Definition,
-        positions: &mut SortedMap<QueueId, SortedMap<i32, i64>>,
+        positions: &mut SortedMap<QueueId, Positions>,
     ) -> Result<bool, LoadError> {
         match definition {
             Definition::Vhost { name, spec } => drop(self.vhosts.insert(name, Vhost::new(spec))),
@@ -75,10 +84,9 @@ impl Queues {
                 };
                 vhost.permissions.insert(user, permission);
             }
-            Definition::Policy { vhost: vhost_name, name, policy } => {
-                let Some(vhost) = self.vhosts.get_mut(&vhost_name) else { return Ok(false) };
-                vhost.policies.insert(name.clone(), policy);
-                self.policy_changed(&vhost_name, &name);
+            Definition::Policy { vhost, name, policy } => {
+                let Some(vhost) = self.vhosts.get_mut(&vhost) else { return Ok(false) };
+                vhost.policies.insert(name, policy);
             }
             Definition::Exchange { vhost, name, spec, delayed } => {
                 self.store.journal.skip_ids(delayed.0);
@@ -109,11 +117,13 @@ impl Queues {
                 }
                 self.insert_binding(&vhost, source, binding);
             }
-            Definition::Position { queue, partition, offset } => {
+            Definition::Position { queue, partition, offset, topic_id } => {
                 if !self.queues.contains_key(&queue) {
                     return Ok(false);
                 }
-                positions.entry(queue).or_default().insert(partition, offset);
+                let positions = positions.entry(queue).or_default();
+                positions.topic_id = topic_id;
+                positions.offsets.insert(partition, offset);
             }
             Definition::Format => {}
         }

@@ -10,6 +10,9 @@ use crate::{
     Client, ConnectionId, Destination, Error, ErrorKind, Output, Permission, Policy, Queues, User, VhostSpec,
 };
 
+/// The most policies of a virtual host. Each of its queues and exchanges is tried with all of them.
+const POLICIES_MAX: usize = 1000;
+
 impl Queues {
     /// Adds a virtual host, or changes what is said about it.
     pub fn put_vhost(&mut self, name: &str, spec: VhostSpec) -> Result<bool, Error> {
@@ -91,21 +94,37 @@ impl Queues {
     }
 
     /// Adds or replaces a policy. It applies to the existing queues and exchanges at once, but a message keeps its expiry.
-    pub fn put_policy(&mut self, vhost: &str, name: &str, mut policy: Policy) -> Result<bool, Error> {
-        self.vhost_mut(vhost)?;
-        policy.definition = detach(&policy.definition)?;
-        self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
-        let is_new = self.vhost_mut(vhost)?.policies.insert(name.into(), policy).is_none();
-        self.policy_changed(vhost, name);
+    pub fn put_policy(&mut self, vhost: &str, name: &str, policy: Policy) -> Result<bool, Error> {
+        let is_new = self.store_policy(vhost, name, policy)?;
+        self.policy_changed(vhost, Some(name));
         self.run();
         Ok(is_new)
+    }
+
+    /// Like `put_policy`, for many policies: the existing queues and exchanges wait for `apply_policies`.
+    pub fn store_policy(&mut self, vhost: &str, name: &str, mut policy: Policy) -> Result<bool, Error> {
+        let policies = &self.vhost_mut(vhost)?.policies;
+        if policies.len() >= POLICIES_MAX && !policies.contains_key(name) {
+            return refuse(format!("vhost '{vhost}' has {POLICIES_MAX} policies, which is the limit"));
+        }
+        policy.definition = detach(&policy.definition)?;
+        self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
+        Ok(self.vhost_mut(vhost)?.policies.insert(name.into(), policy).is_none())
+    }
+
+    /// Chooses the policy of each queue and exchange again.
+    pub fn apply_policies(&mut self) {
+        for vhost in Vec::from_iter(self.vhosts.keys().cloned()) {
+            self.policy_changed(&vhost, None);
+        }
+        self.run();
     }
 
     /// Deletes a policy.
     pub fn delete_policy(&mut self, vhost: &str, name: &str) -> Result<(), Error> {
         self.vhost_mut(vhost)?.policies.remove(name).ok_or_else(|| missing("policy", name))?;
         self.store.undefine(&record::key(record::POLICY, &[vhost, name]));
-        self.policy_changed(vhost, name);
+        self.policy_changed(vhost, Some(name));
         self.run();
         Ok(())
     }
@@ -122,12 +141,12 @@ impl Queues {
         self.rng.next_u64()
     }
 
-    /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No others can change.
-    pub(super) fn policy_changed(&mut self, vhost_name: &str, changed: &str) {
+    /// Chooses again for the queues and exchanges that have this policy or fit its pattern. No others can change. With `None`, for all.
+    fn policy_changed(&mut self, vhost_name: &str, changed: Option<&str>) {
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return };
-        let policy = vhost.policies.get(changed);
+        let policy = changed.and_then(|name| vhost.policies.get(name));
         let is_concerned = |name: &str, current: Option<&str>| {
-            current == Some(changed) || policy.is_some_and(|policy| policy.fits(name))
+            changed.is_none() || current == changed || policy.is_some_and(|policy| policy.fits(name))
         };
         for (name, exchange) in &mut vhost.exchanges {
             if is_concerned(name, exchange.policy.as_deref()) {

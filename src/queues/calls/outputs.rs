@@ -142,7 +142,7 @@ impl Queues {
             _ if consumer.is_some() => {
                 let held = self.take_delivery(session, id?)?;
                 let entry = self.take_entry(held.queue, held.message)?;
-                self.discard(held.queue, &entry, DropReason::Deleted);
+                self.discard(held.queue, &entry, DropReason::Lost);
                 return None;
             }
             _ => {

@@ -33,6 +33,8 @@ pub(super) struct Origin {
     pub has_one_key: bool,
     /// It has just died, so it enters no queue that would close a cycle.
     pub is_dead_letter: bool,
+    /// Nor does it enter one in which it would multiply further.
+    pub has_too_many_copies: bool,
     /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes only once.
     pub is_record: bool,
 }
@@ -230,7 +232,7 @@ impl Queues {
                 Admission::Enqueue => self.enqueue(queue_id, entry),
                 Admission::Append => {
                     queue.counters.published += 1;
-                    streams.extend(queue.topic().cloned());
+                    streams.extend(queue.topic().map(|topic| (queue_id, topic.clone())));
                 }
                 Admission::Bounce => {
                     accepted = false;
@@ -240,12 +242,7 @@ impl Queues {
                 }
                 Admission::Drop(reason) => {
                     accepted = false;
-                    self.trace.emit(queue, |vhost, queue| Event::Dropped {
-                        vhost,
-                        queue,
-                        message: id,
-                        reason,
-                    });
+                    self.trace.dropped(queue, id, reason);
                 }
             }
         }
@@ -290,6 +287,8 @@ fn admit(queue: &Queue, message: &Message, origin: Origin) -> Admission {
         Admission::Append
     } else if origin.is_dead_letter && !queue.is_delay() && death::is_cycle(message, &queue.name) {
         Admission::Drop(DropReason::Cycle)
+    } else if origin.has_too_many_copies && queue.makes_dead_letters() {
+        Admission::Drop(DropReason::TooManyCopies)
     } else if origin.is_record || !queue.refuses(message.body.len()) {
         Admission::Enqueue
     } else if queue.settings.overflow == Overflow::RejectPublishDlx

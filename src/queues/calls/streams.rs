@@ -1,21 +1,19 @@
 //! Kafka's topics: as streams, and as the sources of queues with `x-kafka-topic`.
 
-use tabmq_base::sorted::SortedMap;
-
 use super::checks::refuse;
 use super::dispatch::CONSUMER_TIMEOUT;
 use super::outputs::without_bcc;
 use super::publish::Origin;
 use crate::entry::QueueId;
-use crate::queue::{Queue, Role, Source};
+use crate::queue::{Positions, Queue, Role, Source};
 use crate::session::{Held, Outgoing, Pending};
 use crate::settings::{Overflow, QueueType, Resource};
 use crate::state::{Appending, Confirm, Purpose, Timer};
-use crate::store::{Mark, record};
+use crate::store::{Mark, Store, record};
 use crate::vhost::Route;
 use crate::{
-    ConsumerId, DeliveryId, Error, ErrorKind, Message, MessageId, Name, QueueSpec, Queues, ReaderId,
-    SessionId, StreamOffset, Table, TopicRequest, Value,
+    ConsumerId, DeliveryId, DropReason, Error, ErrorKind, Message, MessageId, Name, QueueSpec, Queues,
+    ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
 };
 
 /// `max.message.bytes` of a stream's topic: room for the largest body and its properties.
@@ -52,6 +50,10 @@ fn topic_of(vhost: &str, name: &Name) -> Name {
     format!("amq.stream.{}.{}.{hash:016x}", legal(vhost), legal(name)).into()
 }
 
+fn forget(store: &mut Store, queue: QueueId, positions: &Positions) {
+    positions.offsets.keys().for_each(|partition| store.undefine(&record::position_key(queue, *partition)));
+}
+
 impl Queues {
     /// The next thing that the server is to do with a topic.
     pub fn pop_topic_request(&mut self) -> Option<TopicRequest> {
@@ -66,11 +68,38 @@ impl Queues {
         }
         match purpose {
             Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
-            Purpose::Append(message) => self.appended(message, result.is_err()),
+            Purpose::Append(message, stream) => {
+                if let Some(stream) = self.queues.get(&stream).filter(|_| result.is_err()) {
+                    self.trace.dropped(stream, message, DropReason::TopicRefused);
+                }
+                self.appended(message, result.is_err());
+            }
             Purpose::FirstList => self.topics.is_listing = false,
             Purpose::Other => {}
         }
         self.wake();
+    }
+
+    /// A reader's next records are those of the topic with this id. Returns the partitions in which it goes on, each with its offset.
+    ///
+    /// The positions in another topic stay until a record of this one comes, since a broker that lags behind may name a deleted one.
+    pub fn positions(&mut self, reader: ReaderId, topic_id: u128) -> Vec<(i32, i64)> {
+        let queue = self.topics.sources.get(&reader).and_then(|id| self.queues.get_mut(id));
+        let Some(Queue { id, spec, source: Some(source), .. }) = queue.map(|queue| &mut **queue) else {
+            return Vec::new();
+        };
+        source.topic_id = topic_id;
+        if ![0, topic_id].contains(&source.positions.topic_id) {
+            return Vec::new();
+        }
+        source.positions.topic_id = topic_id;
+        let offsets =
+            Vec::from_iter(source.positions.offsets.iter().map(|(partition, offset)| (*partition, *offset)));
+        // This writes only those that were stored without an id.
+        for (partition, offset) in offsets.iter().filter(|_| spec.durable) {
+            self.store.define(record::position_key(*id, *partition), record::position(*offset, topic_id));
+        }
+        offsets
     }
 
     /// A record for a reader that has credit.
@@ -177,7 +206,7 @@ impl Queues {
     /// Asks for what a new queue needs of Kafka.
     pub(super) fn open_topics(&mut self, id: QueueId, session: Option<SessionId>) {
         self.create_topic(id, session);
-        self.open_source(id, SortedMap::new());
+        self.open_source(id, Positions::default());
     }
 
     /// Asks for the topic, if this queue is a stream.
@@ -249,10 +278,7 @@ impl Queues {
         if let Some(source) = &queue.source {
             self.topics.sources.remove(&source.reader);
             self.topics.requests.push_back(TopicRequest::Close(source.reader));
-            source
-                .positions
-                .keys()
-                .for_each(|partition| self.store.undefine(&record::position_key(queue.id, *partition)));
+            forget(&mut self.store, queue.id, &source.positions);
         }
         if let Role::Stream { topic, owns_topic, .. } = &queue.role {
             self.topics.requests.extend(queue.consumers.iter().map(|it| TopicRequest::Close(ReaderId(it.0))));
@@ -284,7 +310,7 @@ impl Queues {
     }
 
     /// Sends a message into the topics of streams, if there are any.
-    pub(super) fn append(&mut self, id: MessageId, message: &Message, topics: Vec<Name>) {
+    pub(super) fn append(&mut self, id: MessageId, message: &Message, topics: Vec<(QueueId, Name)>) {
         if topics.is_empty() {
             return;
         }
@@ -300,9 +326,9 @@ impl Queues {
             origin: None,
         };
         self.topics.appending.insert(id, appending);
-        for topic in topics {
+        for (stream, topic) in topics {
             let message = message.clone();
-            self.request(Purpose::Append(id), None, |id| TopicRequest::Append { id, topic, message });
+            self.request(Purpose::Append(id, stream), None, |id| TopicRequest::Append { id, topic, message });
         }
     }
 
@@ -332,13 +358,12 @@ impl Queues {
         reader: ReaderId,
         topic: Name,
         from: StreamOffset,
-        positions: Vec<(i32, i64)>,
         session: Option<SessionId>,
     ) {
         if session.is_some() {
             self.await_request(reader.0, Purpose::Other, session);
         }
-        self.topics.requests.push_back(TopicRequest::Open { reader, topic, from, positions });
+        self.topics.requests.push_back(TopicRequest::Open { reader, topic, from });
     }
 
     /// Asks for as many records as a stream's consumer has room for.
@@ -398,15 +423,14 @@ impl Queues {
     }
 
     /// Begins to read the topic, if this queue has `x-kafka-topic`.
-    pub(super) fn open_source(&mut self, id: QueueId, positions: SortedMap<i32, i64>) {
+    pub(super) fn open_source(&mut self, id: QueueId, positions: Positions) {
         let reader = ReaderId(self.next_id());
         let Some(queue) = self.queues.get_mut(&id) else { return };
         let Some(topic) = queue.settings.source_topic.clone() else { return };
-        let list = positions.iter().map(|(partition, offset)| (*partition, *offset)).collect();
-        queue.source = Some(Source { reader, credit: 0, positions });
+        queue.source = Some(Source { reader, credit: 0, topic_id: positions.topic_id, positions });
         self.agenda.touch(queue);
         self.topics.sources.insert(reader, id);
-        self.open_reader(reader, topic, StreamOffset::First, list, None);
+        self.open_reader(reader, topic, StreamOffset::First, None);
     }
 
     /// Asks for as many records as a queue with `x-kafka-topic` has room for.
@@ -438,13 +462,18 @@ impl Queues {
         let Some(source) = &mut queue.source else { return };
         let next = offset.saturating_add(1);
         source.credit = source.credit.saturating_sub(1);
-        source.positions.insert(partition, next);
+        let topic_id = source.topic_id;
+        let replaced = (source.positions.topic_id != topic_id).then(|| {
+            std::mem::replace(&mut source.positions, Positions { topic_id, ..Positions::default() })
+        });
+        source.positions.offsets.insert(partition, next);
         let (vhost, is_durable) = (queue.vhost.clone(), queue.spec.durable);
         self.atomically(|queues| {
+            replaced.iter().for_each(|old| forget(&mut queues.store, id, old));
             let route = Route { queues: vec![id], exchanges: Vec::new() };
             queues.place(&vhost, message, route, Origin { is_record: true, ..Origin::default() });
             if is_durable {
-                queues.store.define(record::position_key(id, partition), record::position(next));
+                queues.store.define(record::position_key(id, partition), record::position(next, topic_id));
             }
         });
     }

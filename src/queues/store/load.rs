@@ -61,7 +61,7 @@ impl Store {
             self.definition_offsets.remove(key);
             return Ok(());
         };
-        record::read_version(&mut &value[..])?;
+        record::read_definition_version(key, &mut &value[..])?;
         let key = Bytes::copy_from_slice(key);
         self.definitions.insert(key.clone(), (Bytes::copy_from_slice(value), Mark::default()));
         self.definition_offsets.insert(key, offset);
@@ -96,9 +96,9 @@ impl Store {
         self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())).collect()
     }
 
-    /// Ends loading. `add` gets each entry that has its content, and returns false if the queue does not exist. What a crash has
-    /// left over is deleted.
-    pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry) -> bool) {
+    /// Ends loading. `add` gets each entry and whether it has its content, and returns false if the queue does not exist. What a
+    /// crash has left over is deleted.
+    pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry, bool) -> bool) {
         let Loading { entries, mut pieces, .. } = loading;
         self.join_pieces(&mut pieces);
         for (id, piece) in pieces.into_keys() {
@@ -106,8 +106,8 @@ impl Store {
         }
         for (queue, mut entries) in entries {
             for (entry, offset) in entries.drain() {
-                let Some(content) = self.contents.get_mut(entry.message.0).filter(|_| add(queue, entry))
-                else {
+                let content = self.contents.get_mut(entry.message.0);
+                let (true, Some(content)) = (add(queue, entry, content.is_some()), content) else {
                     self.write_tombstone(&record::entry_key(queue, entry.message), None);
                     continue;
                 };

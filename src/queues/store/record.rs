@@ -1,7 +1,8 @@
-//! The records of the journal: a stored format, version 1.
+//! The records of the journal: a stored format, version 1; a position has version 2.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
-//! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset.
+//! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
+//! of the journal.
 //!
 //! ```text
 //! kind           rest of the key                       value, after the version (u8)
@@ -16,7 +17,8 @@
 //!                short destination, u8 (0 a queue,
 //!                1 an exchange), short key,
 //!                table arguments, sorted
-//!  8 position    u64 queue id, i32 partition           i64 next offset in the topic of `x-kafka-topic`
+//!  8 position    u64 queue id, i32 partition           i64 next offset in the topic of `x-kafka-topic`, u128 id of that topic
+//!                                                      (not in version 1). `www/sdk/files/positions.js` reads and writes it too
 //!  9 format      nothing                               nothing; it says that the first vhost and user were made
 //! 16 content     u64 message id, u32 piece             u32 length of the whole value, short exchange, short routing key,
 //!                                                      properties, body. The whole value, with its version, is cut into pieces
@@ -45,6 +47,7 @@ use crate::{
 };
 
 const VERSION: u8 = 1;
+const POSITION_VERSION: u8 = 2;
 /// The most bytes in the value of a content's record.
 pub(crate) const PIECE_BYTES: usize = 512 << 10;
 
@@ -106,11 +109,20 @@ fn newer(what: String) -> LoadError {
 }
 
 /// Reads the first byte of a value.
-pub(crate) fn read_version(value: &mut impl Buf) -> Result<(), LoadError> {
+fn read_version(value: &mut impl Buf) -> Result<(), LoadError> {
     match value.try_get_u8()? {
         VERSION => Ok(()),
         version => Err(newer(format!("the format version {version}"))),
     }
+}
+
+/// The same for a definition with this key.
+pub(crate) fn read_definition_version(key: &[u8], value: &mut impl Buf) -> Result<(), LoadError> {
+    if key.first() == Some(&POSITION) && value.chunk().first() == Some(&POSITION_VERSION) {
+        value.advance(1);
+        return Ok(());
+    }
+    read_version(value)
 }
 
 pub(crate) fn content_key(message: MessageId, piece: u32) -> [u8; 13] {
@@ -283,8 +295,8 @@ pub(crate) fn queue(id: QueueId, spec: &QueueSpec, owns_topic: bool) -> Vec<u8> 
     to
 }
 
-pub(crate) fn position(offset: i64) -> Vec<u8> {
-    [&[VERSION][..], &offset.to_be_bytes()].concat()
+pub(crate) fn position(offset: i64, topic_id: u128) -> Vec<u8> {
+    [&[POSITION_VERSION][..], &offset.to_be_bytes(), &topic_id.to_be_bytes()].concat()
 }
 
 fn write_list(to: &mut Vec<u8>, texts: &[String]) {
@@ -302,14 +314,14 @@ pub(crate) enum Definition {
     Exchange { vhost: Name, name: Name, spec: ExchangeSpec, delayed: QueueId },
     Queue { vhost: Name, name: Name, id: QueueId, spec: QueueSpec, owns_topic: bool },
     Binding { vhost: Name, source: Name, binding: Binding },
-    Position { queue: QueueId, partition: i32, offset: i64 },
+    Position { queue: QueueId, partition: i32, offset: i64, topic_id: u128 },
     Format,
 }
 
 impl Definition {
     pub fn read(mut key: Bytes, mut value: Bytes) -> Result<Self, LoadError> {
         let (key, value) = (&mut key, &mut value);
-        read_version(value)?;
+        read_definition_version(key, value)?;
         Ok(match key.try_get_u8()? {
             VHOST => {
                 let (description, tags, kind) = (long(value)?, list(value)?, short(value)?);
@@ -358,6 +370,7 @@ impl Definition {
                 queue: QueueId(read_id(key)?),
                 partition: key.try_get_i32()?,
                 offset: value.try_get_i64()?,
+                topic_id: if value.is_empty() { 0 } else { value.try_get_u128()? },
             },
             _ => Self::Format,
         })

@@ -33,6 +33,39 @@ test('reset leaves only the given definitions, and restore brings queues and mes
   assert.deepEqual(await counts(queues), { orders: 0 })
 })
 
+test('a queue goes on in its restored topic, also if that is renumbered or was replaced', async (t) => {
+  const { cluster, queues } = await openShop(t)
+  const [admin, producer] = [cluster.kafka().admin(), cluster.kafka().producer()]
+  const topics = ['kept', 'trimmed', 'replaced']
+  const send = (topic, values) => producer.send({ topic, messages: values.map((value) => ({ value, partition: 0 })) })
+  const hasTaken = (topic, count) => until(topic, async () => (await counts(queues))[`${topic}.work`] >= count)
+  for (const topic of topics) {
+    await queues.api('PUT', `/api/queues/%2F/${topic}.work`, { durable: true, arguments: { 'x-kafka-topic': topic } })
+    await send(topic, numbers(3))
+    await send(topic, numbers(2, 3))
+    await hasTaken(topic, 5)
+  }
+  await publish(await channelOf(t, queues), 'orders', ['committed after the positions'])
+  await queues.kill()
+  await admin.deleteTopicRecords({ topic: 'trimmed', partitions: [{ partition: 0, offset: '3' }] })
+  await admin.deleteTopics({ topics: ['replaced'] })
+  await admin.createTopics({ topics: [{ topic: 'replaced' }] })
+  for (const topic of topics) await send(topic, numbers(7, 5))
+  const file = await cluster.snapshot()
+
+  const other = await open(t, ONE_BROKER)
+  assert.deepEqual((await other.restore(file)).renumbered, ['trimmed'])
+  const channel = await channelOf(t, await openQueues(other))
+  for (const topic of topics) {
+    const found = []
+    await until(
+      'the last record',
+      async () => found.push(...(await drain(channel, `${topic}.work`))) && found.at(-1) === '11',
+    )
+    assert.deepEqual(found, numbers(12), topic)
+  }
+})
+
 test('the journal is an internal topic', async (t) => {
   const { cluster } = await openShop(t)
   const admin = cluster.kafka().admin()

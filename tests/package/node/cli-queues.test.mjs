@@ -17,11 +17,14 @@ testMore('the command loads definitions in each encoding, and closes its clients
     const path = await fileOf(t, contents)
     const { amqpUrl, managementUrl, child, printed, closed } = await serving(t, '--port', '0', '--definitions', path)
     assert.equal((await api(managementUrl, 'queues/%2F/orders')).body.arguments['x-label'], '주문')
+    assert.ok(
+      printed.out.includes(`amqp-publish -u ${amqpUrl} `) && printed.out.includes(`${managementUrl}/api/queues`),
+    )
     const connected = await client(t, amqpUrl)
     child.kill(signal)
     assert.match(String(await connected.closed), /320 \(CONNECTION-FORCED\)/)
     assert.deepEqual(await closed, [0, null])
-    assert.equal(printed.err, `tabmq: warning: ${path}: ignored parameters[0] 'copy': tabmq has no parameters\n`)
+    assert.equal(printed.err, `tabmq: warning: ${path}: ignored parameters[0] 'copy': tabmq has no shovel\n`)
   }
 })
 
@@ -77,6 +80,30 @@ testMore('with --journal, queues outlive the command, and a second command takes
   assert.match(first.printed.err, /^tabmq: the queue server has failed: /)
   assert.equal(String(await take((await client(t, second.amqpUrl)).channel)), 'two')
   assert.equal((await api(second.managementUrl, 'vhosts/late')).status, 404)
+})
+
+testMore('with --journal, the command says why it gets no transactional id', async (t) => {
+  const config = { 'transaction.state.log.replication.factor': 3 }
+  const [journal] = await (await open(t, { brokers: 1, config })).listen()
+  const { printed } = tabmq(t, '--journal', journal, '--amqp-port', '0')
+  const reason = /^tabmq: the queue server waits, .*COORDINATOR_NOT_AVAILABLE.*replication\.factor/m
+  await until('the reason is printed', () => reason.test(printed.err), { timeoutMs: 20_000 })
+})
+
+testMore('a dead letter that its topic refuses is dropped with a warning', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {} })
+  const configEntries = [{ name: 'max.message.bytes', value: '100' }]
+  await cluster
+    .kafka()
+    .admin()
+    .createTopics({ topics: [{ topic: 'dead', configEntries }] })
+  const { amqpUrl, printed } = await serving(t, '--journal', (await cluster.listen())[0])
+  const { channel } = await client(t, amqpUrl)
+  await channel.checkQueue('dead')
+  await channel.assertQueue('work', { messageTtl: 0, deadLetterExchange: '', deadLetterRoutingKey: 'dead' })
+  channel.sendToQueue('work', Buffer.alloc(1000))
+  const warning = /^tabmq: warning: dropped 1 message of queue 'dead' in vhost '\/': the stream's topic has refused/m
+  await until('the drop is reported', () => warning.test(printed.err))
 })
 
 testMore('with --journal, an address other than loopback needs another password for guest', async (t) => {

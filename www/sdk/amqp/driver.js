@@ -5,6 +5,7 @@ import { placeAt } from '../base/index.js'
 import { nextTask } from '../platform/index.js'
 import { BrokerPorts } from './broker-ports.js'
 import { ClientPorts } from './client-ports.js'
+import { DropLog } from './drop-log.js'
 
 /** Timers of more than 2^31 ms fire at once. */
 const WAIT_MS_MAX = 60000
@@ -29,6 +30,9 @@ export class Driver {
   /** @type {ReturnType<typeof setTimeout> | undefined} */ #timer
   #timerAt = Infinity
   #traceAhead = 0
+  #drops = new DropLog()
+  #isRemote
+  /** Why the server stays `loading`. @type {string | undefined} */ #obstacle
 
   /**
    * @param {Extract<import('./messages.js').ToWorker, { type: 'open' }>} options @param {WebAssembly.Memory} memory
@@ -37,6 +41,7 @@ export class Driver {
   constructor({ journal, cacheBytes }, memory, post) {
     this.#memory = memory
     this.#post = post
+    this.#isRemote = Boolean(journal.tcp)
     const take = (/** @type {Input} */ input) => this.#take(input)
     this.#clients = new ClientPorts(take)
     this.#brokers = new BrokerPorts(journal, take, post, (reason) => this.#end({ cause: 'unreachable', reason }))
@@ -95,6 +100,7 @@ export class Driver {
       respond: (id, status, body) => this.#post({ type: 'response', id, response: { status, body } }),
       state: (/** @type {string} */ json) => this.#changed(JSON.parse(json)),
       events: (/** @type {string} */ events) => {
+        this.#drops.take(events)
         if (this.#traceAhead > TRACE_AHEAD_MAX) return
         this.#traceAhead += events.length
         this.#post({ type: 'trace', events })
@@ -127,9 +133,20 @@ export class Driver {
       const at = now()
       for (const input of inputs) input(this.#server, at)
       this.#schedule(this.#server.turn(at) ?? Infinity)
+      if (!this.#brokers.wasReached) this.#tellObstacle()
     } catch (error) {
       this.#end({ cause: 'crashed', reason: this.#reasonOf(error) })
     }
+  }
+
+  #tellObstacle() {
+    const reason = this.#server.obstacle()
+    if (reason === this.#obstacle) return
+    this.#obstacle = reason
+    if (!reason) return
+    this.#post({ type: 'state', state: 'loading', reason })
+    // `openQueues` has not returned, so nobody listens yet. And tabmq's own brokers only lack each other for a while.
+    if (this.#isRemote) console.warn(`tabmq: the queue server waits, because ${reason}`)
   }
 
   /** An earlier timer stays, and its tick leads to the next one: cheaper than a new timer in each turn. @param {number} at */
@@ -156,6 +173,7 @@ export class Driver {
     if (this.#isEnded) return
     this.#isEnded = true
     clearTimeout(this.#timer)
+    this.#drops.flush()
     this.#clients.hangUp()
     this.#post({ type: 'ended', ...ending })
   }

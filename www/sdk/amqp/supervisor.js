@@ -73,8 +73,8 @@ export class Supervisor {
   #launch(reason) {
     const { trace, lost } = this.#on
     const state = (/** @type {StateChange} */ change) => {
-      // `loading` keeps the reason.
-      if (this.server === server && change.state !== 'loading') this.#set(change)
+      // `loading` keeps the reason, unless it has one of its own.
+      if (this.server === server && (change.state !== 'loading' || change.reason)) this.#set(change)
     }
     const server = (this.server = new ServerWorker(this.#link, this.#settings, { state, trace, lost }))
     server.ended.then((ending) => this.server === server && this.#ended(ending))

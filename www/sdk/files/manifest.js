@@ -12,17 +12,20 @@
 // start: the first offset; end: that of the next record; records: the committed ones in the .log files; bytes: of these files.
 // type: `consumer`, or `share` for a share group. An unknown field is an error that names its place.
 //
+// Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js). A
+// file without any is written as version 3, which more releases read.
+//
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
-import { TabmqSnapshotError } from '../base/index.js'
+import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 3
+const VERSION = 4
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
-/** The fields of a partition and of a group, by version. */
+/** The fields of a partition and of a group, by version. Version 4 has those of 3. */
 const FIELDS = [
   { partition: ['start', 'end'], group: ['group', 'offsets'] },
   { partition: ['start', 'end'], group: ['group', 'offsets', 'type', 'configs'] },
@@ -34,12 +37,14 @@ const FIELDS = [
  *   end: number, records?: number, bytes?: number }[] }} TopicEntry
  * @typedef {{ group: string, type: 'consumer' | 'share', configs: Record<string, string>, offsets: Record<string,
  *   Record<string, number>>, metadata: Record<string, Record<string, string>> }} GroupEntry
- * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[] }} Manifest
+ * @typedef {{ name: string, brokers: number, topics: TopicEntry[], groups: GroupEntry[],
+ *   positions: import('./positions.js').Position[] }} Manifest
  */
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
-export function written(manifest) {
-  const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, version: VERSION, ...manifest }, null, 2))
+export function written({ positions, ...rest }) {
+  const fields = positions.length > 0 ? { version: VERSION, ...rest, positions } : { version: 3, ...rest }
+  const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...fields }, null, 2))
   parse(bytes)
   return { [MANIFEST]: bytes }
 }
@@ -113,8 +118,9 @@ function parse(bytes) {
   // Before the other fields, which a newer version may have changed.
   if (object(found, '').format !== FORMAT) throw failure('format', 'format')
   if (whole(found.version, 'version', 1) > VERSION) throw failure('version', 'version', String(found.version))
-  const known = FIELDS[found.version - 1]
-  const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups'])
+  const known = FIELDS[Math.min(found.version, 3) - 1]
+  const newer = found.version > 3 ? ['positions'] : []
+  const fields = object(found, '', ['format', 'version', 'name', 'brokers', 'topics', 'groups', ...newer])
   /** The number of partitions of each topic. @type {Map<string, number>} */
   const counts = new Map()
   const topics = list(fields.topics, 'topics').map((one, index) => {
@@ -159,7 +165,15 @@ function parse(bytes) {
     checkEach(metadata, 'metadata', text)
     return { group, type, configs: texts(configs, `${at}.configs`), offsets, metadata }
   })
-  return { name: text(fields.name, 'name'), brokers: whole(fields.brokers, 'brokers'), topics, groups }
+  const positions = (found.version > 3 ? list(fields.positions, 'positions') : []).map((one, index) => {
+    const at = `positions[${index}]`
+    const { queue, topic, partition, offset } = object(one, at, ['queue', 'topic', 'partition', 'offset'])
+    for (const needed of [JOURNAL_TOPIC, text(topic, `${at}.topic`)])
+      if (!counts.has(needed)) throw failure(`${at}.topic`, 'missing', needed)
+    if (whole(partition, `${at}.partition`) >= Number(counts.get(topic))) throw failure(`${at}.partition`, 'wrong')
+    return { queue: whole(queue, `${at}.queue`), topic, partition, offset: whole(offset, `${at}.offset`) }
+  })
+  return { name: text(fields.name, 'name'), brokers: whole(fields.brokers, 'brokers'), topics, groups, positions }
 }
 
 /** @param {any} value @param {string} place @param {string[]} [fields] those there are; all when it is left out */

@@ -10,8 +10,9 @@ import {
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
-import { Admin, KEEP, ownConfigs } from '../kafka/index.js'
+import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { compare, folderOf, read } from './manifest.js'
+import { recordOf } from './positions.js'
 import { renumbering } from './segments.js'
 import { withAdmin } from './snapshot.js'
 import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js'
@@ -31,6 +32,8 @@ const WHILE_WRITING = {
   'message.timestamp.before.max.ms': FOREVER,
   'message.timestamp.after.max.ms': FOREVER,
 }
+/** So many positions are far less than a batch. */
+const POSITIONS_AT_ONCE = 5000
 /** The longest wait for a broker to learn of new configs, and the pause between two looks, in ms. */
 const [LEARN_MS, LOOK_MS] = [2000, 1]
 
@@ -75,6 +78,7 @@ export function restore(cluster, file, given, holdQueues) {
           tell('writing', topic.topic, count + index, 2 * count)
           await restoring.topic(topic)
         }
+        await restoring.positions(manifest.positions)
         await restoring.groups(manifest.groups)
         return await restoring.finish()
       } catch (error) {
@@ -162,6 +166,30 @@ class Restoring {
     this.#summary.topics++
     this.#summary.records += deleted.reduce((rest, { offset }) => rest - Number(offset), records)
     if (!offsetsKept) this.#summary.renumbered.push(topic)
+  }
+
+  /** Deleting the journal undoes them. @param {import('./positions.js').Position[]} positions */
+  async positions(positions) {
+    if (positions.length === 0) return
+    /** @type {Map<string, string>} */
+    const ids = new Map()
+    const records = []
+    for (const position of positions) {
+      const { topic, partition } = position
+      const id = ids.get(topic) ?? (await topicIdOf(this.#admin, topic))
+      ids.set(topic, id)
+      const offset = Number(this.#newOffsets.get(topic)?.(partition, position.offset))
+      records.push(recordOf({ ...position, offset }, id))
+    }
+    const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
+    try {
+      while (records.length > 0) {
+        this.#signal?.throwIfAborted()
+        await producer.send({ topic: JOURNAL_TOPIC, acks: -1, messages: records.splice(-POSITIONS_AT_ONCE) })
+      }
+    } finally {
+      await producer.disconnect().catch(() => {})
+    }
   }
 
   /** Deleting the topics undoes the offsets. @param {GroupEntry[]} groups */

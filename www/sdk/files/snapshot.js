@@ -15,6 +15,7 @@ import { sleep } from '../platform/index.js'
 import { checkSize, pack } from '../zip/index.js'
 import { ownConfigs, topicIdOf } from '../kafka/index.js'
 import { folderOf, written } from './manifest.js'
+import { positionsOf } from './positions.js'
 import { checkFiles, exportTopic } from './topic-files.js'
 
 /** An export of a small topic mostly waits. */
@@ -107,7 +108,9 @@ export function takeSnapshot(cluster, given, holdQueues) {
     const saved = new Set(names)
     for (const byTopic of groups.flatMap(({ offsets, metadata }) => [offsets, metadata]))
       for (const topic of Object.keys(byTopic)) if (!saved.has(topic)) delete byTopic[topic]
-    const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, topics, groups })
+    const savedIds = new Map([...ids].filter(([topic]) => saved.has(topic)))
+    const positions = journal && savedIds.size > 0 ? await positionsOf(journal.own, savedIds, signal) : []
+    const manifest = written({ name: cluster.name, brokers: cluster.model.brokers.size, topics, groups, positions })
     return withinLimits(() => pack({ ...manifest, ...files }, NAME))
   })
 }

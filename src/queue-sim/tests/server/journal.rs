@@ -294,3 +294,14 @@ fn a_shutdown_commits_what_was_received() {
     h.start_server();
     assert_eq!(drain(&mut h), all(0..50));
 }
+
+#[test]
+fn a_server_says_why_it_gets_no_transactional_id() {
+    let mut h = Harness::without_server(20, 1, &[("transaction.state.log.replication.factor", "3")]);
+    let id = h.host.start(&mut h.world);
+    let obstacle = h.wait_for("a reason", |h| h.host.server(id)?.obstacle());
+    assert!(
+        obstacle.contains("COORDINATOR_NOT_AVAILABLE") && obstacle.contains("replication.factor"),
+        "{obstacle}"
+    );
+}

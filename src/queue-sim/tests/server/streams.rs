@@ -232,3 +232,26 @@ fn a_queue_takes_each_record_of_its_topic_once() {
     h.produce("t", records(400..403, 1)).unwrap();
     assert_eq!(work_off(&mut h, 3), all(400..403));
 }
+
+#[test]
+fn a_topic_that_is_replaced_while_no_server_runs_is_taken_from_its_beginning() {
+    let mut h = Harness::new(9, 1);
+    let socket = h.connect();
+    h.call(socket, declare_queue("q", argument("x-kafka-topic", Value::text("t"))));
+    for numbers in [0..4, 4..14, 14..16] {
+        h.kill_server();
+        if numbers.start > 0 {
+            delete_topic(&mut h, "t");
+        }
+        create_topic(&mut h, "t", 2, &[]);
+        h.produce("t", records(numbers.clone(), 2)).unwrap();
+        for expected in [all(numbers), Vec::new()] {
+            h.start_server();
+            h.run_for(2 * SECOND);
+            assert_eq!(sorted(drain(&mut h)), expected);
+            h.run_for(SECOND);
+            h.kill_server();
+        }
+        h.start_server();
+    }
+}

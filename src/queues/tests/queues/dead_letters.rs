@@ -209,3 +209,32 @@ fn dead_letters_that_multiply_are_made_in_steps_and_other_queues_get_their_turns
     assert_eq!(h.bodies("dead"), "one");
     assert!(copies(&h) > first);
 }
+
+#[test]
+fn a_cycle_that_multiplies_ends_at_a_limit() {
+    // 7 queues get all 7 + 7·6 + … + 7! copies, as in RabbitMQ.
+    for (count, body_bytes, copies) in [(7, 1, 13_699), (30, 1, 30 + 30 * 29), (6, 3 << 20, 6 + 6 * 5)] {
+        let mut h = Harness::new();
+        h.declare_x("all", "fanout", &[]);
+        for name in (0..count).map(|n| format!("loop{n}")) {
+            h.declare(&name, &[("x-message-ttl", int(0)), ("x-dead-letter-exchange", text("all"))]);
+            h.bind(A, "all", to_queue(&name, "")).unwrap();
+        }
+        h.put(with(message("all", "", &"x".repeat(body_bytes)), |it| it.delivery_mode = None));
+        h.wait(100);
+        assert_eq!(h.deadline(), None);
+        assert_eq!(h.queues("/").map(|queue| queue.counters.published).sum::<u64>(), copies);
+        assert_eq!(h.drops().contains(&"loop0 TooManyCopies".into()), count != 7);
+    }
+}
+
+#[test]
+fn a_pause_counts_for_the_age_of_a_message_and_not_for_an_unused_queue() {
+    let mut h = with_dead(&[("x-message-ttl", int(100)), ("x-expires", int(200))]);
+    h.send("q", "old");
+    h.put(message("", "dead", "first"));
+    h.flush();
+    h.postpone(Duration::from_millis(1000));
+    h.tick(START + Duration::from_millis(1000));
+    assert_eq!((h.bodies("dead"), h.counts("q")), ("first old".into(), (0, 0)));
+}

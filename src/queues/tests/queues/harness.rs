@@ -233,6 +233,15 @@ impl Harness {
         Vec::from_iter(self.peek(queue).iter().map(body)).join(" ")
     }
 
+    /// The queue and the reason of each drop among the events.
+    pub fn drops(&mut self) -> Vec<String> {
+        let line = |event| match event {
+            Event::Dropped { queue, reason, .. } => Some(format!("{queue} {reason:?}")),
+            _ => None,
+        };
+        std::iter::from_fn(|| self.pop_event()).filter_map(line).collect()
+    }
+
     pub fn counts(&self, queue: &str) -> (u64, u64) {
         self.queue("/", queue).map(|queue| (queue.ready, queue.unacked)).unwrap()
     }

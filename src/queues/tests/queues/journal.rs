@@ -162,6 +162,9 @@ fn a_message_that_the_journal_has_lost_holds_nobody_up() {
     assert_eq!(h.take("q").extra_headers, table(&[("x-tabmq-lost", Value::Bool(true))]));
     h.subscribe(B, "q", prefetch(1));
     assert_eq!(numbers(&h.deliveries()), [3]);
+    assert_eq!(h.drops(), ["q Lost"; 2]);
+    h.restart();
+    assert_eq!(h.drops(), ["q Lost"], "the one that the get has not acknowledged");
 }
 
 #[test]

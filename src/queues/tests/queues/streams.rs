@@ -16,9 +16,7 @@ fn requests(h: &mut Harness) -> (String, Vec<u64>) {
             TopicRequest::Delete { id, topic } => (format!("delete {topic}"), id),
             TopicRequest::Append { id, topic, .. } => (format!("append {topic}"), id),
             TopicRequest::List { id } => ("list".into(), id),
-            TopicRequest::Open { reader, topic, from, positions } => {
-                (format!("open {topic} {from:?} {positions:?}"), reader.0)
-            }
+            TopicRequest::Open { reader, topic, from } => (format!("open {topic} {from:?}"), reader.0),
             TopicRequest::Credit { reader, records } => (format!("credit {records}"), reader.0),
             TopicRequest::Close(reader) => ("close".into(), reader.0),
         })
@@ -145,7 +143,7 @@ fn acks_give_a_streams_consumer_credit() {
     let consumer =
         h.subscribe(A, "t", ConsumerSpec { arguments: table(&[("x-stream-offset", int(7))]), ..prefetch(2) });
     let (lines, ids) = requests(&mut h);
-    assert_eq!(lines, "open t Offset(7) [], credit 2");
+    assert_eq!(lines, "open t Offset(7), credit 2");
     (7..9).for_each(|offset| h.topic_record(ReaderId(ids[0]), 0, offset, message("", "", "r")));
     let held = h.deliveries();
     assert_eq!(
@@ -165,7 +163,8 @@ fn a_queue_takes_each_record_of_its_topic_once_and_no_more_than_it_has_room_for(
         &[("x-kafka-topic", text("t")), ("x-max-length", int(3)), ("x-overflow", text("reject-publish"))],
     );
     let (lines, ids) = requests(&mut h);
-    assert_eq!(lines, "open t First [], credit 3");
+    assert_eq!(lines, "open t First, credit 3");
+    assert_eq!(h.positions(ReaderId(ids[0]), 7), []);
     let record = |body| with(message("", "", body), |it| it.delivery_mode = None);
     h.topic_record(ReaderId(ids[0]), 0, 4, record("a"));
     h.topic_record(ReaderId(ids[0]), 1, 0, record("b"));
@@ -173,9 +172,53 @@ fn a_queue_takes_each_record_of_its_topic_once_and_no_more_than_it_has_room_for(
     h.topic_record(ReaderId(ids[0]), 0, 5, record("lost with its position"));
     assert_eq!(requests(&mut h).0, "");
     h.restart();
-    assert_eq!([h.bodies("q"), requests(&mut h).0], ["a* b*", "open t First [(0, 5), (1, 1)], credit 1"]);
+    assert_eq!(h.bodies("q"), "a* b*");
+    let (lines, ids) = requests(&mut h);
+    assert_eq!(lines, "open t First, credit 1");
+    assert_eq!(h.positions(ReaderId(ids[0]), 7), [(0, 5), (1, 1)]);
     h.delete_queue(A, "q", false, false).unwrap();
     h.flush();
     h.log.compact();
     assert_eq!((requests(&mut h).0, h.log.records.len()), ("close".into(), Harness::new().log.records.len()));
+}
+
+#[test]
+fn positions_hold_in_one_topic_and_those_of_version_1_in_the_first_that_is_found() {
+    let mut h = Harness::new();
+    let restart = |h: &mut Harness| {
+        h.flush();
+        h.restart();
+        ReaderId(requests(h).1[0])
+    };
+    h.declare("q", &[("x-kafka-topic", text("t"))]);
+    let reader = restart(&mut h);
+    (0..2).for_each(|partition| h.topic_record(reader, partition, 4, message("", "", "a")));
+    h.flush();
+    for record in h.log.records.values_mut().filter(|record| record.key[0] == 8) {
+        record.value = Some([&[1][..], &5i64.to_be_bytes()].concat().into());
+    }
+    let reader = restart(&mut h);
+    assert_eq!(h.positions(reader, 7), [(0, 5), (1, 5)]);
+    let reader = restart(&mut h);
+    assert_eq!(h.positions(reader, 6), []);
+    assert_eq!(
+        h.positions(reader, 7),
+        [(0, 5), (1, 5)],
+        "a broker that lags behind has named an older topic"
+    );
+    assert_eq!(h.positions(reader, 8), []);
+    h.topic_record(reader, 0, 0, message("", "", "b"));
+    let reader = restart(&mut h);
+    assert_eq!(h.positions(reader, 8), [(0, 1)]);
+}
+
+#[test]
+fn a_dead_letter_that_its_topic_refuses_is_reported_without_tracing() {
+    let mut h = Harness::new();
+    h.set_topics(vec![("t".into(), 0)]);
+    h.declare("q", &dead_to("t", &[]));
+    h.send("q", "a");
+    h.reject("q");
+    answer(&mut h, "append t", Err("too large".into()));
+    assert_eq!(h.drops(), ["t TopicRefused"]);
 }

@@ -50,6 +50,7 @@ export default {
   'labQueues.reason.rejected': 'a worker rejected it',
   'labQueues.reason.expired': 'its TTL is over',
   'labQueues.reason.maxlen': 'the queue is full',
+  'labQueues.reason.too_many_copies': 'a cycle has made too many copies',
   'labQueues.reason.cycle': 'it went round in a cycle',
   'lab.subject.queues': 'Queues (RabbitMQ)',
   'lab.do.exchange': 'Declare exchange {exchange}',

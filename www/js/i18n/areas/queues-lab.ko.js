@@ -49,6 +49,7 @@ export default {
   'labQueues.reason.rejected': '워커가 거부함',
   'labQueues.reason.expired': 'TTL이 지남',
   'labQueues.reason.maxlen': '큐가 가득 참',
+  'labQueues.reason.too_many_copies': '순환하는 복사본이 너무 많음',
   'labQueues.reason.cycle': '같은 큐를 맴돎',
   'lab.subject.queues': '큐 (RabbitMQ)',
   'lab.do.exchange': '익스체인지 {exchange} 선언',
