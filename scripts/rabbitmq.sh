@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs RabbitMQ, to compare tabmq with it: scripts/rabbitmq.sh FOLDER AMQP_PORT MANAGEMENT_PORT. It listens on 127.0.0.1, and Erlang takes
-# the two ports after the last. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq.
+# the two ports after the last. Without arguments it only installs RabbitMQ, from conda-forge into ~/.cache/tabmq. Further arguments
+# are a command of rabbitmqctl for that server. DELAYED_PLUGIN may name a folder with the plugin for `x-delayed-message`.
 set -euo pipefail
 
 VERSION=4.2.5
@@ -13,7 +14,12 @@ fi
 [ $# -gt 0 ] || exit 0
 
 folder=$1 port=$3
-echo '[rabbitmq_management].' >"$folder/plugins"
+export HOME=$folder PATH=$home/bin:$PATH ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 2)) RABBITMQ_NODENAME=rabbit@localhost
+if [ $# -gt 3 ]; then
+  RABBITMQ_CTL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}' exec "$home/lib/rabbitmq/sbin/rabbitmqctl" "${@:4}"
+fi
+
+echo "[rabbitmq_management${DELAYED_PLUGIN:+, rabbitmq_delayed_message_exchange}]." >"$folder/plugins"
 cat >"$folder/rabbitmq.conf" <<CONF
 listeners.tcp.1 = 127.0.0.1:$2
 management.tcp.ip = 127.0.0.1
@@ -21,8 +27,8 @@ management.tcp.port = $port
 distribution.listener.interface = 127.0.0.1
 collect_statistics_interval = 500
 CONF
-export HOME=$folder PATH=$home/bin:$PATH ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 2))
-export RABBITMQ_NODENAME=rabbit@localhost RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf
+export RABBITMQ_PLUGINS_DIR=$home/lib/rabbitmq/plugins${DELAYED_PLUGIN:+:$DELAYED_PLUGIN}
+export RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf
 export RABBITMQ_MNESIA_BASE=$folder/data RABBITMQ_LOG_BASE=$folder/log RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins
 # Started here, so that it is in this process group, and ends with it.
 epmd &

@@ -156,6 +156,9 @@ impl QueueSettings {
     }
 }
 
+/// The type of an exchange that holds messages back.
+const DELAYED: &str = "x-delayed-message";
+
 /// The settings of an exchange.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExchangeSettings {
@@ -171,17 +174,16 @@ impl ExchangeSettings {
     /// Checks a declaration. A policy makes none invalid.
     pub fn new(exchange: Resource, spec: &ExchangeSpec, policy: Option<&Policy>) -> Result<Self, Error> {
         let refuse = |text: String| ErrorKind::PreconditionFailed.because(text);
-        let is_delayed = spec.kind == "x-delayed-message";
-        let kind = if is_delayed {
-            let kind =
-                spec.arguments.get("x-delayed-type").and_then(Value::as_str).and_then(ExchangeKind::parse);
-            kind.ok_or_else(|| {
-                refuse("Invalid argument, 'x-delayed-type' must be an existing exchange type".into())
-            })?
-        } else {
-            ExchangeKind::parse(&spec.kind)
-                .ok_or_else(|| refuse(format!("unknown exchange type '{}'", spec.kind)))?
+        let invalid = |what: &str| refuse(format!("Invalid argument, {what}"));
+        let is_delayed = spec.kind == DELAYED;
+        let kind = match spec.arguments.get("x-delayed-type").and_then(Value::as_str) {
+            _ if !is_delayed => &*spec.kind,
+            Some(DELAYED) => return Err(invalid("'x-delayed-message' can't be used for 'x-delayed-type'")),
+            Some(kind) => kind,
+            None => return Err(invalid("'x-delayed-type' must be an existing exchange type")),
         };
+        let kind =
+            ExchangeKind::parse(kind).ok_or_else(|| refuse(format!("unknown exchange type '{kind}'")))?;
         let alternate = arguments::exchange_name("alternate-exchange", exchange, &spec.arguments)?
             .or_else(|| policy?.definition.get("alternate-exchange")?.as_str());
         Ok(Self { kind, is_delayed, alternate: alternate.map(Name::from) })
@@ -196,7 +198,9 @@ impl ExchangeSettings {
         if current.kind != received.kind {
             Self::new(exchange, received, None)?;
         }
-        same("type", exchange, &current.kind, &received.kind)?;
+        // RabbitMQ prints the type as an Erlang atom, which has quotes if it has a hyphen.
+        let atom = |kind: &str| if kind == DELAYED { format!("'{kind}'") } else { kind.to_owned() };
+        same("type", exchange, atom(&current.kind), atom(&received.kind))?;
         same("durable", exchange, current.durable, received.durable)?;
         same("auto_delete", exchange, current.auto_delete, received.auto_delete)?;
         same("internal", exchange, current.internal, received.internal)?;

@@ -1,9 +1,10 @@
 // Runs RabbitMQ, on ports of its own.
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { freePorts } from './ports.mjs'
 import { fromRoot } from './root.mjs'
 
@@ -11,9 +12,10 @@ import { fromRoot } from './root.mjs'
 export async function startRabbitMq(ports) {
   const [port, managementPort = port + 1] = ports ?? [await freePorts(4)]
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-rabbitmq-'))
+  const [script, args] = [fromRoot('scripts/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`]]
   /** @type {() => Promise<void>} */ let kill
   async function start() {
-    const child = spawn(fromRoot('scripts/rabbitmq.sh'), [folder, `${port}`, `${managementPort}`], { detached: true })
+    const child = spawn(script, args, { detached: true })
     const closed = once(child, 'close')
     const end = () => process.kill(-Number(child.pid), 'SIGKILL')
     process.once('exit', end)
@@ -39,6 +41,13 @@ export async function startRabbitMq(ports) {
       await new Promise((resolve) => setTimeout(resolve, 2000))
       await kill()
       await start()
+    },
+    /** Raises the memory alarm. Resolves with a function that clears it. */
+    async alarm() {
+      /** @param {string} share of the machine's memory */
+      const limit = (share) => promisify(execFile)(script, [...args, 'set_vm_memory_high_watermark', share])
+      await limit('0')
+      return async () => void (await limit('0.6'))
     },
     async close() {
       await kill()

@@ -371,8 +371,7 @@ pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remainin
 fn without_delay(old: &Message) -> Message {
     let mut message = old.clone();
     if let (Some(delay), Some(headers)) = (delay(old), &mut message.properties.headers) {
-        let ms = -(delay.as_millis() as i64);
-        headers.set("x-delay", i32::try_from(ms).map_or(Value::I64(ms), Value::I32));
+        headers.set("x-delay", Value::I64(-(delay.as_millis() as i64)));
     }
     message
 }

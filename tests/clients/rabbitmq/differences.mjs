@@ -34,6 +34,13 @@ const DIFFERENCES = [
     tabmq: `ChannelClose replyCode=406 replyText=PRECONDITION_FAILED - invalid arg 'x-stream-offset' for queue 's' in vhost 'v': {invalid_stream_offset_arg,{longstr,<<"somewhere">>}} classId=60 methodId=20`,
   },
   {
+    name: 'global prefetch with get and no-ack',
+    reason:
+      'AMQP says that a prefetch does not limit a consumer with no-ack. In RabbitMQ a global one that is used up does.',
+    rabbitmq: /BasicGetOk "c".*/,
+    tabmq: 'BasicGetEmpty',
+  },
+  {
     name: 'offsets of a stream',
     reason: 'A message has the properties that it was published with. RabbitMQ converts it to AMQP 1.0 and back.',
     rabbitmq: / deliveryMode=1/g,
@@ -52,6 +59,37 @@ const DIFFERENCES = [
     rabbitmq: /^ExchangeDeclareOk$/m,
     tabmq:
       "ChannelClose replyCode=404 replyText=NOT_FOUND - no exchange 'transient' in vhost 'v' classId=40 methodId=10",
+  },
+  {
+    name: 'a delayed exchange routes as its type',
+    reason: 'With RabbitMQ 4.2.5 the plugin finds no binding of the type topic, although its own tests expect that.',
+    rabbitmq: /^topic:$/m,
+    tabmq: 'topic: a.c+0 a.b+0 a.c+200 a.b+200',
+  },
+  {
+    name: 'the values of x-delay',
+    reason: 'The plugin overlooks a signed byte, which is how amqplib sends a delay below 128 ms.',
+    rabbitmq: /x-delay=b:5\b/,
+    tabmq: `x-delay=l:${BigInt.asUintN(64, -5n)}`,
+  },
+  {
+    name: 'the values of x-delay',
+    reason: 'A delay is a number or a text. The plugin also reads digits in an array of bytes.',
+    rabbitmq: /("Buffer".*x-delay=)l:\d+/,
+    tabmq: '$1x:5',
+  },
+  {
+    name: 'a delayed message is confirmed and counted at once, and routed when it is due',
+    reason: 'The plugin takes each message that it holds back for unroutable, although it routes it later.',
+    rabbitmq: /^unexpected: BasicReturn.*\n/m,
+    tabmq: '',
+  },
+  {
+    name: 'a delayed exchange with an alternate exchange',
+    reason:
+      'The plugin takes each message that it holds back for unroutable, so the alternate exchange gets a copy at once.',
+    rabbitmq: /other: unbound bound unbound/,
+    tabmq: 'other: unbound',
   },
 ]
 

@@ -77,6 +77,8 @@ export class Connection {
   isOpen = false
   isEnded = false
   heartbeats = 0
+  /** The size of each body frame that has arrived, with its 8 bytes around the payload. */
+  bodyFrames = []
   received = Buffer.alloc(0)
   #lastChannel = 0
 
@@ -132,6 +134,7 @@ export class Connection {
       this.received = this.received.subarray(payload.length + 8)
       const last = inbox.at(-1)
       if (type === 8) this.heartbeats++
+      if (type === 3) this.bodyFrames.push(payload.length + 8)
       if (type === 1) {
         const { name } = defs.info(payload.readUInt32BE())
         const fields = defs.decode(payload.readUInt32BE(), payload.subarray(4))

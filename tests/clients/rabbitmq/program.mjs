@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import connection from './cases/connection.mjs'
 import deadLetters from './cases/dead-letters.mjs'
+import delayed from './cases/delayed.mjs'
 import management from './cases/management.mjs'
 import queueTypes from './cases/queue-types.mjs'
 import queues from './cases/queues.mjs'
@@ -11,10 +12,13 @@ import { Connection } from './probe.mjs'
 /** RabbitMQ's answers, so that `make test-more` needs no RabbitMQ. `UPDATE=1 make compare` writes them. */
 export const RECORDING = new URL('answers.txt', import.meta.url)
 
-export const CASES = { ...connection, ...routing, ...queues, ...deadLetters, ...queueTypes, ...management }
+export const CASES = { ...connection, ...routing, ...queues, ...deadLetters, ...queueTypes, ...management, ...delayed }
 
-/** @param {{ amqpUrl: string, managementUrl: string, crash: () => Promise<void> }} broker @param {string} name */
-export async function run({ amqpUrl, managementUrl, crash }, name) {
+/**
+ * @param {{ amqpUrl: string, managementUrl: string, crash: () => Promise<void>, alarm: () => Promise<() => Promise<void>> }} broker
+ * @param {string} name
+ */
+export async function run({ amqpUrl, managementUrl, crash, alarm }, name) {
   const vhost = `v${Object.keys(CASES).indexOf(name)}`
   /** @type {string[]} */ const lines = []
   const log = (line) =>
@@ -36,7 +40,7 @@ export async function run({ amqpUrl, managementUrl, crash }, name) {
   }
   await api('PUT', `vhosts/${vhost}`)
   try {
-    await CASES[name]({ ch: await (await connect()).channel(), connect, api, vhost, log, crash })
+    await CASES[name]({ ch: await (await connect()).channel(), connect, api, vhost, log, crash, alarm })
   } catch (error) {
     log(`the case has failed: ${error.message} ${error.stack.match(/cases\/[\w-]+\.mjs:\d+/) ?? ''}`)
   }

@@ -123,7 +123,7 @@ fn a_delayed_exchange_routes_each_message_when_it_is_due_also_after_a_restart() 
     h.restart();
     h.wait(100);
     assert_eq!(h.bodies("q"), "now* 100* 200 300");
-    assert_eq!(h.peek("q")[3].message.properties.headers, Some(table(&[("x-delay", Value::I32(-300))])));
+    assert_eq!(h.peek("q")[3].message.properties.headers, Some(table(&[("x-delay", Value::I64(-300))])));
 }
 
 #[test]

@@ -23,6 +23,7 @@ export default {
       { password: 'wrong', properties: { capabilities: {} } },
       { login: { mechanism: 'OTHER' } },
       { vhost: 'missing' },
+      { vhost: '/' },
     ])
       log(`open: ${(await connect(options)).isOpen}`)
   },
@@ -42,9 +43,15 @@ export default {
     }
   },
   async 'heartbeats go out, and a silent client is dropped'({ connect, log }) {
+    const without = await connect({ tune: { heartbeat: 0 } })
+    const beating = await connect({ tune: { heartbeat: 1 } })
+    beating.socket.on('data', () => beating.send(frame(8, 0, '')))
+    const begun = performance.now()
     const connection = await connect({ tune: { heartbeat: 1 } })
     await connection.reply(0)
-    log(`beats: ${connection.heartbeats >= 2}`)
+    log(`beats: ${connection.heartbeats >= 2}, after two intervals: ${performance.now() - begun > 1900}`)
+    for (const other of [without, beating]) await other.channel()
+    log(`beats without an interval: ${without.heartbeats}`)
   },
   async 'frames that are wrong or out of place'({ ch, log }) {
     const wrongEnd = Buffer.concat([method(1, 'BasicQos').subarray(0, -1), Buffer.of(0)])
@@ -98,6 +105,63 @@ export default {
     const small = await (await connect({ tune: { frameMax: 8192 } })).channel()
     small.publish('', 'q', Buffer.alloc(20000))
     await small.drain('q', true)
+  },
+  async 'frame_max counts the 8 bytes of a frame, and an empty body has no frame'({ connect, log }) {
+    const ch = await (await connect({ tune: { frameMax: 8192 } })).channel()
+    await ch.queue('q')
+    for (const size of [0, 8184, 8185, 20000]) {
+      ch.publish('', 'q', Buffer.alloc(size))
+      await ch.do('BasicGet', { queue: 'q', noAck: true })
+      log(`${size}: ${ch.connection.bodyFrames.splice(0).join(' ')}`)
+    }
+    for (const size of [8184, 8185, 8192, 8193]) {
+      ch.connection.send(publish, header(1, size), frame(3, 1, Buffer.alloc(size)))
+      await ch.drain('q', true)
+    }
+  },
+  async 'integers have signs, and a text need not be UTF-8'({ ch }) {
+    for (const type of ['int8', 'int16', 'int32', 'int64']) await ch.queue('q', { 'x-max-length': typed(type, -2) })
+    for (const type of ['uint8', 'int16', 'uint16', 'int32', 'uint32', 'int64'])
+      await ch.queue('q', { 'x-max-length': typed(type, 200) })
+    const properties = header(1, 0, { headers: { text: '??', short: typed('int16', -2), long: typed('int64', -2) } })
+    properties.set([0xff, 0xfe], properties.indexOf('??'))
+    ch.connection.send(publish, properties)
+    await ch.drain('q', true)
+  },
+  async 'an alarm blocks publishers, and no consumer'({ ch, connect, alarm, log }) {
+    const told = async ({ connection }) => {
+      const { name, fields } = await connection.reply(0)
+      log(`${name} ${fields.reason ?? ''}`)
+    }
+    await ch.queue('q')
+    await ch.do('ConfirmSelect')
+    ch.fill('q', ['before'])
+    await ch.confirms(1)
+    const [consumer, untold] = [await connect(), await connect({ properties: { capabilities: {} } })]
+    const [worker, old] = [await consumer.channel(), await untold.channel()]
+    await old.queue('old')
+    const clear = await alarm()
+    try {
+      await ch.count('q')
+      log(`before a publish: ${ch.connection.inbox(0).length} notices`)
+      const late = await (await connect()).channel()
+      old.fill('old', ['held'])
+      for (const publisher of [ch, late]) {
+        publisher.fill('q', ['held'])
+        await told(publisher)
+      }
+      await worker.ask('BasicGet', { queue: 'q' })
+      worker.send('BasicAck', { deliveryTag: 1 })
+      for (const queue of ['q', 'old']) await worker.count(queue)
+      log(`confirms while blocked: ${ch.connection.inbox(1).length}`)
+    } finally {
+      await clear()
+    }
+    await told(ch)
+    await ch.confirms(2)
+    await ch.has('q', 2)
+    await old.drain('old')
+    log(`notices to a consumer: ${consumer.inbox(0).length}, without the capability: ${untold.inbox(0).length}`)
   },
   async 'properties and headers keep their values and types'({ ch }) {
     await ch.queue('q')

@@ -1,4 +1,5 @@
 // Times to live, and dead letters.
+import { until } from '../../../support/node.mjs'
 import { typed } from '../probe.mjs'
 
 const TO_DEAD = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' }
@@ -92,8 +93,27 @@ export default {
     await ch.has('seen', 1)
     await ch.count('q')
   },
-  async 'no dead letters'({ ch }) {
+  async "Celery's delays: 28 queues in a chain, and keys of 29 words"({ ch }) {
+    // Each level waits if its bit of the key is set. Celery's times are 2 ** level seconds.
+    await ch.queue('work')
+    await ch.exchange('level-1', 'topic')
+    await ch.bind('work', 'level-1', '#.work')
+    for (let level = 0; level < 28; level++) {
+      const [name, next, above] = [`level${level}`, `level${level - 1}`, '*.'.repeat(27 - level)]
+      await ch.exchange(name, 'topic')
+      await ch.queue(name, { 'x-message-ttl': 10, 'x-dead-letter-exchange': next })
+      await ch.bind(name, name, `${above}1.#`)
+      await ch.do('ExchangeBind', { source: name, destination: next, routingKey: `${above}0.#` })
+    }
+    ch.publish('level27', `${[...(2 ** 27 + 5).toString(2)].join('.')}.work`, 'task')
+    await ch.has('work', 1)
+    await ch.drain('work', true)
+  },
+  async 'no dead letters'({ ch, api, vhost }) {
     await ch.queue('dead')
+    await ch.queue('unused', { ...TO_DEAD, 'x-expires': 200 })
+    ch.fill('unused', 'a')
+    await until('it has expired', async () => (await api('GET', `queues/${vhost}/unused`)).status === 404)
     await ch.queue('lost', { 'x-dead-letter-exchange': 'missing' })
     await ch.queue('q', TO_DEAD)
     ch.fill('lost', 'a')

@@ -1,4 +1,5 @@
 // The management API. RabbitMQ's counts lag, so a case waits for them.
+import { createHash } from 'node:crypto'
 import { until } from '../../../support/node.mjs'
 
 const pick = (object, names) => JSON.stringify(names.split(' ').map((name) => object[name]))
@@ -32,6 +33,8 @@ export default {
       ['DELETE', `exchanges/${v}/x`],
       ['DELETE', 'connections/missing'],
       ['GET', 'nothing'],
+      ['GET', 'vhosts/%2F'],
+      ...['PUT', 'GET', 'DELETE'].map((method) => [method, 'queues/%2F/q', method === 'PUT' ? {} : undefined]),
     ]) {
       const { status, body: reply } = await api(method, path, body)
       log(`${method} ${path}: ${status} ${reply?.error ?? ''}`.trim())
@@ -90,6 +93,31 @@ export default {
     log(`${pick(listed, 'user vhost protocol')} ${listed.name.replace(/:\d+/g, '')}`)
     log(`${(await api('DELETE', `connections/${encodeURIComponent(listed.name)}`)).status}`)
     await connection.reply(0)
+  },
+  async 'definitions of virtual hosts, users and permissions'({ api, connect, log }) {
+    const salt = Buffer.from('salt')
+    const hash = Buffer.concat([salt, createHash('sha256').update(salt).update('secret').digest()]).toString('base64')
+    const definitions = {
+      vhosts: [{ name: 'imported' }],
+      users: [
+        { name: 'bob', password_hash: hash, hashing_algorithm: 'rabbit_password_hashing_sha256', tags: ['management'] },
+      ],
+      permissions: [{ user: 'bob', vhost: 'imported', configure: '^bob', write: '', read: '.*' }],
+    }
+    log(`${(await api('POST', 'definitions', definitions)).status}`)
+    const bob = await (await connect({ user: 'bob', password: 'secret', vhost: 'imported' })).channel()
+    for (const queue of ['bob', 'other']) await bob.ask('QueueDeclare', { queue })
+    const { body } = await api('GET', 'definitions')
+    for (const [list, [one]] of Object.entries(definitions)) {
+      const [[key, value]] = Object.entries(one)
+      log(
+        pick(
+          body[list].find((it) => it[key] === value),
+          Object.keys(one).join(' '),
+        ),
+      )
+    }
+    for (const path of ['vhosts/imported', 'users/bob']) log(`${(await api('DELETE', path)).status}`)
   },
   async definitions({ ch, api, vhost, log }) {
     const queue = { name: 'q', vhost, durable: true, auto_delete: false, arguments: { 'x-message-ttl': 60000 } }

@@ -37,6 +37,20 @@ export default {
     await ch.has('dead', 1)
     await ch.drain('dead', true)
   },
+  async 'strategies of dead letters'({ ch }) {
+    await ch.queue('dead')
+    const toDead = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead', 'x-overflow': 'reject-publish' }
+    for (const queue of ['at-most-once', 'at-least-once']) {
+      await ch.queue(queue, { ...QUORUM, ...toDead, 'x-dead-letter-strategy': queue })
+      ch.fill(queue, 'a')
+      await ch.has(queue, 1)
+      const { fields } = await ch.do('BasicGet', { queue })
+      ch.send('BasicReject', { deliveryTag: fields.deliveryTag, requeue: false })
+      await ch.has('dead', 1)
+      await ch.drain('dead', true)
+    }
+    await ch.queue('classic', { 'x-dead-letter-strategy': 'at-least-once' })
+  },
   async 'the default delivery limit'({ ch, log }) {
     await ch.queue('q', QUORUM)
     await ch.do('ConfirmSelect')
@@ -81,6 +95,15 @@ export default {
     ch.fill('s', 'de')
     await ch.expect(1)
     ch.send('BasicAck', { deliveryTag: 1 })
+    await ch.expect(1)
+    await ch.reopen()
+    await ch.do('BasicQos', { prefetchCount: 10 })
+    await ch.consume('s', { arguments: { 'x-stream-offset': 3 } })
+    await ch.expect(2)
+    await ch.reopen()
+    await ch.do('BasicQos', { prefetchCount: 10 })
+    await ch.consume('s', { arguments: { 'x-stream-offset': 'next' } })
+    ch.fill('s', 'f')
     await ch.expect(1)
   },
 }

@@ -8,7 +8,8 @@ const gone = (api, vhost, queue) =>
 export default {
   async names({ ch }) {
     await ch.ask('BasicGet', { queue: '' })
-    for (const queue of ['a b/ü'.repeat(42), 'line\nbreak', 'amq.mine', '']) await ch.ask('QueueDeclare', { queue })
+    for (const queue of ['a b/ü'.repeat(42), 'n'.repeat(255), 'line\nbreak', 'amq.mine', ''])
+      await ch.ask('QueueDeclare', { queue })
     await ch.do('QueueBind', { queue: '', exchange: 'amq.fanout' })
     ch.publish('amq.fanout', '', 'a')
     await ch.ask('BasicConsume', { queue: '', noLocal: true })
@@ -88,6 +89,37 @@ export default {
     await ch.ask('QueueDelete', { queue: 'q' })
     ch.send('BasicAck', { deliveryTag: 2 })
     await ch.sync()
+  },
+  async 'length limits concern ready messages'({ ch }) {
+    for (const limit of ['x-max-length', 'x-max-length-bytes']) {
+      await ch.queue(limit, { [limit]: 2 })
+      ch.fill(limit, 'ab')
+      const { fields } = await ch.do('BasicGet', { queue: limit })
+      ch.fill(limit, 'c')
+      await ch.has(limit, 2)
+      ch.send('BasicReject', { deliveryTag: fields.deliveryTag, requeue: true })
+      await ch.drain(limit)
+    }
+  },
+  async 'what RabbitMQ 4.3 changes is as in 4.2'({ ch }) {
+    await ch.ask('QueueDeclare', { queue: 'transient' })
+    for (const mode of ['lazy', 'lazy', 'default']) await ch.queue('lazy', { 'x-queue-mode': mode })
+    const retry = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 60000, 'x-delayed-retry-max': 60000 }
+    await ch.queue('q', { 'x-queue-type': 'quorum', ...retry })
+    await ch.consume('q')
+    ch.fill('q', 'a')
+    await ch.expect(1)
+    ch.send('BasicNack', { deliveryTag: 1, requeue: true })
+    await ch.expect(1)
+  },
+  async 'consume-ok precedes deliveries'({ ch, log }) {
+    for (const queue of ['classic', 'quorum']) {
+      await ch.queue(queue, { 'x-queue-type': queue })
+      ch.fill(queue, 'ab')
+      await ch.has(queue, 2)
+      ch.send('BasicConsume', { queue })
+      for (let count = 0; count < 3; count++) log((await ch.connection.reply(1, () => true)).name)
+    }
   },
   async 'exclusive queues'({ ch, connect }) {
     const owner = await (await connect()).channel()
@@ -186,6 +218,16 @@ export default {
     await ch.do('BasicQos', { prefetchCount: 0, global: true })
     await ch.expect(2)
   },
+  async 'global prefetch with get and no-ack'({ ch }) {
+    await ch.queue('q')
+    ch.fill('q', 'abcd')
+    await ch.do('BasicQos', { prefetchCount: 1, global: true })
+    await ch.consume('q')
+    await ch.expect(1)
+    await ch.ask('BasicGet', { queue: 'q' })
+    await ch.consume('q', { noAck: true })
+    await ch.ask('BasicGet', { queue: 'q' })
+  },
   async 'round robin, and priorities of consumers'({ ch }) {
     await ch.queue('q')
     await ch.do('BasicQos', { prefetchCount: 2 })
@@ -258,8 +300,9 @@ export default {
   },
   async priorities({ ch }) {
     await ch.queue('q', { 'x-max-priority': 5 })
+    await ch.queue('most', { 'x-max-priority': 255 })
     await ch.queue('plain')
-    for (const queue of ['q', 'plain']) {
+    for (const queue of ['q', 'most', 'plain']) {
       for (const priority of [0, undefined, 5, 1, 200, 4]) ch.publish('', queue, `${priority}`, { priority })
       await ch.drain(queue)
     }

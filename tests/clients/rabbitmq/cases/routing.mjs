@@ -56,6 +56,23 @@ export default {
       for (const queue of ['a', 'b']) await ch.drain(queue)
     }
   },
+  async 'several paths give one copy'({ ch }) {
+    await ch.queue('q')
+    await ch.exchange('x', 'topic')
+    for (const key of ['a.*', '#']) await ch.bind('q', 'x', key)
+    for (const destination of ['amq.fanout', 'amq.direct']) {
+      await ch.do('ExchangeBind', { source: 'x', destination, routingKey: '#' })
+      await ch.bind('q', destination, 'a.b')
+    }
+    ch.publish('x', 'a.b', 'm', { headers: { CC: ['a.c'] } })
+    await ch.drain('q', true)
+    for (const queue of ['q', 'missing']) await ch.do('QueueUnbind', { queue, exchange: 'x', routingKey: '#' })
+    for (const destination of ['amq.fanout', 'amq.direct']) {
+      ch.publish('x', 'other', destination)
+      await ch.ask('ExchangeUnbind', { source: 'x', destination, routingKey: '#' })
+    }
+    await ch.drain('q')
+  },
   async topic({ ch }) {
     const patterns = [
       '#',
