@@ -17,8 +17,8 @@ const CONFIGS: [(&str, &str); 9] = [
     ("cleanup.policy", "compact,delete"),
     ("retention.ms", "-1"),
     ("retention.bytes", "-1"),
-    // Trimming frees whole segments only.
-    ("segment.bytes", "4194304"),
+    // Trimming frees whole segments only, and the last one stays on each replica. This is Kafka's least, and holds each batch.
+    ("segment.bytes", "1048576"),
     ("max.message.bytes", "4194304"),
     // Most records are trimmed by then, which costs much less than compacting them.
     ("min.compaction.lag.ms", "30000"),

@@ -39,10 +39,11 @@ testMore('a full disk blocks publishers, until consumers have emptied the queue'
   const [site, browser] = [await startShopSite(t), await openChromium(t)]
   const tab = await openTab(browser, site)
   const devtools = await browser.context.newCDPSession(tab.page)
+  // With 35 MB the reserve takes half, and little more than the room that brokers want beside it is left.
   // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
-  await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 120_000_000 })
+  await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
   await tab.openAll()
-  const count = 220
+  const count = 80
   await tab.publishLarge(count)
   const slowly = { timeoutMs: 120_000 }
   await until('the disk is full', async () => (await tab.status()).state === 'blocked', slowly)
