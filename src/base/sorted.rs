@@ -284,6 +284,15 @@ impl<K: Ord, V> SortedMap<K, V> {
         Some(&self.run(run)[at.ok()?].1)
     }
 
+    /// The stored key and its value.
+    pub fn get_key_value<Q: Ord + ?Sized>(&self, key: &Q) -> Option<(&K, &V)>
+    where
+        K: Borrow<Q>,
+    {
+        let (run, at) = self.find(key);
+        Some(entry(&self.run(run)[at.ok()?]))
+    }
+
     /// The mutable value of a key.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
@@ -319,6 +328,15 @@ impl<K: Ord, V> SortedMap<K, V> {
     {
         let (run, at) = self.find(key);
         Some(self.remove_at(run, at.ok()?).1)
+    }
+
+    /// Removes a key. Returns the stored key and its value.
+    pub fn remove_entry<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
+    where
+        K: Borrow<Q>,
+    {
+        let (run, at) = self.find(key);
+        Some(self.remove_at(run, at.ok()?))
     }
 
     /// The entry of a key, for reading or inserting its value.
