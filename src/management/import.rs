@@ -5,9 +5,8 @@
 //!
 //! The response is 204, or 200 with `{ ignored }`: a sentence for each thing that was not loaded.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value as Json;
+use tabmq_base::sorted::SortedSet;
 use tabmq_queues::settings::{ExchangeSettings, QueueSettings, Resource};
 use tabmq_queues::{ConnectionId, Destination, Error, Name, Options, Queues, SessionId};
 
@@ -84,7 +83,7 @@ fn scratch(real: &Queues, definitions: Fields, vhost: Option<&str>) -> Queues {
     let _ = scratch.loaded(real.now());
     // The defaults may have been deleted.
     let _ = (scratch.delete_vhost("/"), scratch.delete_user("guest"));
-    let mut named = BTreeSet::new();
+    let mut named = SortedSet::new();
     for item in LISTS.iter().flat_map(|(name, _)| list(definitions, name).unwrap_or(&[])) {
         let text = |name: &str| item[name].as_str();
         if let Some((name, user)) = text("user").and_then(|name| Some((name, real.user(name)?))) {

@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 
 use regex_lite::RegexBuilder;
 use serde_json::Value as Json;
+use tabmq_base::sorted::sort_short;
 
 use crate::response::{Reply, Response, bad_request};
 use crate::url::Url;
@@ -21,7 +22,7 @@ pub fn respond(found: Json, url: &Url) -> Reply {
     let columns = columns(url, "columns")?;
     let Json::Array(mut items) = found else { return Ok(Response::json(200, &selected(found, &columns))) };
     for path in self::columns(url, "sort")?.iter().rev() {
-        items.sort_by(|one, other| compare(at(one, path), at(other, path)));
+        sort_short(&mut items, |one, other| compare(at(one, path), at(other, path)).is_lt());
     }
     if url.is_true("sort_reverse") {
         items.reverse();

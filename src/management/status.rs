@@ -136,7 +136,7 @@ pub fn health(call: &Call, check: &[&str]) -> Reply<Json> {
             })
         }),
         ["protocol-listener", protocols] => {
-            let is_served = |name: &&str| matches!(&*name.to_lowercase(), "amqp" | "amqp091" | "http");
+            let is_served = |name: &&str| matches!(&*name.to_ascii_lowercase(), "amqp" | "amqp091" | "http");
             let missing: Vec<&str> = protocols.split(',').filter(|name| !is_served(name)).collect();
             if missing.is_empty() {
                 return Ok(merged(ok, object! { "protocols": ["amqp", "http"] }));

@@ -1,6 +1,7 @@
 //! Exchanges and queues.
 
 use serde_json::Value as Json;
+use tabmq_base::sorted::sort_short;
 use tabmq_queues::policy::Policy;
 use tabmq_queues::settings::QueueType;
 use tabmq_queues::{Error, ExchangeSpec, ExchangeView, Name, QueueSpec, QueueView, Queues};
@@ -77,7 +78,7 @@ pub fn queues(call: &Call, vhost: Option<&str>) -> Reply<Json> {
     let mut list = Vec::new();
     for vhost in call.vhosts(vhost)? {
         let mut queues: Vec<_> = call.queues.queues(&vhost).collect();
-        queues.sort_unstable_by_key(|queue| queue.name);
+        sort_short(&mut queues, |one, other| one.name < other.name);
         list.extend(queues.iter().map(|queue| queue_json(call.queues, &vhost, queue)));
     }
     Ok(list.into())

@@ -5,11 +5,10 @@
 
 mod sink;
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use wasm_bindgen::prelude::*;
 
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
@@ -124,7 +123,7 @@ impl QueueServer {
     pub fn turn(&mut self, now: f64) -> Option<f64> {
         self.server.turn(instant(now));
         // A message between threads costs as much as a copy of many kB, so a socket gets one for each turn.
-        let mut sends = BTreeMap::<SocketId, Vec<Bytes>>::new();
+        let mut sends = SortedMap::<SocketId, Vec<Bytes>>::new();
         let mut closes = Vec::new();
         let mut states = Vec::new();
         let mut events = Vec::new();

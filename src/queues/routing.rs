@@ -1,8 +1,7 @@
 //! The bindings of one exchange, and which of them a message matches.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 
 use crate::{Binding, Error, ErrorKind, Table, Value};
 
@@ -36,7 +35,7 @@ impl ExchangeKind {
 #[derive(Debug, Clone)]
 pub struct Bindings {
     kind: ExchangeKind,
-    by_key: BTreeMap<Bytes, BTreeSet<Binding>>,
+    by_key: SortedMap<Bytes, SortedSet<Binding>>,
     /// The keys of a topic exchange.
     patterns: Node,
     nodes_made: u64,
@@ -49,13 +48,13 @@ struct Node {
     is_hash: bool,
     /// The pattern that ends here.
     key: Option<Bytes>,
-    next: BTreeMap<Bytes, Node>,
+    next: SortedMap<Bytes, Node>,
 }
 
 impl Bindings {
     /// No bindings.
     pub fn new(kind: ExchangeKind) -> Self {
-        Self { kind, by_key: BTreeMap::new(), patterns: Node::default(), nodes_made: 0 }
+        Self { kind, by_key: SortedMap::new(), patterns: Node::default(), nodes_made: 0 }
     }
 
     /// Refuses a binding that this kind of exchange can't have.
@@ -125,7 +124,7 @@ impl Bindings {
         match self.kind {
             // Many keys that each match many bindings must not multiply.
             ExchangeKind::Direct | ExchangeKind::Topic if more.peek().is_some() => {
-                let mut bound = BTreeSet::new();
+                let mut bound = SortedSet::new();
                 for key in more.chain([key]) {
                     if self.kind == ExchangeKind::Direct {
                         bound.insert(key);
@@ -147,7 +146,7 @@ impl Bindings {
             ExchangeKind::Headers => {
                 // Reversed, so that the first of two equal names stays.
                 let fields = headers.into_iter().flat_map(|headers| headers.0.iter().rev());
-                let mut headers = BTreeMap::new();
+                let mut headers = SortedMap::new();
                 headers.extend(fields.map(|(name, value)| (name, value)));
                 self.iter().filter(|binding| fits(&binding.arguments, &headers)).for_each(found);
             }
@@ -200,7 +199,7 @@ fn normal(binding: Binding) -> Binding {
     Binding { arguments: binding.arguments.sorted(), ..binding }
 }
 
-fn fits(arguments: &Table, headers: &BTreeMap<&Bytes, &Value>) -> bool {
+fn fits(arguments: &Table, headers: &SortedMap<&Bytes, &Value>) -> bool {
     let mode = arguments.get("x-match").and_then(Value::as_str).unwrap_or("all");
     let counts = |name: &Bytes| name != "x-match" && (mode.ends_with("-x") || !name.starts_with(b"x-"));
     let mut results = arguments.0.iter().filter(|(name, _)| counts(name)).map(|(name, wanted)| {
@@ -211,6 +210,8 @@ fn fits(arguments: &Table, headers: &BTreeMap<&Bytes, &Value>) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use proptest::prelude::*;
 
     use super::*;

@@ -1,6 +1,7 @@
 //! Typed values: the headers of messages, and the arguments of queues, exchanges, bindings and consumers.
 
 use bytes::Bytes;
+use tabmq_base::sorted::sort_short;
 
 /// A value keeps its type and width from the publisher to the consumer.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -141,7 +142,7 @@ impl Table {
     /// This table in the order of its names, in which two tables can be compared.
     #[must_use]
     pub fn sorted(mut self) -> Self {
-        self.0.sort_by(|(one, _), (other, _)| one.cmp(other));
+        sort_short(&mut self.0, |(one, _), (other, _)| one < other);
         self
     }
 }

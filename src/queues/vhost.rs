@@ -1,8 +1,6 @@
 //! A virtual host: the names of its queues, its exchanges and bindings, and the way of a message through them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Duration;
 
 use crate::entry::QueueId;
@@ -54,11 +52,11 @@ pub(crate) struct Vhost {
     pub spec: VhostSpec,
     /// By user.
     pub permissions: SortedMap<Name, Permission>,
-    pub policies: BTreeMap<Name, Policy>,
-    pub exchanges: BTreeMap<Name, Exchange>,
-    pub queues: BTreeMap<Name, QueueId>,
+    pub policies: SortedMap<Name, Policy>,
+    pub exchanges: SortedMap<Name, Exchange>,
+    pub queues: SortedMap<Name, QueueId>,
     /// All bindings by destination, each with its source.
-    pub bound_to: BTreeMap<Destination, BTreeSet<(Name, Binding)>>,
+    pub bound_to: SortedMap<Destination, SortedSet<(Name, Binding)>>,
 }
 
 impl Vhost {
@@ -72,15 +70,13 @@ impl Vhost {
             };
             (name.into(), Exchange::new(spec, ExchangeSettings { kind, is_delayed: false, alternate: None }))
         });
-        let mut exchanges = BTreeMap::new();
-        exchanges.extend(built_in);
         Self {
             spec,
             permissions: SortedMap::new(),
-            policies: BTreeMap::new(),
-            exchanges,
-            queues: BTreeMap::new(),
-            bound_to: BTreeMap::new(),
+            policies: SortedMap::new(),
+            exchanges: built_in.into(),
+            queues: SortedMap::new(),
+            bound_to: SortedMap::new(),
         }
     }
 
@@ -88,7 +84,7 @@ impl Vhost {
     /// don't count.
     pub fn route(&self, first: &Name, message: &Message, has_one_key: bool, is_traced: bool) -> Route {
         let mut route = Route::default();
-        let (mut ahead, mut seen) = (Vec::new(), BTreeSet::new());
+        let (mut ahead, mut seen) = (Vec::new(), SortedSet::new());
         let mut next = Some(first);
         while let Some(name) = next {
             if let Some(exchange) = self.exchanges.get(name) {
