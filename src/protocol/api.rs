@@ -37,6 +37,19 @@ pub trait Refuse {
     fn refuse(&self, version: i16, error: ErrorCode, message: &str) -> Self::Answer;
 }
 
+/// The APIs that a program uses. See [`Wire::only`](super::Wire::only).
+pub trait ApiList {
+    /// Their keys.
+    const KEYS: &[ApiKey];
+}
+
+const fn is_listed(key: ApiKey, keys: &[ApiKey]) -> bool {
+    match keys {
+        [] => false,
+        [first, rest @ ..] => *first as i16 == key as i16 || is_listed(key, rest),
+    }
+}
+
 macro_rules! apis {
     ($(
         $(#[$part_doc:meta])*
@@ -126,6 +139,16 @@ macro_rules! apis {
                 match self { $($(Request::$name(body) => (body, [<$name Request>]::FLEXIBLE),)*)* }
             }
 
+            /// Like `message`; `None` if the API is not listed.
+            pub(super) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
+                match self {
+                    $($(Request::$name(body) if const { is_listed(ApiKey::$name, L::KEYS) } => {
+                        Some((body, [<$name Request>]::FLEXIBLE))
+                    })*)*
+                    _ => None,
+                }
+            }
+
             /// Its API key.
             pub fn key(&self) -> ApiKey {
                 match self { $($(Request::$name(_) => ApiKey::$name,)*)* }
@@ -161,6 +184,26 @@ macro_rules! apis {
             /// Its fields, and its first flexible version.
             pub(super) fn message(&mut self) -> (&mut dyn Record, i16) {
                 match self { $($(Response::$name(body) => (body, [<$name Response>]::FLEXIBLE),)*)* }
+            }
+
+            /// Like `blank`; `None` if the API is not listed.
+            pub(super) fn listed_blank<L: ApiList>(key: ApiKey) -> Option<Self> {
+                match key {
+                    $($(ApiKey::$name if const { is_listed(ApiKey::$name, L::KEYS) } => {
+                        Some(Response::$name([<$name Response>]::default()))
+                    })*)*
+                    _ => None,
+                }
+            }
+
+            /// Like `message`; `None` if the API is not listed.
+            pub(super) fn listed_message<L: ApiList>(&mut self) -> Option<(&mut dyn Record, i16)> {
+                match self {
+                    $($(Response::$name(body) if const { is_listed(ApiKey::$name, L::KEYS) } => {
+                        Some((body, [<$name Response>]::FLEXIBLE))
+                    })*)*
+                    _ => None,
+                }
             }
 
             /// Its API key.

@@ -27,14 +27,14 @@ mod wire;
 
 pub use aborted::Aborted;
 pub use api::{
-    ApiKey, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part, PartRequest, QuorumRequest, Refuse,
-    ReplicaRequest, Request, Response, Serve, ShareRequest, advertised_versions, caller_of, newest_version,
-    supported_versions,
+    ApiKey, ApiList, BrokerRequest, Caller, ControllerRequest, GroupRequest, Part, PartRequest,
+    QuorumRequest, Refuse, ReplicaRequest, Request, Response, Serve, ShareRequest, advertised_versions,
+    caller_of, newest_version, supported_versions,
 };
 pub use codec::Message;
 pub use error::ErrorCode;
 pub use str_bytes::StrBytes;
 pub use wire::{
-    DecodeError, RequestFrame, decode_numbered, decode_request, decode_response, encode_numbered,
+    DecodeError, RequestFrame, Wire, decode_numbered, decode_request, decode_response, encode_numbered,
     encode_request, encode_response,
 };

@@ -3,8 +3,6 @@
 //! The fields of a record are: length, attributes (i8, 0), timestamp delta, offset delta, key, value, headers. Lengths,
 //! deltas and counts are zigzag varints; the length -1 means null.
 
-use std::borrow::Cow;
-
 use bytes::Bytes;
 
 use tabmq_base::types::{Compression, LeaderEpoch, Offset, ProducerEpoch, ProducerId};
@@ -390,12 +388,20 @@ impl BatchBuilder {
 
     /// The batch.
     pub fn build(&self) -> Bytes {
+        match compress(self.options.compression, &self.records) {
+            Ok(body) => self.with_header(self.options.compression, &body),
+            // The encoders accept everything that fits into a batch, but it is valid without them, too.
+            Err(_) => self.build_uncompressed(),
+        }
+    }
+
+    /// The batch, whatever codec its options name. A program that builds all batches so has no encoders.
+    pub fn build_uncompressed(&self) -> Bytes {
+        self.with_header(Compression::None, &self.records)
+    }
+
+    fn with_header(&self, codec: Compression, body: &[u8]) -> Bytes {
         let options = &self.options;
-        // The encoders accept everything that fits into a batch. If one fails nevertheless, the batch stays uncompressed.
-        let (codec, body) = match compress(options.compression, &self.records) {
-            Ok(body) => (options.compression, body),
-            Err(_) => (Compression::None, Cow::Borrowed(self.records.as_slice())),
-        };
         let flags = (i16::from(options.transactional) << 4) | (i16::from(options.control) << 5);
         let (id, epoch, sequence) =
             options.producer.map_or((-1, -1, -1), |(id, epoch, sequence)| (id.0, epoch.0, sequence));
@@ -413,7 +419,7 @@ impl BatchBuilder {
         batch.extend_from_slice(&epoch.to_be_bytes());
         batch.extend_from_slice(&sequence.to_be_bytes());
         batch.extend_from_slice(&self.count.to_be_bytes());
-        batch.extend_from_slice(&body);
+        batch.extend_from_slice(body);
         renew_crc(&mut batch);
         Bytes::from(batch)
     }

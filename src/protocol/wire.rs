@@ -3,7 +3,7 @@
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use super::StrBytes;
-use super::api::{ApiKey, Request, Response, supported_versions};
+use super::api::{ApiKey, ApiList, Request, Response, supported_versions};
 use super::codec::{Codec, Message, Record};
 use super::messages::{RequestHeader, ResponseHeader};
 
@@ -58,13 +58,54 @@ pub struct RequestFrame {
     pub body: Request,
 }
 
+/// A client's side of the protocol, for all APIs or for some. A program has the schemas only of those that one of its
+/// `Wire`s has.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct Wire {
+    /// Like [`encode_request`].
+    pub encode_request: EncodeRequest,
+    /// Like [`decode_response`].
+    pub decode_response: DecodeResponse,
+}
+
+type EncodeRequest = fn(i16, i32, Option<&str>, Request) -> Result<Bytes, DecodeError>;
+type DecodeResponse = fn(ApiKey, i16, Bytes) -> Result<(i32, Response), DecodeError>;
+
+impl Wire {
+    /// For all APIs.
+    pub const ALL: Self = Self { encode_request, decode_response };
+
+    /// For the listed APIs. Others fail with [`DecodeError::UnknownApi`].
+    pub const fn only<L: ApiList>() -> Self {
+        Self {
+            encode_request: |version, correlation_id, client_id, mut body| {
+                let key = body.key();
+                let message = body.listed_message::<L>().ok_or(unknown(key as i16))?;
+                write_request(key, version, correlation_id, client_id, message)
+            },
+            decode_response: |key, version, frame| {
+                let mut response = Response::listed_blank::<L>(key).ok_or(unknown(key as i16))?;
+                let message = response.listed_message::<L>().ok_or(unknown(key as i16))?;
+                Ok((read_response(key, version, frame, message)?, response))
+            },
+        }
+    }
+}
+
+/// Without the functions' addresses, which differ between runs.
+impl std::fmt::Debug for Wire {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Wire").finish_non_exhaustive()
+    }
+}
+
 /// Reads a request frame (without its length prefix).
 pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
     let mut header = RequestHeader::default();
     let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
     let (version, correlation_id) = (header.request_api_version, header.correlation_id);
-    let unknown = |()| DecodeError::UnknownApi { key: header.request_api_key };
-    let key = ApiKey::try_from(header.request_api_key).map_err(unknown)?;
+    let key = ApiKey::try_from(header.request_api_key).map_err(|()| unknown(header.request_api_key))?;
     let (min, max) = supported_versions(key);
     if version < min || version > max {
         return Err(DecodeError::UnsupportedVersion { key, version, correlation_id });
@@ -78,13 +119,8 @@ pub fn decode_request(frame: Bytes) -> Result<RequestFrame, DecodeError> {
 
 /// Reads a response frame (without its length prefix) to a request of `key` and `version`.
 pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, Response), DecodeError> {
-    let mut header = ResponseHeader::default();
-    let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
     let mut response = Response::blank(key);
-    let (message, flexible_since) = response.message();
-    let body = after_tags(body, version >= response_header_since(key, flexible_since))?;
-    Codec::read(body, message, version, flexible_since).map_err(malformed)?;
-    Ok((header.correlation_id, response))
+    Ok((read_response(key, version, frame, response.message())?, response))
 }
 
 /// Writes a request as a whole frame, length prefix included. Leaves out fields that `version` does not have. Fails only if
@@ -95,13 +131,7 @@ pub fn encode_request(
     client_id: Option<&str>,
     mut body: Request,
 ) -> Result<Bytes, DecodeError> {
-    let mut header = RequestHeader::default()
-        .with_request_api_key(body.key() as i16)
-        .with_request_api_version(version)
-        .with_correlation_id(correlation_id)
-        .with_client_id(client_id.map(|id| StrBytes::from_string(id.to_owned())));
-    let (message, flexible_since) = body.message();
-    write_frame(&mut header, message, version, flexible_since, flexible_since)
+    write_request(body.key(), version, correlation_id, client_id, body.message())
 }
 
 /// Writes a response like `encode_request`.
@@ -136,6 +166,10 @@ fn response_header_since(key: ApiKey, flexible_since: i16) -> i16 {
     if key == ApiKey::ApiVersions { i16::MAX } else { flexible_since }
 }
 
+fn unknown(key: i16) -> DecodeError {
+    DecodeError::UnknownApi { key }
+}
+
 fn malformed(reason: &'static str) -> DecodeError {
     DecodeError::Malformed { reason }
 }
@@ -143,6 +177,35 @@ fn malformed(reason: &'static str) -> DecodeError {
 /// Skips the header's tagged fields, if it has any.
 fn after_tags(bytes: Bytes, has_tags: bool) -> Result<Bytes, DecodeError> {
     if has_tags { Codec::read(bytes, &mut NoFields, 0, 0).map_err(malformed) } else { Ok(bytes) }
+}
+
+/// Returns the correlation id.
+fn read_response(
+    key: ApiKey,
+    version: i16,
+    frame: Bytes,
+    (message, flexible_since): (&mut dyn Record, i16),
+) -> Result<i32, DecodeError> {
+    let mut header = ResponseHeader::default();
+    let body = Codec::read(frame, &mut header, 0, i16::MAX).map_err(malformed)?;
+    let body = after_tags(body, version >= response_header_since(key, flexible_since))?;
+    Codec::read(body, message, version, flexible_since).map_err(malformed)?;
+    Ok(header.correlation_id)
+}
+
+fn write_request(
+    key: ApiKey,
+    version: i16,
+    correlation_id: i32,
+    client_id: Option<&str>,
+    (message, flexible_since): (&mut dyn Record, i16),
+) -> Result<Bytes, DecodeError> {
+    let mut header = RequestHeader::default()
+        .with_request_api_key(key as i16)
+        .with_request_api_version(version)
+        .with_correlation_id(correlation_id)
+        .with_client_id(client_id.map(|id| StrBytes::from_string(id.to_owned())));
+    write_frame(&mut header, message, version, flexible_since, flexible_since)
 }
 
 fn write_frame(
@@ -172,4 +235,36 @@ impl Record for NoFields {
     fn fields(&mut self, _: &mut Codec) {}
 
     fn tagged(&mut self, _: &mut Codec) {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Two;
+
+    impl ApiList for Two {
+        const KEYS: &[ApiKey] = &[ApiKey::ApiVersions, ApiKey::Fetch];
+    }
+
+    #[test]
+    fn a_wire_of_some_apis_treats_them_like_that_of_all_and_refuses_the_others() {
+        for key in (0..=i16::MAX).filter_map(|key| ApiKey::try_from(key).ok()) {
+            let (first, last) = supported_versions(key);
+            for version in first..=last {
+                let frame = encode_response(version, 7, Response::blank(key)).unwrap().slice(4..);
+                let results = |wire: Wire| {
+                    let request = (wire.encode_request)(version, 7, Some("client"), Request::blank(key));
+                    (request, (wire.decode_response)(key, version, frame.clone()))
+                };
+                let all = results(Wire::ALL);
+                assert!(all.0.is_ok() && all.1.is_ok(), "{key:?} {version}");
+                let refused = (Err(unknown(key as i16)), Err(unknown(key as i16)));
+                assert_eq!(
+                    results(Wire::only::<Two>()),
+                    if Two::KEYS.contains(&key) { all } else { refused }
+                );
+            }
+        }
+    }
 }

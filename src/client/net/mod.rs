@@ -20,7 +20,7 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, TopicName, TopicPartition, Uuid};
 use tabmq_protocol::messages::ProduceResponse;
-use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_response, encode_request};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, Wire};
 
 use super::{CallId, ClientInput};
 use connection::{Connection, InFlight, Queued};
@@ -121,6 +121,7 @@ pub enum NetOutput {
 /// See the module's head.
 #[derive(Debug, Clone)]
 pub struct Net {
+    wire: Wire,
     client_id: String,
     bootstrap: Vec<Address>,
     timeouts: Timeouts,
@@ -161,7 +162,19 @@ pub struct Net {
 impl Net {
     /// A new client's network, which knows only the bootstrap servers.
     pub fn new(client_id: String, bootstrap: Vec<Address>, request_timeout: Duration) -> Self {
+        Self::with_wire(client_id, bootstrap, request_timeout, Wire::ALL)
+    }
+
+    /// Like `new`. A request of an API that `wire` lacks fails with `NetError::Unsupported`. The network itself needs
+    /// ApiVersions and Metadata.
+    pub fn with_wire(
+        client_id: String,
+        bootstrap: Vec<Address>,
+        request_timeout: Duration,
+        wire: Wire,
+    ) -> Self {
         Self {
+            wire,
             salt: client_id.bytes().fold(0, |salt, byte| Rng::new(salt ^ u64::from(byte)).next_u64()),
             client_id,
             bootstrap,
@@ -366,7 +379,7 @@ impl Net {
             self.write(now, conn, None, api_versions(), 0, flight.timeout);
             return Some(());
         }
-        let decoded = decode_response(flight.api, flight.version, frame).ok();
+        let decoded = (self.wire.decode_response)(flight.api, flight.version, frame).ok();
         let (_, mut response) = decoded.filter(|(id, _)| *id == flight.correlation_id)?;
         connection.in_flight.pop_front();
         self.salt = Rng::new(self.salt ^ now.0).next_u64();
@@ -417,7 +430,7 @@ impl Net {
         let correlation_id = self.next_correlation_id;
         let unanswered = matches!(&body, Request::Produce(produce) if produce.acks == 0);
         let api = body.key();
-        match encode_request(version, correlation_id, Some(&self.client_id), body) {
+        match (self.wire.encode_request)(version, correlation_id, Some(&self.client_id), body) {
             Ok(bytes) => {
                 if let Some(connection) = self.connections.get_mut(&conn) {
                     self.outputs.push_back(NetOutput::Send { conn, bytes });

@@ -13,7 +13,7 @@ mod placing;
 mod sending;
 mod transaction;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 
@@ -22,8 +22,8 @@ use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, Compression, ProducerEpoch, ProducerId, TopicName};
-use tabmq_protocol::ErrorCode;
 use tabmq_protocol::records::{BatchBuilder, RecordHeader};
+use tabmq_protocol::{ErrorCode, Wire};
 
 use super::net::{Backoff, Net, PartitionMeta, Tag};
 use super::partitioner::{Partitioner, Spread};
@@ -223,6 +223,7 @@ pub struct Producer {
     options: ProducerOptions,
     now: Instant,
     net: Net,
+    build: fn(&BatchBuilder) -> Bytes,
     rng: Rng,
     out: Outbox<ProducerReply, ()>,
     /// Calls in order. A page may make thousands at once, so they are removed at the front.
@@ -230,7 +231,7 @@ pub struct Producer {
     /// Calls with records that are not in a batch yet, in order.
     waiting: VecDeque<CallId>,
     /// Their deadlines.
-    deadlines: BTreeSet<(Instant, CallId)>,
+    deadlines: SortedSet<(Instant, CallId)>,
     /// The waiting calls that have been tried.
     tried: Tried,
     counts: SortedMap<CallId, (TopicName, Instant)>,
@@ -296,14 +297,25 @@ impl Client for Producer {
 impl Producer {
     /// A new producer. `seed` determines its random choices.
     pub fn new(options: ProducerOptions, seed: u64) -> Self {
+        Self::of_parts(options, seed, Wire::ALL, BatchBuilder::build)
+    }
+
+    /// A producer for a small program: it never compresses, whatever a call says, and has only the APIs of `wire`. Without
+    /// transactions it needs ApiVersions, Metadata, InitProducerId and Produce.
+    pub fn uncompressed(options: ProducerOptions, seed: u64, wire: Wire) -> Self {
+        Self::of_parts(options, seed, wire, BatchBuilder::build_uncompressed)
+    }
+
+    fn of_parts(options: ProducerOptions, seed: u64, wire: Wire, build: fn(&BatchBuilder) -> Bytes) -> Self {
         let client = options.client.clone();
-        let mut net = Net::new(client.client_id, client.bootstrap, client.request_timeout);
+        let mut net = Net::with_wire(client.client_id, client.bootstrap, client.request_timeout, wire);
         if !options.create_topics {
             net.forbid_creation();
         }
         let transactional = options.transactional.clone();
         Self {
             net,
+            build,
             transactions: transactional.map(|txns| Transactions::new(txns, client.request_timeout)),
             options,
             now: Instant::default(),
@@ -311,7 +323,7 @@ impl Producer {
             out: Outbox::default(),
             sends: BTreeMap::new(),
             waiting: VecDeque::new(),
-            deadlines: BTreeSet::new(),
+            deadlines: SortedSet::new(),
             tried: Tried::default(),
             counts: SortedMap::new(),
             closing: None,

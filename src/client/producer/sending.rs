@@ -104,7 +104,7 @@ impl Producer {
         if let Some(spread) = self.spreads.get_mut(&place.0) {
             spread.batch_done(self.options.partitioner, place.1);
         }
-        Some((front.builder.build(), front.deadline))
+        Some(((self.build)(&front.builder), front.deadline))
     }
 
     fn send_request(

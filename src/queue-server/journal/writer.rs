@@ -142,7 +142,12 @@ impl Writer {
             self.waiting_since = now;
         }
         let written = Written { base_offset: None, count, parts };
-        self.batches.push_back(Batch { bytes: builder.build(), written, tag: None, is_committed: false });
+        self.batches.push_back(Batch {
+            bytes: builder.build_uncompressed(),
+            written,
+            tag: None,
+            is_committed: false,
+        });
     }
 
     /// Sends the batches that are due.

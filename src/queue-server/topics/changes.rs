@@ -18,6 +18,7 @@ use tabmq_queues::{Message, Name, Queues};
 
 use super::catalog::Catalog;
 use super::convert::to_record;
+use crate::brokers::WIRE;
 use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
 use crate::retry::{Answer, Retry};
@@ -84,7 +85,8 @@ impl Changes {
             create_topics: false,
         };
         let (topics, busy, requests, appends) = Default::default();
-        Self { topics, busy, requests, appends, producer: Producer::new(options, seed), producer_at: None }
+        let producer = Producer::uncompressed(options, seed, WIRE);
+        Self { topics, busy, requests, appends, producer, producer_at: None }
     }
 
     /// Adds a change.
