@@ -342,3 +342,30 @@ async fn a_connection_that_the_browser_closes_again_and_again_under_load_loses_a
     );
     db.close();
 }
+
+#[wasm_bindgen_test]
+async fn a_read_keeps_to_its_limit_where_large_chunks_follow_small_ones() {
+    const NAME: &str = "test/uneven";
+    IndexedDb::delete(NAME).await.unwrap();
+    let db = IndexedDb::open(NAME).await.unwrap();
+    let log = LogId::METADATA;
+    // The last ones lie far apart, as after a compaction.
+    let bases = Vec::from_iter((0..10).chain((1..=40).map(|n| n * 100)).chain((1..=3).map(|n| n << 40)));
+    let size = |base| if (100..=4000).contains(&base) { 20_000 } else { 10 };
+    let chunks = Vec::from_iter(
+        bases.iter().map(|&base| Chunk { base: Offset(base), bytes: vec![7; size(base)].into() }),
+    );
+    let append =
+        IoOp::Append { log, chunks: chunks.clone(), rows: Vec::new(), flush: false, claim: Claim::None };
+    assert_eq!(execute(&db, append).await, IoResult::Done);
+    for (bytes_max, count) in [(50_000, 13), (1 << 20, 53)] {
+        for (bytes_max, count) in [(20, 2), (bytes_max, count)] {
+            let found = execute(&db, IoOp::Read { log, from: Offset(0), bytes_max }).await;
+            assert!(
+                found == IoResult::Read(chunks[..count].to_vec()),
+                "{bytes_max} bytes are {count} chunks"
+            );
+        }
+    }
+    db.close();
+}

@@ -1,7 +1,7 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
-import init, { BrokerHost } from './tabmq.js'
-import { MESSAGES_VERSION, because, otherScript } from './base/index.js'
+import init, { BrokerHost, onGarbage } from './tabmq.js'
+import { MESSAGES_VERSION, because, countGarbage, otherScript } from './base/index.js'
 import { Reserve, answerPulse, headroom, standStill } from './broker/index.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
@@ -20,7 +20,8 @@ self.onmessage = async ({ data: message, ports }) => {
         if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js').text)
         const wasm = await init({ module_or_path: data.module })
         const { database } = data.config
-        if (!database) grow = headroom(wasm)
+        if (database) onGarbage(countGarbage)
+        else grow = headroom(wasm)
         host = await BrokerHost.open(data.config, post, database ? new Reserve(database) : undefined)
         if (data.pulse) answerPulse(data.pulse)
         post({ type: 'ready', version: MESSAGES_VERSION })

@@ -13,6 +13,7 @@
 
 mod catalog;
 mod connection;
+mod garbage;
 mod migrations;
 mod reading;
 mod reclaiming;
@@ -36,7 +37,7 @@ use tabmq_storage::{Inventory, Storage};
 
 use connection::{Connection, Mode, delete_database, io_error};
 use migrations::{CHUNKS, META, SEGMENTS, VERSION};
-use reading::Reading;
+use reading::{Reading, RowSize};
 use reclaiming::{Reclaiming, count_anew};
 use rows::{bytes_of, key_of, log_key, range, rows_of, span, value_of};
 use turns::Turns;
@@ -59,7 +60,7 @@ pub struct IndexedDb {
     /// Logs whose last write failed. They refuse appends until a truncation succeeds.
     poisoned: RefCell<SortedSet<LogId>>,
     /// The mean row size of each log, from its last read.
-    row_sizes: RefCell<SortedMap<LogId, usize>>,
+    row_sizes: RefCell<SortedMap<LogId, RowSize>>,
     reserve: Option<Reserve>,
     space: Cell<Space>,
     reclaiming: Reclaiming,

@@ -9,10 +9,21 @@ use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError, IoOp};
 
 use super::connection::thrown;
-use super::rows::{Assembly, after, log_key, range, span};
+use super::rows::{Assembly, log_key, page, span};
 
 /// Maximum number of rows per request.
 const PAGE_ROWS_MAX: usize = 1024;
+/// A request for more rows than this is also limited by offsets.
+const PAGE_ROWS_FEW: u32 = 8;
+/// It spans this many times the offsets that its rows are expected to have.
+const SPAN_FACTOR: i64 = 4;
+
+/// The mean size of some rows. Storage can't be asked for a number of bytes, so the next rows are expected to be like these.
+#[derive(Clone, Copy)]
+pub struct RowSize {
+    bytes: usize,
+    offsets: i64,
+}
 
 pub struct Reading {
     log: LogId,
@@ -26,8 +37,13 @@ pub struct Reading {
     row_count: usize,
     /// The key of the last row.
     last: Option<JsValue>,
+    /// The base offset of the first row.
+    first_base: Option<Offset>,
+    /// The base offset of the next row if it is known, or else one below it.
+    next_base: Offset,
     at_end: bool,
     page: u32,
+    offsets_per_row: i64,
     requests: Requests,
 }
 
@@ -48,10 +64,11 @@ struct Requests {
 
 impl Reading {
     /// `row_sizes`: the mean row size of each log, from its last read.
-    pub fn new(op: &IoOp, row_sizes: &SortedMap<LogId, usize>) -> Reading {
+    pub fn new(op: &IoOp, row_sizes: &SortedMap<LogId, RowSize>) -> Reading {
         let IoOp::Read { log, from, bytes_max } = op else { unreachable!("only reads are read") };
         // Enough rows for `bytes_max`. If the row size is unknown, the two that are needed in any case.
-        let page = row_sizes.get(log).map_or(2, |size| (bytes_max / size).clamp(2, PAGE_ROWS_MAX));
+        let size = row_sizes.get(log);
+        let page = size.map_or(2, |size| (bytes_max / size.bytes).clamp(2, PAGE_ROWS_MAX));
         Reading {
             log: *log,
             from: *from,
@@ -62,47 +79,54 @@ impl Reading {
             bytes: 0,
             row_count: 0,
             last: None,
+            first_base: None,
+            next_base: *from,
             at_end: false,
             page: page as u32,
+            offsets_per_row: size.map_or(1, |size| size.offsets),
             requests: Requests::default(),
         }
     }
 
     /// True until the read has `bytes_max` bytes, and at least two chunks.
     pub fn wants_more(&self) -> bool {
+        self.floor != Floor::Read || !(self.at_end || self.has_enough())
+    }
+
+    fn has_enough(&self) -> bool {
         let below = usize::from(matches!(self.floor, Floor::At(_)) || self.below.len() > 0);
-        let enough = self.rows.len() + below >= 2 && self.bytes >= self.bytes_max && !self.rows.is_open();
-        self.floor != Floor::Read || !(self.at_end || enough)
+        self.rows.len() + below >= 2 && self.bytes >= self.bytes_max && !self.rows.is_open()
     }
 
     /// Makes the next requests in a transaction.
     pub fn ask(&mut self, chunks: &IdbObjectStore) -> Result<(), JsValue> {
-        let all = |range: Result<rexie::KeyRange, IoError>, limit: Option<u32>| {
-            let range: JsValue = range.map_err(|error| text(&error))?.into();
-            Ok::<_, JsValue>(match limit {
-                None => (chunks.get_all_keys_with_key(&range)?, chunks.get_all_with_key(&range)?),
-                Some(limit) => (
-                    chunks.get_all_keys_with_key_and_limit(&range, limit)?,
-                    chunks.get_all_with_key_and_limit(&range, limit)?,
-                ),
-            })
-        };
+        let js =
+            |range: Result<rexie::KeyRange, IoError>| range.map(JsValue::from).map_err(|error| text(&error));
         match self.floor {
             Floor::Unknown => {
-                let up_to = span(self.log, Offset::ZERO, self.from.plus(1)).map_err(|error| text(&error))?;
+                let up_to = js(span(self.log, Offset::ZERO, self.from.plus(1)))?;
                 let prev = IdbCursorDirection::Prev;
-                let request = chunks.open_key_cursor_with_range_and_direction(&up_to.into(), prev)?;
+                let request = chunks.open_key_cursor_with_range_and_direction(&up_to, prev)?;
                 self.requests.floor = Some(request);
             }
-            Floor::At(base) => self.requests.below = Some(all(span(self.log, base, self.from), None)?),
+            Floor::At(base) => {
+                let range = js(span(self.log, base, self.from))?;
+                self.requests.below =
+                    Some((chunks.get_all_keys_with_key(&range)?, chunks.get_all_with_key(&range)?));
+            }
             Floor::Read => {}
         }
-        if !self.at_end {
-            let rows = match &self.last {
-                None => range(self.log, self.from),
-                Some(last) => after(self.log, last),
-            };
-            self.requests.rows = Some(all(rows, Some(self.page))?);
+        if !self.at_end && !self.has_enough() {
+            // Rows of one record may be followed by rows of a thousand, and a page of those would be hundreds of MB. So only the
+            // keys are asked for without an end; they show where to go on.
+            let offsets = self.offsets_per_row.saturating_mul(SPAN_FACTOR * i64::from(self.page));
+            let until =
+                (self.page > PAGE_ROWS_FEW).then_some(Offset(self.next_base.0.saturating_add(offsets)));
+            let range = |until| js(page(self.log, self.from, self.last.as_ref(), until));
+            self.requests.rows = Some((
+                chunks.get_all_keys_with_key_and_limit(&range(None)?, self.page)?,
+                chunks.get_all_with_key_and_limit(&range(until)?, self.page)?,
+            ));
         }
         Ok(())
     }
@@ -118,22 +142,32 @@ impl Reading {
         }
         if let Some(requests) = below {
             self.floor = Floor::Read;
-            for (key, value) in pairs(&requests)? {
+            let (keys, values) = lists(&requests)?;
+            for (key, value) in keys.iter().zip(values.iter()) {
                 self.count(&value);
                 self.below.add(&key, &value);
             }
         }
         if let Some(requests) = rows {
-            let rows = pairs(&requests)?;
-            self.at_end = rows.len() < self.page as usize;
-            for (key, value) in rows {
+            let (keys, values) = lists(&requests)?;
+            self.at_end = keys.length() < self.page;
+            for (at, key) in (0..).zip(keys.iter()) {
+                self.next_base = log_key(&key).map_or(self.next_base, |(_, base)| base);
+                // What is not needed is not copied, since a wasm memory never shrinks.
+                if at >= values.length() || self.has_enough() {
+                    self.at_end = false;
+                    break;
+                }
+                let value = values.get(at);
+                self.first_base.get_or_insert(self.next_base);
                 self.count(&value);
                 self.rows.add(&key, &value);
                 self.last = Some(key);
             }
             if let Some((_, size)) = self.row_size() {
                 let missing = self.bytes_max.saturating_sub(self.bytes);
-                self.page = missing.div_ceil(size).clamp(1, PAGE_ROWS_MAX) as u32;
+                self.page = missing.div_ceil(size.bytes).clamp(1, PAGE_ROWS_MAX) as u32;
+                self.offsets_per_row = size.offsets;
             }
         }
         Ok(())
@@ -145,8 +179,10 @@ impl Reading {
     }
 
     /// The mean size of the rows read.
-    pub fn row_size(&self) -> Option<(LogId, usize)> {
-        Some((self.log, self.bytes.checked_div(self.row_count)?.max(1)))
+    pub fn row_size(&self) -> Option<(LogId, RowSize)> {
+        let bytes = self.bytes.checked_div(self.row_count)?.max(1);
+        let offsets = self.first_base.map_or(0, |first| self.next_base.0 - first.0) / self.row_count as i64;
+        Some((self.log, RowSize { bytes, offsets: offsets.max(0) + 1 }))
     }
 
     /// The chunks read.
@@ -157,11 +193,11 @@ impl Reading {
     }
 }
 
-fn pairs((keys, values): &(IdbRequest, IdbRequest)) -> Result<Vec<(JsValue, JsValue)>, IoError> {
+fn lists((keys, values): &(IdbRequest, IdbRequest)) -> Result<(Array, Array), IoError> {
     let list = |request: &IdbRequest| {
         request.result().map(JsCast::unchecked_into::<Array>).map_err(|error| thrown(&error))
     };
-    Ok(list(keys)?.iter().zip(list(values)?.iter()).collect())
+    Ok((list(keys)?, list(values)?))
 }
 
 fn text(error: &IoError) -> JsValue {

@@ -17,6 +17,7 @@ use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
 
 use super::connection::io_error;
+use super::garbage;
 
 /// Maximum size of a piece.
 const PIECE_BYTES_MAX: usize = 60 * 1024;
@@ -48,9 +49,15 @@ pub fn span(log: LogId, from: Offset, to: Offset) -> Result<KeyRange, IoError> {
     keys(&key_of(log, from), false, &key_of(log, to), true)
 }
 
-/// The keys of a log after `key`.
-pub fn after(log: LogId, key: &JsValue) -> Result<KeyRange, IoError> {
-    keys(key, true, &key_of(log, OFFSET_MAX), false)
+/// The keys of a log after `last`, or else from offset `from` on, up to about `until`. It never ends within a chunk's pieces.
+pub fn page(
+    log: LogId,
+    from: Offset,
+    last: Option<&JsValue>,
+    until: Option<Offset>,
+) -> Result<KeyRange, IoError> {
+    let until = key_of(log, until.unwrap_or(OFFSET_MAX).min(OFFSET_MAX));
+    keys(last.unwrap_or(&key_of(log, from)), last.is_some(), &until, false)
 }
 
 fn keys(from: &JsValue, without_from: bool, to: &JsValue, without_to: bool) -> Result<KeyRange, IoError> {
@@ -59,13 +66,17 @@ fn keys(from: &JsValue, without_from: bool, to: &JsValue, without_to: bool) -> R
 
 /// Converts bytes to a value for IndexedDB.
 pub fn value_of(bytes: &Bytes) -> JsValue {
+    // Twice, for the frame in which they came.
+    garbage::count(2 * bytes.len());
     // Copies the bytes: the structured clone of a view would copy the whole wasm memory.
     Uint8Array::from(bytes.as_ref()).into()
 }
 
 /// Converts a value from IndexedDB to bytes.
 pub fn bytes_of(value: &JsValue) -> Bytes {
-    value.dyn_ref::<Uint8Array>().map(|array| Bytes::from(array.to_vec())).unwrap_or_default()
+    let bytes = value.dyn_ref::<Uint8Array>().map(Uint8Array::to_vec).unwrap_or_default();
+    garbage::count(bytes.len());
+    bytes.into()
 }
 
 /// The keys and values of a chunk's rows.

@@ -1,6 +1,6 @@
 // The queue server's connections to brokers, in its worker: a MessagePort to a broker's worker, or a TCP socket. The
 // host only passes a port to its broker, and reports when that broker has ended.
-import { addressOf } from '../base/index.js'
+import { addressOf, countGarbage } from '../base/index.js'
 import { tcp } from '../platform/index.js'
 
 export class BrokerPorts {
@@ -36,6 +36,7 @@ export class BrokerPorts {
       if (data === null) return this.closed(conn)
       if (!(data instanceof ArrayBuffer)) return
       this.#take((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)))
+      countGarbage(data.byteLength)
       // A socket is paused until its bytes are reported.
       if (this.#route) end.postMessage(data.byteLength)
     }

@@ -1,5 +1,6 @@
 // The connections of clients, in the queue server's worker. Each is a MessagePort that carries, both ways: an
 // ArrayBuffer of bytes; a number, for so many more bytes that were read; and `null`, which closes it.
+import { countGarbage } from '../base/index.js'
 
 /** The server reports after it has read so many bytes. */
 const REPORT_BYTES = 64 << 10
@@ -58,6 +59,7 @@ export class ClientPorts {
   read(socket, bytes) {
     const client = this.#clients.get(socket)
     if (!client) return
+    countGarbage(bytes)
     client.ahead -= bytes
     client.read += bytes
     if (client.read < REPORT_BYTES) return

@@ -37,6 +37,7 @@ export {
   topicExists,
   typed,
 } from './errors.js'
+export { countGarbage } from './garbage.js'
 export {
   DAY_MS,
   INT_MAX,

@@ -1,0 +1,29 @@
+// Chromium frees the buffers of messages and of IndexedDB only in a full collection, and starts one after some 64 MB of them in each
+// worker. Detaching a buffer does not free it. But a buffer that is never touched counts towards that limit, and takes no memory.
+
+/** A collection is brought about after this many bytes of garbage, */
+const GARBAGE_BYTES = 8 << 20
+/** and this many ms after the last one at the earliest, which limits the time that they take. */
+const PAUSE_MS = 200
+const LIMIT_BYTES = 64 << 20
+
+const isChromium = /Chrome\//.test(globalThis.navigator?.userAgent ?? '')
+let garbage = 0
+let collectedAt = 0
+
+/**
+ * Says that a worker has no more use for a buffer. Not for a page, whose heap may be large.
+ * @param {number} bytes
+ */
+export function countGarbage(bytes) {
+  garbage += bytes
+  if (!isChromium || garbage < GARBAGE_BYTES || performance.now() - collectedAt < PAUSE_MS) return
+  garbage = 0
+  collectedAt = performance.now()
+  try {
+    // With `new`, a bundler might remove it as unused.
+    Reflect.construct(ArrayBuffer, [LIMIT_BYTES])
+  } catch {
+    // No addresses are left, and the browser has collected in search of some.
+  }
+}
