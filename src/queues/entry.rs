@@ -3,6 +3,7 @@
 use tabmq_base::time::Instant;
 
 use crate::id_map::Keyed;
+use crate::packed::Words;
 use crate::{DeathReason, MessageId};
 
 /// A queue, for as long as it exists. A queue that is declared again has a new id, so the old one's entries can't reach it.
@@ -38,7 +39,56 @@ impl Keyed for Entry {
     fn key(&self) -> u64 {
         self.message.0
     }
+
+    /// The last word is free. An entry with a `death` is about to leave, and has no words.
+    fn to_words(&self) -> Option<Words> {
+        let Self { message, deadline, body_bytes, returns, level, death: None, .. } = *self else {
+            return None;
+        };
+        let flags = [self.is_stored, self.is_redelivered, self.has_died, self.has_one_key];
+        let small = flags
+            .iter()
+            .fold(u64::from(returns) << 8 | u64::from(level), |all, flag| all << 1 | u64::from(*flag));
+        Some([message.0, deadline.0, body_bytes.into(), small, 0])
+    }
+
+    fn from_words([message, deadline, body_bytes, small, _]: Words) -> Option<Self> {
+        Some(Self {
+            message: MessageId(message),
+            deadline: Instant(deadline),
+            body_bytes: body_bytes as u32,
+            returns: (small >> 12) as u32,
+            level: (small >> 4) as u8,
+            is_stored: small & 8 != 0,
+            is_redelivered: small & 4 != 0,
+            has_died: small & 2 != 0,
+            has_one_key: small & 1 != 0,
+            death: None,
+        })
+    }
 }
 
-// A backlog's index is one of these and one `Content` for each message.
-const _: () = assert!(size_of::<Entry>() <= 32);
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_hold_each_field() {
+        for bit in 0..4 {
+            let entry = Entry {
+                message: MessageId(1 << 52),
+                deadline: NEVER,
+                body_bytes: u32::MAX - 1,
+                returns: u32::MAX - 2,
+                level: 0x81,
+                is_stored: bit == 0,
+                is_redelivered: bit == 1,
+                has_died: bit == 2,
+                has_one_key: bit == 3,
+                death: None,
+            };
+            assert_eq!(entry.to_words().and_then(Entry::from_words), Some(entry));
+            assert_eq!(Entry { death: Some(DeathReason::Rejected), ..entry }.to_words(), None);
+        }
+    }
+}

@@ -20,6 +20,7 @@ mod ids;
 mod message;
 pub mod mutation;
 mod output;
+mod packed;
 mod pattern;
 pub mod policy;
 mod queue;

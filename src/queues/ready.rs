@@ -64,7 +64,7 @@ impl Ready {
     }
 
     /// In the order of delivery.
-    pub fn iter(&self) -> impl Iterator<Item = &Entry> {
+    pub fn iter(&self) -> impl Iterator<Item = Entry> {
         let mut levels: Vec<_> = self.levels.values().map(IdMap::iter).collect();
         let mut high_turns = self.high_turns;
         std::iter::from_fn(move || {
@@ -72,7 +72,7 @@ impl Ready {
                 Some(2) => levels.iter_mut().find_map(Iterator::next),
                 _ => levels.iter_mut().rev().find_map(Iterator::next),
             }?;
-            high_turns = after_turn(high_turns, entry);
+            high_turns = after_turn(high_turns, &entry);
             Some(entry)
         })
     }

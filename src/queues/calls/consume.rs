@@ -107,12 +107,12 @@ impl Queues {
         let entries = queue.ready.iter().skip(usize::try_from(skip).unwrap_or(usize::MAX));
         let mut shown = 0;
         for entry in entries.take(count.min(BROWSE_MAX) as usize) {
-            if !self.store.can_deliver(entry) {
+            if !self.store.can_deliver(&entry) {
                 continue;
             }
             shown += 1;
             let remaining = queue.ready.len() - skip - u64::from(shown);
-            let outgoing = outgoing(&mut self.store, queue, entry, remaining);
+            let outgoing = outgoing(&mut self.store, queue, &entry, remaining);
             self.agenda.send(session, state, Pending::Delivery(outgoing));
         }
         Ok(shown)

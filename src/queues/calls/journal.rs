@@ -147,7 +147,7 @@ impl Queues {
             for entries in queue.ready.levels().chain([&queue.held]) {
                 for entry in entries.iter_from(first.0).take_while(|entry| entry.message <= *last) {
                     if let Some(entries) = found.get_mut(&entry.message) {
-                        entries.push((queue.id, *entry));
+                        entries.push((queue.id, entry));
                     }
                 }
             }

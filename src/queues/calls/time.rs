@@ -57,7 +57,7 @@ impl Queues {
     fn check_acks(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
         session.timer = NEVER;
-        let Some(&first) = session.held.iter().min_by_key(|held| held.deadline) else { return };
+        let Some(first) = session.held.iter().min_by_key(|held| held.deadline) else { return };
         if first.deadline > self.now {
             return self.agenda.advance_timer(Timer::Session(id), &mut session.timer, first.deadline);
         }

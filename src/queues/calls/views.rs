@@ -218,7 +218,7 @@ impl Queues {
         }
     }
 
-    fn message_view(&self, entry: &Entry) -> MessageView<'_> {
+    fn message_view(&self, entry: Entry) -> MessageView<'_> {
         MessageView {
             id: entry.message,
             message: self.store.message(entry.message),

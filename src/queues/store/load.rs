@@ -11,6 +11,7 @@ use super::record::{self, Key};
 use super::state::{Content, Store};
 use crate::entry::{Entry, QueueId};
 use crate::id_map::{IdMap, Keyed};
+use crate::packed::Words;
 use crate::{LoadError, MessageId, Record};
 
 /// What is known only at the journal's end. Records that were written again come in any order.
@@ -27,6 +28,14 @@ pub(crate) struct Loading {
 impl Keyed for (Entry, i64) {
     fn key(&self) -> u64 {
         self.0.key()
+    }
+
+    fn to_words(&self) -> Option<Words> {
+        self.0.to_words().map(|[a, b, c, d, _]| [a, b, c, d, self.1 as u64])
+    }
+
+    fn from_words(words: Words) -> Option<Self> {
+        Some((Entry::from_words(words)?, words[4] as i64))
     }
 }
 
@@ -140,19 +149,15 @@ impl Store {
 
     /// Removes the pieces of whole contents from `pieces`, and deletes the contents that lack one.
     fn join_pieces(&mut self, pieces: &mut BTreeMap<(MessageId, u32), i64>) {
-        let mut cut = Vec::new();
-        for content in self.contents.iter_mut() {
+        for mut content in self.contents.drain() {
             let id = content.id;
             let keys = (1..record::pieces(content.bytes)).map(|piece| (id, piece));
             if keys.clone().all(|key| pieces.contains_key(&key)) {
                 content.offset = keys.filter_map(|key| pieces.remove(&key)).fold(content.offset, i64::min);
+                self.contents.insert(content);
             } else {
-                cut.push(id);
+                self.write_tombstone(&record::content_key(id, 0), None);
             }
-        }
-        for id in cut {
-            self.contents.remove(id.0);
-            self.write_tombstone(&record::content_key(id, 0), None);
         }
     }
 }

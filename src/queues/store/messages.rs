@@ -119,7 +119,7 @@ impl Store {
     /// A full disk takes no tombstones, so trimming must make room first. That is safe for a message that nothing replaces: if the
     /// server ends now, loading finds entries without a content, and drops them.
     fn free_early(&mut self, id: MessageId) {
-        if self.is_disk_full && self.contents.get(id.0).is_some_and(|it| it.users == 0 && it.moves == 0) {
+        if self.is_disk_full && self.contents.get_mut(id.0).is_some_and(|it| it.users == 0 && it.moves == 0) {
             self.free(id);
         }
     }

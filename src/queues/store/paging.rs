@@ -100,7 +100,7 @@ impl Store {
             if wanted.result.is_some() || !offsets.contains(&wanted.cursor) {
                 continue;
             }
-            let offset = self.contents.get(id.0).map_or(0, |content| content.offset);
+            let offset = self.contents.get_mut(id.0).map_or(0, |content| content.offset);
             // A message can leave the cache when its first piece is committed, and its last one is not.
             let is_at_end = offsets.end >= self.extent.end() && self.journal.uncommitted_bytes() == 0;
             let has_more = !wanted.pieces.is_empty() && !is_at_end;

@@ -66,7 +66,7 @@ impl Store {
 
     /// Writes a message and its entries again, unless it has other users than these: an entry that is about to die, or a lease.
     pub fn rewrite(&mut self, id: MessageId, message: &Message, entries: &[(QueueId, Entry)]) {
-        let Some(content) = self.contents.get(id.0) else { return };
+        let Some(content) = self.contents.get_mut(id.0) else { return };
         if entries.is_empty() || content.users as usize != entries.len() {
             return;
         }

@@ -10,6 +10,7 @@ use tabmq_base::sorted::SortedMap;
 use super::extent::Extent;
 use super::journal::{Journal, Mark};
 use crate::id_map::{IdMap, Keyed};
+use crate::packed::Words;
 use crate::{Message, MessageId};
 
 /// `Content::offset` of a message that only memory has.
@@ -35,6 +36,16 @@ pub(super) struct Content {
 impl Keyed for Content {
     fn key(&self) -> u64 {
         self.id.0
+    }
+
+    fn to_words(&self) -> Option<Words> {
+        let Self { id, offset, bytes, users, moves, message: None } = *self else { return None };
+        Some([id.0, offset as u64, bytes.into(), users.into(), moves.into()])
+    }
+
+    fn from_words([id, offset, bytes, users, moves]: Words) -> Option<Self> {
+        let (bytes, users, moves) = (bytes as u32, users as u32, moves as u32);
+        Some(Self { id: MessageId(id), offset: offset as i64, bytes, users, moves, message: None })
     }
 }
 
@@ -127,7 +138,7 @@ impl Store {
 
     /// A message, if it is in memory.
     pub fn message(&self, id: MessageId) -> Option<&Arc<Message>> {
-        self.contents.get(id.0)?.message.as_ref()
+        self.contents.get_unpacked(id.0)?.message.as_ref()
     }
 
     /// Counts a committed content that is in memory, and makes room by dropping those that came first.
@@ -147,9 +158,8 @@ impl Store {
         }
         if self.cache_order.len() > 4 * self.cache_count + 256 {
             let contents = &self.contents;
-            self.cache_order.retain(|id| contents.get(id.0).is_some_and(|content| content.message.is_some()));
+            self.cache_order
+                .retain(|id| contents.get_unpacked(id.0).is_some_and(|content| content.message.is_some()));
         }
     }
 }
-
-const _: () = assert!(size_of::<Content>() <= 40);

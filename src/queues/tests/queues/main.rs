@@ -8,5 +8,6 @@ mod definitions;
 mod harness;
 mod journal;
 mod loading_gives_the_durable_state;
+mod memory;
 mod routing;
 mod streams;

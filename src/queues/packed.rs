@@ -1,0 +1,51 @@
+//! Rows of numbers in few bytes: each is the difference from the one above it, as a zigzag varint. Only memory has this form.
+
+/// One row.
+pub(crate) type Words = [u64; 5];
+
+pub(crate) fn pack(rows: &mut dyn Iterator<Item = Words>) -> Box<[u8]> {
+    let (mut bytes, mut above) = (Vec::with_capacity(1024), Words::default());
+    for row in rows {
+        for (word, above) in row.iter().zip(&above) {
+            let difference = word.wrapping_sub(*above) as i64;
+            let mut rest = (difference << 1 ^ difference >> 63) as u64;
+            while rest >= 0x80 {
+                bytes.push(rest as u8 | 0x80);
+                rest >>= 7;
+            }
+            bytes.push(rest as u8);
+        }
+        above = row;
+    }
+    // A copy fills a gap of its size. Shrinking would leave one behind it.
+    Box::from(&bytes[..])
+}
+
+pub(crate) fn unpack(bytes: &[u8], take: &mut dyn FnMut(Words)) {
+    let (mut row, mut column) = (Words::default(), 0);
+    let (mut zigzag, mut shift) = (0, 0);
+    for byte in bytes {
+        zigzag |= u64::from(byte & 0x7f) << shift;
+        shift += 7;
+        if *byte < 0x80 {
+            row[column] = row[column].wrapping_add(zigzag >> 1 ^ (zigzag & 1).wrapping_neg());
+            (zigzag, shift, column) = (0, 0, (column + 1) % row.len());
+            if column == 0 {
+                take(row);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_differences_come_back() {
+        let rows = [[0, u64::MAX, 1 << 63, 64, 63], [u64::MAX, 0, 0, 0, 1 << 63], [1, 1 << 63, 127, 128, 5]];
+        let mut found = Vec::new();
+        unpack(&pack(&mut rows.into_iter()), &mut |row| found.push(row));
+        assert_eq!(found, rows);
+    }
+}
