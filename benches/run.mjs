@@ -17,7 +17,7 @@ const BENCHMARKS = {
   'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
   stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 75, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 125, prepares: true },
-  rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 300, prepares: true },
+  rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
   failover: { what: 'from a killed leader to the next ack', seconds: 40 },
   partitions: { what: 'idle load and throughput with many partitions', seconds: 20 },

@@ -48,7 +48,11 @@ async function inTab(brokers) {
     fill: (round) => call('fill', round),
     empty: (round) => call('empty', round),
   }
-  return { browser, page, setup }
+  async function reload() {
+    await page.reload()
+    await call('open', brokers)
+  }
+  return { browser, page, setup, reload }
 }
 
 /** The rates of each kind of work, round by round. They take turns, so that other load slows all. @param {(() => Promise<number>)[]} works */
@@ -102,7 +106,7 @@ async function underLoad() {
 }
 
 async function backlog() {
-  const { browser, page, setup } = await inTab(1)
+  const { browser, page, setup, reload } = await inTab(1)
   /** The memory of the tab's process, which has the page, the broker and the queue server. */
   async function megabytes() {
     await page.requestGC()
@@ -114,11 +118,22 @@ async function backlog() {
   progress('filling the tab')
   const written = await timed(() => setup.fill({ count: MILLION }))
   const filled = await megabytes()
+  progress('reloading the tab')
+  const loaded = await timed(reload)
+  const reloaded = await megabytes()
+  progress('emptying the queue')
   const read = await timed(() => setup.empty({ count: MILLION }))
   await browser.close()
   await report(
     'rabbitmq-backlog',
-    ['published in, s', 'consumed in, s', 'memory when empty, MB', 'memory when full, MB'],
-    [[written / 1000, read / 1000, empty, filled].map(whole)],
+    [
+      'published in, s',
+      'reloaded in, s',
+      'consumed in, s',
+      'memory when empty, MB',
+      'when full, MB',
+      'after the reload, MB',
+    ],
+    [[written / 1000, loaded / 1000, read / 1000, empty, filled, reloaded].map(whole)],
   )
 }
