@@ -21,7 +21,7 @@
 use bytes::Bytes;
 
 use tabmq_base::rng::Rng;
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerEpoch, BrokerId, Compression, LogId};
 use tabmq_effects::{Call, ReplyToken, Turn};
@@ -32,13 +32,12 @@ use tabmq_protocol::messages::fetch_response::{
 use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::fetch_entry::{FetchEntry, Reader, StorageRead, end_of};
+use super::fetch_entry::{FetchEntry, Reader, Requester, StorageRead, end_of};
 use super::leader::FollowerFetch;
-use super::partition::Partition;
-use super::purgatory::Purgatory;
+use super::purgatory::{OperationId, Purgatory};
 use super::read_ahead::{Ahead, ReadAhead};
 use super::replicas::{IoFor, Replicas};
-use super::session::{FetchSessions, SessionUse};
+use super::session::{FetchSessions, News, SessionUse};
 use super::{damage, isr_checks};
 
 /// The first version in which consumers can read a topic with `compression.type=zstd`.
@@ -62,17 +61,17 @@ const HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(20);
 pub(super) struct DelayedFetch {
     token: ReplyToken,
     version: i16,
-    pub(super) follower: Option<BrokerId>,
+    pub(super) requester: Requester,
     /// This broker has sent it to itself.
     is_own: bool,
-    read_committed: bool,
-    /// The follower's broker epoch.
-    broker_epoch: Option<BrokerEpoch>,
     min_bytes: usize,
     bytes_max: usize,
     deadline: Instant,
     session: SessionUse,
+    /// In a session, only the busy partitions.
     entries: Vec<FetchEntry>,
+    /// The index of each log's entry, while the fetch waits without a session.
+    by_log: SortedMap<LogId, usize>,
 }
 
 /// A fetch whose records storage is reading.
@@ -87,6 +86,10 @@ struct ReadingFetch {
 #[derive(Debug, Clone)]
 pub(super) struct Fetches {
     parked: Purgatory<DelayedFetch>,
+    /// The parked fetches that have news.
+    woken: SortedSet<OperationId>,
+    /// The fetch of each follower that was parked last.
+    of_followers: SortedMap<BrokerId, OperationId>,
     pub(super) sessions: FetchSessions,
     reading: SortedMap<u64, ReadingFetch>,
     next_reading: u64,
@@ -98,6 +101,8 @@ impl Fetches {
     pub(super) fn new(session_slots: usize, rng: Rng) -> Self {
         Self {
             parked: Purgatory::default(),
+            woken: SortedSet::new(),
+            of_followers: SortedMap::new(),
             sessions: FetchSessions::new(session_slots, rng),
             reading: SortedMap::new(),
             next_reading: 0,
@@ -149,48 +154,49 @@ impl Fetches {
             let name = move |index| (topic.topic.clone(), topic.topic_id, index);
             topic.partitions.into_iter().map(name)
         });
-        let session = (request.session_id, request.session_epoch);
-        let (session, mut entries) = self.sessions.take(now, session, by_id, named, forgotten)?;
-        for entry in &mut entries {
+        let resolve = |entry: &mut FetchEntry| {
             let log = replicas.directory.resolve(by_id, &entry.topic, entry.topic_id, entry.index);
             entry.log = log.and_then(|(log, _)| readable_in(replicas, version, follower, log));
             if from_client && replica.0 >= 0 {
                 entry.check_replica(replicas, BrokerId(replica.0));
             }
-        }
+        };
+        let read_committed = request.isolation_level == READ_COMMITTED;
+        let requester = Requester { follower, broker_epoch, read_committed };
+        let session = (request.session_id, request.session_epoch);
+        let (session, entries) =
+            self.sessions.take(now, session, (requester, by_id), (named, forgotten), resolve)?;
         let own_max = if follower.is_some() { i64::MAX } else { replicas.config.fetch_max_bytes() };
         let bytes_max =
             (request.max_bytes.max(0) as usize).min(own_max.max(0) as usize).min(RESPONSE_BYTES_MAX);
         Ok(DelayedFetch {
             token: call.token,
             version,
-            follower,
+            requester,
             is_own: !from_client && follower.is_none(),
-            read_committed: request.isolation_level == READ_COMMITTED,
-            broker_epoch,
             // A response can't have more than `bytes_max`, so waiting for more would never end.
             min_bytes: (request.min_bytes.max(0) as usize).min(bytes_max),
             bytes_max,
             deadline: now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             session,
             entries,
+            by_log: SortedMap::new(),
         })
     }
 
-    /// Answers the earlier fetches of a follower that has sent another.
+    /// Answers the earlier fetch of a follower that has sent another.
     pub(super) fn release(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, follower: BrokerId) {
-        let of_follower = self.parked.iter().filter(|(_, fetch)| fetch.follower == Some(follower));
-        let earlier: Vec<_> = of_follower.map(|(id, _)| id).collect();
-        for id in earlier {
-            if let Some(mut fetch) = self.parked.remove(id) {
-                fetch.deadline = turn.now;
-                self.serve(replicas, turn, fetch);
-            }
+        if let Some(mut fetch) = self.of_followers.remove(&follower).and_then(|id| self.parked.remove(id)) {
+            fetch.deadline = turn.now;
+            self.serve(replicas, turn, fetch);
         }
     }
 
     /// Answers a fetch, or parks it.
-    pub(super) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, fetch: DelayedFetch) {
+    pub(super) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, mut fetch: DelayedFetch) {
+        if let Some(busy) = self.sessions.busy(replicas, fetch.session) {
+            fetch.entries = busy;
+        }
         let mut data = Vec::with_capacity(fetch.entries.len());
         let mut waiting = Vec::new();
         let (mut bytes, mut urgent, mut left, mut min_one) = (0, false, fetch.bytes_max, true);
@@ -214,29 +220,32 @@ impl Fetches {
         };
         if !waiting.is_empty() {
             self.read_from_storage(replicas, turn, fetch, data, waiting);
-        } else if urgent || is_enough() || fetch.deadline <= turn.now || fetch.entries.is_empty() {
+        } else if urgent || is_enough() || fetch.deadline <= turn.now || fetch.has_no_partitions() {
             self.answer(replicas, turn, fetch, data);
         } else {
-            let logs = fetch.entries.iter().filter_map(|entry| entry.log.ok()).collect();
-            let told_less = |(entry, data): (&FetchEntry, &PartitionData)| {
-                data.high_watermark > entry.told.high_watermark
-            };
-            let behind = fetch.tells_high_watermarks() && fetch.entries.iter().zip(&data).any(told_less);
-            let deadline = match behind {
-                true => fetch.deadline.min(turn.now + HIGH_WATERMARK_DELAY),
-                false => fetch.deadline,
-            };
-            self.parked.park(fetch, logs, deadline);
+            self.park(turn.now, fetch, &data);
         }
     }
 
-    /// The high watermark of a partition led here has moved: its waiting followers get an answer soon.
-    pub(super) fn tell_followers_soon(&mut self, now: Instant, log: LogId) {
-        for id in self.parked.watchers(log) {
-            if self.parked.operation(id).is_some_and(DelayedFetch::tells_high_watermarks) {
-                self.parked.hasten(id, now + HIGH_WATERMARK_DELAY);
+    fn park(&mut self, now: Instant, mut fetch: DelayedFetch, data: &[PartitionData]) {
+        let (session, follower, mut deadline) = (fetch.session, fetch.requester.follower, fetch.deadline);
+        if !fetch.is_in_session() {
+            for (at, entry) in fetch.entries.iter().enumerate() {
+                fetch.by_log.extend(entry.log.map(|log| (log, at)));
             }
+        } else if follower.is_some()
+            && fetch
+                .entries
+                .iter()
+                .zip(data)
+                .any(|(entry, data)| data.high_watermark > entry.told.high_watermark)
+        {
+            deadline = deadline.min(now + HIGH_WATERMARK_DELAY);
         }
+        let logs = fetch.by_log.keys().copied().collect();
+        let id = self.parked.park(fetch, logs, deadline);
+        self.sessions.parks(session, id);
+        self.of_followers.extend(follower.map(|follower| (follower, id)));
     }
 
     fn read_from_storage(
@@ -327,14 +336,14 @@ impl Fetches {
         fetch: DelayedFetch,
         data: Vec<PartitionData>,
     ) {
-        if let Some(follower) = fetch.follower {
+        if let Some(follower) = fetch.requester.follower {
             note_served(replicas, follower, &fetch.entries, &data);
         }
         let session_id = match fetch.session {
             SessionUse::None => 0,
             SessionUse::Opens => {
-                let (follows, by_id) = (fetch.follower.is_some(), fetch.version >= TOPIC_ID_VERSION);
-                let opened = self.sessions.open(turn.now, follows, by_id, &fetch.entries, &data);
+                let by_id = fetch.version >= TOPIC_ID_VERSION;
+                let opened = self.sessions.open(turn.now, (fetch.requester, by_id), &fetch.entries, &data);
                 opened.map_or(0, |id| id.0)
             }
             SessionUse::Continues { id, .. } => id.0,
@@ -380,12 +389,27 @@ impl Fetches {
         turn.fx.reply(fetch.token, response);
     }
 
-    /// Looks again at the fetches that wait for this partition.
-    pub(super) fn wake(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
+    /// Notes the waiting fetches for which this partition has news.
+    pub(super) fn wake(&mut self, replicas: &Replicas, now: Instant, log: LogId) {
+        let partition = replicas.partitions.get(&log);
+        self.sessions.wake(log, partition, |id, news| match news {
+            News::Now => drop(self.woken.insert(id)),
+            News::Soon => self.parked.hasten(id, now + HIGH_WATERMARK_DELAY),
+        });
         for id in self.parked.watchers(log) {
-            let partition = replicas.partitions.get(&log);
-            let news = self.parked.operation(id).is_some_and(|fetch| fetch.has_news(log, partition));
-            if news && let Some(fetch) = self.parked.remove(id) {
+            let Some(fetch) = self.parked.operation(id) else { continue };
+            let entry = fetch.by_log.get(&log).and_then(|at| fetch.entries.get(*at));
+            if entry.zip(partition).is_none_or(|(entry, partition)| entry.has_news(partition, fetch.reader()))
+            {
+                self.woken.insert(id);
+            }
+        }
+    }
+
+    /// Serves these fetches again, each once for all the partitions that have changed.
+    pub(super) fn serve_woken(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>) {
+        for id in std::mem::take(&mut self.woken) {
+            if let Some(fetch) = self.parked.remove(id) {
                 self.serve(replicas, turn, fetch);
             }
         }
@@ -409,36 +433,31 @@ impl Fetches {
 impl DelayedFetch {
     /// Notes how far the follower has fetched, and proposes it for ISRs that it has caught up with.
     pub(super) fn note_progress(&self, replicas: &mut Replicas, now: Instant, follower: BrokerId) {
+        replicas.fetched_at.insert(follower, now);
         for entry in &self.entries {
             let Ok(log) = entry.log else { continue };
             let Some(partition) = replicas.partitions.get_mut(&log) else { continue };
             if partition.leading_in(entry.leader_epoch).is_err() || entry.diverging(partition).is_some() {
                 continue;
             }
-            let (broker_epoch, offset, log_start) = (self.broker_epoch, entry.offset, entry.log_start);
+            let (broker_epoch, offset, log_start) =
+                (self.requester.broker_epoch, entry.offset, entry.log_start);
             partition.follower_fetched(now, FollowerFetch { follower, broker_epoch, offset, log_start });
             replicas.touched.insert(log);
             isr_checks::maybe_expand(replicas, log, follower);
         }
     }
 
-    /// True if serving the fetch again would find something new in the partition.
-    fn has_news(&self, log: LogId, partition: Option<&Partition>) -> bool {
-        let Some(partition) = partition else { return true };
-        let mut of_log = self.entries.iter().filter(|entry| entry.log == Ok(log));
-        of_log.any(|entry| entry.has_news(partition, self.reader()))
-    }
-
     fn reader(&self) -> Reader {
-        match self.follower {
-            Some(_) => Reader::Follower,
-            None => Reader::Consumer { read_committed: self.read_committed },
-        }
+        self.requester.reader()
     }
 
-    /// True for a follower's fetch in a session: it is answered when only the high watermark has changed.
-    fn tells_high_watermarks(&self) -> bool {
-        self.follower.is_some() && matches!(self.session, SessionUse::Continues { .. })
+    fn is_in_session(&self) -> bool {
+        matches!(self.session, SessionUse::Continues { .. })
+    }
+
+    fn has_no_partitions(&self) -> bool {
+        self.entries.is_empty() && !self.is_in_session()
     }
 }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, Uuid};
+use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, Uuid};
 use tabmq_log::io::{Chunk, IoOp, IoResult};
 use tabmq_log::{AbortedTxn, Damaged, ReadOutcome};
 use tabmq_protocol::ErrorCode;
@@ -59,6 +59,24 @@ impl Told {
         let moved = self.high_watermark != data.high_watermark || self.log_start != data.log_start_offset;
         let moved = moved && !mutated(Mutation::SessionForgetsHighWatermark);
         records || moved || data.error_code != 0 || data.diverging_epoch.epoch >= 0
+    }
+}
+
+/// Who sends a fetch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Requester {
+    pub(super) follower: Option<BrokerId>,
+    /// The follower's broker epoch.
+    pub(super) broker_epoch: Option<BrokerEpoch>,
+    pub(super) read_committed: bool,
+}
+
+impl Requester {
+    pub(super) fn reader(self) -> Reader {
+        match self.follower {
+            Some(_) => Reader::Follower,
+            None => Reader::Consumer { read_committed: self.read_committed },
+        }
     }
 }
 
@@ -213,10 +231,7 @@ impl FetchEntry {
         }
         let up_to = reader.limit(partition);
         let bytes_max = self.bytes_max.min(left);
-        // If this leader does not know the epoch that the consumer read last, the consumer read from a diverged leader.
-        let elsewhere = !follower
-            && self.last_fetched_epoch.is_some_and(|epoch| partition.end_offset_for_epoch(epoch).is_none());
-        let read = match elsewhere {
+        let read = match !follower && self.has_unknown_epoch(partition) {
             true => ReadOutcome::OutOfRange,
             false => partition.log.read(self.offset, up_to, bytes_max, min_one),
         };
@@ -260,6 +275,32 @@ impl FetchEntry {
         }
         let end = if mutated(Mutation::EpochEndOffByOne) { end.plus(1) } else { end };
         (epoch < last_fetched || end < self.offset).then_some((epoch, end))
+    }
+
+    /// True if this leader does not know the epoch that the fetcher read last: that was from a diverged leader.
+    fn has_unknown_epoch(&self, partition: &Partition) -> bool {
+        self.last_fetched_epoch.is_some_and(|epoch| partition.end_offset_for_epoch(epoch).is_none())
+    }
+
+    /// True if another fetch would tell neither side anything, until the partition changes.
+    pub(super) fn is_idle(&self, partition: &Partition, requester: Requester) -> bool {
+        let offsets = Told {
+            high_watermark: partition.high_watermark.0,
+            log_start: partition.log.log_start_offset().0,
+        };
+        let is_noted = |id| {
+            let leader = partition.leading().filter(|leader| !leader.followers_ahead());
+            partition.isr.contains(&id)
+                && leader.and_then(|leader| leader.follower(id)).is_some_and(|noted| {
+                    (noted.log_end, noted.log_start, noted.broker_epoch)
+                        == (Some(self.offset), self.log_start, requester.broker_epoch)
+                })
+        };
+        self.told == offsets
+            && !self.has_news(partition, requester.reader())
+            && self.diverging(partition).is_none()
+            && !self.has_unknown_epoch(partition)
+            && requester.follower.is_none_or(is_noted)
     }
 
     /// True if reading the partition again would find something new.

@@ -43,13 +43,15 @@ pub(super) fn check(replicas: &mut Replicas, now: Instant, due: Instant) {
     }
     let lag_max = replicas.config.replica_lag_time_max();
     let mut stuck = false;
-    for log in replicas.led() {
-        let Some(partition) = replicas.partitions.get(&log) else { continue };
+    for log in std::mem::take(&mut replicas.to_check) {
+        let Some(partition) = replicas.partitions.get(&log).filter(|it| it.waits_for_followers()) else {
+            continue;
+        };
         stuck |= partition.leading().is_some_and(|leader| leader.is_stuck(now, &partition.isr, lag_max));
         if let Some(isr) = partition.shrunk_isr(now, lag_max) {
             propose(replicas, log, isr);
         }
-        // A silent follower outside the ISR no longer holds back the high watermark.
+        // A silent follower outside the ISR no longer holds back the high watermark. The next check comes here again.
         replicas.touched.insert(log);
     }
     // With too few in-sync replicas nobody else might be able to lead. Then a partition that accepts no records is better.

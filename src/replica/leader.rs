@@ -140,6 +140,25 @@ impl Leader {
         }
     }
 
+    /// A fetch session skips a partition of which an in-sync follower has everything. This counts that follower's latest
+    /// fetch for the partition all the same, up to the first call after the log has grown.
+    pub(super) fn count_skipped_fetches(
+        &mut self,
+        fetched_at: &SortedMap<BrokerId, Instant>,
+        isr: &[BrokerId],
+        leader_end: Offset,
+    ) {
+        for (id, follower) in &mut self.followers {
+            if follower.last_fetch.is_some_and(|(_, end)| follower.log_end == Some(end))
+                && isr.contains(id)
+                && let Some(&at) = fetched_at.get(id)
+            {
+                follower.last_caught_up = follower.last_caught_up.max(Some(at));
+                follower.last_fetch = Some((at, leader_end));
+            }
+        }
+    }
+
     /// Notes that a follower got the records below `end`.
     pub(super) fn served(&mut self, follower: BrokerId, end: Offset) {
         if let Some(follower) = self.followers.get_mut(&follower) {

@@ -66,15 +66,6 @@ pub struct ReplicaManager {
     space: Option<Space>,
 }
 
-/// What may have changed in the partitions that a turn has touched.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Changed {
-    Anything,
-    /// How far a follower has fetched. Each of its fetches touches all its partitions, mostly without news for the
-    /// fetches that wait.
-    FollowersOnly,
-}
-
 impl ReplicaManager {
     /// Opens the logs found in storage. Each waits until the metadata log assigns its partition to this broker. The
     /// caller must have removed the metadata log itself from `recovered`.
@@ -391,10 +382,10 @@ impl ReplicaManager {
             return;
         };
         let turn = &mut call.turn;
-        if let Some(follower) = fetch.follower {
-            self.settle(turn, Changed::Anything);
+        if let Some(follower) = fetch.requester.follower {
+            self.settle(turn);
             fetch.note_progress(&mut self.replicas, turn.now, follower);
-            self.settle(turn, Changed::FollowersOnly);
+            self.settle(turn);
             self.fetches.release(&mut self.replicas, turn, follower);
         }
         self.fetches.serve(&mut self.replicas, turn, fetch);
@@ -493,6 +484,11 @@ impl ReplicaManager {
         partitions.map(|partition| (partition.id, &partition.tp, Glance::at(partition)))
     }
 
+    /// A partition that a fetch session skips although it has changed. That would be a bug, for which the simulator looks.
+    pub fn overlooked_by_a_session(&self) -> Option<LogId> {
+        self.fetches.sessions.overlooked(&self.replicas)
+    }
+
     /// Names of all replicas on this broker.
     pub fn hosted(&self) -> impl Iterator<Item = &TopicPartition> {
         self.replicas.partitions.values().map(|partition| &partition.tp)
@@ -502,39 +498,31 @@ impl ReplicaManager {
 
     /// Every entry point ends with this.
     fn finish(&mut self, turn: &mut Turn<'_>) {
-        self.settle(turn, Changed::Anything);
+        self.settle(turn);
         self.followers.send(&self.replicas, turn);
         isr_checks::send(&mut self.replicas, turn);
         self.checkpoint.plan(&mut self.replicas, turn.now);
     }
 
     /// Raises high watermarks, and wakes the requests that wait for the partitions changed in this turn.
-    fn settle(&mut self, turn: &mut Turn<'_>, changed: Changed) {
+    fn settle(&mut self, turn: &mut Turn<'_>) {
         // The requests that wake up may touch more partitions. Those wait for the next round.
-        let touched = std::mem::take(&mut self.replicas.touched);
-        for log in touched {
-            let mut has_news = changed == Changed::Anything;
-            if has_news {
+        while !self.replicas.touched.is_empty() {
+            for log in std::mem::take(&mut self.replicas.touched) {
                 self.followers.look_at(log);
-            }
-            if let Some(partition) = self.replicas.advance(turn, log) {
-                has_news = true;
-                self.checkpoint.moved();
-                if partition.leading().is_some() {
-                    self.progress.insert(log, partition.high_watermark);
-                    self.fetches.tell_followers_soon(turn.now, log);
+                if let Some(partition) = self.replicas.advance(turn, log) {
+                    self.checkpoint.moved();
+                    if partition.leading().is_some() {
+                        self.progress.insert(log, partition.high_watermark);
+                    }
                 }
-            }
-            self.produces.wake(&self.replicas, turn, log);
-            self.markers.wake(&self.replicas, turn, log);
-            if has_news {
-                self.fetches.wake(&mut self.replicas, turn, log);
+                self.produces.wake(&self.replicas, turn, log);
+                self.markers.wake(&self.replicas, turn, log);
+                self.fetches.wake(&self.replicas, turn.now, log);
+                self.deletions.wake(&self.replicas, turn, log);
                 self.touched_logs.push(log);
             }
-            self.deletions.wake(&self.replicas, turn, log);
-        }
-        if !self.replicas.touched.is_empty() {
-            self.settle(turn, Changed::Anything);
+            self.fetches.serve_woken(&mut self.replicas, turn);
         }
     }
 }

@@ -400,6 +400,14 @@ impl Partition {
         }
     }
 
+    /// True if this broker leads, and time alone may change the ISR or the high watermark.
+    pub(super) fn waits_for_followers(&self) -> bool {
+        let end = self.log.log_end_offset();
+        self.leading().is_some_and(|leader| {
+            leader.followers_ahead() || leader.followers().any(|(_, follower)| follower.log_end != Some(end))
+        })
+    }
+
     /// The ISR to propose so that `follower` joins. `None` if it can't join, or while another proposal is pending.
     pub(super) fn expanded_isr(&self, follower: BrokerId) -> Option<Vec<BrokerId>> {
         let leader = self.leading()?;

@@ -54,11 +54,6 @@ impl<T> Purgatory<T> {
         self.watchers.keys().copied()
     }
 
-    /// All operations, oldest first.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (OperationId, &T)> {
-        self.parked.iter().map(|(id, parked)| (*id, &parked.operation))
-    }
-
     pub(super) fn operation(&self, id: OperationId) -> Option<&T> {
         self.parked.get(&id).map(|parked| &parked.operation)
     }

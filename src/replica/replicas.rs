@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Timers};
+use tabmq_base::time::{Duration, Instant, Timers};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, TopicPartition};
 use tabmq_effects::{StorageUser, Turn};
 use tabmq_log::PartitionLog;
@@ -19,7 +19,7 @@ use tabmq_protocol::ErrorCode;
 use super::directory::{Directory, is_internal};
 use super::isr::IsrChanges;
 use super::log_config::log_config;
-use super::partition::{Partition, RoleTransition};
+use super::partition::{Partition, Role, RoleTransition};
 use super::spec::{LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 
 /// Periodic work.
@@ -94,11 +94,15 @@ pub(super) struct Replicas {
     pub(super) directory: Directory,
     /// Not a `SortedMap`, whose vector would move these large values at each insertion.
     pub(super) partitions: BTreeMap<LogId, Partition>,
+    /// When each follower has last fetched from this broker.
+    pub(super) fetched_at: SortedMap<BrokerId, Instant>,
     pub(super) ios: Ios,
     pub(super) isr_changes: IsrChanges,
     pub(super) chores: Timers<Chore>,
     /// Partitions changed in this turn.
     pub(super) touched: SortedSet<LogId>,
+    /// The partitions led here that the next check of ISRs visits: those that have changed, or have a follower that lags.
+    pub(super) to_check: SortedSet<LogId>,
     /// Role changes of internal topics' partitions, for the coordinators.
     pub(super) role_changes: Vec<RoleChange>,
     /// Markers appended to internal topics' partitions, for the coordinators.
@@ -119,10 +123,12 @@ impl Replicas {
             broker_epoch: None,
             directory: Directory::default(),
             partitions: BTreeMap::new(),
+            fetched_at: SortedMap::new(),
             ios: Ios::default(),
             isr_changes: IsrChanges::default(),
             chores: Timers::default(),
             touched: SortedSet::new(),
+            to_check: SortedSet::new(),
             role_changes: Vec::new(),
             markers_written: Vec::new(),
             suspended: false,
@@ -210,6 +216,10 @@ impl Replicas {
     /// high watermark has moved.
     pub(super) fn advance(&mut self, turn: &mut Turn<'_>, log: LogId) -> Option<&Partition> {
         let partition = self.partitions.get_mut(&log)?;
+        if let Role::Leader(leader) = &mut partition.role {
+            leader.count_skipped_fetches(&self.fetched_at, &partition.isr, partition.log.log_end_offset());
+            self.to_check.insert(log);
+        }
         let (directory, lag_max) = (&self.directory, self.config.replica_lag_time_max());
         let eligible = |id, epoch| directory.is_eligible(id, epoch);
         let moved = partition.advance_high_watermark(turn.now, lag_max, eligible);

@@ -18,19 +18,23 @@
 //! An incremental response contains a partition if it has records, an error or a diverging epoch, or if its high
 //! watermark or log start offset has changed since the last response. A partition that returned records moves to the
 //! back of the queue, so that every partition gets its turn despite `fetch.max.bytes`.
-
-use bytes::Bytes;
+//!
+//! The broker's work is incremental too. A fetch visits only the session's *busy* partitions. One that has nothing to tell is
+//! idle until a request names it or it changes (`wake`).
 
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::Uuid;
+use tabmq_base::types::{LogId, Uuid};
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
 use tabmq_protocol::messages;
 use tabmq_protocol::messages::fetch_response::PartitionData;
 
-use super::fetch_entry::{FetchEntry, Told};
+use super::fetch_entry::{FetchEntry, Requester, Told};
+use super::partition::Partition;
+use super::purgatory::OperationId;
+use super::replicas::Replicas;
 
 /// A session may be replaced if it has not been used for this long, or by a more important one if it is older than this
 /// (Kafka's `MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
@@ -59,10 +63,25 @@ struct Cached {
     entry: FetchEntry,
     /// The round of the fetch that named the partition last. Responses to earlier fetches don't update its state.
     round: u64,
+    /// Its place in the order in which partitions are served.
+    place: u64,
+}
+
+/// What a change of a partition means for a session's fetch that waits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum News {
+    /// Reading it again would find records or an error.
+    Now,
+    /// Its follower has not heard of the high watermark.
+    Soon,
 }
 
 #[derive(Debug, Clone)]
 struct Session {
+    /// Who has sent the latest fetch.
+    requester: Requester,
+    /// That fetch, if it has waited.
+    parked: Option<OperationId>,
     /// True for a follower's session.
     privileged: bool,
     by_id: bool,
@@ -72,9 +91,9 @@ struct Session {
     epoch: i32,
     /// Number of fetches in the session.
     round: u64,
-    /// The partitions in the order in which they are served.
-    queue: SortedMap<u64, Cached>,
-    places: SortedMap<Name, u64>,
+    partitions: SortedMap<Name, Cached>,
+    /// By place.
+    busy: SortedMap<u64, Name>,
     next_place: u64,
     /// Number of partitions at the last use; part of the key in `evictable`.
     size: usize,
@@ -89,6 +108,8 @@ pub(super) struct FetchSessions {
     slots: usize,
     rng: Rng,
     sessions: SortedMap<SessionId, Session>,
+    /// The partitions of all sessions that have a log.
+    by_log: SortedMap<(LogId, SessionId), Name>,
     by_use: SortedSet<(Instant, SessionId)>,
     /// Sessions that a consumer's new session may replace, if it is more important.
     evictable: SortedSet<Importance>,
@@ -103,6 +124,7 @@ impl FetchSessions {
             slots,
             rng,
             sessions: SortedMap::new(),
+            by_log: SortedMap::new(),
             by_use: SortedSet::new(),
             evictable: SortedSet::new(),
             evictable_by_privileged: SortedSet::new(),
@@ -110,18 +132,19 @@ impl FetchSessions {
     }
 
     /// Applies a request to its session. `named`, `forgotten`: the partitions in the request. Returns the partitions to
-    /// fetch, in order.
+    /// fetch, in order, each with the log that `resolve` has given it.
     pub(super) fn take(
         &mut self,
         now: Instant,
         (id, epoch): (i32, i32),
-        by_id: bool,
-        named: Vec<FetchEntry>,
-        forgotten: impl Iterator<Item = Name>,
+        (requester, by_id): (Requester, bool),
+        (mut named, forgotten): (Vec<FetchEntry>, impl Iterator<Item = Name>),
+        resolve: impl Fn(&mut FetchEntry),
     ) -> Result<(SessionUse, Vec<FetchEntry>), ErrorCode> {
         let id = SessionId(id);
         if epoch == 0 || epoch == -1 {
             self.close(id);
+            named.iter_mut().for_each(resolve);
             let session = if epoch == 0 { SessionUse::Opens } else { SessionUse::None };
             return Ok((session, named));
         }
@@ -134,10 +157,32 @@ impl FetchSessions {
         }
         session.epoch = next_epoch(epoch);
         session.round += 1;
+        session.parked = None;
+        if std::mem::replace(&mut session.requester, requester) != requester {
+            for (name, cached) in &session.partitions {
+                session.busy.insert(cached.place, name.clone());
+            }
+        }
         named.into_iter().for_each(|entry| session.put(entry));
-        forgotten.for_each(|name| session.forget(&name));
-        let (round, entries) = (session.round, session.entries());
-        if entries.is_empty() {
+        for name in forgotten {
+            if let Some(Cached { entry, place, .. }) = session.partitions.remove(&name) {
+                session.busy.remove(&place);
+                unwatch(&mut self.by_log, id, entry.log);
+            }
+        }
+        let mut entries = Vec::with_capacity(session.busy.len());
+        for name in session.busy.values() {
+            let Some(Cached { entry, .. }) = session.partitions.get_mut(name) else { continue };
+            let before = entry.log;
+            resolve(entry);
+            if entry.log != before {
+                unwatch(&mut self.by_log, id, before);
+                watch(&mut self.by_log, id, entry);
+            }
+            entries.push(entry.clone());
+        }
+        let round = session.round;
+        if session.partitions.is_empty() {
             self.close(id);
             return Ok((SessionUse::None, entries));
         }
@@ -145,15 +190,76 @@ impl FetchSessions {
         Ok((SessionUse::Continues { id, round }, entries))
     }
 
+    /// The partitions that a fetch has to read now. `None` unless it is the latest of its session.
+    pub(super) fn busy(&mut self, replicas: &Replicas, used: SessionUse) -> Option<Vec<FetchEntry>> {
+        let Session { busy, partitions, requester, .. } = self.latest(used)?;
+        let mut entries = Vec::new();
+        busy.retain(|_, name| {
+            let entry = partitions.get(name).map(|cached| &cached.entry);
+            let entry = entry.filter(|entry| !is_idle(replicas, entry, *requester));
+            entries.extend(entry.cloned());
+            entry.is_some()
+        });
+        Some(entries)
+    }
+
+    /// Notes that a fetch waits.
+    pub(super) fn parks(&mut self, used: SessionUse, operation: OperationId) {
+        if let Some(session) = self.latest(used) {
+            session.parked = Some(operation);
+        }
+    }
+
+    fn latest(&mut self, used: SessionUse) -> Option<&mut Session> {
+        let SessionUse::Continues { id, round } = used else { return None };
+        self.sessions.get_mut(&id).filter(|session| session.round == round)
+    }
+
+    /// A partition may have changed, or is gone. `tell` gets the fetches that have waited, and have news of it.
+    pub(super) fn wake(
+        &mut self,
+        log: LogId,
+        partition: Option<&Partition>,
+        mut tell: impl FnMut(OperationId, News),
+    ) {
+        let of_log = self.by_log.range((log, SessionId(0))..).take_while(|((of, _), _)| *of == log);
+        for ((_, id), name) in of_log {
+            let Some(session) = self.sessions.get_mut(id) else { continue };
+            let Some(Cached { entry, place, .. }) = session.partitions.get(name) else { continue };
+            let requester = session.requester;
+            let news = match partition {
+                Some(partition) if entry.is_idle(partition, requester) => continue,
+                Some(partition) if !entry.has_news(partition, requester.reader()) => {
+                    let is_behind = partition.high_watermark.0 > entry.told.high_watermark;
+                    (is_behind && requester.follower.is_some()).then_some(News::Soon)
+                }
+                _ => Some(News::Now),
+            };
+            session.busy.insert(*place, name.clone());
+            if let (Some(operation), Some(news)) = (session.parked, news) {
+                tell(operation, news);
+            }
+        }
+    }
+
+    /// A partition that counts as idle although it has changed, which is a bug.
+    pub(super) fn overlooked(&self, replicas: &Replicas) -> Option<LogId> {
+        self.sessions.values().find_map(|Session { partitions, busy, requester, .. }| {
+            let idle = partitions.values().filter(|cached| !busy.contains_key(&cached.place));
+            let changed = idle.filter(|cached| !is_idle(replicas, &cached.entry, *requester));
+            changed.filter_map(|cached| cached.entry.log.ok()).find(|log| !replicas.touched.contains(log))
+        })
+    }
+
     /// Opens a session for a fetch whose response has `data`. `None` if there is no slot.
     pub(super) fn open(
         &mut self,
         now: Instant,
-        privileged: bool,
-        by_id: bool,
+        (requester, by_id): (Requester, bool),
         entries: &[FetchEntry],
         data: &[PartitionData],
     ) -> Option<SessionId> {
+        let privileged = requester.follower.is_some();
         if self.sessions.len() >= self.slots && !self.evict_for(now, privileged, entries.len()) {
             return None;
         }
@@ -162,20 +268,25 @@ impl FetchSessions {
             id = SessionId(self.rng.below(i32::MAX as u64) as i32);
         }
         let mut session = Session {
+            requester,
+            parked: None,
             privileged,
             by_id,
             created: now,
             last_used: now,
             epoch: 1,
             round: 0,
-            queue: SortedMap::new(),
-            places: SortedMap::new(),
+            partitions: SortedMap::new(),
+            busy: SortedMap::new(),
             next_place: 0,
             size: 0,
         };
         for (entry, data) in entries.iter().zip(data) {
             session.put(entry.clone());
-            session.told(&entry.name(), Told::by(data));
+            if let Some(cached) = session.partitions.get_mut(&entry.name()) {
+                cached.entry.told = Told::by(data);
+                watch(&mut self.by_log, id, &cached.entry);
+            }
         }
         self.sessions.insert(id, session);
         self.touch(now, id);
@@ -191,26 +302,26 @@ impl FetchSessions {
         data: &PartitionData,
     ) -> bool {
         let Some(session) = self.sessions.get_mut(&id) else { return entry.told.is_news(data) };
-        let Session { places, queue, next_place, .. } = session;
+        let name = entry.name();
         // If a later fetch has named or removed the partition, the state at the time of this fetch counts.
-        let Some(place) = places.get_mut(&entry.name()) else { return entry.told.is_news(data) };
-        let Some(cached) = queue.get_mut(place).filter(|cached| cached.round <= round) else {
+        let Some(cached) = session.partitions.get_mut(&name).filter(|cached| cached.round <= round) else {
             return entry.told.is_news(data);
         };
         let news = cached.entry.told.is_news(data);
         cached.entry.told = Told::by(data);
-        if data.records.as_ref().is_some_and(|records: &Bytes| !records.is_empty())
-            && let Some(cached) = queue.remove(place)
-        {
-            *next_place += 1;
-            *place = *next_place;
-            queue.insert(*place, cached);
+        if data.records.as_ref().is_some_and(|records| !records.is_empty()) {
+            session.busy.remove(&cached.place);
+            session.next_place += 1;
+            cached.place = session.next_place;
         }
+        // The response may be older than what a later fetch has found.
+        session.busy.insert(cached.place, name);
         news
     }
 
     fn close(&mut self, id: SessionId) {
         let Some(session) = self.sessions.remove(&id) else { return };
+        session.partitions.values().for_each(|cached| unwatch(&mut self.by_log, id, cached.entry.log));
         self.by_use.remove(&(session.last_used, id));
         let importance = (session.privileged, session.size, id);
         self.evictable.remove(&importance);
@@ -225,7 +336,7 @@ impl FetchSessions {
         let before = (session.privileged, session.size, id);
         self.evictable.remove(&before);
         self.evictable_by_privileged.remove(&before);
-        session.size = session.places.len();
+        session.size = session.partitions.len();
         let importance = (session.privileged, session.size, id);
         let old = now.since(session.created) > EVICTION;
         if old {
@@ -261,39 +372,38 @@ impl FetchSessions {
 }
 
 impl Session {
-    fn cached(&mut self, name: &Name) -> Option<&mut Cached> {
-        self.queue.get_mut(self.places.get(name)?)
-    }
-
-    /// Adds a partition that a request names, or updates it without changing its place in the queue.
+    /// Adds a partition that a request names, or updates it without changing its place.
     fn put(&mut self, entry: FetchEntry) {
         let (name, round) = (entry.name(), self.round);
-        if let Some(cached) = self.cached(&name) {
+        if let Some(cached) = self.partitions.get_mut(&name) {
+            let old = std::mem::replace(&mut cached.entry, entry);
+            cached.entry.log = old.log;
             // After a change of the leader epoch the fetcher may have lost what it knew.
-            let same = cached.entry.leader_epoch == entry.leader_epoch;
-            let (told, round) = if same { (cached.entry.told, cached.round) } else { (Told::NOTHING, round) };
-            *cached = Cached { entry, round };
-            cached.entry.told = told;
+            let same = old.leader_epoch == cached.entry.leader_epoch;
+            (cached.entry.told, cached.round) =
+                if same { (old.told, cached.round) } else { (Told::NOTHING, round) };
+            self.busy.insert(cached.place, name);
             return;
         }
         self.next_place += 1;
-        self.places.insert(name, self.next_place);
-        self.queue.insert(self.next_place, Cached { entry, round });
+        self.busy.insert(self.next_place, name.clone());
+        self.partitions.insert(name, Cached { entry, round, place: self.next_place });
     }
+}
 
-    fn forget(&mut self, name: &Name) {
-        if let Some(place) = self.places.remove(name) {
-            self.queue.remove(&place);
-        }
+fn is_idle(replicas: &Replicas, entry: &FetchEntry, requester: Requester) -> bool {
+    let partition = entry.log.ok().and_then(|log| replicas.partitions.get(&log));
+    partition.is_some_and(|partition| entry.is_idle(partition, requester))
+}
+
+fn watch(by_log: &mut SortedMap<(LogId, SessionId), Name>, id: SessionId, entry: &FetchEntry) {
+    if let Ok(log) = entry.log {
+        by_log.insert((log, id), entry.name());
     }
+}
 
-    fn told(&mut self, name: &Name, told: Told) {
-        if let Some(cached) = self.cached(name) {
-            cached.entry.told = told;
-        }
-    }
-
-    fn entries(&self) -> Vec<FetchEntry> {
-        self.queue.values().map(|cached| cached.entry.clone()).collect()
+fn unwatch(by_log: &mut SortedMap<(LogId, SessionId), Name>, id: SessionId, log: Result<LogId, ErrorCode>) {
+    if let Ok(log) = log {
+        by_log.remove(&(log, id));
     }
 }

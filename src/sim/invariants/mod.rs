@@ -239,7 +239,10 @@ impl Checker {
         self.isr_members.replayed(world, replayed, image, &self.history, &self.losses)?;
         self.look_at_replicas(world, id, &mut seen.replicas)?;
         self.seen.insert(id, seen);
-        Ok(())
+        broker.replicas().overlooked_by_a_session().map_or(Ok(()), |log| {
+            let what = format!("a fetch session of broker {id} skips {log}, which has changed");
+            Err(Violation { invariant: "progress", what })
+        })
     }
 
     /// Checks the replicas of a broker that have changed since they were last `seen`.
