@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use tabmq_base::coded;
 use tabmq_base::mutation::{Mutation, mutated};
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{Generation, TopicName, TopicPartition};
 use tabmq_protocol::messages::offset_commit_request::{
@@ -72,6 +72,8 @@ pub(super) struct Commits {
     request_timeout: Duration,
     /// The partitions assigned to this consumer, also those that are being revoked.
     partitions: SortedMap<TopicPartition, Progress>,
+    /// Those of them whose `processed` is not committed.
+    uncommitted: SortedSet<TopicPartition>,
     /// The generation in which they were assigned.
     generation: Option<Generation>,
     /// Why the member has lost its partitions, until its next assignment.
@@ -92,6 +94,7 @@ impl Commits {
             interval,
             request_timeout,
             partitions: SortedMap::new(),
+            uncommitted: SortedSet::new(),
             generation: None,
             lost: None,
             known: false,
@@ -105,7 +108,19 @@ impl Commits {
 
     /// Adds a partition that is read from now on.
     pub fn add(&mut self, tp: TopicPartition) {
+        self.uncommitted.remove(&tp);
         self.partitions.insert(tp, Progress::default());
+    }
+
+    /// False if the partition is not assigned.
+    fn change(&mut self, tp: &TopicPartition, change: &dyn Fn(&mut Progress)) -> bool {
+        let Some(progress) = self.partitions.get_mut(tp) else { return false };
+        change(progress);
+        match progress.is_uncommitted() {
+            true => self.uncommitted.insert(tp.clone()),
+            false => self.uncommitted.remove(tp),
+        };
+        true
     }
 
     /// Begins a generation with these new partitions, whose committed offsets are fetched next. Of the earlier ones only
@@ -118,6 +133,7 @@ impl Commits {
         kept: impl Fn(&TopicPartition) -> bool,
     ) {
         self.partitions.retain(|tp, _| kept(tp));
+        self.uncommitted.retain(kept);
         for tp in added {
             self.add(tp.clone());
         }
@@ -140,7 +156,10 @@ impl Commits {
 
     /// The partitions are lost, and nothing can be committed for them. The host's commits fail with this error.
     pub fn lose(&mut self, partitions: &[TopicPartition], error: ErrorCode, out: &mut Out) {
-        self.partitions.retain(|tp, _| !partitions.contains(tp));
+        for tp in partitions {
+            self.partitions.remove(tp);
+            self.uncommitted.remove(tp);
+        }
         self.lost = self.generation.take().map(|_| error).or(self.lost);
         self.commit = None;
         self.fail_calls(&ClientError::protocol(error, None), out);
@@ -148,32 +167,30 @@ impl Commits {
 
     /// Every record of the partition below `next` is processed; the last one is of this leader epoch.
     pub fn processed(&mut self, tp: &TopicPartition, next: i64, leader_epoch: i32) {
-        if let Some(progress) = self.partitions.get_mut(tp) {
-            progress.processed = Some(next);
-            progress.leader_epoch = leader_epoch;
-        }
+        self.change(tp, &|progress| (progress.processed, progress.leader_epoch) = (Some(next), leader_epoch));
     }
 
     /// The host has moved the position, to an offset that may not be known yet. The next commit has that one.
     pub fn moved(&mut self, tp: &TopicPartition, offset: Option<i64>) {
-        if let Some(progress) = self.partitions.get_mut(tp) {
-            progress.processed = offset;
-            progress.leader_epoch = -1;
-        }
+        self.change(tp, &|progress| (progress.processed, progress.leader_epoch) = (offset, -1));
     }
 
     /// The processed offsets that are not committed yet, as the next offset of each partition.
     pub fn uncommitted(&self) -> impl Iterator<Item = (TopicName, i32, i64)> {
-        let partitions = self.partitions.iter().filter(|(_, progress)| progress.is_uncommitted());
-        partitions.filter_map(|(tp, progress)| Some((tp.topic.clone(), tp.partition.0, progress.processed?)))
+        let uncommitted = self.uncommitted.iter();
+        uncommitted
+            .filter_map(|tp| Some((tp.topic.clone(), tp.partition.0, self.partitions.get(tp)?.processed?)))
     }
 
-    /// True while a rebalance, or the end of the consumer, has to wait for commits of these partitions.
-    pub fn are_awaited(&self, member: &Member, of: impl Fn(&TopicPartition) -> bool) -> bool {
+    /// True while a rebalance, or the end of the consumer, has to wait for commits of these partitions. `others`: the number
+    /// of the other ones.
+    pub fn are_awaited(&self, member: &Member, others: usize, of: impl Fn(&TopicPartition) -> bool) -> bool {
         let called = !self.calls.is_empty() && !mutated(Mutation::CommitsOutliveGeneration);
         let automatic = self.interval.is_some() && member.generation.is_some() && !self.is_over(member);
-        let awaited = |(tp, progress): (&TopicPartition, &Progress)| of(tp) && progress.is_awaited();
-        called || self.commit.is_some() || (automatic && self.partitions.iter().any(awaited))
+        let awaited = |tp| of(tp) && self.partitions.get(tp).is_some_and(Progress::is_awaited);
+        called
+            || self.commit.is_some()
+            || (automatic && self.partitions.len() > others && self.uncommitted.iter().any(awaited))
     }
 
     /// The next automatic commit is due now.
@@ -204,7 +221,7 @@ impl Commits {
         }
         let Some(interval) = self.interval else { return };
         let in_group = member.generation.is_some() && !is_over;
-        if !in_group || !self.partitions.values().any(Progress::is_uncommitted) {
+        if !in_group || self.uncommitted.is_empty() {
             self.commit_at = None;
         } else if *self.commit_at.get_or_insert(turn.now + interval) <= turn.now {
             self.commit_at = None;
@@ -265,9 +282,8 @@ impl Commits {
         for topic in &body.topics {
             for partition in topic.partitions.iter().filter(|partition| partition.committed_offset >= 0) {
                 let tp = TopicPartition::new(topic.name.as_str(), partition.partition_index);
-                if let Some(progress) = self.partitions.get_mut(&tp) {
+                if self.change(&tp, &|progress| progress.committed = Some(partition.committed_offset)) {
                     turn.net.leader_epoch_is(turn.now, &tp, partition.committed_leader_epoch);
-                    progress.committed = Some(partition.committed_offset);
                     committed.push((tp, partition.committed_offset));
                 }
             }
@@ -358,21 +374,22 @@ impl Commits {
     /// Notes which offsets the coordinator has stored. Returns its first error.
     fn note_committed(&mut self, offsets: &[Offsets], body: &OffsetCommitResponse) -> Option<ErrorCode> {
         let mut error = None;
+        let mut asked = SortedMap::new();
+        for (topic, partition, next, _) in offsets {
+            asked.entry(TopicPartition::new(topic.clone(), *partition)).or_insert(*next);
+        }
         for topic in &body.topics {
             for answer in &topic.partitions {
                 let tp = TopicPartition::new(topic.name.as_str(), answer.partition_index);
                 let failed = ErrorCode::try_from_code(answer.error_code);
                 error = error.or(failed);
-                let next = offsets.iter().find(|(t, p, ..)| (t, *p) == (&tp.topic, tp.partition.0));
-                let (Some((_, _, next, _)), Some(progress)) = (next, self.partitions.get_mut(&tp)) else {
-                    continue;
-                };
-                match failed {
+                let Some(&next) = asked.get(&tp) else { continue };
+                self.change(&tp, &|progress| match failed {
                     // The metadata would be too large at the next attempt, too.
-                    None | Some(ErrorCode::OffsetMetadataTooLarge) => progress.committed = Some(*next),
-                    Some(ErrorCode::UnknownTopicOrPartition) => progress.refused = Some(*next),
+                    None | Some(ErrorCode::OffsetMetadataTooLarge) => progress.committed = Some(next),
+                    Some(ErrorCode::UnknownTopicOrPartition) => progress.refused = Some(next),
                     Some(_) => {}
-                }
+                });
             }
         }
         error

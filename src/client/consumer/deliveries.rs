@@ -70,11 +70,6 @@ impl Deliveries {
         self.poll = Some(Poll { call, batches_max: batches_max.max(1), deadline });
     }
 
-    /// True while a poll waits for batches.
-    pub fn is_polled(&self) -> bool {
-        self.poll.is_some()
-    }
-
     /// Answers the poll without batches.
     pub fn end_poll(&mut self, out: &mut Out) {
         if let Some(poll) = self.poll.take() {

@@ -12,7 +12,7 @@ mod deliveries;
 
 use tabmq_base::coded;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Duration, Instant, earliest, sweep_pause};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{Generation, TopicName, TopicPartition};
 use tabmq_protocol::{ApiKey, Response, StrBytes};
 
@@ -60,10 +60,8 @@ pub struct Consumer {
     closed: bool,
     /// Without a group: how many partitions the host was told of.
     told: usize,
-    /// When the last whole turn was, if since then the host has only taken and finished batches.
-    swept_at: Option<Instant>,
-    /// When the whole turn is due that was left out.
-    sweep_at: Option<Instant>,
+    /// Without a group: `Net::metadata_version` when all partitions of all topics were read.
+    reads_all_of: Option<u64>,
 }
 
 impl Client for Consumer {
@@ -72,21 +70,16 @@ impl Client for Consumer {
     type Event = ConsumerEvent;
 
     fn take(&mut self, now: Instant, input: ClientInput<ConsumerCall>) {
-        use ConsumerCall::{Poll, Processed, Progress};
         self.now = now;
-        if !matches!(input, ClientInput::Call(_, Poll { .. } | Progress { .. } | Processed { .. })) {
-            self.swept_at = None;
-        }
         if let Some((id, call)) = self.net.take(now, input) {
             self.call(now, id, call);
         }
     }
 
     fn turn(&mut self, now: Instant) {
-        if self.closed || self.only_hands_out(now) {
+        if self.closed {
             return;
         }
-        (self.swept_at, self.sweep_at) = (Some(now), None);
         self.net.tick(now);
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_response(now, tag, result);
@@ -165,8 +158,7 @@ impl Consumer {
             closing: None,
             closed: false,
             told: 0,
-            swept_at: None,
-            sweep_at: None,
+            reads_all_of: None,
         }
     }
 
@@ -193,22 +185,7 @@ impl Consumer {
 
     /// True while the host has paused the partition.
     pub fn is_paused(&self, topic: &TopicName, partition: i32) -> bool {
-        self.fetcher.pauses.contains(&TopicPartition::new(topic.clone(), partition))
-    }
-
-    /// A whole turn passes over all partitions, and the host causes two for each batch. So while it works off fetched batches
-    /// of many partitions, most turns only hand out the next ones. True if this one does.
-    fn only_hands_out(&mut self, now: Instant) -> bool {
-        let Some(swept_at) = self.swept_at.filter(|at| *at <= now && self.closing.is_none()) else {
-            return false;
-        };
-        let sweep_at = swept_at + sweep_pause(self.fetcher.partitions().len());
-        if sweep_at <= now {
-            return false;
-        }
-        self.sweep_at = Some(sweep_at);
-        self.deliveries.hand_out(now, &mut self.fetcher, &mut self.out);
-        !self.deliveries.is_polled()
+        self.fetcher.is_paused(&TopicPartition::new(topic.clone(), partition))
     }
 
     fn call(&mut self, now: Instant, id: CallId, call: ConsumerCall) {
@@ -240,6 +217,7 @@ impl Consumer {
                 for topic in topics {
                     self.net.want_topic(now, &topic);
                     self.topics.insert(topic, from_beginning);
+                    self.reads_all_of = None;
                 }
                 if self.started {
                     self.join(now);
@@ -261,12 +239,12 @@ impl Consumer {
             }
             ConsumerCall::Pause(topics) => {
                 for (topic, partitions) in &topics {
-                    self.fetcher.pauses.pause(topic, partitions);
+                    self.fetcher.set_paused(topic, partitions, true);
                 }
             }
             ConsumerCall::Resume(topics) => {
                 for (topic, partitions) in &topics {
-                    self.fetcher.pauses.resume(topic, partitions);
+                    self.fetcher.set_paused(topic, partitions, false);
                 }
             }
             ConsumerCall::Heartbeat => {
@@ -425,7 +403,7 @@ impl Consumer {
         let Some(group) = &mut self.group else { return };
         group.coordinator.find(now, &mut self.net);
         let host = HostState {
-            unfinished: self.is_unfinished(|tp| !self.fetcher.reads(tp)),
+            unfinished: self.is_unfinished(self.fetcher.partitions().len(), |tp| !self.fetcher.reads(tp)),
             overdue: self.deliveries.are_overdue(now),
             closing: self.closing.is_some(),
         };
@@ -440,21 +418,23 @@ impl Consumer {
     }
 
     /// True while the host works on a batch of these partitions, or what it has finished of them is to be committed before
-    /// the member may go.
-    fn is_unfinished(&self, of: impl Fn(&TopicPartition) -> bool) -> bool {
+    /// the member may go. `others`: the number of assigned partitions that are not among them.
+    fn is_unfinished(&self, others: usize, of: impl Fn(&TopicPartition) -> bool) -> bool {
         let member = self.group.as_ref().map(|group| group.membership.member());
         self.deliveries.is_busy_with(&of)
-            || member.is_some_and(|member| self.commits.are_awaited(member, &of))
+            || member.is_some_and(|member| self.commits.are_awaited(member, others, &of))
     }
 
     /// Without a group, the consumer reads every partition of its topics as soon as it is known.
     fn read_whole_topics(&mut self, now: Instant) {
-        if self.group.is_some() {
+        let version = Some(self.net.metadata_version());
+        if self.group.is_some() || std::mem::replace(&mut self.reads_all_of, version) == version {
             return;
         }
         for topic in self.topics.keys() {
             let meta = self.net.topic(topic).filter(|meta| !meta.partitions.is_empty());
             let Some(meta) = meta else {
+                self.reads_all_of = None;
                 self.net.refresh_soon(now);
                 continue;
             };
@@ -510,7 +490,7 @@ impl Consumer {
 
     /// Leaves the group as soon as everything is finished. True if the consumer is out of it.
     fn leave(&mut self, now: Instant) -> bool {
-        let unfinished = self.is_unfinished(|_| true);
+        let unfinished = self.is_unfinished(0, |_| true);
         let group = self.group.as_mut().filter(|group| self.started && !group.membership.is_out());
         let Some(Group { coordinator, membership }) = group else { return true };
         if !unfinished {
@@ -522,9 +502,6 @@ impl Consumer {
     fn next_deadline(&self) -> Option<Instant> {
         if self.closed {
             return None;
-        }
-        if self.sweep_at.is_some() {
-            return self.sweep_at;
         }
         let closing = self.closing.as_ref().map(|closing| closing.next_deadline(self.now));
         let parts = [

@@ -2,16 +2,86 @@
 
 use std::collections::VecDeque;
 
-use tabmq_base::sorted::SortedMap;
+use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
-use tabmq_base::types::{TopicPartition, Uuid};
+use tabmq_base::types::{BrokerId, TopicPartition, Uuid};
 use tabmq_protocol::batch::BatchError;
 
 use super::FetchedBatch;
 use super::batch::{Decoded, Unread};
 
-/// All partitions that are read.
-pub(super) type Positions = SortedMap<TopicPartition, Position>;
+/// All partitions that are read. Each change goes through `change`, so that no turn has to pass over all of them.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Positions {
+    all: SortedMap<TopicPartition, Position>,
+    /// Those whose part in the next fetch has to be decided.
+    pub unplanned: SortedSet<TopicPartition>,
+    with_records: SortedSet<TopicPartition>,
+    without_offset: SortedSet<TopicPartition>,
+}
+
+impl Positions {
+    pub fn all(&self) -> &SortedMap<TopicPartition, Position> {
+        &self.all
+    }
+
+    /// Those that have records for the host, decoded or not.
+    pub fn with_records(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+        self.of(&self.with_records)
+    }
+
+    /// Those of which it is not known where to read.
+    pub fn without_offset(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+        self.of(&self.without_offset)
+    }
+
+    /// How many have an offset to read from.
+    pub fn located(&self) -> usize {
+        self.all.len() - self.without_offset.len()
+    }
+
+    /// When the first pause after an error ends.
+    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+        self.of(&self.unplanned).filter_map(|(_, position)| position.not_before).filter(|at| *at > now).min()
+    }
+
+    pub fn add(&mut self, tp: TopicPartition, version: u64) {
+        self.all.insert(tp.clone(), Position { version, ..Position::default() });
+        self.change(&tp, |_| ());
+    }
+
+    pub fn remove(&mut self, tp: &TopicPartition) -> Option<Position> {
+        for index in [&mut self.unplanned, &mut self.with_records, &mut self.without_offset] {
+            index.remove(tp);
+        }
+        self.all.remove(tp)
+    }
+
+    /// `None` if the partition is not read.
+    pub fn change<T>(&mut self, tp: &TopicPartition, change: impl FnOnce(&mut Position) -> T) -> Option<T> {
+        let result = change(self.all.get_mut(tp)?);
+        self.index(tp);
+        Some(result)
+    }
+
+    fn index(&mut self, tp: &TopicPartition) {
+        let Some(position) = self.all.get(tp) else { return };
+        for (index, belongs) in [
+            (&mut self.unplanned, true),
+            (&mut self.with_records, !position.buffer.is_empty() || position.unread.is_some()),
+            (&mut self.without_offset, position.fetch_at.is_none()),
+        ] {
+            let _ = if belongs { index.insert(tp.clone()) } else { index.remove(tp) };
+        }
+    }
+
+    fn of<'a>(
+        &'a self,
+        index: &'a SortedSet<TopicPartition>,
+    ) -> impl Iterator<Item = (&'a TopicPartition, &'a Position)> {
+        index.iter().filter_map(|tp| Some((tp, self.all.get(tp)?)))
+    }
+}
 
 /// The position in a partition.
 #[derive(Debug, Clone, Default)]
@@ -26,6 +96,8 @@ pub(super) struct Position {
     pub unread: Option<Unread>,
     /// When to fetch again after an error.
     pub not_before: Option<Instant>,
+    /// The leader whose fetches have the partition, or leave it out for the moment.
+    pub leader: Option<BrokerId>,
     /// The topic's id; nil until it is known.
     pub topic_id: Uuid,
     /// A number that changes when the position moves other than by reading. Responses to requests with an older number

@@ -10,8 +10,8 @@ use tabmq_protocol::messages::{self, ListOffsetsRequest};
 
 use super::super::net::{Lane, Net, RETRY, Tag};
 use super::super::{NetError, wire_topic};
-use super::FetchOptions;
-use super::positions::Positions;
+use super::options::FetchOptions;
+use super::positions::{Position, Positions};
 
 /// ListOffsets' timestamp that means the end of a partition.
 pub const LATEST: i64 = -1;
@@ -45,11 +45,13 @@ impl Starts {
         }
         self.due_at = None;
         let mut plans: SortedMap<BrokerId, Vec<(TopicPartition, u64, i64)>> = SortedMap::new();
-        for (tp, position) in positions {
-            let asked = |(other, version): &(TopicPartition, u64)| {
-                other == tp && (*version == position.version || mutated(Mutation::StaleLookupStalls))
-            };
-            if position.fetch_at.is_some() || self.asked.values().flatten().any(asked) {
+        let mut asked = SortedMap::new();
+        asked.extend(self.asked.values().flatten().cloned());
+        for (tp, position) in positions.without_offset() {
+            if asked
+                .get(tp)
+                .is_some_and(|version| *version == position.version || mutated(Mutation::StaleLookupStalls))
+            {
                 continue;
             }
             let from_beginning = topics.get(&tp.topic).copied().unwrap_or(false);
@@ -111,13 +113,16 @@ impl Starts {
         }
         let mut sought = Vec::new();
         for (tp, version) in self.asked.remove(&tag).unwrap_or_default() {
-            let position = positions.get_mut(&tp).filter(|position| position.version == version);
+            let position = positions.all().get(&tp).filter(|position| position.version == version);
             let Some(position) = position else { continue };
             match found.get(&tp) {
-                Some(offset) if position.fetch_at.is_none() => {
-                    position.fetch_at = Some(*offset);
-                    if position.sought.take().is_some() {
-                        sought.push((tp, *offset));
+                Some(&offset) if position.fetch_at.is_none() => {
+                    let locate = |position: &mut Position| {
+                        position.fetch_at = Some(offset);
+                        position.sought.take()
+                    };
+                    if positions.change(&tp, locate).flatten().is_some() {
+                        sought.push((tp, offset));
                     }
                 }
                 Some(_) => {}

@@ -2,6 +2,7 @@
 
 use tabmq_base::coded;
 use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_protocol::messages::ProduceResponse;
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
@@ -65,9 +66,13 @@ impl Producer {
     }
 
     fn on_produced(&mut self, now: Instant, places: Vec<Place>, body: &ProduceResponse) {
+        let mut answers = SortedMap::new();
+        for topic in &body.responses {
+            answers
+                .extend(topic.partition_responses.iter().map(|one| ((topic.name.as_str(), one.index), one)));
+        }
         for place in places {
-            let topic = body.responses.iter().find(|topic| topic.name.as_str() == place.0.as_str());
-            let answer = topic.and_then(|t| t.partition_responses.iter().find(|p| p.index == place.1));
+            let answer = answers.get(&(place.0.as_str(), place.1));
             let unacked = |queue: &Queue| queue.batches.front().is_some_and(|front| front.acks == 0);
             if self.queues.get(&place).is_some_and(unacked) {
                 if let Some(batch) = self.pop_front(&place) {
@@ -249,9 +254,18 @@ impl Producer {
         }
     }
 
-    /// Fails the calls whose deadline has passed.
+    /// Fails the calls whose deadline has passed, and sets empty queues aside.
     pub(super) fn expire(&mut self, now: Instant) {
-        let places: Vec<Place> = self.queues.keys().cloned().collect();
+        let mut places = Vec::new();
+        self.queues.retain(|place, queue| {
+            let is_idle = queue.batches.is_empty() && queue.in_flight.is_none();
+            if is_idle {
+                self.idle.insert(place.clone(), std::mem::take(queue));
+            } else if queue.batches.iter().any(|batch| batch.deadline <= now) {
+                places.push(place.clone());
+            }
+            !is_idle
+        });
         for place in places {
             while let Some(queue) = self.queues.get_mut(&place) {
                 let Some(at) = queue.batches.iter().position(|batch| batch.deadline <= now) else { break };

@@ -46,6 +46,7 @@ impl Producer {
             Ok(Response::InitProducerId(body)) if body.error_code == 0 => {
                 self.identity = Some((ProducerId(body.producer_id.0), ProducerEpoch(body.producer_epoch)));
                 self.reset = false;
+                self.idle.clear();
                 let places: Vec<Place> = self.queues.keys().cloned().collect();
                 for place in places {
                     self.restart_sequence(&place);

@@ -239,6 +239,8 @@ pub struct Producer {
     closed: bool,
     spreads: SortedMap<TopicName, Spread>,
     queues: SortedMap<Place, Queue>,
+    /// The queues that have become empty, which turns don't visit.
+    idle: SortedMap<Place, Queue>,
     buffered: usize,
     requests: SortedMap<Tag, Vec<Place>>,
     identity: Option<(ProducerId, ProducerEpoch)>,
@@ -330,6 +332,7 @@ impl Producer {
             closed: false,
             spreads: SortedMap::new(),
             queues: SortedMap::new(),
+            idle: SortedMap::new(),
             buffered: 0,
             requests: SortedMap::new(),
             identity: None,

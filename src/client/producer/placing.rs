@@ -166,7 +166,9 @@ impl Producer {
             call.error = Some(error.at(topic.as_str(), Some(partition)));
             return;
         }
-        let queue = self.queues.entry((topic.clone(), partition)).or_default();
+        let place = (topic.clone(), partition);
+        let queue =
+            self.queues.entry(place.clone()).or_insert_with(|| self.idle.remove(&place).unwrap_or_default());
         let busy = usize::from(queue.in_flight.is_some());
         let fits = |batch: &Batch| {
             batch.acks == call.acks

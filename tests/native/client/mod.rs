@@ -5,6 +5,7 @@ mod all_clients;
 mod consumers;
 mod link;
 mod load;
+mod many_partitions;
 mod old_kafka;
 mod patience;
 mod producers;

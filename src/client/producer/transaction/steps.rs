@@ -215,6 +215,7 @@ impl Producer {
     fn begin_epoch(&mut self, id: i64, epoch: i16) {
         self.identity = Some((ProducerId(id), ProducerEpoch(epoch)));
         self.queues.values_mut().for_each(|queue| queue.next_sequence = 0);
+        self.idle.clear();
         self.reset = false;
     }
 
