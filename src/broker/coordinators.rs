@@ -116,7 +116,8 @@ impl Broker {
             transactions.set_spare_id(id);
         }
         let timeout = self.config.request_timeout();
-        if self.markers.tick(turn, transactions, &self.image, timeout) {
+        let has_completed = self.markers.tick(turn, transactions, &self.image, timeout);
+        if self.add_waiting_partitions(now) || has_completed {
             self.each_coordinator(now, None, |coordinator, log, turn| coordinator.append_writes(turn, log));
         }
     }

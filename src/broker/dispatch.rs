@@ -4,14 +4,12 @@ use bytes::Bytes;
 
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName, TopicPartition};
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, TopicName};
 use tabmq_controller::{GROUP_VERSION, SHARE_VERSION};
 use tabmq_coordinator::ClientInfo;
 use tabmq_effects::{Call, Reply, ReplyToken, Turn};
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
-use tabmq_protocol::messages::{
-    AddPartitionsToTxnRequest, ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest,
-};
+use tabmq_protocol::messages::{ApiVersionsRequest, EnvelopeRequest, FetchRequest, InitProducerIdRequest};
 use tabmq_protocol::{
     Caller, ErrorCode, GroupRequest, Part, PartRequest, Refuse, Request, RequestFrame, Serve, caller_of,
     decode_request,
@@ -242,17 +240,6 @@ impl Serve<InitProducerIdRequest, Asked, ()> for Broker {
             return self.coordinators.transactions.serve(request, call);
         }
         self.producer_ids.init(turn, &self.config, asked.token);
-    }
-}
-
-impl Serve<AddPartitionsToTxnRequest, Asked, ()> for Broker {
-    fn serve(&mut self, request: AddPartitionsToTxnRequest, Asked { now, token, version, .. }: Asked) {
-        let exists = |tp: &TopicPartition| {
-            let topic = self.image.topic_named(&tp.topic);
-            topic.is_some_and(|(_, topic)| topic.partitions.contains_key(&tp.partition))
-        };
-        let call = Call { turn: Turn { now, fx: &mut self.fx }, token, version };
-        self.coordinators.transactions.add_partitions(request, call, &exists);
     }
 }
 

@@ -8,6 +8,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod additions;
 mod api_versions;
 mod connections;
 mod control;
@@ -53,6 +54,7 @@ use tabmq_quorum::Quorum;
 use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
+use additions::Additions;
 use connections::{ConnOutput, Connections, Place};
 use control::ControlPlane;
 use coordinators::Coordinators;
@@ -202,6 +204,7 @@ pub struct Broker {
     forwarder: Forwarder,
     producer_ids: ProducerIds,
     verifier: Verifier,
+    additions: Additions,
     markers: Markers,
     shares: Shares,
     metrics: Metrics,
@@ -254,6 +257,7 @@ impl Broker {
             forwarder: Forwarder::default(),
             producer_ids: ProducerIds::default(),
             verifier: Verifier::default(),
+            additions: Additions::default(),
             markers: Markers::default(),
             shares: Shares::default(),
             metrics: Metrics::default(),
@@ -555,6 +559,7 @@ impl Broker {
             self.forwarder.next_deadline(),
             self.producer_ids.next_deadline(),
             self.verifier.next_deadline(),
+            self.additions.next_deadline(),
             self.markers.next_deadline(),
             self.shares.next_deadline(),
         ]

@@ -28,8 +28,8 @@ const OFFSETS_ADD_VERSION: i16 = 5;
 const PRODUCE_ABORTABLE_VERSION: i16 = 11;
 /// The first version of TxnOffsetCommit whose clients know TRANSACTION_ABORTABLE.
 const OFFSETS_ABORTABLE_VERSION: i16 = 4;
-/// The pause before the next request to the coordinator. The coordinator can't add partitions while the markers of the
-/// producer's last transaction are being written.
+/// The pause before the next request to the coordinator, if that has waited in vain for the markers of the producer's last
+/// transaction (`additions`).
 const RETRY: Duration = Duration::from_millis(10);
 /// How many refused batches are remembered. Producers send them again within moments.
 const REFUSED_MAX: usize = 1000;

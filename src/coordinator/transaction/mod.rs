@@ -166,6 +166,12 @@ impl TransactionCoordinator {
         self.on_shard(turn, coordinator, |shard, turn| shard.markers_written(turn, id, producer));
     }
 
+    /// True while the markers of this id's transaction are being written.
+    pub fn is_ending(&self, id: &str) -> bool {
+        let shard = self.partition_of(id).ok().and_then(|partition| self.shard(partition));
+        shard.and_then(|shard| shard.transactions.get(id)).is_some_and(|txn| txn.status.is_prepared())
+    }
+
     /// The partition that has `id`, or the reason why this broker does not serve it.
     fn partition_of(&self, id: &str) -> Result<PartitionIndex, ErrorCode> {
         if !super::fits_schema(id) {

@@ -274,3 +274,16 @@ fn a_transaction_can_end_while_its_calls_wait() {
         check(&mut rig, &outcomes, seed);
     }
 }
+
+#[test]
+fn a_transaction_that_follows_another_waits_for_its_markers_and_for_no_timer() {
+    let mut rig = Rig::with(1, Latencies { network_max: Duration::ZERO, storage_max: Duration::ZERO });
+    rig.create_topic(PARTITIONS);
+    let producer = rig.producer(options("busy"));
+    assert_eq!(transact(&mut rig, &producer, "first", true), Ok(Outcome::Committed));
+    let start = rig.now();
+    for number in 0..20 {
+        assert_eq!(transact(&mut rig, &producer, &number.to_string(), true), Ok(Outcome::Committed));
+    }
+    assert!(rig.now().since(start) < ms(10), "{:?}", rig.now().since(start));
+}

@@ -1,0 +1,60 @@
+//! AddPartitionsToTxn at the transaction coordinator. A producer begins its next transaction while the markers of the last one
+//! are written, and no partition can be added until then. A leader's request waits for that here, so the leader need not poll.
+
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::TopicPartition;
+use tabmq_coordinator::TransactionCoordinator;
+use tabmq_effects::{Call, Turn};
+use tabmq_protocol::Serve;
+use tabmq_protocol::messages::AddPartitionsToTxnRequest;
+
+use super::{Asked, Broker};
+
+/// The longest wait. It is short, because the responses for other producers queue behind this one.
+const WAIT_MAX: Duration = Duration::from_millis(50);
+
+/// The requests that wait, oldest first.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Additions(Vec<(Asked, AddPartitionsToTxnRequest)>);
+
+impl Additions {
+    /// When `Broker::add_waiting_partitions` must be called next.
+    pub(super) fn next_deadline(&self) -> Option<Instant> {
+        self.0.first().map(|(asked, _)| asked.now + WAIT_MAX)
+    }
+}
+
+/// Only brokers fill `transactions`.
+fn must_wait(coordinator: &TransactionCoordinator, request: &AddPartitionsToTxnRequest) -> bool {
+    matches!(&request.transactions[..], [one] if !one.verify_only && coordinator.is_ending(&one.transactional_id))
+}
+
+impl Broker {
+    /// Serves the requests whose wait is over. True if there were any.
+    pub(super) fn add_waiting_partitions(&mut self, now: Instant) -> bool {
+        let waiting = std::mem::take(&mut self.additions.0);
+        let count = waiting.len();
+        for (asked, request) in waiting {
+            self.add_partitions(now, asked, request);
+        }
+        self.additions.0.len() < count
+    }
+
+    fn add_partitions(&mut self, now: Instant, asked: Asked, request: AddPartitionsToTxnRequest) {
+        if now < asked.now + WAIT_MAX && must_wait(&self.coordinators.transactions, &request) {
+            return self.additions.0.push((asked, request));
+        }
+        let exists = |tp: &TopicPartition| {
+            let topic = self.image.topic_named(&tp.topic);
+            topic.is_some_and(|(_, topic)| topic.partitions.contains_key(&tp.partition))
+        };
+        let call = Call { turn: Turn { now, fx: &mut self.fx }, token: asked.token, version: asked.version };
+        self.coordinators.transactions.add_partitions(request, call, &exists);
+    }
+}
+
+impl Serve<AddPartitionsToTxnRequest, Asked, ()> for Broker {
+    fn serve(&mut self, request: AddPartitionsToTxnRequest, asked: Asked) {
+        self.add_partitions(asked.now, asked, request);
+    }
+}
