@@ -13,7 +13,7 @@ use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, Partition, REQUEST_TIMEOUT};
 use crate::retry::{Answer, Retry};
 
-const CONFIGS: [(&str, &str); 9] = [
+const CONFIGS: [(&str, &str); 10] = [
     ("cleanup.policy", "compact,delete"),
     ("retention.ms", "-1"),
     ("retention.bytes", "-1"),
@@ -22,6 +22,8 @@ const CONFIGS: [(&str, &str); 9] = [
     ("max.message.bytes", "4194304"),
     // Most records are trimmed by then, which costs much less than compacting them.
     ("min.compaction.lag.ms", "30000"),
+    // Each pass of the cleaner reads the log from its start, and a backlog has nothing to remove.
+    ("min.cleanable.dirty.ratio", "0.9"),
     ("delete.retention.ms", "120000"),
     ("compression.type", "producer"),
     ("unclean.leader.election.enable", "false"),
