@@ -16,7 +16,7 @@ export interface QueuesOptions {
   definitions?: Definitions | string
   /** The most bytes of stored messages in memory: 1 MiB to 1 GiB. Default: 16 MiB. */
   cacheBytes?: number
-  /** The time in which the server must have loaded, also after `start`, in ms. Default: 60000. */
+  /** The time in which the server must have loaded, or 8 MiB more of its journal, in ms; also after `start`. Default: 60000. */
   timeout?: number
   /** Ends the wait. */
   signal?: AbortSignal

@@ -6,6 +6,8 @@ import { tcp } from '../platform/index.js'
 export class BrokerPorts {
   /** True once the server has run. From then on it waits for brokers that can't be reached. */
   wasReached = false
+  /** The bytes that all brokers have sent. */
+  received = 0
   /** By connection. @type {Map<number, MessagePort>} */ #ports = new Map()
   /** Why TCP addresses can't be reached. @type {Map<string, string>} */ #troubles = new Map()
   #servers
@@ -36,6 +38,7 @@ export class BrokerPorts {
       if (data === null) return this.closed(conn)
       if (!(data instanceof ArrayBuffer)) return
       this.#take((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)))
+      this.received += data.byteLength
       countGarbage(data.byteLength)
       // A socket is paused until its bytes are reported.
       if (this.#route) end.postMessage(data.byteLength)

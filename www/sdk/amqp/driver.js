@@ -6,6 +6,7 @@ import { nextTask } from '../platform/index.js'
 import { BrokerPorts } from './broker-ports.js'
 import { ClientPorts } from './client-ports.js'
 import { DropLog } from './drop-log.js'
+import { progressOf } from './load-progress.js'
 
 /** Timers of more than 2^31 ms fire at once. */
 const WAIT_MS_MAX = 60000
@@ -140,13 +141,14 @@ export class Driver {
   }
 
   #tellObstacle() {
-    const reason = this.#server.obstacle()
+    const obstacle = this.#server.obstacle()
+    const reason = obstacle ?? progressOf(this.#brokers.received)
     if (reason === this.#obstacle) return
     this.#obstacle = reason
     if (!reason) return
     this.#post({ type: 'state', state: 'loading', reason })
     // `openQueues` has not returned, so nobody listens yet. And tabmq's own brokers only lack each other for a while.
-    if (this.#isRemote) console.warn(`tabmq: the queue server waits, because ${reason}`)
+    if (this.#isRemote && obstacle) console.warn(`tabmq: the queue server waits, because ${reason}`)
   }
 
   /** An earlier timer stays, and its tick leads to the next one: cheaper than a new timer in each turn. @param {number} at */

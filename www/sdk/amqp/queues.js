@@ -4,6 +4,7 @@ import { stayAlive } from '../platform/index.js'
 import { Connections } from './connections.js'
 import { checkRequest } from './options.js'
 import { importing, reasonOf } from './protocol.js'
+import { loadTimer } from './load-progress.js'
 import { Route } from './route.js'
 import { webSocketClass } from './websocket.js'
 
@@ -153,13 +154,13 @@ export class Queues {
       const done = stayAlive()
       await new Promise((resolve) => {
         const end = () => {
-          clearTimeout(timer)
+          timer.stop()
           signal?.removeEventListener('abort', end)
           this.#stateListeners.delete(changed)
           resolve(undefined)
         }
-        const changed = () => this.state !== 'loading' && end()
-        const timer = setTimeout(end, timeout)
+        const changed = () => (this.state === 'loading' ? timer.changed(this.reason) : end())
+        const timer = loadTimer(timeout, end)
         signal?.addEventListener('abort', end)
         this.#stateListeners.add(changed)
       })

@@ -5,6 +5,7 @@
 //   any     -> failed                its journal or its files can't be used, or it has ended too often
 //   any     -> killed                by `kill`
 //   killed, failed -> loading        by `start`; a failed one also after a reset or restore
+import { loadTimer } from './load-progress.js'
 import { ServerWorker } from './server-worker.js'
 
 /** A server that ends by itself more often than this within `RESTARTS_MS` is not started again. */
@@ -51,10 +52,11 @@ export class Supervisor {
   /** Resolves when the state is another than `loading`, or with false after the `timeout`. @returns {Promise<boolean>} */
   loaded() {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, this.#settings.timeout, false)
+      const timer = loadTimer(this.#settings.timeout, () => resolve(false))
       const look = () => {
+        timer.changed(this.change.reason)
         if (this.change.state === 'loading') return void this.#waiting.push(look)
-        clearTimeout(timer)
+        timer.stop()
         resolve(true)
       }
       look()
