@@ -14,7 +14,8 @@ fi
 # Coverage needs unstable compiler flags, which a stable compiler accepts with RUSTC_BOOTSTRAP. There is no sanitizer, because this
 # code has no `unsafe`, and without one the fuzzer is several times as fast.
 export RUSTC_BOOTSTRAP=1
-cargo fuzz build --sanitizer none >/dev/null || { echo "SKIPPED: the targets don't build here (is there a C++ compiler?)"; exit 0; }
+command -v "${CXX:-c++}" >/dev/null || { echo "SKIPPED: libFuzzer needs a C++ compiler"; exit 0; }
+for target in "$@"; do cargo fuzz build --sanitizer none "$target"; done
 seeds=$(mktemp -d)
 trap 'rm -rf "$seeds"' EXIT
 TABMQ_FUZZ_SEEDS=$seeds cargo test --quiet --test native fuzz_targets_hold::seeds_are_written >/dev/null
