@@ -17,6 +17,8 @@ pub(super) struct Declarer {
     has_declared: bool,
     /// Whether the spare queue exists; `None` if the last change has had no reply.
     exists: Option<bool>,
+    /// True while a change that has had no reply may still be committed. A server that starts on a full disk has not fenced it.
+    may_change_late: bool,
     /// True while the reply to a passive declare is due.
     is_checking: bool,
 }
@@ -37,14 +39,20 @@ impl Role for Declarer {
     }
 
     fn hear(&mut self, link: &mut Link, received: Received, context: &mut Context<'_>) {
+        let expected = self.exists.filter(|_| !self.may_change_late);
+        let has_fenced = !context.judge.ledger.loaded_blocked.contains(&link.server);
         match received.method {
             Method::QueueDeclareOk { queue, .. } if queue == SPARE => {
-                context.judge.note(definitions_kept::checked(SPARE, self.exists, true));
+                context.judge.note(definitions_kept::checked(SPARE, expected, true));
                 self.exists = Some(true);
+                self.may_change_late &= !has_fenced;
             }
-            Method::QueueDeleteOk { .. } => self.exists = Some(false),
+            Method::QueueDeleteOk { .. } => {
+                self.exists = Some(false);
+                self.may_change_late &= !has_fenced;
+            }
             Method::ChannelClose { reply_code: 404, .. } => {
-                context.judge.note(definitions_kept::checked(SPARE, self.exists, false));
+                context.judge.note(definitions_kept::checked(SPARE, expected, false));
                 self.exists = None;
                 link.call(&Method::ChannelOpen);
             }
@@ -72,6 +80,7 @@ impl Role for Declarer {
 
     fn end(&mut self, _: &mut Judge) {
         self.is_checking = false;
+        self.may_change_late |= self.exists.is_none();
     }
 
     fn waits_for(&self, phase: Phase) -> Option<&'static str> {

@@ -133,6 +133,8 @@ pub(super) struct Ledger {
     pub(super) unfenced: BTreeSet<ServerId>,
     /// The servers that have been blocked.
     pub(super) blocked: BTreeSet<ServerId>,
+    /// Those of them that have loaded without a fence.
+    pub(super) loaded_blocked: BTreeSet<ServerId>,
     /// The servers that have ended, or were asked to.
     pub(super) ended: BTreeSet<ServerId>,
     /// For each queue, when a consumer without acks has last lost what was on its way.
@@ -149,6 +151,7 @@ impl Ledger {
             ran_at: BTreeMap::new(),
             unfenced: BTreeSet::new(),
             blocked: BTreeSet::new(),
+            loaded_blocked: BTreeSet::new(),
             ended: BTreeSet::new(),
             spilled_at: BTreeMap::new(),
         }

@@ -65,8 +65,9 @@ impl Servers {
         let has_rival = ledger.ran_at.keys().any(|other| *other < id && !ledger.ended.contains(other));
         if matches!(state, State::Blocked(_)) {
             ledger.blocked.insert(id);
-            if has_rival && !ledger.ran_at.contains_key(&id) {
-                ledger.unfenced.insert(id);
+            if !ledger.ran_at.contains_key(&id) {
+                ledger.loaded_blocked.insert(id);
+                ledger.unfenced.extend(has_rival.then_some(id));
             }
         }
         match state {
