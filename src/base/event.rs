@@ -420,9 +420,10 @@ pub struct HeldRecords {
     pub locked_until: i64,
 }
 
-/// Identifies the state that a frequent event reports: type of the event, topic or group, partition, client.
+/// Identifies the state that a frequent event reports: partition, type of the event, topic, and client, group or
+/// transaction.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StateKey(&'static str, String, PartitionIndex, String);
+pub struct StateKey(PartitionIndex, &'static str, Option<TopicName>, String);
 
 impl ClusterEvent {
     /// The reason of an event for which its broker has a code.
@@ -458,10 +459,10 @@ impl ClusterEvent {
                 ("shared", topic, partition, group.as_str())
             }
             ClusterEvent::TransactionState { id, .. } => {
-                return Some(StateKey("transaction", id.clone(), PartitionIndex(0), String::new()));
+                return Some(StateKey(PartitionIndex(0), "transaction", None, id.clone()));
             }
             _ => return None,
         };
-        Some(StateKey(kind, topic.to_string(), *partition, client.to_owned()))
+        Some(StateKey(*partition, kind, Some(topic.clone()), client.to_owned()))
     }
 }

@@ -3,7 +3,7 @@
 //! They keep the wasm small: each type of `BTreeMap` adds several kB to it, each of these a fraction of that. Look-ups
 //! are as fast. A collection is one vector until it has more than `RUN_MAX` entries; then it is a series of such runs, so
 //! that an insertion or removal moves the entries of one run only. Use `BTreeMap` for large values: the producer's
-//! calls, a broker's partitions.
+//! calls.
 
 mod entries;
 #[cfg(test)]

@@ -173,7 +173,7 @@ impl fmt::Display for TopicPartition {
 
 /// Identifies a log in a broker's storage. It has the topic id, so that a topic which is deleted and created again gets
 /// a new log.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct LogId {
     /// The topic's id.
     pub topic_id: TopicId,
@@ -186,6 +186,24 @@ impl LogId {
     pub const METADATA: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(0) };
     /// Not a partition: the id under which the metadata log's snapshots are stored (format: `quorum/snapshot.rs`).
     pub const SNAPSHOTS: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(1) };
+}
+
+/// By topic id, then by partition. Most comparisons are within a topic, and so need no `memcmp`.
+impl Ord for LogId {
+    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+        let (ours, theirs) = (self.topic_id.0.as_bytes(), other.topic_id.0.as_bytes());
+        if u128::from_ne_bytes(*ours) == u128::from_ne_bytes(*theirs) {
+            self.partition.0.cmp(&other.partition.0)
+        } else {
+            ours.cmp(theirs)
+        }
+    }
+}
+
+impl PartialOrd for LogId {
+    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+        Some(self.cmp(other))
+    }
 }
 
 impl fmt::Debug for LogId {

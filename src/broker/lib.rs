@@ -327,6 +327,29 @@ impl Broker {
         self.settle(now);
     }
 
+    /// Takes the results of several storage operations, as `handle` would one after another, but in fewer turns.
+    pub fn handle_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
+        let mut run = Vec::new();
+        for (io, result) in results {
+            if matches!(self.ios.get(&io), Some(StorageUser::Replicas)) {
+                self.ios.remove(&io);
+                run.push((io, result));
+            } else {
+                self.replicas_completed(now, std::mem::take(&mut run));
+                self.handle(now, Input::Completed { io, result });
+            }
+        }
+        self.replicas_completed(now, run);
+    }
+
+    fn replicas_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
+        if !results.is_empty() {
+            self.notice_pause(now);
+            self.replicas.handle_ios(&mut Turn { now, fx: &mut self.fx }, results);
+            self.settle(now);
+        }
+    }
+
     /// True while a request of the client may not be served yet. Until then a host should read no more bytes from the
     /// client, if it can.
     pub fn is_behind(&self, conn: Conn) -> bool {

@@ -89,12 +89,12 @@ impl IoQueue {
     }
 
     /// Queues one batch. True if it begins a new chunk.
-    pub fn append(&mut self, base: Offset, next: Offset, bytes: Bytes, starts_segment: bool) -> bool {
+    pub fn append(&mut self, base: Offset, next: Offset, bytes: Bytes, begins_chunk: bool) -> bool {
         let new_piece = bytes.len() + SEAL_BYTES_EACH;
         let (chunks, size) = self.growing_append(new_piece, next);
         *size += new_piece;
         match chunks.last_mut() {
-            Some(chunk) if !starts_segment && chunk.size + new_piece <= CHUNK_BYTES_MAX => {
+            Some(chunk) if !begins_chunk && chunk.size + new_piece <= CHUNK_BYTES_MAX => {
                 chunk.size += new_piece;
                 chunk.pieces.push(bytes);
                 false

@@ -4,6 +4,7 @@
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod batch_facts;
+mod checkpoint;
 mod cleaner;
 mod codec;
 mod config;

@@ -23,7 +23,7 @@ use super::epoch_cache::EpochCache;
 use super::error::AppendError;
 use super::io_queue::{IoQueue, Outstanding};
 use super::producer_state::ProducerState;
-use super::segment::{Segment, SegmentFacts};
+use super::segment::{Checkpoint, Segment, SegmentFacts};
 use super::tail::Tail;
 use super::truncation::Scan;
 use crate::io::{IoError, IoOp, IoResult, SegmentRow};
@@ -138,6 +138,9 @@ pub struct PartitionLog {
     pub(super) segments: Vec<Segment>,
     /// True if the active segment's row is in storage or submitted.
     pub(super) row_written: bool,
+    /// The checkpoint in that row, and the bytes between two.
+    pub(super) checkpoint: Option<Checkpoint>,
+    pub(super) checkpoint_bytes: Option<u64>,
     pub(super) epochs: EpochCache,
     pub(super) producers: ProducerState,
     pub(super) tail: Tail,
@@ -263,6 +266,18 @@ impl PartitionLog {
     pub fn set_tail_bytes(&mut self, tail_bytes: usize) {
         self.config.tail_bytes = tail_bytes;
         self.evict();
+    }
+
+    /// The memory that the log's end takes, in bytes.
+    pub fn cached_bytes(&self) -> usize {
+        self.tail.memory()
+    }
+
+    /// Removes the oldest durable batches from memory until `cached_bytes` is at most `bytes`.
+    pub fn evict_to(&mut self, bytes: usize) {
+        if self.is_settled() {
+            self.tail.evict_to(self.durable_end, bytes);
+        }
     }
 
     /// Begins a leader's epoch at the log end offset, before its first record, as Kafka does when a broker becomes
@@ -455,18 +470,19 @@ impl PartitionLog {
         let rolled = self.should_roll(size, max_timestamp, last_offset, now).then(|| self.roll(now));
         let sparse = first_offset > self.log_end && !self.active().sparse;
         self.active_mut().sparse |= sparse;
-        if !self.row_written || sparse {
+        let mut begins_chunk = first_offset == self.log_end && self.take_checkpoint();
+        if !self.row_written || sparse || begins_chunk {
             let row = self.open_row();
             self.queue.put_rows(vec![row], self.log_end);
             self.row_written = true;
         }
-        batches.into_iter().for_each(|batch| self.take_in(batch));
+        batches.into_iter().for_each(|batch| self.take_in(batch, std::mem::take(&mut begins_chunk)));
         self.evict();
         let duplicate = false;
         Ok(AppendInfo { first_offset, last_offset, log_append_time, max_timestamp, duplicate, rolled })
     }
 
-    fn take_in(&mut self, batch: Batch) {
+    fn take_in(&mut self, batch: Batch, begins_chunk: bool) {
         let facts = batch.facts;
         let index_bytes = Segment::index_bytes(self.config.segment_bytes);
         if let Some(epoch) = facts.epoch {
@@ -476,7 +492,8 @@ impl PartitionLog {
         let active = self.active_mut();
         let starts_segment = active.facts.size_bytes == 0;
         active.note(&facts, index_bytes);
-        let new_chunk = self.queue.append(facts.base, facts.next, batch.bytes.clone(), starts_segment);
+        let new_chunk =
+            self.queue.append(facts.base, facts.next, batch.bytes.clone(), starts_segment || begins_chunk);
         self.tail.push(batch, new_chunk, starts_segment);
         self.log_end = facts.next;
     }
@@ -501,6 +518,7 @@ impl PartitionLog {
     pub(super) fn roll(&mut self, now: Instant) -> Offset {
         self.expire_producers(now);
         let base = self.log_end;
+        self.checkpoint = None;
         self.segments.push(Segment::open(base, now, self.producers.encode()));
         let rows = self.end_rows();
         self.queue.put_rows(rows, self.log_end);
@@ -517,12 +535,6 @@ impl PartitionLog {
         }
         rows.push(self.open_row());
         rows
-    }
-
-    /// The active segment's row.
-    pub(super) fn open_row(&self) -> SegmentRow {
-        let active = self.active();
-        active.encode(false, self.log_start, &self.epochs.slice(active.base, active.base))
     }
 
     /// Removes old batches from the tail when it is too large. During a truncation the tail only grows, because storage

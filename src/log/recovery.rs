@@ -1,5 +1,6 @@
-//! Opens a log. The rows describe its closed segments; the chunks of the last segment are scanned. Each scanned batch
-//! is checked: its checksum, its offset, and its leader epoch. The log is truncated at the first batch that fails.
+//! Opens a log. The rows describe its closed segments; the chunks of the last segment are scanned, from its
+//! checkpoint on if it has one. Each scanned batch is checked: its checksum, its offset, and its leader epoch. The log is
+//! truncated at the first batch that fails.
 
 use bytes::Bytes;
 
@@ -10,7 +11,7 @@ use super::io_queue::IoQueue;
 use super::partition_log::{PartitionLog, facts_of};
 use super::producer_state::ProducerState;
 use super::seal::{stored_batches, unsealed};
-use super::segment::{DecodedRow, Segment, decode_row};
+use super::segment::{Checkpoint, DecodedRow, Segment, decode_row, decode_with_checkpoint};
 use super::tail::{StateBefore, Tail};
 use crate::io::{Chunk, IoOp, Recovered, RecoveredLog, SegmentRow};
 use tabmq_base::coded;
@@ -23,6 +24,8 @@ use tabmq_protocol::batch::{self, BatchError};
 
 /// How many bytes of a log's end are kept in memory while it is opened. Its configuration applies afterwards.
 const OPENING_TAIL_BYTES: usize = 64 * 1024;
+/// The same for a partition while the other logs are opened, which may be thousands.
+const WAITING_TAIL_BYTES: usize = 8 * 1024;
 
 /// Why the end of a log was truncated when it was opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -127,12 +130,21 @@ impl From<RecoveredLog> for LogOpening {
 }
 
 impl LogOpening {
+    /// The offset of the log's checkpoint. If a chunk begins there, `scan` needs none before it.
+    pub fn checkpoint(&self) -> Option<Offset> {
+        Some(decode_with_checkpoint(self.rows.last()?)?.1?.at)
+    }
+
     /// Scans the next chunks of the last segment, ascending. If the log has no rows, pass all its chunks.
     pub fn scan(&mut self, id: LogId, chunks: Vec<Chunk>, now: Instant) {
         self.chunks.extend(chunks);
         // Snapshots are not a log: they stay as they are.
         if id != LogId::SNAPSHOTS {
             self.scan_waiting(id, now);
+        }
+        // After a fault the last chunk is needed: the truncation writes it again.
+        if let Some((log, None)) = self.scanned.as_deref_mut().filter(|_| id != LogId::METADATA) {
+            log.evict_to(WAITING_TAIL_BYTES);
         }
     }
 
@@ -159,10 +171,12 @@ impl LogOpening {
         if id == LogId::METADATA {
             self.note_control();
         }
-        let chunks = std::mem::take(&mut self.chunks);
+        let mut chunks = std::mem::take(&mut self.chunks);
         if self.scanned.is_none() {
-            let first = chunks.first().map(|chunk| chunk.base);
-            self.scanned = Some(Box::new((PartitionLog::of_rows(id, &self.rows, first, now), None)));
+            let log = PartitionLog::of_rows(id, &self.rows, &chunks, now);
+            chunks
+                .retain(|chunk| log.checkpoint.as_ref().is_none_or(|checkpoint| chunk.base >= checkpoint.at));
+            self.scanned = Some(Box::new((log, None)));
         }
         let Some((log, cut)) = self.scanned.as_deref_mut() else { return };
         log.scan_active(&chunks, cut);
@@ -204,37 +218,42 @@ impl PartitionLog {
         (log, ops, reports)
     }
 
-    /// The log as its rows describe it, before its last segment is scanned. `first_chunk` is the base of the first
-    /// chunk of that segment.
-    fn of_rows(id: LogId, rows: &[SegmentRow], first_chunk: Option<Offset>, now: Instant) -> PartitionLog {
-        let Rows { mut segments, mut epochs, log_start } = Rows::read(rows, now);
-        let row_written = !segments.is_empty();
+    /// The log as its rows describe it, before its last segment is scanned. `chunks` are the first ones to
+    /// scan.
+    fn of_rows(id: LogId, rows: &[SegmentRow], chunks: &[Chunk], now: Instant) -> PartitionLog {
+        let Rows { mut segments, mut epochs, log_start, mut checkpoint } = Rows::read(rows, now);
+        // The next append replaces the row of a checkpoint without a chunk, which would be wrong for other batches.
+        let stale = checkpoint.take_if(|checkpoint| chunks.iter().all(|chunk| chunk.base != checkpoint.at));
+        let row_written = !segments.is_empty() && stale.is_none();
         if segments.is_empty() {
-            let base = first_chunk.unwrap_or(Offset::ZERO);
+            let base = chunks.first().map_or(Offset::ZERO, |chunk| chunk.base);
             segments.push(Segment::open(base, now, ProducerState::default().encode()));
         }
         let base = segments.last().map_or(Offset::ZERO, |segment| segment.base);
-        // Epochs that begin within the segment come from its batches, because after an interrupted write the row may be
+        let (start, facts) = checkpoint.as_ref().map_or((base, Default::default()), |of| (of.at, of.facts));
+        // Epochs that begin in the scanned part come from its batches, because after an interrupted write the row may be
         // there without the batches.
-        epochs.truncate_from_end(base.plus(1));
+        epochs.truncate_from_end(start.max(base.plus(1)));
+        let mut producers = ProducerState::default();
         if let Some(active) = segments.last_mut() {
-            active.facts = Default::default();
-            active.time_index.clear();
-            active.aborted.clear();
+            active.facts = facts;
+            active.truncate_indexes(start);
+            let snapshot = checkpoint.as_ref().map_or(&active.producers_at_base, |of| &of.producers);
+            producers = ProducerState::decode(snapshot).unwrap_or_default();
         }
-        let snapshot = segments.last().and_then(|active| ProducerState::decode(&active.producers_at_base));
-        let producers = snapshot.unwrap_or_default();
         PartitionLog {
             id,
             config: LogConfig { tail_bytes: OPENING_TAIL_BYTES, ..LogConfig::default() },
             log_start: log_start.unwrap_or(base),
-            log_end: base,
-            durable_end: base,
+            log_end: start,
+            durable_end: start,
             segments,
             row_written,
+            checkpoint,
+            checkpoint_bytes: None,
             epochs,
             producers: producers.clone(),
-            tail: Tail::new(base, StateBefore { producers, ..StateBefore::default() }),
+            tail: Tail::new(start, StateBefore { producers, facts }),
             queue: IoQueue::new(id),
             scan: None,
             failed: false,
@@ -327,14 +346,18 @@ struct Rows {
     segments: Vec<Segment>,
     epochs: EpochCache,
     log_start: Option<Offset>,
+    /// That of the last row.
+    checkpoint: Option<Checkpoint>,
 }
 
 impl Rows {
     fn read(rows: &[SegmentRow], now: Instant) -> Rows {
         let mut found = Rows::default();
         for row in rows {
-            match decode_row(row) {
-                Some(DecodedRow { segment, log_start, epochs, .. }) => {
+            found.checkpoint = None;
+            match decode_with_checkpoint(row) {
+                Some((DecodedRow { segment, log_start, epochs, .. }, checkpoint)) => {
+                    found.checkpoint = checkpoint;
                     epochs.iter().for_each(|entry| found.epochs.assign(entry.epoch, entry.start));
                     // The last row was written last, so its log start offset is the current one.
                     found.log_start = Some(log_start);

@@ -1,12 +1,12 @@
 //! The data that the log keeps about a segment in addition to its chunks, and the row in which it is stored.
 //!
 //! The row is written when the segment is opened and when it is closed, and also when the log start offset moves within
-//! the active segment and after each slice of a cleaning. Version 3, all numbers big-endian; an absent timestamp or
-//! offset is -1:
+//! the active segment, for a checkpoint, and after each slice of a cleaning. All numbers are big-endian; an absent
+//! timestamp or offset is -1:
 //!
 //! ```text
 //! at  bytes  field
-//!  0      1  format version: 3
+//!  0      1  format version: 4 with a checkpoint, else 3
 //!  1      4  CRC-32C of everything below
 //!  5      1  flags: bit 0 = closed, bit 1 = sparse (offsets may be missing), bit 2 = all its chunks are sealed
 //!  6      8  base offset
@@ -22,9 +22,12 @@
 //!         4  P: size of the producer snapshot; then P bytes (drawn in producer_state.rs): the state at the base
 //!         4  A: number of aborted transactions; then A times:                       (0 while open; not before version 3)
 //!            i64 producer id | i64 first offset | i64 offset of the marker | i64 first offset that was open after it
+//!         8  the offset of the checkpoint                                            (only in version 4)
+//!         4  C: size of the producer snapshot at that offset; then C bytes           (only in version 4)
 //! ```
 //!
-//! With these rows, opening a log needs to scan only the chunks of the last segment.
+//! With these rows, opening a log needs to scan only the chunks of the last segment. A row of version 4 is open, but has
+//! the sums, epochs, index and aborted transactions below its checkpoint (`checkpoint.rs`).
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -39,6 +42,7 @@ use tabmq_base::types::{LeaderEpoch, Offset, ProducerId};
 use tabmq_protocol::checksum::crc32c;
 
 const ROW_VERSION: u8 = 3;
+const ROW_VERSION_WITH_CHECKPOINT: u8 = 4;
 /// The version without the offset up to which the segment is compacted.
 const ROW_VERSION_1: u8 = 1;
 const FLAG_CLOSED: u8 = 1;
@@ -66,6 +70,16 @@ impl SegmentFacts {
         }
         self.max_timestamp = self.max_timestamp.max(timestamp);
     }
+}
+
+/// The state of a log at an offset in its active segment, as far as the segment does not have it.
+#[derive(Debug, Clone)]
+pub(super) struct Checkpoint {
+    pub at: Offset,
+    /// The segment's sums below `at`.
+    pub facts: SegmentFacts,
+    /// The producer state at `at`, encoded.
+    pub producers: Bytes,
 }
 
 /// A point of the sparse time index: no batch of the segment below `offset` has a timestamp above `timestamp`.
@@ -183,6 +197,16 @@ impl Segment {
 
     /// Encodes the row in the format above, with these `epochs`.
     pub fn encode(&self, closed: bool, log_start: Offset, epochs: &[EpochEntry]) -> SegmentRow {
+        self.encode_with(closed, log_start, epochs, None)
+    }
+
+    pub(super) fn encode_with(
+        &self,
+        closed: bool,
+        log_start: Offset,
+        epochs: &[EpochEntry],
+        checkpoint: Option<&Checkpoint>,
+    ) -> SegmentRow {
         let mut body = BytesMut::with_capacity(80 + self.producers_at_base.len());
         let flags = [(closed, FLAG_CLOSED), (self.sparse, FLAG_SPARSE), (self.sealed, FLAG_SEALED)];
         body.put_u8(flags.iter().filter(|(set, _)| *set).map(|(_, flag)| flag).sum());
@@ -190,11 +214,13 @@ impl Segment {
         body.put_i64(log_start.0);
         body.put_u64(self.created.0);
         body.put_i64(self.cleaned_to.map_or(-1, |offset| offset.0));
-        let (facts, index, aborted) = if closed {
-            (self.facts, self.time_index.as_slice(), self.aborted.as_slice())
-        } else {
-            (SegmentFacts::default(), [].as_slice(), [].as_slice())
+        let (facts, end) = match checkpoint {
+            Some(checkpoint) => (checkpoint.facts, checkpoint.at),
+            None if closed => (self.facts, Offset(i64::MAX)),
+            None => (SegmentFacts::default(), Offset(i64::MIN)),
         };
+        let index = &self.time_index[..self.time_index.iter().take_while(|entry| entry.offset < end).count()];
+        let aborted = &self.aborted[..self.aborted.iter().take_while(|aborted| aborted.marker < end).count()];
         body.put_u64(facts.size_bytes);
         body.put_i64(facts.first_timestamp.unwrap_or(-1));
         body.put_i64(facts.max_timestamp.unwrap_or(-1));
@@ -217,9 +243,14 @@ impl Segment {
             body.put_i64(aborted.marker.0);
             body.put_i64(aborted.stable.0);
         }
+        if let Some(checkpoint) = checkpoint {
+            body.put_i64(checkpoint.at.0);
+            body.put_u32(checkpoint.producers.len() as u32);
+            body.put_slice(&checkpoint.producers);
+        }
 
         let mut row = BytesMut::with_capacity(body.len() + 5);
-        row.put_u8(ROW_VERSION);
+        row.put_u8(if checkpoint.is_some() { ROW_VERSION_WITH_CHECKPOINT } else { ROW_VERSION });
         row.put_u32(crc32c(&body));
         row.put_slice(&body);
         SegmentRow { base: self.base, bytes: row.freeze() }
@@ -229,7 +260,7 @@ impl Segment {
 /// A decoded row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DecodedRow {
-    /// The segment; without sums and time index if it was open.
+    /// The segment; if it was open, with the sums and the time index below its checkpoint, or none.
     pub segment: Segment,
     /// True if it was closed when the row was written.
     pub closed: bool,
@@ -241,9 +272,14 @@ pub struct DecodedRow {
 
 /// Decodes a row; `None` if it is damaged or has an unknown version.
 pub fn decode_row(row: &SegmentRow) -> Option<DecodedRow> {
+    decode_with_checkpoint(row).map(|(decoded, _)| decoded)
+}
+
+pub(super) fn decode_with_checkpoint(row: &SegmentRow) -> Option<(DecodedRow, Option<Checkpoint>)> {
     let mut reader = Reader(&row.bytes);
     let version = reader.u8()?;
-    if !(ROW_VERSION_1..=ROW_VERSION).contains(&version) || reader.u32()? != crc32c(reader.0) {
+    if !(ROW_VERSION_1..=ROW_VERSION_WITH_CHECKPOINT).contains(&version) || reader.u32()? != crc32c(reader.0)
+    {
         return None;
     }
     let present = |value: i64| (value >= 0).then_some(value);
@@ -285,10 +321,15 @@ pub fn decode_row(row: &SegmentRow) -> Option<DecodedRow> {
             });
         }
     }
+    let mut checkpoint = None;
+    if version == ROW_VERSION_WITH_CHECKPOINT {
+        let (at, size) = (Offset(reader.i64()?), reader.u32()? as usize);
+        checkpoint = Some(Checkpoint { at, facts, producers: Bytes::copy_from_slice(reader.slice(size)?) });
+    }
     let whole = reader.0.is_empty() && base == row.base;
     let segment =
         Segment { base, created, facts, time_index, aborted, producers_at_base, sparse, sealed, cleaned_to };
-    whole.then_some(DecodedRow { segment, closed, log_start, epochs })
+    whole.then_some((DecodedRow { segment, closed, log_start, epochs }, checkpoint))
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //! them. The tail serves reads without I/O. With the state before it, the log can rebuild its indexes for any offset in
 //! the tail, which truncations and failed writes need.
 //!
-//! The tail always has every batch that is not durable, and the last chunk. It begins where a chunk in storage begins.
+//! The tail always has every batch that is not durable. It begins where a chunk in storage begins.
 
 use std::collections::VecDeque;
 
@@ -14,6 +14,9 @@ use super::seal::seal;
 use super::segment::SegmentFacts;
 use crate::io::Chunk;
 use tabmq_base::types::Offset;
+
+/// The memory that a batch in the tail takes beside its bytes.
+const BATCH_OVERHEAD: usize = 200;
 
 /// Batches stored as one value.
 #[derive(Debug, Clone)]
@@ -69,12 +72,13 @@ pub(super) struct Tail {
     before: StateBefore,
     chunks: VecDeque<TailChunk>,
     size: usize,
+    batch_count: usize,
 }
 
 impl Tail {
     /// An empty tail at `start`.
     pub fn new(start: Offset, before: StateBefore) -> Tail {
-        Tail { start, before, chunks: VecDeque::new(), size: 0 }
+        Tail { start, before, chunks: VecDeque::new(), size: 0, batch_count: 0 }
     }
 
     /// The first offset in the tail; the log end offset if it is empty.
@@ -95,6 +99,7 @@ impl Tail {
     /// Adds a batch: to the last chunk, or as the first of a new one.
     pub fn push(&mut self, batch: Batch, new_chunk: bool, starts_segment: bool) {
         self.size += batch.facts.size;
+        self.batch_count += 1;
         match self.chunks.back_mut() {
             Some(chunk) if !new_chunk => {
                 chunk.next = batch.facts.next;
@@ -115,6 +120,20 @@ impl Tail {
             }
             self.pop_front();
         }
+    }
+
+    /// The memory that it takes, in bytes.
+    pub fn memory(&self) -> usize {
+        self.size + self.batch_count * BATCH_OVERHEAD
+    }
+
+    /// Removes chunks below `durable_end`, oldest first, until `memory` is at most `bytes`.
+    pub fn evict_to(&mut self, durable_end: Offset, bytes: usize) {
+        while self.memory() > bytes && self.chunks.front().is_some_and(|front| front.next <= durable_end) {
+            self.pop_front();
+        }
+        // A log that was busy once would keep room for its longest tail.
+        self.chunks.shrink_to(4 * self.chunks.len());
     }
 
     /// Removes all chunks that end at or below `end`. The last chunk stays.
@@ -139,6 +158,7 @@ impl Tail {
         let Some(front) = self.chunks.pop_front() else { return };
         self.before.note(&front.batches, front.starts_segment);
         self.size -= front.size;
+        self.batch_count -= front.batches.len();
         self.start = front.next;
     }
 
@@ -151,6 +171,7 @@ impl Tail {
             while let Some(batch) = last.batches.pop_if(|batch| batch.facts.next > end) {
                 last.size -= batch.facts.size;
                 self.size -= batch.facts.size;
+                self.batch_count -= 1;
             }
             if let Some(batch) = last.batches.last() {
                 last.next = batch.facts.next;

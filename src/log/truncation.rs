@@ -105,6 +105,7 @@ impl PartitionLog {
         }
         self.log_start = offset;
         self.epochs.truncate_from_start(offset);
+        self.checkpoint = None;
         let from = self.first_base();
         let mut gone: Vec<Offset> = self.segments.iter().map(|segment| segment.base).collect();
         let below = self.segments.iter().skip(1).take_while(|next| next.base <= offset).count();
@@ -199,6 +200,7 @@ impl PartitionLog {
         self.segments = vec![Segment::open(offset, self.active().created, producers.encode())];
         self.tail = Tail::new(offset, StateBefore::default());
         self.epochs.clear();
+        self.checkpoint = None;
         self.log_start = offset;
         self.durable_end = offset;
         self.truncations += 1;
@@ -249,6 +251,7 @@ impl PartitionLog {
         let active = self.active_mut();
         active.facts = facts;
         active.truncate_indexes(end);
+        self.checkpoint.take_if(|checkpoint| checkpoint.at >= end);
         self.epochs.truncate_from_end(end);
         self.log_end = end;
         self.log_start = self.log_start.min(end);

@@ -151,7 +151,7 @@ impl Fetches {
             named.extend(topic.partitions.iter().map(entry));
         }
         let forgotten = request.forgotten_topics_data.into_iter().flat_map(|topic| {
-            let name = move |index| (topic.topic.clone(), topic.topic_id, index);
+            let name = move |index| (index, topic.topic_id, topic.topic.clone());
             topic.partitions.into_iter().map(name)
         });
         let resolve = |entry: &mut FetchEntry| {

@@ -162,8 +162,8 @@ impl FetchEntry {
     }
 
     /// The name of the partition in a session.
-    pub(super) fn name(&self) -> (messages::TopicName, Uuid, i32) {
-        (self.topic.clone(), self.topic_id, self.index)
+    pub(super) fn name(&self) -> (i32, Uuid, messages::TopicName) {
+        (self.index, self.topic_id, self.topic.clone())
     }
 
     /// Refuses a client that claims to be a follower which the partition does not have.

@@ -44,6 +44,7 @@ mod manager;
 mod markers;
 mod pacing;
 mod partition;
+mod partitions;
 mod produce;
 mod purgatory;
 mod read_ahead;

@@ -1,4 +1,4 @@
-//! A log's configuration: its topic's configs, and how much of the log's end it may keep in memory.
+//! A log's configuration: its topic's configs.
 
 use tabmq_log::io::Claim;
 use tabmq_log::{CompactionRules, LogConfig};
@@ -6,16 +6,11 @@ use tabmq_log::{CompactionRules, LogConfig};
 use super::directory::is_internal;
 use super::spec::PartitionSpec;
 
-/// The least memory for the end of a log, in bytes. `tails` gives large logs more.
-pub(super) const TAIL_BYTES_MIN: usize = 64 * 1024;
-
-/// The configuration of a log that is being opened.
-pub(super) fn new_log_config(spec: &PartitionSpec) -> LogConfig {
-    log_config(spec, TAIL_BYTES_MIN)
-}
+/// The memory for the ends of all logs of a broker, in bytes. `tails` divides it.
+pub(super) const CACHE_BYTES: usize = 32 * 1024 * 1024;
 
 /// The configuration of a partition's log.
-pub(super) fn log_config(spec: &PartitionSpec, tail_bytes: usize) -> LogConfig {
+pub(super) fn log_config(spec: &PartitionSpec) -> LogConfig {
     let topic = &spec.config;
     let compaction = topic.compact.then_some(CompactionRules {
         min_lag: topic.min_compaction_lag,
@@ -33,7 +28,7 @@ pub(super) fn log_config(spec: &PartitionSpec, tail_bytes: usize) -> LogConfig {
         compaction,
         flush: topic.flush,
         claim: if is_internal(&spec.tp.topic) { Claim::Half } else { Claim::None },
-        tail_bytes,
+        tail_bytes: CACHE_BYTES,
         max_message_bytes: topic.max_message_bytes,
         log_append_time: topic.log_append_time,
         delete: topic.delete,

@@ -167,7 +167,7 @@ impl ReplicaManager {
         if let Some(partition) = partition {
             self.followers.follow(id, None);
             self.progress.remove(&id);
-            self.tails.forget(&mut self.replicas, id);
+            self.tails.forget(id);
             storage::delete(&mut self.replicas, turn, partition.log);
         }
     }
@@ -249,6 +249,14 @@ impl ReplicaManager {
         self.take_results(turn);
     }
 
+    /// Takes the results of one transaction. Followers then report all their partitions in one fetch.
+    pub fn handle_ios(&mut self, turn: &mut Turn<'_>, results: Vec<(IoId, IoResult)>) {
+        for (io, result) in results {
+            self.pacing.completed(io, result);
+        }
+        self.take_results(turn);
+    }
+
     /// Continues heavy work. Call it for each `Input::Tick`, and for no other input.
     pub fn step(&mut self, turn: &mut Turn<'_>) {
         self.pacing.renew();
@@ -260,6 +268,8 @@ impl ReplicaManager {
     }
 
     fn take_results(&mut self, turn: &mut Turn<'_>) {
+        // Writes that have succeeded one after another share their `finish`.
+        let mut is_unfinished = false;
         while let Some((io, result)) = self.pacing.next_result(turn.now) {
             let (meter, purpose) = (Meter::start(), self.replicas.ios.ended(io));
             // A log's own reads follow each other without waiting for a client.
@@ -269,8 +279,18 @@ impl ReplicaManager {
                 }
                 _ => 0,
             };
+            let is_written = matches!((purpose, &result), (Some(IoFor::Log { .. }), IoResult::Done));
+            if std::mem::replace(&mut is_unfinished, is_written) && !is_written {
+                self.finish(turn);
+            }
             self.take_result(turn, purpose, result);
+            if !is_written {
+                self.finish(turn);
+            }
             self.pacing.spend_on_result(meter.work().saturating_add(bytes));
+        }
+        if is_unfinished {
+            self.finish(turn);
         }
     }
 
@@ -279,9 +299,9 @@ impl ReplicaManager {
         match purpose {
             None => {}
             Some(IoFor::Log { log, incarnation }) => {
-                self.tails.written(replicas, log);
                 let hosted = self.stored.log_io_ended(replicas, turn, (log, incarnation), &result);
                 if hosted {
+                    self.tails.written(replicas, log);
                     compaction::progressed(replicas, turn, log);
                     self.followers.look_again();
                 }
@@ -295,7 +315,6 @@ impl ReplicaManager {
             Some(IoFor::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
             Some(IoFor::Checkpoint) => self.checkpoint.write_ended(&result),
         }
-        self.finish(turn);
     }
 
     /// Does what is due.

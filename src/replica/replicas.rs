@@ -4,8 +4,6 @@
 //! A handler that changes a partition adds it to `touched`. At the end of the turn `ReplicaManager::finish` raises the
 //! partition's high watermark and wakes the requests that wait for it.
 
-use std::collections::BTreeMap;
-
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -20,6 +18,7 @@ use super::directory::{Directory, is_internal};
 use super::isr::IsrChanges;
 use super::log_config::log_config;
 use super::partition::{Partition, Role, RoleTransition};
+use super::partitions::Partitions;
 use super::spec::{LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 
 /// Periodic work.
@@ -92,8 +91,7 @@ pub(super) struct Replicas {
     /// The epoch of this broker's registration.
     pub(super) broker_epoch: Option<BrokerEpoch>,
     pub(super) directory: Directory,
-    /// Not a `SortedMap`, whose vector would move these large values at each insertion.
-    pub(super) partitions: BTreeMap<LogId, Partition>,
+    pub(super) partitions: Partitions,
     /// When each follower has last fetched from this broker.
     pub(super) fetched_at: SortedMap<BrokerId, Instant>,
     pub(super) ios: Ios,
@@ -122,7 +120,7 @@ impl Replicas {
             config: config.clone(),
             broker_epoch: None,
             directory: Directory::default(),
-            partitions: BTreeMap::new(),
+            partitions: Partitions::default(),
             fetched_at: SortedMap::new(),
             ios: Ios::default(),
             isr_changes: IsrChanges::default(),
@@ -169,7 +167,7 @@ impl Replicas {
     pub(super) fn assign(&mut self, turn: &mut Turn<'_>, spec: &PartitionSpec) -> Option<RoleTransition> {
         let id = spec.log_id();
         let partition = self.partitions.get_mut(&id)?;
-        partition.log.set_config(log_config(spec, partition.log.config().tail_bytes));
+        partition.log.set_config(log_config(spec));
         if spec.leader_epoch < partition.leader_epoch || spec.partition_epoch < partition.partition_epoch {
             partition.config = spec.config.clone();
             partition.reconsider_cleaning(turn.fx);

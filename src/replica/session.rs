@@ -55,8 +55,8 @@ pub(super) enum SessionUse {
     Continues { id: SessionId, round: u64 },
 }
 
-/// How a partition is named in a session.
-type Name = (messages::TopicName, Uuid, i32);
+/// How a partition is named in a session. The index comes first, because it is compared fastest.
+type Name = (i32, Uuid, messages::TopicName);
 
 #[derive(Debug, Clone)]
 struct Cached {

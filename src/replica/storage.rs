@@ -9,7 +9,7 @@ use tabmq_log::io::{IoError, IoOp, IoResult};
 use tabmq_log::{IoOutcome, LogConfig, LogOpening, PartitionLog, RecoveryReport};
 
 use super::directory::is_internal;
-use super::log_config::new_log_config;
+use super::log_config::log_config;
 use super::partition::Partition;
 use super::replicas::{Chore, IoFor, Replicas};
 use super::spec::{PartitionSpec, RoleChange};
@@ -70,7 +70,7 @@ impl StoredLogs {
         let found = self.strays.remove(&id).unwrap_or_else(|| {
             self.incarnations += 1;
             let (mut log, _, _) =
-                PartitionLog::recover(id, new_log_config(spec), LogOpening::default(), turn.now);
+                PartitionLog::recover(id, log_config(spec), LogOpening::default(), turn.now);
             if self.undeleted.remove(&id) {
                 log.truncate_fully_and_start_at(Offset::ZERO);
             }

@@ -1,46 +1,55 @@
-//! Divides the memory for the ends of logs, from which most reads are served.
-//!
-//! Only large logs that are written to get a share. Most logs are small or idle, such as the 50 partitions of each
-//! internal topic, and would not use theirs.
+//! A broker's cache: the ends of its logs, from which most reads are served. When they are too large together, each
+//! loses its oldest eighth. So a busy log may fill the cache, and an idle one leaves it.
 
-use tabmq_base::sorted::SortedSet;
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::LogId;
 
-use super::log_config::TAIL_BYTES_MIN;
+use super::log_config::CACHE_BYTES;
 use super::replicas::Replicas;
 
-/// The memory that is divided, in bytes.
-const SHARED_BYTES: usize = 24 * 1024 * 1024;
-/// The largest share, in bytes.
-const TAIL_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// About how much opening has to scan of all logs together,
+const SCANNED_BYTES: usize = 4 * 1024 * 1024;
+/// with this much for each log at least, and at most.
+const CHECKPOINT_BYTES: (usize, usize) = (32 * 1024, 1024 * 1024);
 
-/// The logs that have a share.
+/// The logs that were written to.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Tails(SortedSet<LogId>);
+pub(super) struct Tails {
+    /// The memory of each log's end when it was last looked at, and the sum.
+    sizes: SortedMap<LogId, usize>,
+    size: usize,
+    /// The sum after the last eviction. What is not durable stays, so it may be above the limit.
+    left: usize,
+}
 
 impl Tails {
-    /// Call this before a log gets the result of a write, because it then drops from memory what does not fit.
+    /// Call this after a log has got the result of a write.
     pub fn written(&mut self, replicas: &mut Replicas, id: LogId) {
-        let size = || replicas.partitions.get(&id).map_or(0, |partition| partition.log.size_bytes());
-        if !self.0.contains(&id) && size() > TAIL_BYTES_MIN as u64 {
-            self.0.insert(id);
-            self.divide(replicas);
+        let Some(partition) = replicas.partitions.get_mut(&id) else { return };
+        let size = partition.log.cached_bytes();
+        self.size = self.size + size - self.sizes.insert(id, size).unwrap_or(0);
+        let (least, most) = CHECKPOINT_BYTES;
+        partition.log.set_checkpoint_bytes((SCANNED_BYTES / self.sizes.len()).clamp(least, most) as u64);
+        self.left = self.left.min(self.size);
+        if self.size > CACHE_BYTES.max(self.left + CACHE_BYTES / 16) {
+            self.evict(replicas);
         }
     }
 
     /// The log is deleted.
-    pub fn forget(&mut self, replicas: &mut Replicas, id: LogId) {
-        if self.0.remove(&id) {
-            self.divide(replicas);
-        }
+    pub fn forget(&mut self, id: LogId) {
+        self.size -= self.sizes.remove(&id).unwrap_or(0);
     }
 
-    fn divide(&self, replicas: &mut Replicas) {
-        let share = (SHARED_BYTES / self.0.len().max(1)).clamp(TAIL_BYTES_MIN, TAIL_BYTES_MAX);
-        for id in self.0.iter() {
-            if let Some(partition) = replicas.partitions.get_mut(id) {
-                partition.log.set_tail_bytes(share);
+    fn evict(&mut self, replicas: &mut Replicas) {
+        self.size = 0;
+        for (id, size) in &mut self.sizes {
+            if let Some(partition) = replicas.partitions.get_mut(id).filter(|_| *size > 0) {
+                partition.log.evict_to(*size / 8 * 7);
+                *size = partition.log.cached_bytes();
             }
+            self.size += *size;
         }
+        self.left = self.size;
     }
 }

@@ -20,6 +20,7 @@ mod fault;
 mod happening;
 mod history;
 pub mod invariants;
+mod journaled;
 mod membership;
 mod node;
 mod queue;

@@ -72,6 +72,7 @@ impl Plan {
         for id in world.ids() {
             if let Some(storage) = world.storage_mut(id) {
                 storage.model_power_loss();
+                storage.use_journal(self.seed ^ id.0.unsigned_abs() as u64);
             }
         }
         world

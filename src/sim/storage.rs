@@ -7,10 +7,13 @@
 //!
 //! With `fill_after` it has a quota, like the storage of a browser (`storage::space`): deletions need no room, and a
 //! part of the quota is reserved for operations with a claim on it.
+//!
+//! With `use_journal` it reads what a browser's storage would, through the journal (`journaled`).
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Deref;
 
+use super::journaled::Journaled;
 use tabmq_base::rng::Rng;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp, IoResult, Recovered, SegmentRow};
@@ -41,6 +44,7 @@ pub struct FaultyStorage {
     /// Logs whose last write failed. They refuse appends until a truncation succeeds.
     poisoned: BTreeSet<LogId>,
     disk: Option<Box<Disk>>,
+    journaled: Option<Box<Journaled>>,
     faults: VecDeque<IoError>,
     failing: Option<IoError>,
     deletions_refused: bool,
@@ -70,7 +74,10 @@ impl FaultyStorage {
     /// Executes one operation, wholly or not at all. Operations of a log must come in the order they were submitted.
     pub fn execute(&mut self, op: IoOp) -> IoResult {
         if let IoOp::Read { log, from, bytes_max } = op {
-            return IoResult::Read(self.read(log, from, bytes_max));
+            return IoResult::Read(match &self.journaled {
+                Some(journaled) => journaled.read(&self.stored, log, from, bytes_max),
+                None => self.read(log, from, bytes_max),
+            });
         }
         self.writes += 1;
         let refused = self.deletions_refused && matches!(op, IoOp::DeleteLog { .. });
@@ -102,7 +109,22 @@ impl FaultyStorage {
         if let IoOp::Truncate { log, .. } | IoOp::DeleteLog { log } = &op {
             self.poisoned.remove(log);
         }
+        if let Some(journaled) = &mut self.journaled {
+            journaled.write(&[&op]);
+        }
         self.stored.execute(op);
+    }
+
+    /// From now on each write also goes through the journal. It is a panic if that reads or opens anything else.
+    pub fn use_journal(&mut self, seed: u64) {
+        self.journaled = Some(Box::new(Journaled::new(self.stored.clone(), seed)));
+    }
+
+    /// Follows a change that was no write.
+    fn reset_journal(&mut self) {
+        if let Some(journaled) = &mut self.journaled {
+            journaled.reset(self.stored.clone());
+        }
     }
 
     /// Makes `lose_power` possible from now on.
@@ -121,6 +143,7 @@ impl FaultyStorage {
         }
         self.stored = disk.flushed.clone();
         self.poisoned.clear();
+        self.reset_journal();
         lost
     }
 
@@ -144,6 +167,9 @@ impl FaultyStorage {
     /// failed.
     pub fn recovered(&mut self) -> Recovered {
         self.poisoned.clear();
+        if let Some(journaled) = &mut self.journaled {
+            journaled.reopen(&mut self.stored);
+        }
         self.stored.recovered()
     }
 
@@ -235,6 +261,7 @@ impl FaultyStorage {
         change(&mut changed);
         let chunks = vec![Chunk { base, bytes: changed.into() }];
         self.stored.execute(IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim: Claim::None });
+        self.reset_journal();
         true
     }
 }
@@ -267,21 +294,11 @@ fn bytes_put(op: &IoOp) -> usize {
 mod tests {
     use std::cell::RefCell;
 
-    use std::pin::pin;
-    use std::task::{Context, Poll, Waker};
-
     use bytes::Bytes;
 
     use super::*;
+    use crate::journaled::at_once;
     use tabmq_storage::conformance::{self, Subject};
-
-    /// Runs a future that never waits, because the storage is in memory.
-    fn at_once<T>(work: impl Future<Output = T>) -> T {
-        match pin!(work).poll(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(done) => done,
-            Poll::Pending => panic!("a storage in memory does not wait"),
-        }
-    }
 
     struct Memory(RefCell<FaultyStorage>);
 
@@ -302,6 +319,19 @@ mod tests {
     #[test]
     fn memory_keeps_the_storage_contract() {
         assert_eq!(at_once(conformance::check(&mut Memory(RefCell::default()))), Ok(()));
+    }
+
+    #[test]
+    fn the_journal_keeps_the_storage_contract() {
+        for seed in 0..50 {
+            let mut storage = FaultyStorage::default();
+            storage.use_journal(seed);
+            assert_eq!(
+                at_once(conformance::check(&mut Memory(RefCell::new(storage)))),
+                Ok(()),
+                "seed {seed}"
+            );
+        }
     }
 
     /// Loses its power before it is opened again. Flushed operations must remain.

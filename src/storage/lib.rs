@@ -5,8 +5,13 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod bundle;
+pub mod change;
 pub mod conformance;
+pub mod database;
+pub mod journal;
 pub mod memory;
+pub mod scheduler;
 pub mod space;
 
 use std::cell::RefCell;
@@ -20,7 +25,7 @@ use tabmq_log::{LogOpening, Opened};
 /// Approximate number of bytes of chunks in memory at once while logs are opened.
 const OPENING_BYTES: usize = 4 * 1024 * 1024;
 /// The number of logs that are read at the same time.
-const OPENING_LOGS: usize = 16;
+const OPENING_LOGS: usize = 32;
 
 /// A broker's storage. `log::io` has its rules, and `conformance` checks them.
 pub trait Storage {
@@ -68,20 +73,30 @@ impl From<Recovered> for Inventory {
     }
 }
 
-/// Opens every log in a storage. It scans the chunks of the last segments one after another, so that hundreds of logs
-/// need little more memory than one.
+/// Opens every log in a storage. It scans the chunks after each log's checkpoint, or else those of its last segment, one
+/// after another, so that hundreds of logs need little more memory than one.
 pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, IoError> {
     let Inventory { meta, rows } = storage.inventory().await?;
-    let mut logs: SortedMap<LogId, LogOpening> = SortedMap::new();
-    for (id, rows) in &rows {
-        logs.insert(*id, LogOpening::from(RecoveredLog { rows: rows.clone(), tail: Vec::new() }));
+    let (mut logs, mut starts) = (SortedMap::new(), Vec::new());
+    for (log, rows) in rows {
+        let segment = last_base(&rows);
+        let opening = LogOpening::from(RecoveredLog { rows, tail: Vec::new() });
+        starts.push(match opening.checkpoint() {
+            Some(at) => Progress { log, at, or_else: Some(segment) },
+            None => Progress { log, at: segment, or_else: None },
+        });
+        logs.insert(log, opening);
     }
-    let scan = |id: LogId, chunks: Vec<Chunk>| {
+    let scan = |id: LogId, mut chunks: Vec<Chunk>| {
+        // The log keeps its last chunks, and they would keep their whole bundle in memory.
+        for chunk in &mut chunks {
+            chunk.bytes = bytes::Bytes::copy_from_slice(&chunk.bytes);
+        }
         if let Some(opening) = logs.get_mut(&id) {
-            opening.scan(id, chunks, now);
+            LogOpening::scan(opening, id, chunks, now);
         }
     };
-    read_last_segments(storage, &rows, scan).await?;
+    read_ends(storage, starts, scan).await?;
     Ok(Opened { meta, logs })
 }
 
@@ -89,58 +104,58 @@ pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, I
 pub async fn recovered(storage: &impl Storage) -> Result<Recovered, IoError> {
     let Inventory { meta, rows } = storage.inventory().await?;
     let mut tails: SortedMap<LogId, Vec<Chunk>> = SortedMap::new();
-    read_last_segments(storage, &rows, |id, chunks| tails.entry(id).or_default().extend(chunks)).await?;
+    let starts = rows.iter().map(|(log, rows)| Progress { log: *log, at: last_base(rows), or_else: None });
+    read_ends(storage, starts.collect(), |id, chunks| tails.entry(id).or_default().extend(chunks)).await?;
     let found = |(id, rows)| (id, RecoveredLog { rows, tail: tails.remove(&id).unwrap_or_default() });
     Ok(Recovered { meta, logs: rows.into_iter().map(found).collect() })
 }
 
-/// The progress of reading a log's last segment.
+fn last_base(rows: &[SegmentRow]) -> Offset {
+    rows.last().map_or(Offset::ZERO, |row| row.base)
+}
+
+/// The progress of reading a log to its end.
 struct Progress {
     log: LogId,
     at: Offset,
+    /// Where to begin instead, if no chunk begins at `at`.
+    or_else: Option<Offset>,
 }
 
-/// Passes on the chunks from each log's last row to its end, in slices. The chunks of a log come in order; slices of
+/// Passes on the chunks from each start to the end of its log, in slices. The chunks of a log come in order; slices of
 /// several logs alternate.
-async fn read_last_segments(
+async fn read_ends(
     storage: &impl Storage,
-    rows: &SortedMap<LogId, Vec<SegmentRow>>,
+    mut waiting: Vec<Progress>,
     mut take: impl FnMut(LogId, Vec<Chunk>),
 ) -> Result<(), IoError> {
-    let start = |(id, rows): (&LogId, &Vec<SegmentRow>)| {
-        let at = rows.last().map_or(Offset::ZERO, |row| row.base);
-        Progress { log: *id, at }
-    };
-    let mut waiting = rows.iter().map(start);
-    let mut reading: Vec<Progress> = Vec::new();
-    loop {
-        reading.extend(waiting.by_ref().take(OPENING_LOGS - reading.len()));
-        if reading.is_empty() {
-            return Ok(());
-        }
+    while !waiting.is_empty() {
+        let reading = waiting.split_off(waiting.len().saturating_sub(OPENING_LOGS));
         let bytes_max = OPENING_BYTES / reading.len();
         let reads = reading
             .iter()
             .zip(0..)
             .map(|(progress, io)| (IoId(io), IoOp::Read { log: progress.log, from: progress.at, bytes_max }));
         let results = storage.execute(reads.collect()).await;
-        let mut unfinished = Vec::new();
         for (mut progress, (_, result)) in reading.into_iter().zip(results) {
             let mut chunks = match result {
                 IoResult::Read(chunks) => chunks,
                 IoResult::Failed(error) => return Err(error),
                 IoResult::Done => unreachable!("a read gives chunks"),
             };
-            // The first chunk may begin before the requested offset.
+            // The first chunk may begin before the requested offset. It counts towards the read's limit all the same.
+            let is_all = change::size_of(&chunks) < bytes_max;
             chunks.retain(|chunk| chunk.base >= progress.at);
-            let Some(last) = chunks.last() else { continue };
-            let whole = chunks.iter().map(|chunk| chunk.bytes.len()).sum::<usize>() < bytes_max;
-            progress.at = last.base.plus(1);
-            take(progress.log, chunks);
-            if !whole {
-                unfinished.push(progress);
+            if let Some(at) = progress.or_else.take()
+                && chunks.first().is_none_or(|first| first.base != progress.at)
+            {
+                waiting.push(Progress { at, ..progress });
+            } else if let Some(last) = chunks.last() {
+                progress.at = last.base.plus(1);
+                take(progress.log, chunks);
+                waiting.extend(Some(progress).filter(|_| !is_all));
             }
         }
-        reading = unfinished;
     }
+    Ok(())
 }

@@ -1,19 +1,18 @@
 //! A storage in memory. It starts empty, and its contents are lost with it.
 
-use std::collections::BTreeMap;
-use std::ops::Bound;
-
 use bytes::Bytes;
 
+use super::change::{Change, NONE};
 use super::{Inventory, SyncStorage};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoOp, IoResult, Recovered, RecoveredLog, SegmentRow};
 
+/// Both lists ascend by base. The rows have the shape of chunks, so that they share the code.
 #[derive(Debug, Clone, Default)]
 struct StoredLog {
-    chunks: BTreeMap<Offset, Bytes>,
-    rows: BTreeMap<Offset, Bytes>,
+    chunks: Vec<Chunk>,
+    rows: Vec<Chunk>,
 }
 
 /// See the file's head.
@@ -28,47 +27,68 @@ impl MemoryStorage {
     pub fn execute(&mut self, op: IoOp) -> IoResult {
         match op {
             IoOp::Read { log, from, bytes_max } => return IoResult::Read(self.read(log, from, bytes_max)),
-            IoOp::Append { log, chunks, rows, .. } => self.logs.entry(log).or_default().put(chunks, rows),
-            IoOp::Truncate { log, to, keep, rows } => {
-                let log = self.logs.entry(log).or_default();
-                let from = keep.as_ref().map_or(to, |kept| kept.base.min(to));
-                log.chunks.retain(|base, _| *base < from);
-                log.rows.retain(|base, _| *base < to);
-                log.put(keep.into_iter().collect(), rows);
-            }
-            IoOp::Rewrite { log, from, to, chunks, rows, gone } => {
-                let log = self.logs.entry(log).or_default();
-                log.chunks.retain(|base, _| !(from..to).contains(base));
-                log.rows.retain(|base, _| !gone.contains(base));
-                log.put(chunks, rows);
-            }
-            IoOp::DeleteBefore { log, before } => {
-                let log = self.logs.entry(log).or_default();
-                log.chunks.retain(|base, _| *base >= before);
-                log.rows.retain(|base, _| *base >= before);
-            }
-            IoOp::DeleteLog { log } => {
-                self.logs.remove(&log);
-            }
-            IoOp::WriteMeta { key, value, .. } => {
-                self.meta.insert(key, value);
-            }
+            IoOp::WriteMeta { key, value, .. } => drop(self.meta.insert(key, value)),
+            op => Change::each_of(op, &mut |change| self.apply(change)),
         }
         IoResult::Done
+    }
+
+    /// Applies one change. A log that has no chunk and no row left is removed.
+    pub fn apply(&mut self, change: Change) {
+        let log = self.logs.entry(change.log).or_default();
+        for (stored, gone) in [(&mut log.chunks, change.chunks_gone), (&mut log.rows, change.rows_gone)] {
+            if !gone.is_empty() {
+                stored.drain(count_below(stored, gone.start)..count_below(stored, gone.end));
+            }
+        }
+        for chunk in change.chunks {
+            put(&mut log.chunks, chunk);
+        }
+        for SegmentRow { base, bytes } in change.rows {
+            put(&mut log.rows, Chunk { base, bytes });
+        }
+        if log.chunks.is_empty() && log.rows.is_empty() {
+            self.logs.remove(&change.log);
+        }
+    }
+
+    /// A change that puts all chunks and rows of a log.
+    pub(crate) fn contents(&self, log: LogId) -> Change {
+        let rows = self.logs.get(&log).map(|log| log.rows.iter().map(to_row).collect()).unwrap_or_default();
+        Change { chunks: self.chunks(log), rows, ..Change::deletion(log, NONE, NONE) }
+    }
+
+    /// The last chunk with a base below `end`.
+    pub(crate) fn below(&self, log: LogId, end: Offset) -> Option<Chunk> {
+        let chunks = &self.logs.get(&log)?.chunks;
+        chunks[..count_below(chunks, end)].last().cloned()
+    }
+
+    pub(crate) fn has_log(&self, log: LogId) -> bool {
+        self.logs.contains_key(&log)
+    }
+
+    pub(crate) fn log_count(&self) -> usize {
+        self.logs.len()
+    }
+
+    /// The logs that have a chunk or a row.
+    pub fn log_ids(&self) -> Vec<LogId> {
+        self.logs.keys().copied().collect()
     }
 
     /// The chunks that an `IoOp::Read` returns.
     pub fn read(&self, log: LogId, from: Offset, bytes_max: usize) -> Vec<Chunk> {
         let Some(log) = self.logs.get(&log) else { return Vec::new() };
-        let first = log.chunks.range(..=from).next_back().map_or(from, |(base, _)| *base);
+        let first = count_below(&log.chunks, Offset(from.0.saturating_add(1))).saturating_sub(1);
         let mut found = Vec::new();
         let mut size = 0;
-        for entry in log.chunks.range((Bound::Included(first), Bound::Unbounded)) {
+        for chunk in &log.chunks[first..] {
             if size >= bytes_max && found.len() >= 2 {
                 break;
             }
-            size += entry.1.len();
-            found.push(to_chunk(entry));
+            size += chunk.bytes.len();
+            found.push(chunk.clone());
         }
         found
     }
@@ -77,42 +97,41 @@ impl MemoryStorage {
     pub fn recovered(&self) -> Recovered {
         let mut logs = SortedMap::new();
         for (id, log) in &self.logs {
-            let active = log.rows.last_key_value().map_or(Offset(i64::MIN), |(base, _)| *base);
+            let active = log.rows.last().map_or(Offset(i64::MIN), |row| row.base);
             let found = RecoveredLog {
                 rows: log.rows.iter().map(to_row).collect(),
-                tail: log.chunks.range(active..).map(to_chunk).collect(),
+                tail: log.chunks[count_below(&log.chunks, active)..].to_vec(),
             };
-            if !found.rows.is_empty() || !found.tail.is_empty() {
-                logs.insert(*id, found);
-            }
+            logs.insert(*id, found);
         }
         Recovered { meta: self.meta.clone(), logs }
     }
 
     /// Size of all chunks, rows and small values in bytes.
     pub fn size_bytes(&self) -> usize {
-        let of_logs = self.logs.values().flat_map(|log| log.chunks.values().chain(log.rows.values()));
+        let of_logs =
+            self.logs.values().flat_map(|log| log.chunks.iter().chain(&log.rows)).map(|one| &one.bytes);
         of_logs.chain(self.meta.values()).map(Bytes::len).sum()
     }
 
     /// All chunks of a log, in order.
     pub fn chunks(&self, log: LogId) -> Vec<Chunk> {
-        self.logs.get(&log).map(|log| log.chunks.iter().map(to_chunk).collect()).unwrap_or_default()
+        self.logs.get(&log).map(|log| log.chunks.clone()).unwrap_or_default()
     }
 
     /// The last chunk of a log.
     pub fn last_chunk(&self, log: LogId) -> Option<Chunk> {
-        self.logs.get(&log)?.chunks.last_key_value().map(to_chunk)
+        self.logs.get(&log)?.chunks.last().cloned()
     }
 
     /// The base offset of a log's active segment.
     pub fn last_base(&self, log: LogId) -> Option<Offset> {
-        self.logs.get(&log)?.rows.keys().next_back().copied()
+        self.logs.get(&log)?.rows.last().map(|row| row.base)
     }
 
     /// The last row of a log.
     pub fn last_row(&self, log: LogId) -> Option<Bytes> {
-        self.logs.get(&log)?.rows.last_key_value().map(|(_, bytes)| bytes.clone())
+        self.logs.get(&log)?.rows.last().map(|row| row.bytes.clone())
     }
 
     /// The small value with this key.
@@ -127,21 +146,26 @@ impl SyncStorage for MemoryStorage {
     }
 
     fn inventory(&mut self) -> Inventory {
-        self.recovered().into()
+        let mut rows = SortedMap::new();
+        for (id, log) in &self.logs {
+            rows.insert(*id, log.rows.iter().map(to_row).collect());
+        }
+        Inventory { meta: self.meta.clone(), rows }
     }
 }
 
-impl StoredLog {
-    fn put(&mut self, chunks: Vec<Chunk>, rows: Vec<SegmentRow>) {
-        self.chunks.extend(chunks.into_iter().map(|chunk| (chunk.base, chunk.bytes)));
-        self.rows.extend(rows.into_iter().map(|row| (row.base, row.bytes)));
+fn count_below(stored: &[Chunk], end: Offset) -> usize {
+    stored.partition_point(|chunk| chunk.base < end)
+}
+
+fn put(stored: &mut Vec<Chunk>, chunk: Chunk) {
+    let at = count_below(stored, chunk.base);
+    match stored.get_mut(at) {
+        Some(old) if old.base == chunk.base => *old = chunk,
+        _ => stored.insert(at, chunk),
     }
 }
 
-fn to_chunk((base, bytes): (&Offset, &Bytes)) -> Chunk {
-    Chunk { base: *base, bytes: bytes.clone() }
-}
-
-fn to_row((base, bytes): (&Offset, &Bytes)) -> SegmentRow {
+fn to_row(Chunk { base, bytes }: &Chunk) -> SegmentRow {
     SegmentRow { base: *base, bytes: bytes.clone() }
 }

@@ -43,17 +43,23 @@ class Reader {
 function segmentRow(bytes) {
   const row = new Reader(bytes)
   const version = row.int(1)
-  if (version !== 3) return `segment row ${version}`
+  if (version !== 3 && version !== 4) return `segment row ${version}`
   const flags = row.take(61)[4]
   row.list(12)
   row.list(16)
   const producers = new Reader(row.take(row.int(4)))
   row.list(32)
+  if (version === 4) {
+    row.take(8)
+    row.list(1)
+  }
   if (producers.rest > 0) {
     for (let left = producers.int(4); left > 0; left--) producers.take(24 * producers.take(39)[38])
     producers.list(16)
   }
-  return flags < 8 && row.rest === 0 && producers.rest === 0 ? 'segment row 3' : 'segment row 3, with other fields'
+  return flags < 8 && row.rest === 0 && producers.rest === 0
+    ? `segment row ${version}`
+    : `segment row ${version}, with other fields`
 }
 
 /** The batches of a chunk (src/log/seal.rs), or of a metadata snapshot. */
@@ -100,9 +106,32 @@ function chunksOf(rows) {
   return chunks
 }
 
-function* formatsOfChunks(rows) {
+/** The chunks in a row, which may be a bundle (src/storage/bundle.rs). */
+function unbundled([log, bytes]) {
+  if (bytes.toString('latin1', 0, 4) !== '\xffBDL') return [[log, bytes]]
+  const bundle = new Reader(bytes.subarray(4))
+  const sizes = Array.from({ length: bundle.int(4) }, () => bundle.take(12).readUInt32BE(8))
+  bundle.take(4)
+  return sizes.map((size) => [log, bundle.take(size)])
+}
+
+/** What an entry of the journal puts (src/storage/journal/entry.rs), as `[log, bytes]`. */
+function entryOf(bytes) {
+  const contents = new Reader(bytes)
+  const list = new Reader(contents.take(4 + contents.int(4)).subarray(4))
+  const entry = { chunks: [], rows: [] }
+  while (list.rest > 0) {
+    const log = `${list.take(16).toString('hex')}-${list.int(4)}`
+    list.take(32 * list.int(1))
+    for (const puts of [entry.chunks, entry.rows])
+      for (let left = list.int(4); left > 0; left--) puts.push([log, contents.take(list.take(12).readUInt32BE(8))])
+  }
+  return { ...entry, format: contents.rest === 0 ? 'journal entry' : 'journal entry, with other fields' }
+}
+
+function* formatsOfChunks(chunks) {
   const names = new Map()
-  for (const [log, bytes] of chunksOf(rows)) {
+  for (const [log, bytes] of chunks) {
     const isSealed = bytes.subarray(-4).toString() === 'SEAL'
     const isMetadata = log.startsWith(METADATA)
     yield `${log === SNAPSHOTS ? 'metadata snapshot' : 'chunk'} ${isSealed ? 'with' : 'without'} a seal`
@@ -132,12 +161,15 @@ export function formatsOf(databases) {
   for (const { stores } of databases) {
     found.add(`stores: ${Object.keys(stores)}`)
     for (const [key, value] of stores.meta) found.add(metaValue(key, value))
-    for (const [[log], value] of stores.segments) {
-      const row = bytesOf(value)
+    const entries = chunksOf(stores.journal ?? []).map(([, bytes]) => entryOf(bytes))
+    for (const { format } of entries) found.add(format)
+    const rows = stores.segments.map(([[log], value]) => [log, bytesOf(value)])
+    for (const [log, row] of [...rows, ...entries.flatMap((entry) => entry.rows)])
       found.add(log === SNAPSHOTS ? `metadata snapshot ${row.readInt16BE()}: ${row.length} bytes` : segmentRow(row))
-    }
     for (const [key] of stores.chunks) found.add(`chunk key of ${key.length} parts`)
-    for (const format of formatsOfChunks(stores.chunks)) found.add(format)
+    const chunks = [...chunksOf(stores.chunks).flatMap(unbundled), ...entries.flatMap((entry) => entry.chunks)]
+    const [metadata, others] = [true, false].map((is) => chunks.filter(([log]) => log.startsWith(METADATA) === is))
+    for (const format of formatsOfChunks([...metadata, ...others])) found.add(format)
   }
   return [...found].sort()
 }

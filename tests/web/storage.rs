@@ -43,6 +43,15 @@ async fn indexeddb_keeps_every_rule_of_the_storage_contract() {
     subject.0.close();
 }
 
+/// Appends each chunk by itself, so that it has a row of its own.
+async fn append_each(db: &IndexedDb, log: LogId, chunks: &[Chunk]) {
+    for chunk in chunks {
+        let (chunks, rows) = (vec![chunk.clone()], Vec::new());
+        let append = IoOp::Append { log, chunks, rows, flush: false, claim: Claim::None };
+        assert_eq!(execute(db, append).await, IoResult::Done);
+    }
+}
+
 #[wasm_bindgen_test]
 async fn a_log_of_many_chunks_is_read_in_order_from_any_offset() {
     const NAME: &str = "test/many";
@@ -51,11 +60,7 @@ async fn a_log_of_many_chunks_is_read_in_order_from_any_offset() {
     let log = LogId::METADATA;
     let chunks: Vec<Chunk> =
         (0..100).map(|n| Chunk { base: Offset(n * 10), bytes: Bytes::from(vec![n as u8; 1000]) }).collect();
-    let rows = vec![SegmentRow { base: Offset(0), bytes: Bytes::from_static(b"row") }];
-    assert_eq!(
-        execute(&db, IoOp::Append { log, chunks, rows, flush: false, claim: Claim::None }).await,
-        IoResult::Done
-    );
+    append_each(&db, log, &chunks).await;
     let IoResult::Read(found) = execute(&db, IoOp::Read { log, from: Offset(455), bytes_max: 30_000 }).await
     else {
         panic!("a read gives chunks");
@@ -157,7 +162,7 @@ async fn put(db: &Rexie, store: &str, key: &JsValue, bytes: &[u8]) {
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
     let key = |base: i64| Array::of2(&log.to_string().into(), &JsValue::from_f64(base as f64));
-    for version in 1..=3 {
+    for version in 1..=4 {
         let name = format!("test/format-{version}");
         let old = database(&name, version).await;
         put(&old, "meta", &"name".into(), b"small").await;
@@ -195,7 +200,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         assert!(execute(&db, read).await == IoResult::Read(chunks), "format {version}");
         db.close();
         let ours = Rexie::builder(&name).build().await.unwrap();
-        assert_eq!(ours.version().unwrap(), 4, "it has our format's number now");
+        assert_eq!(ours.version().unwrap(), 5, "it has our format's number now");
         ours.close();
     }
 }
@@ -355,9 +360,7 @@ async fn a_read_keeps_to_its_limit_where_large_chunks_follow_small_ones() {
     let chunks = Vec::from_iter(
         bases.iter().map(|&base| Chunk { base: Offset(base), bytes: vec![7; size(base)].into() }),
     );
-    let append =
-        IoOp::Append { log, chunks: chunks.clone(), rows: Vec::new(), flush: false, claim: Claim::None };
-    assert_eq!(execute(&db, append).await, IoResult::Done);
+    append_each(&db, log, &chunks).await;
     for (bytes_max, count) in [(50_000, 13), (1 << 20, 53)] {
         for (bytes_max, count) in [(20, 2), (bytes_max, count)] {
             let found = execute(&db, IoOp::Read { log, from: Offset(0), bytes_max }).await;

@@ -9,6 +9,14 @@ use tabmq_protocol::messages::offset_for_leader_epoch_request::{
 use tabmq_protocol::messages::{FetchRequest, OffsetForLeaderEpochRequest};
 use tabmq_protocol::{ErrorCode, Response};
 
+/// Writes so much to another log that the earlier ones lose their oldest records from memory.
+fn displace_cache(cluster: &mut Cluster) {
+    let tp = cluster.create("later", &[1], 1);
+    for _ in 0..50 {
+        cluster.produce_and_wait(1, &tp, 1, &[&"x".repeat(1_000_000)]);
+    }
+}
+
 #[test]
 fn consumers_see_only_what_is_committed() {
     let mut cluster = Cluster::new(2);
@@ -173,6 +181,7 @@ fn records_that_are_not_in_memory_are_read_from_storage() {
     for _ in 0..12 {
         cluster.produce_and_wait(1, &tp, 1, &[&large]);
     }
+    displace_cache(&mut cluster);
     let fetch = cluster.consume(1, &tp, 0, 0);
     assert_eq!(cluster.fetched(fetch), None, "storage has not answered");
     cluster.run_for(2);
@@ -182,20 +191,21 @@ fn records_that_are_not_in_memory_are_read_from_storage() {
 }
 
 #[test]
-fn only_large_logs_share_the_memory() {
+fn one_busy_log_may_fill_the_cache_and_many_stay_within_it() {
     let mut cluster = Cluster::new(1);
-    let tp = cluster.create("t", &[1], 1);
-    let others: Vec<_> = (0..25).map(|n| cluster.create(&format!("other-{n}"), &[1], 1)).collect();
-    for _ in 0..6 {
-        cluster.produce_and_wait(1, &tp, 1, &[&"x".repeat(500_000)]);
+    let all: Vec<_> = (0..60).map(|n| cluster.create(&format!("t-{n}"), &[1], 1)).collect();
+    let large = "x".repeat(1_000_000);
+    for _ in 0..30 {
+        cluster.produce_and_wait(1, &all[0], 1, &[&large]);
     }
-    for (bytes, is_in_memory) in [(10, true), (100_000, false)] {
-        for other in &others {
-            cluster.produce_and_wait(1, other, 1, &[&"x".repeat(bytes)]);
-        }
-        let fetch = cluster.consume(1, &tp, 0, 0);
-        assert_eq!(cluster.fetched(fetch).is_some(), is_in_memory, "the others have {bytes} bytes");
+    let fetch = cluster.consume(1, &all[0], 0, 0);
+    assert!(cluster.fetched(fetch).is_some(), "all is in memory");
+    for tp in &all {
+        cluster.produce_and_wait(1, tp, 1, &[&large]);
     }
+    let fetches: Vec<_> = all.iter().map(|tp| cluster.consume(1, tp, 0, 0)).collect();
+    let in_memory = fetches.into_iter().filter(|fetch| cluster.fetched(*fetch).is_some()).count();
+    assert!((1..=33).contains(&in_memory), "{in_memory} MB");
 }
 
 #[test]
@@ -206,6 +216,7 @@ fn a_sequential_reader_waits_for_storage_once_and_gets_every_record_once() {
     for value in &wanted {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
+    displace_cache(&mut cluster);
     let (mut found, mut waited) = (Vec::new(), 0);
     while found.len() < wanted.len() {
         let fetch = cluster.consume(1, &tp, found.len() as i64, 0);
@@ -249,6 +260,7 @@ fn a_fetch_of_records_being_read_ahead_waits_for_that_read() {
     for value in &wanted {
         cluster.produce_and_wait(1, &tp, 1, &[value]);
     }
+    displace_cache(&mut cluster);
     let first = cluster.consume(1, &tp, 0, 0);
     cluster.run_for(2);
     assert!(values(&cluster.fetched(first).unwrap().records.unwrap()) == wanted[..2]);

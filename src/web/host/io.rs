@@ -1,8 +1,10 @@
 //! Runs a broker's storage operations, and watches the room in its storage.
 //!
-//! Operations wait in a queue: those that arrive during a transaction go into the next one together.
+//! Writes that arrive during a transaction go into the next one together. Reads run beside them (`storage::scheduler`).
+//! Between two transactions, and when nothing else is to do, the storage tidies up: it moves its journal and merges rows.
 
 use std::cell::{Cell, RefCell};
+use std::pin::Pin;
 
 use wasm_bindgen_futures::spawn_local;
 
@@ -11,6 +13,8 @@ use tabmq_broker::Input;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_replica::Space;
 use tabmq_storage::Storage;
+use tabmq_storage::journal::Due;
+use tabmq_storage::scheduler::{Run, Scheduler};
 
 use super::Inner;
 use super::page::Fence;
@@ -19,12 +23,22 @@ use crate::clock;
 
 /// While storage is full it is asked this often whether it has room again: in general, and after a deletion.
 const LOOK_FOR_ROOM_MS: (u32, u32) = (1000, 100);
+/// Storage is idle after this many ms without an operation.
+const IDLE_MS: u32 = 1000;
+/// Rows are merged only while this many bytes are free, because a browser frees the old rows late.
+const MERGING_ROOM_BYTES: f64 = 1024.0 * 1024.0 * 1024.0;
 
 /// The work that waits for the storage.
 #[derive(Default)]
 pub struct IoQueue {
-    queued: RefCell<Vec<(IoId, IoOp)>>,
-    running: Cell<bool>,
+    scheduler: RefCell<Scheduler>,
+    /// True while the task runs that writes and tidies up.
+    is_writing: Cell<bool>,
+    /// True during a merge, beside which nothing may be read.
+    is_merging: Cell<bool>,
+    activity: Cell<Activity>,
+    awaits_idle: Cell<bool>,
+    free_bytes: Cell<f64>,
     /// Storage is to be asked whether it has room.
     room_wanted: Cell<bool>,
     /// It will be, in a moment.
@@ -33,60 +47,154 @@ pub struct IoQueue {
     told_full: Cell<bool>,
 }
 
+/// Whether operations are being submitted.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Activity {
+    #[default]
+    Busy,
+    /// There was none since the timer for `IDLE_MS` was set.
+    Quiet,
+    Idle,
+}
+
 impl IoQueue {
     pub fn push(&self, io: IoId, op: IoOp) {
-        self.queued.borrow_mut().push((io, op));
+        self.scheduler.borrow_mut().push(io, op);
+        self.activity.set(Activity::Busy);
     }
 
     pub fn is_running(&self) -> bool {
-        self.running.get()
+        self.is_writing.get() || self.scheduler.borrow().is_reading()
     }
 }
 
 impl Inner {
+    /// Begins what may begin.
     pub(super) fn run_io(&self) {
-        if self.io.running.get() || (self.io.queued.borrow().is_empty() && !self.io.room_wanted.get()) {
+        let io = &self.io;
+        let Some(inner) = self.this.upgrade().filter(|_| !self.fenced.get()) else { return };
+        let reads = if io.is_merging.get() { Vec::new() } else { io.scheduler.borrow_mut().take_reads() };
+        if let Some(&(first, _)) = reads.first() {
+            let inner = inner.clone();
+            spawn_local(async move {
+                let results = inner.execute(reads).await;
+                inner.io.scheduler.borrow_mut().reads_ended(first);
+                inner.complete(results);
+                inner.task_ended();
+            });
+        }
+        let tidies = io.room_wanted.get() || io.activity.get() == Activity::Idle;
+        if !io.is_writing.get() && (tidies || io.scheduler.borrow().may_write()) {
+            io.is_writing.set(true);
+            spawn_local(async move {
+                inner.write_and_tidy().await;
+                inner.io.is_writing.set(false);
+                inner.await_idle();
+                inner.task_ended();
+            });
+        }
+    }
+
+    /// Boxed, so that the wasm has its code once.
+    fn execute(&self, run: Run) -> Pin<Box<dyn Future<Output = Vec<(IoId, IoResult)>> + '_>> {
+        Box::pin(self.store.execute(run))
+    }
+
+    async fn write_and_tidy(&self) {
+        let io = &self.io;
+        // After a step that has failed, the next one waits for a write.
+        let mut may_tidy = true;
+        while !self.fenced.get() {
+            if io.room_wanted.take() {
+                self.store.look_for_room().await;
+                self.tell_space();
+            }
+            let is_behind = may_tidy && self.due() == Due::Now;
+            let writes = if is_behind { Vec::new() } else { io.scheduler.borrow_mut().take_writes() };
+            let wrote = !writes.is_empty();
+            if wrote {
+                let results = self.execute(writes).await;
+                io.scheduler.borrow_mut().writes_ended();
+                self.complete(results);
+            }
+            may_tidy = (may_tidy || wrote) && self.tidy().await;
+            if !wrote && !may_tidy && !io.scheduler.borrow().may_write() {
+                break;
+            }
+        }
+    }
+
+    fn due(&self) -> Due {
+        match &self.store {
+            Store::IndexedDb(db) if !self.stopping.get() && !self.fenced.get() => db.due(),
+            _ => Due::Never,
+        }
+    }
+
+    fn may_merge(&self) -> bool {
+        let has_room = self.io.free_bytes.get() >= MERGING_ROOM_BYTES;
+        matches!(&self.store, Store::IndexedDb(db) if db.may_merge() && has_room && !self.stopping.get())
+    }
+
+    /// Does one step, if one is due. True if it has succeeded.
+    async fn tidy(&self) -> bool {
+        let (Store::IndexedDb(db), io) = (&self.store, &self.io) else { return false };
+        let is_idle = io.activity.get() == Activity::Idle && !io.scheduler.borrow().is_reading();
+        if self.due() >= if is_idle { Due::WhenIdle } else { Due::Soon } {
+            return db.move_some().await;
+        }
+        io.is_merging.set(is_idle && self.may_merge());
+        let merged = io.is_merging.get() && db.merge_some().await;
+        io.is_merging.set(false);
+        merged
+    }
+
+    /// Sets a timer if something is left for an idle storage.
+    fn await_idle(&self) {
+        let io = &self.io;
+        if io.activity.get() == Activity::Idle {
+            io.activity.set(Activity::Busy);
+        } else if (self.due() > Due::Never || self.may_merge()) && !io.awaits_idle.replace(true) {
+            io.activity.set(Activity::Quiet);
+            self.after(IDLE_MS, |inner| {
+                inner.io.awaits_idle.set(false);
+                if inner.io.activity.get() == Activity::Quiet {
+                    inner.io.activity.set(Activity::Idle);
+                    inner.run_io();
+                } else {
+                    inner.await_idle();
+                }
+            });
+        }
+    }
+
+    /// Passes results to the broker, unless its storage is lost.
+    fn complete(&self, results: Vec<(IoId, IoResult)>) {
+        if self.fenced.get() {
             return;
         }
-        self.io.running.set(true);
-        let Some(inner) = self.this.upgrade() else { return };
-        spawn_local(async move {
-            loop {
-                if inner.io.room_wanted.take() {
-                    inner.store.look_for_room().await;
-                    if inner.ending.get() {
-                        return inner.let_go();
-                    }
-                    inner.tell_space();
-                }
-                let ops = std::mem::take(&mut *inner.io.queued.borrow_mut());
-                if ops.is_empty() {
-                    break;
-                }
-                let results = inner.store.execute(ops).await;
-                if inner.ending.get() {
-                    return inner.let_go();
-                }
-                if inner.store.is_lost() {
-                    return inner.fence(Fence::OtherOwner);
-                }
-                if results.iter().any(|(_, result)| *result == IoResult::Failed(IoError::Deleted)) {
-                    return inner.fence(Fence::DataDeleted);
-                }
-                inner.tell_space();
-                for (io, result) in results {
-                    inner.give(Input::Completed { io, result });
-                }
-            }
-            inner.io.running.set(false);
-            inner.carry_out();
-        });
+        if self.store.is_lost() {
+            return self.fence(Fence::OtherOwner);
+        }
+        if results.iter().any(|(_, result)| matches!(result, IoResult::Failed(IoError::Deleted))) {
+            return self.fence(Fence::DataDeleted);
+        }
+        self.tell_space();
+        self.turn(|broker, now| broker.handle_completed(now, results));
+    }
+
+    fn task_ended(&self) {
+        if !self.fenced.get() {
+            self.carry_out();
+        } else if self.ending.get() && !self.io.is_running() {
+            self.let_go();
+        }
     }
 
     /// Tells the page when storage is full, and when it has room again; until then it is asked every second.
     fn tell_space(&self) {
         let full = self.store.is_full();
-        if self.io.told_full.replace(full) != full {
+        if !self.fenced.get() && self.io.told_full.replace(full) != full {
             let event = if full { ClusterEvent::StorageFull } else { ClusterEvent::StorageHasRoom };
             self.page.push_event(clock::now(), event, None);
             self.schedule_events();
@@ -119,6 +227,7 @@ impl Inner {
         let (Store::IndexedDb(_), Some(inner)) = (&self.store, self.this.upgrade()) else { return };
         spawn_local(async move {
             if let Ok((quota, usage)) = storage_estimate().await {
+                inner.io.free_bytes.set(quota - usage);
                 let space =
                     Space { total_bytes: quota as i64, usable_bytes: (quota - usage).max(0.0) as i64 };
                 inner.give(Input::Measured(space));

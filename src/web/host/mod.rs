@@ -20,7 +20,7 @@ use web_sys::MessagePort;
 use tabmq_base::config::BrokerConfig;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::Duration;
+use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::{Broker, Conn, Input, Output};
 use tabmq_effects::Lane;
@@ -41,6 +41,11 @@ const EVENTS_EVERY_MS: u32 = 16;
 /// Time between two reports of metrics to the page, while the broker is active.
 const METRICS_EVERY_MS: u32 = 500;
 
+/// The same while it only exchanges heartbeats and empty fetches.
+const IDLE_METRICS_EVERY: Duration = Duration::from_secs(5);
+/// A little more than the time over which the page calculates rates (`www/sdk/events/metrics.js`).
+const RATES_WINDOW: Duration = Duration::from_secs(3);
+
 /// The size of the storage is measured once per this number of metrics reports.
 const REPORTS_A_MEASUREMENT: u32 = 20;
 
@@ -59,6 +64,11 @@ struct Inner {
     timer: Rc<Timer>,
     page: Page,
     metrics_scheduled: Cell<bool>,
+    /// True if a client, an event or storage has kept the broker busy in this turn.
+    is_active: Cell<bool>,
+    /// Until then reports follow each other although it is idle, so that the page's rates fall to zero.
+    reports_until: Cell<Instant>,
+    reported_at: Cell<Instant>,
     reports: Cell<u32>,
     stopping: Cell<bool>,
     /// True once another owner has the storage, or `end` was called. From then on the broker does nothing and sends
@@ -93,6 +103,9 @@ impl BrokerHost {
             timer: Timer::new(this, |inner: &Inner| inner.give(Input::Tick)),
             page: Page::new(post),
             metrics_scheduled: Cell::new(false),
+            is_active: Cell::new(true),
+            reports_until: Cell::new(Instant(0)),
+            reported_at: Cell::new(Instant(0)),
             reports: Cell::new(0),
             stopping: Cell::new(false),
             fenced: Cell::new(false),
@@ -199,12 +212,18 @@ impl BrokerHost {
 
 impl Inner {
     fn give(&self, input: Input) {
+        let is_housekeeping = matches!(input, Input::Tick | Input::Frame { from: Conn::Peer { .. }, .. });
+        self.is_active.set(self.is_active.get() || !is_housekeeping);
+        self.turn(|broker, now| broker.handle(now, input));
+    }
+
+    fn turn(&self, handle: impl FnOnce(&mut Broker, Instant)) {
         if self.fenced.get() {
             return;
         }
         let counts_time = self.broker.borrow().counts_time();
         let begun = if counts_time { clock::now_ms() } else { 0.0 };
-        self.broker.borrow_mut().handle(clock::now(), input);
+        handle(&mut self.broker.borrow_mut(), clock::now());
         self.carry_out();
         if counts_time {
             let took = Duration::from_secs_f64((clock::now_ms() - begun).max(0.0) / 1000.0);
@@ -227,9 +246,13 @@ impl Inner {
                 Output::Send { to, bytes } => self.send(to, &bytes),
                 Output::Close(Conn::Client(number)) => self.clients.close(number),
                 Output::Close(Conn::Peer { .. }) => {}
-                Output::Submit { io, op } => self.io.push(io, op),
+                Output::Submit { io, op } => {
+                    self.is_active.set(true);
+                    self.io.push(io, op);
+                }
                 Output::Event(ClusterEvent::ReadyToStop) => self.stopping.set(true),
                 Output::Event(event) => {
+                    self.is_active.set(true);
                     let coded = self.broker.borrow().code_of(&event);
                     self.page.push_event(now, event, coded);
                 }
@@ -242,7 +265,7 @@ impl Inner {
         self.clients.report_read(|conn| self.broker.borrow().is_behind(conn));
         self.run_io();
         self.schedule_events();
-        self.schedule_metrics();
+        self.schedule_metrics(now);
         if self.stopping.get() && !self.io.is_running() {
             self.page.flush_events();
             self.page.post_type("stopped");
@@ -267,18 +290,26 @@ impl Inner {
 
     fn schedule_events(&self) {
         if self.page.begin_flush() {
-            self.after(EVENTS_EVERY_MS, |inner| inner.page.flush_events());
+            self.after(EVENTS_EVERY_MS, |inner| {
+                inner.page.flush_due_events(clock::now());
+                inner.schedule_events();
+            });
         }
     }
 
-    fn schedule_metrics(&self) {
-        if !self.metrics_scheduled.replace(true) {
+    fn schedule_metrics(&self, now: Instant) {
+        if self.is_active.take() {
+            self.reports_until.set(now + RATES_WINDOW);
+        }
+        let is_due = now < self.reports_until.get() || now >= self.reported_at.get() + IDLE_METRICS_EVERY;
+        if is_due && !self.metrics_scheduled.replace(true) {
             self.after(METRICS_EVERY_MS, Inner::report_metrics);
         }
     }
 
     fn report_metrics(&self) {
         self.metrics_scheduled.set(false);
+        self.reported_at.set(clock::now());
         if self.reports.replace(self.reports.get() + 1).is_multiple_of(REPORTS_A_MEASUREMENT) {
             self.measure();
         }

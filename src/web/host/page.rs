@@ -9,10 +9,15 @@ use wasm_bindgen::JsValue;
 use tabmq_base::coded::Coded;
 use tabmq_base::event::{ClusterEvent, StateKey};
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Duration, Instant};
 
 /// A page of wasm memory.
 const PAGE_BYTES: f64 = 65536.0;
+
+/// After a message with more events than this, frequent ones wait: a ms for each further one, up to `PAUSE_MS_MAX`. With a
+/// thousand busy partitions they would take more time than the records.
+const EVENTS_AT_ONCE: usize = 64;
+const PAUSE_MS_MAX: usize = 500;
 
 thread_local! {
     /// The function that reports a panic to the page. It is here because a panic hook can't hold a JavaScript function.
@@ -44,10 +49,22 @@ impl Page {
         self.events.borrow_mut().push(now, event, coded);
     }
 
-    /// True once for the events that are kept: the caller must then schedule `flush_events`.
+    /// True once for the events that are kept: the caller must then schedule `flush_due_events`.
     pub fn begin_flush(&self) -> bool {
         let mut events = self.events.borrow_mut();
         !events.events.is_empty() && !std::mem::replace(&mut events.scheduled, true)
+    }
+
+    /// Sends the events, unless all are frequent and have to wait.
+    pub fn flush_due_events(&self, now: Instant) {
+        let mut buffer = self.events.borrow_mut();
+        buffer.scheduled = false;
+        if buffer.has_discrete || now >= buffer.paused_until {
+            let pause_ms = buffer.latest.len().saturating_sub(EVENTS_AT_ONCE).min(PAUSE_MS_MAX);
+            buffer.paused_until = now + Duration::from_millis(pause_ms as u64);
+            drop(buffer);
+            self.flush_events();
+        }
     }
 
     pub fn flush_events(&self) {
@@ -132,12 +149,16 @@ struct EventBuffer {
     /// `None` in place of an event that a later one with the same key has replaced.
     events: Vec<Option<(Instant, ClusterEvent, Option<Coded>)>>,
     latest: SortedMap<StateKey, usize>,
+    has_discrete: bool,
+    paused_until: Instant,
     scheduled: bool,
 }
 
 impl EventBuffer {
     fn push(&mut self, now: Instant, event: ClusterEvent, coded: Option<Coded>) {
-        if let Some(key) = event.state_key()
+        let key = event.state_key();
+        self.has_discrete |= key.is_none();
+        if let Some(key) = key
             && let Some(replaced) = self.latest.insert(key, self.events.len())
             && let Some(place) = self.events.get_mut(replaced)
         {
@@ -147,7 +168,7 @@ impl EventBuffer {
     }
 
     fn take(&mut self) -> impl Iterator<Item = (Instant, ClusterEvent, Option<Coded>)> + use<> {
-        self.scheduled = false;
+        self.has_discrete = false;
         self.latest.clear();
         std::mem::take(&mut self.events).into_iter().flatten()
     }

@@ -16,10 +16,13 @@ pub const SEGMENTS: &str = "segments";
 /// Runs of whole record batches, by log and base offset.
 pub const CHUNKS: &str = "chunks";
 
+/// The entries of the journal, with keys like those of chunks.
+pub const JOURNAL: &str = "journal";
+
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.
-const STEPS: [Step; 4] = [to_1, to_2, to_3, to_4];
+const STEPS: [Step; 5] = [to_1, to_2, to_3, to_4, to_5];
 
 /// The current version.
 pub const VERSION: u32 = STEPS.len() as u32;
@@ -52,4 +55,9 @@ fn to_3(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
 /// cluster's settings. Existing rows can still be read. Some databases of version 3 have such rows, too.
 fn to_4(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
+}
+
+/// Creates the journal's store. From here on a row of chunks may be a bundle, and a segment row may have a checkpoint.
+fn to_5(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
+    database.create_object_store(JOURNAL).map(drop)
 }

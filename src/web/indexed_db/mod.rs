@@ -4,7 +4,8 @@
 //! store     key              value
 //! meta      key              Uint8Array
 //! segments  [log, base]      Uint8Array: one row per segment
-//! chunks    see `rows`       Uint8Array: a run of whole record batches, or a piece of it
+//! chunks    see `rows`       Uint8Array: a run of whole record batches, or a piece of it; or a bundle of such chunks
+//! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), or a piece of it
 //! ```
 //!
 //! `log` is the text of a `LogId`. Consecutive writes, of all logs, share a transaction (group commit), and so do
@@ -13,6 +14,7 @@
 
 mod catalog;
 mod connection;
+mod database;
 mod garbage;
 mod migrations;
 mod reading;
@@ -25,21 +27,18 @@ mod webkit;
 use std::cell::{Cell, RefCell};
 
 use gloo_timers::future::TimeoutFuture;
-use rexie::{KeyRange, ObjectStore, Rexie, Store, Transaction, TransactionMode};
-use wasm_bindgen::JsValue;
-use web_sys::IdbTransaction;
 
-use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::types::{LogId, Offset};
-use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult, SegmentRow};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::LogId;
+use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
+use tabmq_storage::database::Read;
+use tabmq_storage::journal::{Due, Journal};
 use tabmq_storage::space::{Remedy, Space};
 use tabmq_storage::{Inventory, Storage};
 
-use connection::{Connection, Mode, delete_database, io_error};
-use migrations::{CHUNKS, META, SEGMENTS, VERSION};
-use reading::{Reading, RowSize};
+use connection::{Connection, delete_database};
+use database::Stores;
 use reclaiming::{Reclaiming, count_anew};
-use rows::{bytes_of, key_of, log_key, range, rows_of, span, value_of};
 use turns::Turns;
 
 pub use reserve::Reserve;
@@ -53,14 +52,10 @@ const LOOK_WAIT_MS: u32 = 200;
 /// The database of one broker.
 pub struct IndexedDb {
     name: String,
-    connection: Connection,
-    /// `None` if the database was opened without an owner. Then nobody can take it over.
-    turns: Option<Turns>,
-    abort_next: Cell<bool>,
+    stores: Stores,
+    journal: Journal,
     /// Logs whose last write failed. They refuse appends until a truncation succeeds.
     poisoned: RefCell<SortedSet<LogId>>,
-    /// The mean row size of each log, from its last read.
-    row_sizes: RefCell<SortedMap<LogId, RowSize>>,
     reserve: Option<Reserve>,
     space: Cell<Space>,
     reclaiming: Reclaiming,
@@ -93,11 +88,9 @@ impl Storage for IndexedDb {
     }
 
     async fn inventory(&self) -> Result<Inventory, IoError> {
-        // A short-lived connection of its own, because rexie does not close it when a newer version wants to migrate.
-        let db = rexie(&self.name).await?;
-        let inventory = read_inventory(&db).await;
-        db.close();
-        inventory
+        let mut inventory = self.stores.inventory().await?;
+        self.journal.complete(&self.stores, &mut inventory).await?;
+        Ok(inventory)
     }
 }
 
@@ -106,11 +99,9 @@ impl IndexedDb {
     pub async fn open(name: &str) -> Result<IndexedDb, IoError> {
         Ok(IndexedDb {
             name: name.to_owned(),
-            connection: Connection::open(name).await?,
-            turns: None,
-            abort_next: Cell::new(false),
+            stores: Stores::new(Connection::open(name).await?),
+            journal: Journal::default(),
             poisoned: RefCell::default(),
-            row_sizes: RefCell::default(),
             reserve: None,
             space: Cell::default(),
             reclaiming: Reclaiming::default(),
@@ -127,8 +118,8 @@ impl IndexedDb {
         let mut db = IndexedDb::open(name).await?;
         db.reserve = reserve;
         let mut tries = Tries::default();
-        db.turns = loop {
-            match Turns::begin(&db.connection, epoch).await {
+        db.stores.turns = loop {
+            match Turns::begin(db.connection(), epoch).await {
                 Err(IoError::QuotaExceeded) if db.make_room(&mut tries).await => {}
                 begun => break Some(begun?),
             }
@@ -196,7 +187,7 @@ impl IndexedDb {
 
     /// False when there is nothing to give back any more.
     async fn reclaim(&self) -> bool {
-        self.reclaiming.is_under_way() && self.reclaiming.step(&self.connection, &self.name).await.is_ok()
+        self.reclaiming.is_under_way() && self.reclaiming.step(self.connection(), &self.name).await.is_ok()
     }
 
     /// True while the browser is being made to give back the space of what was deleted: room may be there soon.
@@ -206,11 +197,11 @@ impl IndexedDb {
 
     /// True once another owner, or a restarted worker of the same broker, has the database. Writes have no effect any more.
     pub fn is_lost(&self) -> bool {
-        self.turns.as_ref().is_some_and(Turns::are_lost)
+        self.stores.turns.as_ref().is_some_and(Turns::are_lost)
     }
 
     fn connection(&self) -> &Connection {
-        &self.connection
+        &self.stores.connection
     }
 
     /// Deletes the database `name`.
@@ -220,12 +211,41 @@ impl IndexedDb {
 
     /// Closes the connection, so that the database can be deleted or opened elsewhere.
     pub fn close(&self) {
-        self.connection.close();
+        self.connection().close();
     }
 
     /// Makes the next write's transaction fail. For tests.
     pub fn abort_next_write(&self) {
-        self.abort_next.set(true);
+        self.stores.abort_next.set(true);
+    }
+
+    /// How soon `move_some` is needed. While the storage is full, a move must free space.
+    pub fn due(&self) -> Due {
+        match self.is_full() {
+            false => self.journal.due(),
+            true if self.journal.frees_space() => Due::Soon,
+            true => Due::Never,
+        }
+    }
+
+    /// Moves a part of the journal into the logs; not while writes are under way. False if that has failed.
+    pub async fn move_some(&self) -> bool {
+        let moved = self.journal.step(&self.stores).await;
+        if moved == Ok(true) && self.is_full() {
+            self.reclaiming.remember_log(tabmq_storage::journal::ENTRIES);
+            self.reclaim().await;
+        }
+        moved.is_ok()
+    }
+
+    /// True if `merge_some` has something to do.
+    pub fn may_merge(&self) -> bool {
+        !self.is_full() && self.journal.may_merge()
+    }
+
+    /// Makes one large row of a closed segment; not while operations are under way. False if that has failed.
+    pub async fn merge_some(&self) -> bool {
+        self.journal.merge(&self.stores).await.is_ok()
     }
 
     async fn write_run(&self, run: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
@@ -236,7 +256,9 @@ impl IndexedDb {
             }
             let (refused, poisoned) = self.refusals(&run);
             let taken = run.iter().zip(&refused).filter(|(_, refused)| refused.is_none());
-            let outcome = self.write(taken.map(|((_, op), _)| op)).await;
+            let taken: Vec<&IoOp> = taken.map(|((_, op), _)| op).collect();
+            let outcome =
+                if taken.is_empty() { Ok(()) } else { self.journal.write(&self.stores, &taken).await };
             if outcome == Err(IoError::QuotaExceeded) && self.make_room(&mut tries).await {
                 continue;
             }
@@ -283,164 +305,22 @@ impl IndexedDb {
         (refusals, poisoned)
     }
 
-    async fn write(&self, ops: impl Iterator<Item = &IoOp>) -> Result<(), IoError> {
-        let ops: Vec<&IoOp> = ops.collect();
-        if ops.is_empty() {
-            return Ok(());
-        }
-        // Uses as few stores as possible: if a worker ends during the transaction, only these are blocked.
-        let only_meta = ops.iter().all(|op| op.log().is_none());
-        let only_chunks = ops.iter().all(|op| matches!(op, IoOp::Append { rows, .. } if rows.is_empty()));
-        let stores: &[&str] = match (only_meta, only_chunks) {
-            (true, _) => &[META],
-            (_, true) if self.turns.is_none() => &[CHUNKS],
-            (_, true) => &[META, CHUNKS],
-            _ => &[META, SEGMENTS, CHUNKS],
-        };
-        let strict = ops.iter().any(|op| op.flushes());
-        let abort = self.abort_next.take();
-        let requests = |transaction: &IdbTransaction| {
-            self.turns.iter().try_for_each(|turns| turns.take(transaction))?;
-            ops.iter().try_for_each(|op| put(transaction, op))?;
-            if abort { transaction.abort() } else { Ok(()) }
-        };
-        let Some(turns) = &self.turns else {
-            return self.connection.transact(stores, Mode::Write { strict }, requests).await;
-        };
-        turns.prepare(&self.connection).await?;
-        let outcome = self.connection.transact(stores, turns.mode(strict), requests).await;
-        turns.taken(&self.connection, outcome).await
-    }
-
-    /// The reads of a run share transactions until each is complete.
     async fn read_run(&self, run: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
-        let known = self.row_sizes.borrow().clone();
-        let mut reads: Vec<Reading> = run.iter().map(|(_, op)| Reading::new(op, &known)).collect();
-        let mut failure = None;
-        while failure.is_none() && reads.iter().any(Reading::wants_more) {
-            let requests = |transaction: &IdbTransaction| {
-                let chunks = transaction.object_store(CHUNKS)?;
-                reads.iter_mut().try_for_each(|read| read.ask(&chunks))
-            };
-            failure = match self.connection.transact(&[CHUNKS], Mode::Read, requests).await {
-                Ok(()) => reads.iter_mut().find_map(|read| read.take().err()),
-                Err(error) => Some(error),
-            };
+        let mut reads = Vec::new();
+        for (_, op) in &run {
+            if let IoOp::Read { log, from, bytes_max } = *op {
+                reads.push(Read { log, from, bytes_max });
+            }
         }
-        self.row_sizes.borrow_mut().extend(reads.iter().filter_map(Reading::row_size));
-        let result = |read: Reading| match &failure {
-            Some(error) => IoResult::Failed(error.clone()),
-            None => IoResult::Read(read.finish()),
+        let mut found = self.journal.read(&self.stores, &reads).await.map(Vec::into_iter);
+        let mut result = || match &mut found {
+            Ok(found) => IoResult::Read(found.next().unwrap_or_default()),
+            Err(error) => IoResult::Failed(error.clone()),
         };
-        run.into_iter().zip(reads).map(|((id, _), read)| (id, result(read))).collect()
+        run.iter().map(|(id, _)| (*id, result())).collect()
     }
-}
-
-async fn read_inventory(db: &Rexie) -> Result<Inventory, IoError> {
-    let transaction = db.transaction(&[META, SEGMENTS], TransactionMode::ReadOnly).map_err(io_error)?;
-    let mut inventory = Inventory::default();
-    for (key, value) in entries(&store(&transaction, META)?).await? {
-        if let Some(key) = key.as_string() {
-            inventory.meta.insert(key, bytes_of(&value));
-        }
-    }
-    for (key, value) in entries(&store(&transaction, SEGMENTS)?).await? {
-        if let Some((log, base)) = log_key(&key) {
-            let rows = inventory.rows.entry(log).or_default();
-            rows.push(SegmentRow { base, bytes: bytes_of(&value) });
-        }
-    }
-    Ok(inventory)
-}
-
-fn text(error: &IoError) -> JsValue {
-    JsValue::from_str(&format!("{error:?}"))
-}
-
-/// Opens an existing database of the current version.
-async fn rexie(name: &str) -> Result<Rexie, IoError> {
-    Rexie::builder(name)
-        .version(VERSION)
-        .add_object_store(ObjectStore::new(META))
-        .add_object_store(ObjectStore::new(SEGMENTS))
-        .add_object_store(ObjectStore::new(CHUNKS))
-        .build()
-        .await
-        .map_err(io_error)
 }
 
 fn is_read(op: &IoOp) -> bool {
     matches!(op, IoOp::Read { .. })
-}
-
-/// Makes the requests of one operation. The end of the transaction shows whether they succeed.
-fn put(transaction: &IdbTransaction, op: &IoOp) -> Result<(), JsValue> {
-    let delete = |name: &str, range: Result<KeyRange, IoError>| {
-        let range: JsValue = range.map_err(|error| text(&error))?.into();
-        transaction.object_store(name)?.delete(&range).map(drop)
-    };
-    match op {
-        IoOp::WriteMeta { key, value, .. } => {
-            let store = transaction.object_store(META)?;
-            store.put_with_key(&value_of(value), &JsValue::from_str(key)).map(drop)
-        }
-        IoOp::Append { log, chunks, rows, .. } => put_all(transaction, *log, chunks, rows),
-        IoOp::Truncate { log, to, keep, rows } => {
-            // Also deletes the old rows of the chunk to keep: there may have been more pieces.
-            delete(CHUNKS, range(*log, keep.as_ref().map_or(*to, |kept| kept.base.min(*to))))?;
-            delete(SEGMENTS, range(*log, *to))?;
-            put_all(transaction, *log, keep.as_slice(), rows)
-        }
-        IoOp::Rewrite { log, from, to, chunks, rows, gone } => {
-            // IndexedDB refuses an empty key range.
-            if from < to {
-                delete(CHUNKS, span(*log, *from, *to))?;
-            }
-            for base in gone {
-                transaction.object_store(SEGMENTS)?.delete(&key_of(*log, *base))?;
-            }
-            put_all(transaction, *log, chunks, rows)
-        }
-        IoOp::DeleteBefore { log, before } => {
-            delete(CHUNKS, span(*log, Offset::ZERO, *before))?;
-            delete(SEGMENTS, span(*log, Offset::ZERO, *before))
-        }
-        IoOp::DeleteLog { log } => {
-            delete(CHUNKS, range(*log, Offset::ZERO))?;
-            delete(SEGMENTS, range(*log, Offset::ZERO))
-        }
-        IoOp::Read { .. } => unreachable!("a read is not written"),
-    }
-}
-
-fn put_all(
-    transaction: &IdbTransaction,
-    log: LogId,
-    chunks: &[Chunk],
-    rows: &[SegmentRow],
-) -> Result<(), JsValue> {
-    if !chunks.is_empty() {
-        let store = transaction.object_store(CHUNKS)?;
-        for (key, value) in chunks.iter().flat_map(|chunk| rows_of(log, chunk)) {
-            store.put_with_key(&value, &key)?;
-        }
-    }
-    if !rows.is_empty() {
-        let store = transaction.object_store(SEGMENTS)?;
-        for row in rows {
-            store.put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;
-        }
-    }
-    Ok(())
-}
-
-fn store(transaction: &Transaction, name: &str) -> Result<Store, IoError> {
-    transaction.store(name).map_err(io_error)
-}
-
-/// All keys and values, ascending. Uses two bulk requests, because a cursor needs a round trip per record.
-async fn entries(store: &Store) -> Result<Vec<(JsValue, JsValue)>, IoError> {
-    let (keys, values) = (store.get_all_keys(None, None), store.get_all(None, None));
-    let (keys, values) = (keys.await.map_err(io_error)?, values.await.map_err(io_error)?);
-    Ok(keys.into_iter().zip(values).collect())
 }

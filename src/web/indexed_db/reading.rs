@@ -2,14 +2,14 @@
 
 use js_sys::Array;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{IdbCursor, IdbCursorDirection, IdbObjectStore, IdbRequest};
+use web_sys::{IdbCursor, IdbCursorDirection, IdbRequest, IdbTransaction};
 
-use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{LogId, Offset};
-use tabmq_log::io::{Chunk, IoError, IoOp};
+use tabmq_log::io::{Chunk, IoError};
+use tabmq_storage::database::Read;
 
 use super::connection::thrown;
-use super::rows::{Assembly, log_key, page, span};
+use super::rows::{Assembly, log_key, page, span, store_of};
 
 /// Maximum number of rows per request.
 const PAGE_ROWS_MAX: usize = 1024;
@@ -63,12 +63,10 @@ struct Requests {
 }
 
 impl Reading {
-    /// `row_sizes`: the mean row size of each log, from its last read.
-    pub fn new(op: &IoOp, row_sizes: &SortedMap<LogId, RowSize>) -> Reading {
-        let IoOp::Read { log, from, bytes_max } = op else { unreachable!("only reads are read") };
-        // Enough rows for `bytes_max`. If the row size is unknown, the two that are needed in any case.
-        let size = row_sizes.get(log);
-        let page = size.map_or(2, |size| (bytes_max / size.bytes).clamp(2, PAGE_ROWS_MAX));
+    /// `size`: the mean row size of the log, from its last read.
+    pub fn new(Read { log, from, bytes_max }: &Read, size: Option<&RowSize>) -> Reading {
+        // Enough rows for `bytes_max`. If the row size is unknown, two: fewer show that the log ends.
+        let page = size.map_or(2, |size| bytes_max.div_ceil(size.bytes).clamp(1, PAGE_ROWS_MAX));
         Reading {
             log: *log,
             from: *from,
@@ -88,18 +86,18 @@ impl Reading {
         }
     }
 
-    /// True until the read has `bytes_max` bytes, and at least two chunks.
+    /// True until the read has `bytes_max` bytes from `from` on, and the row before.
     pub fn wants_more(&self) -> bool {
         self.floor != Floor::Read || !(self.at_end || self.has_enough())
     }
 
     fn has_enough(&self) -> bool {
-        let below = usize::from(matches!(self.floor, Floor::At(_)) || self.below.len() > 0);
-        self.rows.len() + below >= 2 && self.bytes >= self.bytes_max && !self.rows.is_open()
+        self.rows.len() > 0 && self.bytes >= self.bytes_max && !self.rows.is_open()
     }
 
     /// Makes the next requests in a transaction.
-    pub fn ask(&mut self, chunks: &IdbObjectStore) -> Result<(), JsValue> {
+    pub fn ask(&mut self, transaction: &IdbTransaction) -> Result<(), JsValue> {
+        let chunks = transaction.object_store(store_of(self.log))?;
         let js =
             |range: Result<rexie::KeyRange, IoError>| range.map(JsValue::from).map_err(|error| text(&error));
         match self.floor {
@@ -144,7 +142,6 @@ impl Reading {
             self.floor = Floor::Read;
             let (keys, values) = lists(&requests)?;
             for (key, value) in keys.iter().zip(values.iter()) {
-                self.count(&value);
                 self.below.add(&key, &value);
             }
         }
@@ -193,13 +190,13 @@ impl Reading {
     }
 }
 
-fn lists((keys, values): &(IdbRequest, IdbRequest)) -> Result<(Array, Array), IoError> {
+pub fn lists((keys, values): &(IdbRequest, IdbRequest)) -> Result<(Array, Array), IoError> {
     let list = |request: &IdbRequest| {
         request.result().map(JsCast::unchecked_into::<Array>).map_err(|error| thrown(&error))
     };
     Ok((list(keys)?, list(values)?))
 }
 
-fn text(error: &IoError) -> JsValue {
+pub fn text(error: &IoError) -> JsValue {
     JsValue::from_str(&format!("{error:?}"))
 }

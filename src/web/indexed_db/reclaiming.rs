@@ -21,7 +21,8 @@ use tabmq_base::types::LogId;
 use tabmq_log::io::{IoError, IoOp};
 
 use super::connection::{Connection, Mode, delete_database};
-use super::migrations::CHUNKS;
+use super::migrations::{CHUNKS, JOURNAL};
+use super::rows::store_of;
 
 /// Logs with deleted rows that are remembered, at most.
 const LOGS_MAX: usize = 64;
@@ -45,21 +46,24 @@ pub(super) struct Reclaiming {
 impl Reclaiming {
     /// Remembers the deletions among these operations; true when there are some.
     pub fn remember<'a>(&self, ops: impl Iterator<Item = &'a IoOp>) -> bool {
-        let mut logs = self.logs.borrow_mut();
         let mut deletes = false;
         for op in ops {
             if let IoOp::DeleteLog { log } | IoOp::DeleteBefore { log, .. } = op {
-                logs.insert(*log);
+                self.remember_log(*log);
                 deletes = true;
             }
         }
-        while logs.len() > LOGS_MAX {
+        deletes
+    }
+
+    /// Remembers that rows of this log were deleted.
+    pub fn remember_log(&self, log: LogId) {
+        let mut logs = self.logs.borrow_mut();
+        if logs.len() == LOGS_MAX {
             logs.pop_first();
         }
-        if deletes {
-            self.steps_left.set(STEPS);
-        }
-        deletes
+        logs.insert(log);
+        self.steps_left.set(STEPS);
     }
 
     /// True while another step may free something.
@@ -81,21 +85,20 @@ impl Reclaiming {
         let from = self.reads.get();
         self.reads.set(from + READS);
         let requests = |transaction: &IdbTransaction| {
-            let chunks = transaction.object_store(CHUNKS)?;
             for read in from..from + READS {
                 let Some(log) = logs.get(read % logs.len().max(1)) else { break };
                 // Near the log's beginning they are close to each other: how far it reached is not known any more.
                 let at = read / logs.len() % OFFSETS;
                 let offset = OFFSET_FACTOR.powi(at as i32).floor();
                 // Between two offsets there never was a row.
-                chunks.get(&Array::of2(
+                transaction.object_store(store_of(*log))?.get(&Array::of2(
                     &JsValue::from_str(&log.to_string()),
                     &JsValue::from_f64(offset + 0.5),
                 ))?;
             }
             Ok(())
         };
-        connection.transact(&[CHUNKS], Mode::Read, requests).await
+        connection.transact(&[CHUNKS, JOURNAL], Mode::Read, requests).await
     }
 }
 

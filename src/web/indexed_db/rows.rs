@@ -15,9 +15,11 @@ use wasm_bindgen::{JsCast, JsValue};
 
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
+use tabmq_storage::journal::ENTRIES;
 
 use super::connection::io_error;
 use super::garbage;
+use super::migrations::{CHUNKS, JOURNAL};
 
 /// Maximum size of a piece.
 const PIECE_BYTES_MAX: usize = 60 * 1024;
@@ -28,6 +30,11 @@ const PIECES_BELOW: usize = 192 * 1024;
 /// The largest offset: a JavaScript number is exact up to here.
 const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
 
+/// The store that has the chunks of a log.
+pub fn store_of(log: LogId) -> &'static str {
+    if log == ENTRIES { JOURNAL } else { CHUNKS }
+}
+
 /// The key of a whole chunk or a segment's row.
 pub fn key_of(log: LogId, base: Offset) -> JsValue {
     Array::of2(&JsValue::from_str(&log.to_string()), &JsValue::from_f64(base.0 as f64)).into()
@@ -37,11 +44,6 @@ pub fn key_of(log: LogId, base: Offset) -> JsValue {
 pub fn log_key(key: &JsValue) -> Option<(LogId, Offset)> {
     let key: &Array = key.dyn_ref()?;
     Some((key.get(0).as_string()?.parse().ok()?, Offset(key.get(1).as_f64()? as i64)))
-}
-
-/// The keys of a log from offset `from` on (inclusive).
-pub fn range(log: LogId, from: Offset) -> Result<KeyRange, IoError> {
-    keys(&key_of(log, from), false, &key_of(log, OFFSET_MAX), false)
 }
 
 /// The keys of a log from offset `from` (inclusive) to `to` (exclusive).

@@ -52,6 +52,8 @@ enum Op {
     DeleteBefore(u8),
     RestartAt(u8),
     Crash,
+    /// Switches checkpoints on, with this many bytes between two, and evicts the tail to as many.
+    Shrink(usize),
     Read {
         from: u8,
         up_to: u8,
@@ -82,6 +84,7 @@ fn op() -> impl Strategy<Value = Op> {
         2 => any::<u8>().prop_map(Op::DeleteBefore),
         1 => any::<u8>().prop_map(Op::RestartAt),
         2 => Just(Op::Crash),
+        5 => (0usize..400).prop_map(Op::Shrink),
         4 => (any::<u8>(), any::<u8>(), 0usize..2000, any::<bool>())
             .prop_map(|(from, up_to, bytes_max, min_one)| Op::Read { from, up_to, bytes_max, min_one }),
         2 => any::<u8>().prop_map(Op::LookUp),
@@ -196,6 +199,10 @@ impl World {
                 // Waits for the storage, because the model can't predict the result of a crash before this is committed.
                 self.submit();
                 self.settle();
+            }
+            Op::Shrink(bytes) => {
+                self.log.set_checkpoint_bytes(bytes as u64);
+                self.log.evict_to(bytes);
             }
             Op::Crash => self.crash(),
             Op::Read { from, up_to, bytes_max, min_one } => {

@@ -120,8 +120,14 @@ testMore(
         .kafka()
         .admin()
         .createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 3, configEntries }] })
-      // More data than a broker keeps in memory.
       await tools.fill(cluster, 'orders', 0, 400, 20_000)
+      // More data than a broker keeps in memory.
+      const [producer, messages] = [cluster.kafka().producer(), [{ value: new Uint8Array(1_000_000) }]]
+      await cluster
+        .kafka()
+        .admin()
+        .createTopics({ topics: [{ topic: 'later', numPartitions: 1, replicationFactor: 3 }] })
+      for (let sent = 0; sent < 50; sent++) await producer.send({ topic: 'later', acks: -1, messages })
       const leader = await leaderOf(cluster, 'orders', 0)
       await tools.damage(leader, (store, rows) =>
         tools.flip(

@@ -1,0 +1,170 @@
+use super::*;
+use tabmq_base::types::{PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::{Claim, SegmentRow};
+
+fn log(partition: u64) -> LogId {
+    LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(partition as i32) }
+}
+
+fn append(log: LogId, base: i64, size: usize) -> IoOp {
+    let chunks = vec![Chunk { base: Offset(base), bytes: vec![base as u8; size].into() }];
+    IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim: Claim::None }
+}
+
+/// Any operation that a log may submit now.
+fn any_op(rng: &mut Rng, model: &MemoryStorage) -> IoOp {
+    let log = log(rng.below(6));
+    let end = model.last_chunk(log).map_or(0, |last| last.base.0 + 1);
+    let [one, other] = [(); 2].map(|()| Offset(rng.below(end as u64 + 2) as i64));
+    let (from, to) = (one.min(other), one.max(other));
+    let mut bytes = || {
+        // Some look like a bundle.
+        let head: &[u8] = if rng.below(10) == 0 { b"\xffBDL" } else { b"" };
+        [head, &vec![rng.below(256) as u8; 1 + rng.below(400) as usize]].concat().into()
+    };
+    let (chunk, second, row) = (Chunk { base: from, bytes: bytes() }, bytes(), bytes());
+    let rows = |count: u64| {
+        [from, to].into_iter().take(count as usize).map(|base| SegmentRow { base, bytes: row.clone() })
+    };
+    let rows: Vec<SegmentRow> = rows(rng.below(if from < to { 3 } else { 2 })).collect();
+    match rng.below(30) {
+        0 => IoOp::DeleteLog { log },
+        1 => IoOp::DeleteBefore { log, before: from },
+        2 => IoOp::Truncate { log, to, keep: None, rows },
+        3 => IoOp::Truncate { log, to: to.plus(1), keep: Some(chunk), rows },
+        4 => IoOp::Truncate { log, to: Offset(end), keep: model.last_chunk(log), rows },
+        5 | 6 => {
+            let chunks = Vec::from_iter(Some(chunk).filter(|_| from < to && rng.below(2) == 0));
+            IoOp::Rewrite { log, from, to, chunks, rows, gone: vec![one] }
+        }
+        7 => IoOp::WriteMeta { key: "key".into(), value: second, flush: false },
+        kind => {
+            let chunks = [(end, chunk.bytes), (end + 2, second)].into_iter().take(1 + kind as usize % 2);
+            let chunks = chunks.map(|(base, bytes)| Chunk { base: Offset(base), bytes }).collect();
+            IoOp::Append {
+                log,
+                chunks,
+                rows,
+                flush: false,
+                claim: [Claim::None, Claim::Half][kind as usize / 20],
+            }
+        }
+    }
+}
+
+#[test]
+fn any_commits_read_back_as_from_a_plain_storage_through_failures_and_crashes() {
+    for seed in 0..300 {
+        let (mut rng, mut model) = (Rng::new(seed), MemoryStorage::default());
+        let mut journaled = Journaled::new(MemoryStorage::default(), seed);
+        for _ in 0..150 {
+            let mut ops = Vec::new();
+            for _ in 0..=rng.below(5) {
+                ops.push(any_op(&mut rng, &model));
+                model.execute(ops[ops.len() - 1].clone());
+            }
+            journaled.write(&Vec::from_iter(&ops));
+            journaled.read(&model, log(rng.below(6)), Offset(rng.below(30) as i64), rng.below(2000) as usize);
+            journaled.clone().reopen(&mut model);
+        }
+    }
+}
+
+/// Sends that append to each of `logs`, with the steps that are due between them. Returns the number of puts.
+fn puts_of(rows: &Rows, journal: &Journal, logs: u64, sends: i64) -> usize {
+    for send in 0..sends {
+        let ops: Vec<IoOp> = (0..logs).map(|partition| append(log(partition), send, 200)).collect();
+        assert_eq!(at_once(journal.write(rows, &Vec::from_iter(&ops))), Ok(()));
+        if journal.due() >= Due::Soon {
+            assert!(at_once(journal.step(rows)).is_ok());
+        }
+    }
+    rows.puts.take()
+}
+
+#[test]
+fn a_commit_to_many_logs_is_one_row_and_the_journal_stays_small() {
+    assert_eq!(puts_of(&Rows::default(), &Journal::default(), 4, 1), 4);
+    assert_eq!(puts_of(&Rows::default(), &Journal::default(), 1000, 1), 1);
+    let rows = Rows::default();
+    let puts = puts_of(&rows, &Journal::default(), 1000, 200);
+    assert!(puts < 200 * 1000 / 25, "{puts} puts");
+    assert!(size_of(&rows.stored.borrow().chunks(ENTRIES)) < 2 * Limits::default().bytes);
+}
+
+#[test]
+fn the_truncations_after_a_failed_write_move_nothing_and_copy_no_bundle() {
+    for is_moved in [false, true] {
+        let (rows, journal) = (Rows::default(), Journal::default());
+        puts_of(&rows, &journal, 100, 20);
+        while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
+        let before = rows.stored.borrow().size_bytes();
+        let keep = Some(Chunk { base: Offset(19), bytes: vec![19; 200].into() });
+        let cut = |at| IoOp::Truncate { log: log(at), to: Offset(20), keep: keep.clone(), rows: Vec::new() };
+        rows.puts.take();
+        assert_eq!(
+            at_once(journal.write(&rows, &Vec::from_iter(&Vec::from_iter((0..100).map(cut))))),
+            Ok(())
+        );
+        assert_eq!(rows.puts.get(), usize::from(!is_moved));
+        assert!(rows.stored.borrow().size_bytes() < before + 100 * 300);
+    }
+}
+
+#[test]
+fn the_records_of_deleted_logs_leave_the_journal() {
+    let (rows, journal) = (Rows::default(), Journal::default());
+    puts_of(&rows, &journal, 10, 3);
+    assert_eq!((journal.due(), journal.frees_space()), (Due::Never, false));
+    let deletions = Vec::from_iter((0..10).map(|at| IoOp::DeleteLog { log: log(at) }));
+    assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&deletions))), Ok(()));
+    assert_eq!((journal.due(), journal.frees_space()), (Due::WhenIdle, true));
+    assert_eq!(at_once(journal.step(&rows)), Ok(true));
+    assert_eq!((rows.stored.borrow().size_bytes(), journal.due()), (0, Due::Never));
+}
+
+#[test]
+fn a_closed_segment_is_merged_into_large_rows() {
+    let (rows, journal) = (Rows::default(), Journal::default());
+    let mut ops: Vec<IoOp> = (0..=80).map(|base| append(log(0), base, 50 << 10)).collect();
+    if let Some(IoOp::Append { rows, .. }) = ops.last_mut() {
+        rows.extend([0, 80].map(|base| SegmentRow { base: Offset(base), bytes: "row".into() }));
+    }
+    assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
+    while journal.may_merge() {
+        assert_eq!(at_once(journal.merge(&rows)), Ok(()));
+    }
+    assert_eq!(rows.stored.borrow().chunks(log(0)).len(), 4 + 1);
+    let all = Read { log: log(0), from: Offset(0), bytes_max: usize::MAX };
+    assert_eq!(at_once(journal.read(&rows, &[all])).unwrap()[0].len(), 81);
+}
+
+#[test]
+fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
+    for is_moved in [false, true] {
+        let (rows, journal) = (Rows::default(), Journal::default());
+        puts_of(&rows, &journal, 5, 3);
+        while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
+        let damaged = if is_moved { log(0) } else { ENTRIES };
+        let row = rows.stored.borrow().chunks(damaged).remove(0);
+        for (at, is_cut) in (0..row.bytes.len()).flat_map(|at| [(at, false), (at, true)]) {
+            let mut bytes = row.bytes.to_vec();
+            if is_cut {
+                bytes.truncate(at)
+            } else {
+                bytes[at] ^= 0x80
+            }
+            let (rows, chunks) = (rows.clone(), vec![Chunk { base: row.base, bytes: bytes.into() }]);
+            let put =
+                IoOp::Append { log: damaged, chunks, rows: Vec::new(), flush: false, claim: Claim::None };
+            rows.stored.borrow_mut().execute(put);
+            let reads = [0, 1].map(|at| Read { log: log(at), from: Offset(1), bytes_max: 1000 });
+            let found = at_once(Journal::default().read(&rows, &reads)).unwrap();
+            assert_eq!(
+                found[1].iter().map(|chunk| chunk.bytes[199]).collect::<Vec<_>>(),
+                [1, 2],
+                "byte {at}"
+            );
+        }
+    }
+}

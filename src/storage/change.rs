@@ -1,0 +1,67 @@
+//! A write to one log in a uniform shape: ranges that are deleted, then chunks and rows that are put.
+
+use std::ops::Range;
+
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoOp, SegmentRow};
+
+/// The range of all bases.
+pub const ALL: Range<Offset> = Offset(i64::MIN)..Offset(i64::MAX);
+/// An empty range.
+pub const NONE: Range<Offset> = Offset::ZERO..Offset::ZERO;
+
+/// See the file's head.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Change {
+    /// The log.
+    pub log: LogId,
+    /// The bases of the chunks that are deleted.
+    pub chunks_gone: Range<Offset>,
+    /// The bases of the segment rows that are deleted.
+    pub rows_gone: Range<Offset>,
+    /// The chunks that are put, ascending.
+    pub chunks: Vec<Chunk>,
+    /// The segment rows that are put.
+    pub rows: Vec<SegmentRow>,
+}
+
+impl Change {
+    /// A change that puts nothing.
+    pub fn deletion(log: LogId, chunks_gone: Range<Offset>, rows_gone: Range<Offset>) -> Change {
+        Change { log, chunks_gone, rows_gone, chunks: Vec::new(), rows: Vec::new() }
+    }
+
+    /// Passes on the changes of an operation, in order. A read and a small value have none.
+    pub fn each_of(op: IoOp, take: &mut dyn FnMut(Change)) {
+        let Some(log) = op.log() else { return };
+        let (chunks_gone, rows_gone, chunks, rows) = match op {
+            IoOp::Append { chunks, rows, .. } => (NONE, NONE, chunks, rows),
+            IoOp::Truncate { to, keep, rows, .. } => {
+                let from = keep.as_ref().map_or(to, |kept| kept.base.min(to));
+                (from..ALL.end, to..ALL.end, Vec::from_iter(keep), rows)
+            }
+            IoOp::Rewrite { from, to, chunks, rows, gone, .. } => {
+                for base in gone {
+                    take(Change::deletion(log, NONE, base..base.plus(1)));
+                }
+                (from..to, NONE, chunks, rows)
+            }
+            IoOp::DeleteBefore { before, .. } => {
+                (ALL.start..before, ALL.start..before, Vec::new(), Vec::new())
+            }
+            IoOp::DeleteLog { .. } => (ALL, ALL, Vec::new(), Vec::new()),
+            IoOp::Read { .. } | IoOp::WriteMeta { .. } => return,
+        };
+        take(Change { log, chunks_gone, rows_gone, chunks, rows });
+    }
+
+    /// True if it deletes a range.
+    pub fn deletes(&self) -> bool {
+        !self.chunks_gone.is_empty() || !self.rows_gone.is_empty()
+    }
+}
+
+/// The sum of the chunks' sizes.
+pub fn size_of(chunks: &[Chunk]) -> usize {
+    chunks.iter().map(|chunk| chunk.bytes.len()).sum()
+}

@@ -1,0 +1,92 @@
+//! An entry of the journal: the changes of one commit.
+//!
+//! ```text
+//! 4   size of the list
+//! 4   CRC-32C of the list
+//!     the list. For each change:
+//!       16  topic id
+//!        4  partition
+//!        1  1 if it deletes; then four i64: from and to of the chunks, from and to of the rows
+//!        4  number of chunks; then for each: i64 base | u32 size
+//!        4  number of rows; then the same for each
+//!     the chunks and rows, in that order. They have checksums of their own
+//! ```
+//!
+//! Numbers are big-endian. The database's version guards the format.
+
+use bytes::{Buf, BufMut, Bytes};
+
+use crate::change::{Change, NONE};
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::{Chunk, SegmentRow};
+use tabmq_protocol::checksum::crc32c;
+
+const HEAD_BYTES: usize = 8;
+
+pub fn encode(changes: &[Change]) -> Bytes {
+    let (mut entry, mut contents) = (vec![0; HEAD_BYTES], Vec::new());
+    for change in changes {
+        entry.put_slice(change.log.topic_id.0.as_bytes());
+        entry.put_i32(change.log.partition.0);
+        entry.put_u8(change.deletes().into());
+        if change.deletes() {
+            for range in [&change.chunks_gone, &change.rows_gone] {
+                entry.put_i64(range.start.0);
+                entry.put_i64(range.end.0);
+            }
+        }
+        let mut list = |entry: &mut Vec<u8>, base: Offset, bytes: &Bytes| {
+            entry.put_i64(base.0);
+            entry.put_u32(bytes.len() as u32);
+            contents.put_slice(bytes);
+        };
+        entry.put_u32(change.chunks.len() as u32);
+        for chunk in &change.chunks {
+            list(&mut entry, chunk.base, &chunk.bytes);
+        }
+        entry.put_u32(change.rows.len() as u32);
+        for row in &change.rows {
+            list(&mut entry, row.base, &row.bytes);
+        }
+    }
+    let (mut head, list) = entry.split_at_mut(HEAD_BYTES);
+    head.put_u32(list.len() as u32);
+    head.put_u32(crc32c(list));
+    entry.put_slice(&contents);
+    entry.into()
+}
+
+/// No changes if the list is damaged. Their logs then find a gap, as after the loss of any row.
+pub fn decode(entry: &Bytes) -> Vec<Change> {
+    changes_of(entry.clone()).unwrap_or_default()
+}
+
+fn changes_of(mut contents: Bytes) -> Option<Vec<Change>> {
+    let (size, sum) = (contents.try_get_u32().ok()? as usize, contents.try_get_u32().ok()?);
+    let list = contents.split_to(size.min(contents.len()));
+    let list = &mut Some(&list[..]).filter(|list| crc32c(list) == sum)?;
+    let mut changes = Vec::new();
+    while !list.is_empty() {
+        let topic_id = TopicId(Uuid::from_bytes(*list.split_off(..16)?.first_chunk()?));
+        let log = LogId { topic_id, partition: PartitionIndex(list.try_get_i32().ok()?) };
+        let mut change = Change::deletion(log, NONE, NONE);
+        if list.try_get_u8().ok()? == 1 {
+            for range in [&mut change.chunks_gone, &mut change.rows_gone] {
+                *range = Offset(list.try_get_i64().ok()?)..Offset(list.try_get_i64().ok()?);
+            }
+        }
+        for are_rows in [false, true] {
+            for _ in 0..list.try_get_u32().ok()? {
+                let (base, size) = (Offset(list.try_get_i64().ok()?), list.try_get_u32().ok()? as usize);
+                let bytes = contents.split_to(size.min(contents.len()));
+                if are_rows {
+                    change.rows.push(SegmentRow { base, bytes });
+                } else {
+                    change.chunks.push(Chunk { base, bytes });
+                }
+            }
+        }
+        changes.push(change);
+    }
+    Some(changes)
+}

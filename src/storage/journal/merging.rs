@@ -1,0 +1,58 @@
+//! Merges the rows of closed segments into large ones, which IndexedDB reads twice as fast. That changes no chunk.
+//! Segments that are not merged when their broker ends stay as they are.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use super::Journal;
+use crate::bundle::{bundle, unbundle};
+use crate::change::{Change, NONE, size_of};
+use crate::database::{Commit, Database, Read};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{IoError, IoOp};
+
+/// The most segments that wait.
+const WAITING_MAX: usize = 4096;
+/// Fewer rows than this are not worth writing again.
+const ROWS_MIN: usize = 4;
+
+/// The closed segments that wait, each from its first base that is not merged.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Closed(VecDeque<(LogId, Range<Offset>)>);
+
+impl Closed {
+    /// An append that closes a segment has its row, and then that of the next one.
+    pub fn note(&mut self, op: &IoOp, row_bytes: usize) {
+        if let IoOp::Append { log, chunks, rows, .. } = op
+            && let [.., closed, next] = &rows[..]
+            && size_of(chunks) * ROWS_MIN <= row_bytes * chunks.len()
+            && self.0.len() < WAITING_MAX
+        {
+            self.0.push_back((*log, closed.base..next.base));
+        }
+    }
+}
+
+impl Journal {
+    /// True if `merge` has something to do.
+    pub fn may_merge(&self) -> bool {
+        !self.state.borrow().closed.0.is_empty()
+    }
+
+    /// Makes one large row. No other operation may be under way. After an error, the segment stays as it is.
+    pub async fn merge(&self, db: &impl Database) -> Result<(), IoError> {
+        let Some((log, segment)) = self.state.borrow_mut().closed.0.pop_front() else { return Ok(()) };
+        let read = Read { log, from: segment.start, bytes_max: self.limits.row_bytes };
+        let mut rows = db.read(&[read]).await?.pop().unwrap_or_default();
+        rows.retain(|row| segment.contains(&row.base));
+        let (Some(first), Some(last)) = (rows.first(), rows.last()) else { return Ok(()) };
+        let (from, to) = (first.base, last.base.plus(1));
+        if rows.len() >= ROWS_MIN {
+            let chunks = vec![bundle(&unbundle(&rows))];
+            let changes = vec![Change { chunks, ..Change::deletion(log, from..to, NONE) }];
+            db.commit(&Commit { changes, ..Commit::default() }).await?;
+        }
+        self.state.borrow_mut().closed.0.push_front((log, to..segment.end));
+        Ok(())
+    }
+}

@@ -1,0 +1,323 @@
+//! Executes a storage's operations in a `Database`, with few rows. A commit that appends a little to many logs is one
+//! *entry* of the journal. What the entries put is *unmoved*: it is kept in memory, and read from there, until a *move*
+//! puts it into its log as bundles (`bundle`).
+//!
+//! Each commit keeps three rules, so a crash between any two loses nothing:
+//!
+//! - A log is its rows in the database, followed by what is unmoved of it.
+//! - Replaying the stored entries gives what is unmoved. A move is recorded in an entry too, as a deletion.
+//! - While a log has unmoved data, all its changes are in entries. Its deletions also go to the database at once: they
+//!   free space, and need none for a move.
+//!
+//! A *round* moves all logs that are unmoved when it begins, some in each step. Its last step deletes the earlier entries.
+
+mod entry;
+mod merging;
+mod reading;
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+
+use super::Inventory;
+use super::bundle::{ends_of, in_rows};
+use super::change::{ALL, Change, NONE, size_of};
+use super::database::{Commit, Database, Read};
+use super::memory::MemoryStorage;
+use merging::Closed;
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId};
+use tabmq_log::io::{Chunk, Claim, IoError, IoOp};
+
+/// Not a partition: the id under which the entries are stored, each as a chunk whose base is its number.
+pub const ENTRIES: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(2) };
+
+/// The number of rows that are read at once to find bundles.
+const ENDS_AT_ONCE: usize = 16;
+
+/// When the journal is used and emptied. Tests and the simulator make these small.
+#[derive(Debug, Clone, Copy)]
+pub struct Limits {
+    /// A commit is an entry if it has more small appends than this.
+    pub appends: usize,
+    /// An append is small below this size.
+    pub small_bytes: usize,
+    /// A round begins when the entries have this many bytes for each unmoved log, or for 32 logs if there are fewer,
+    pub bytes_each: usize,
+    /// or this many bytes in all,
+    pub bytes: usize,
+    /// or when there are this many. At twice the last two limits, writes wait for the round.
+    pub entries: i64,
+    /// The most logs that one step moves.
+    pub step_logs: usize,
+    /// The size of a large row, and about the most that one step moves.
+    pub row_bytes: usize,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        let (small_bytes, bytes_each, bytes, row_bytes) = (8 << 10, 32 << 10, 8 << 20, 1 << 20);
+        Limits { appends: 4, small_bytes, bytes_each, bytes, entries: 1024, step_logs: 128, row_bytes }
+    }
+}
+
+/// How soon the next step of a round is needed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Due {
+    /// There is nothing worth moving.
+    Never,
+    /// When the storage has nothing else to do.
+    WhenIdle,
+    /// Between two writes.
+    Soon,
+    /// Before the next write.
+    Now,
+}
+
+/// See the file's head. Writes and steps must follow each other. Reads may overlap with each other and with moves, and
+/// with the writes of other logs.
+#[derive(Debug, Clone, Default)]
+pub struct Journal {
+    limits: Limits,
+    state: RefCell<State>,
+}
+
+#[derive(Debug, Clone, Default)]
+struct State {
+    /// False until the entries are replayed, and after a failed commit, which may have stored one.
+    is_replayed: bool,
+    unmoved: MemoryStorage,
+    /// The number of the next entry.
+    next: Offset,
+    /// The size of each stored entry, oldest first, and their sum.
+    sizes: VecDeque<usize>,
+    bytes: usize,
+    /// The entries below this number may have records that were deleted since.
+    deleted_until: Offset,
+    round: Option<Round>,
+    closed: Closed,
+}
+
+#[derive(Debug, Clone)]
+struct Round {
+    /// The logs that are still to be moved.
+    logs: Vec<LogId>,
+    /// The number of entries that were stored when it began, and of the next one.
+    entries: usize,
+    until: Offset,
+}
+
+impl Journal {
+    /// A journal with other limits than the default.
+    pub fn new(limits: Limits) -> Journal {
+        Journal { limits, state: RefCell::default() }
+    }
+
+    /// Adds the unmoved segment rows to those of the database.
+    pub async fn complete(&self, db: &impl Database, inventory: &mut Inventory) -> Result<(), IoError> {
+        self.replay(db).await?;
+        let unmoved = &self.state.borrow().unmoved;
+        for log in unmoved.log_ids() {
+            for row in unmoved.contents(log).rows {
+                let rows = inventory.rows.entry(log).or_default();
+                rows.retain(|stored| stored.base != row.base);
+                rows.insert(rows.partition_point(|stored| stored.base < row.base), row);
+            }
+        }
+        Ok(())
+    }
+
+    /// Executes writes in one transaction.
+    pub async fn write(&self, db: &impl Database, ops: &[&IoOp]) -> Result<(), IoError> {
+        self.replay(db).await?;
+        let (commit, entry) = self.state.borrow().plan(&self.limits, ops);
+        self.commit(db, commit, entry).await?;
+        let state = &mut *self.state.borrow_mut();
+        for op in ops {
+            if matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. }) {
+                state.deleted_until = state.next;
+            }
+            state.closed.note(op, self.limits.row_bytes);
+        }
+        Ok(())
+    }
+
+    /// How soon `step` is needed.
+    pub fn due(&self) -> Due {
+        let (state, limits) = (self.state.borrow(), &self.limits);
+        let entries = state.sizes.len() as i64;
+        let bytes_max = limits.bytes.min(limits.bytes_each * state.unmoved.log_count().max(32));
+        match () {
+            () if state.bytes >= 2 * limits.bytes || entries >= 2 * limits.entries => Due::Now,
+            () if state.round.is_some() || state.bytes >= bytes_max || entries >= limits.entries => Due::Soon,
+            () if state.deleted_until > state.next.plus(-entries) || state.bytes >= limits.row_bytes => {
+                Due::WhenIdle
+            }
+            () => Due::Never,
+        }
+    }
+
+    /// True if a round would free at least twice the space that it needs.
+    pub fn frees_space(&self) -> bool {
+        let state = self.state.borrow();
+        state.bytes > 0 && 2 * state.unmoved.size_bytes() <= state.bytes
+    }
+
+    /// Does the next step of a round, in one transaction. True if it was the last.
+    pub async fn step(&self, db: &impl Database) -> Result<bool, IoError> {
+        self.replay(db).await?;
+        let mut round = self.state.borrow_mut().round();
+        let (mut commit, mut entry, mut size) = (Commit::default(), Vec::new(), 0);
+        while entry.len() < self.limits.step_logs
+            && size < self.limits.row_bytes
+            && let Some(log) = round.logs.pop()
+        {
+            size += self.state.borrow().plan_move(log, &mut commit, &mut entry);
+        }
+        let is_last = round.logs.is_empty();
+        // Without unmoved data no entry is needed, not even one for this move.
+        let empties = is_last && entry.len() == self.state.borrow().unmoved.log_count();
+        if is_last {
+            let until = if empties { ALL.end } else { round.until };
+            commit.changes.push(Change::deletion(ENTRIES, ALL.start..until, NONE));
+        }
+        let committed = self.commit(db, commit, if empties { Vec::new() } else { entry }).await;
+        let state = &mut *self.state.borrow_mut();
+        if empties {
+            // Also after a failure: a replay finds the entries if they are still there.
+            *state =
+                State { is_replayed: committed.is_ok(), closed: state.closed.clone(), ..State::default() };
+        }
+        committed?;
+        if is_last && !empties {
+            state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
+        }
+        state.round = Some(round).filter(|_| !is_last);
+        Ok(is_last)
+    }
+
+    /// Commits changes of chunks as changes of rows, together with an entry.
+    async fn commit(
+        &self,
+        db: &impl Database,
+        mut commit: Commit,
+        entry: Vec<Change>,
+    ) -> Result<(), IoError> {
+        let mut ends = Vec::new();
+        for change in commit.changes.iter().filter(|change| change.log != ENTRIES) {
+            for end in ends_of(change) {
+                ends.push(Read { log: change.log, from: end.plus(-1), bytes_max: 0 });
+            }
+        }
+        let mut rows = MemoryStorage::default();
+        for reads in ends.chunks(ENDS_AT_ONCE) {
+            for (read, mut chunks) in reads.iter().zip(db.read(reads).await?) {
+                chunks.truncate(1);
+                rows.apply(Change { chunks, ..Change::deletion(read.log, NONE, NONE) });
+            }
+        }
+        for change in &mut commit.changes {
+            in_rows(change, &rows);
+            if !ends.is_empty() {
+                rows.apply(change.clone());
+            }
+        }
+        let stored = Chunk { base: self.state.borrow().next, bytes: entry::encode(&entry) };
+        if !entry.is_empty() {
+            commit
+                .changes
+                .push(Change { chunks: vec![stored.clone()], ..Change::deletion(ENTRIES, NONE, NONE) });
+        }
+        let committed = db.commit(&commit).await;
+        let state = &mut *self.state.borrow_mut();
+        state.is_replayed &= committed.is_ok();
+        if committed.is_ok() && !entry.is_empty() {
+            state.take_in(&stored, entry);
+        }
+        committed
+    }
+
+    /// Takes in the stored entries that are not known yet.
+    async fn replay(&self, db: &impl Database) -> Result<(), IoError> {
+        while !self.state.borrow().is_replayed {
+            let read = Read { log: ENTRIES, from: self.state.borrow().next, bytes_max: self.limits.bytes };
+            let found = db.read(&[read]).await?.pop().unwrap_or_default();
+            let state = &mut *self.state.borrow_mut();
+            // Another call may have been faster.
+            if !state.is_replayed {
+                state.is_replayed =
+                    size_of(&found) < read.bytes_max || found.iter().all(|row| row.base < read.from);
+                for stored in &found {
+                    state.take_in(stored, entry::decode(&stored.bytes));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    fn take_in(&mut self, stored: &Chunk, changes: Vec<Change>) {
+        if stored.base >= self.next {
+            self.next = stored.base.plus(1);
+            self.sizes.push_back(stored.bytes.len());
+            self.bytes += stored.bytes.len();
+            for change in changes {
+                self.unmoved.apply(change);
+            }
+        }
+    }
+
+    /// What of these operations goes to the logs in the database, and what into an entry.
+    fn plan(&self, limits: &Limits, ops: &[&IoOp]) -> (Commit, Vec<Change>) {
+        let (mut commit, mut entry) = (Commit::default(), Vec::new());
+        // Logs with other operations than small appends, and logs that are moved first.
+        let (mut bulky, mut moved, mut small) = (SortedSet::new(), SortedSet::new(), 0);
+        for op in ops {
+            commit.flush |= op.flushes();
+            match (op, op.log()) {
+                (IoOp::WriteMeta { key, value, .. }, _) => commit.meta.push((key.clone(), value.clone())),
+                (IoOp::Append { chunks, .. }, _) if size_of(chunks) < limits.small_bytes => small += 1,
+                (_, Some(log)) => {
+                    bulky.insert(log);
+                    // A move needs space, so it is not for an operation that a full storage takes.
+                    if op.claim() == Claim::None && moved.insert(log) {
+                        self.plan_move(log, &mut commit, &mut entry);
+                    }
+                }
+                (_, None) => {}
+            }
+        }
+        for op in ops {
+            Change::each_of(IoOp::clone(op), &mut |change| {
+                let log = change.log;
+                let begins = small > limits.appends && !bulky.contains(&log);
+                if !begins && (moved.contains(&log) || !self.unmoved.has_log(log)) {
+                    return commit.changes.push(change);
+                }
+                if change.deletes() {
+                    let (chunks_gone, rows_gone) = (change.chunks_gone.clone(), change.rows_gone.clone());
+                    commit.changes.push(Change::deletion(log, chunks_gone, rows_gone));
+                }
+                entry.push(change);
+            });
+        }
+        (commit, entry)
+    }
+
+    /// Adds the move of a log, if it has unmoved data. Returns the size of its chunks.
+    fn plan_move(&self, log: LogId, commit: &mut Commit, entry: &mut Vec<Change>) -> usize {
+        let contents = self.unmoved.contents(log);
+        let size = size_of(&contents.chunks);
+        if self.unmoved.has_log(log) {
+            commit.changes.push(contents);
+            entry.push(Change::deletion(log, ALL, ALL));
+        }
+        size
+    }
+
+    /// The current round, or else a new one. After a step that fails, the next one begins anew.
+    fn round(&mut self) -> Round {
+        let (entries, until) = (self.sizes.len(), self.next);
+        self.round.take().unwrap_or_else(|| Round { logs: self.unmoved.log_ids(), entries, until })
+    }
+}

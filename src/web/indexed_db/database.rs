@@ -1,0 +1,138 @@
+//! The transactions on a broker's database: commits that take a turn, and reads.
+
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+
+use wasm_bindgen::JsValue;
+use web_sys::IdbTransaction;
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoError, SegmentRow};
+use tabmq_storage::Inventory;
+use tabmq_storage::change::Change;
+use tabmq_storage::database::{Commit, Database, Read};
+
+use super::connection::{Connection, Mode};
+use super::migrations::{META, SEGMENTS};
+use super::reading::{Reading, RowSize, lists, text};
+use super::rows::{bytes_of, key_of, log_key, rows_of, span, store_of, value_of};
+use super::turns::Turns;
+
+/// The stores of one database.
+pub struct Stores {
+    pub connection: Connection,
+    /// `None` if the database was opened without an owner. Then nobody can take it over.
+    pub turns: Option<Turns>,
+    pub abort_next: Cell<bool>,
+    /// The mean row size of each log, from its last read.
+    row_sizes: RefCell<SortedMap<LogId, RowSize>>,
+}
+
+impl Stores {
+    pub fn new(connection: Connection) -> Stores {
+        Stores { connection, turns: None, abort_next: Cell::new(false), row_sizes: RefCell::default() }
+    }
+
+    /// All small values and segment rows. Uses bulk requests, because a cursor needs a round trip for each.
+    pub async fn inventory(&self) -> Result<Inventory, IoError> {
+        let requests = |transaction: &IdbTransaction| {
+            let all = |name| {
+                let store = transaction.object_store(name)?;
+                Ok::<_, JsValue>((store.get_all_keys()?, store.get_all()?))
+            };
+            Ok([all(META)?, all(SEGMENTS)?])
+        };
+        let mut inventory = Inventory::default();
+        for requests in self.connection.transact(&[META, SEGMENTS], Mode::Read, requests).await? {
+            let (keys, values) = lists(&requests)?;
+            for (key, value) in keys.iter().zip(values.iter()) {
+                if let Some(key) = key.as_string() {
+                    inventory.meta.insert(key, bytes_of(&value));
+                } else if let Some((log, base)) = log_key(&key) {
+                    inventory.rows.entry(log).or_default().push(SegmentRow { base, bytes: bytes_of(&value) });
+                }
+            }
+        }
+        Ok(inventory)
+    }
+}
+
+impl Database for Stores {
+    async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
+        // Uses as few stores as possible: the others can be read meanwhile, and if a worker ends during the transaction,
+        // only these are blocked.
+        let mut stores = vec![META];
+        for change in &commit.changes {
+            include(&mut stores, store_of(change.log));
+            if !change.rows.is_empty() || !change.rows_gone.is_empty() {
+                include(&mut stores, SEGMENTS);
+            }
+        }
+        let abort = self.abort_next.take();
+        let requests = |transaction: &IdbTransaction| {
+            self.turns.iter().try_for_each(|turns| turns.take(transaction))?;
+            for (key, value) in &commit.meta {
+                transaction.object_store(META)?.put_with_key(&value_of(value), &JsValue::from_str(key))?;
+            }
+            commit.changes.iter().try_for_each(|change| request(transaction, change))?;
+            if abort { transaction.abort() } else { Ok(()) }
+        };
+        let mut mode = Mode::Write { strict: commit.flush };
+        if let Some(turns) = &self.turns {
+            turns.prepare(&self.connection).await?;
+            mode = turns.mode(commit.flush);
+        }
+        let outcome = self.connection.transact(&stores, mode, requests).await;
+        match &self.turns {
+            Some(turns) => turns.taken(&self.connection, outcome).await,
+            None => outcome,
+        }
+    }
+
+    /// The reads share transactions until each is complete.
+    async fn read(&self, reads: &[Read]) -> Result<Vec<Vec<Chunk>>, IoError> {
+        let (mut stores, mut readings) = (Vec::new(), Vec::new());
+        for read in reads {
+            include(&mut stores, store_of(read.log));
+            readings.push(Reading::new(read, self.row_sizes.borrow().get(&read.log)));
+        }
+        while readings.iter().any(Reading::wants_more) {
+            let requests = |transaction: &IdbTransaction| {
+                readings.iter_mut().try_for_each(|reading| reading.ask(transaction))
+            };
+            self.connection.transact(&stores, Mode::Read, requests).await?;
+            readings.iter_mut().try_for_each(Reading::take)?;
+        }
+        self.row_sizes.borrow_mut().extend(readings.iter().filter_map(Reading::row_size));
+        Ok(readings.into_iter().map(Reading::finish).collect())
+    }
+}
+
+fn include(stores: &mut Vec<&'static str>, store: &'static str) {
+    if !stores.contains(&store) {
+        stores.push(store);
+    }
+}
+
+/// Makes the requests of one change. The end of the transaction shows whether they succeed.
+fn request(transaction: &IdbTransaction, change: &Change) -> Result<(), JsValue> {
+    let log = change.log;
+    let delete = |store: &str, range: &Range<Offset>| {
+        // IndexedDB refuses an empty key range.
+        if !range.is_empty() {
+            let keys = span(log, range.start, range.end).map_err(|error| text(&error))?;
+            transaction.object_store(store)?.delete(&keys.into())?;
+        }
+        Ok::<(), JsValue>(())
+    };
+    delete(store_of(log), &change.chunks_gone)?;
+    delete(SEGMENTS, &change.rows_gone)?;
+    for (key, value) in change.chunks.iter().flat_map(|chunk| rows_of(log, chunk)) {
+        transaction.object_store(store_of(log))?.put_with_key(&value, &key)?;
+    }
+    for row in &change.rows {
+        transaction.object_store(SEGMENTS)?.put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,71 @@
+// Records in the brokers' journals survive a killed browser and a full disk.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { testMore } from '../../support/tiers.mjs'
+
+const LONG = { timeout: 180_000 }
+const call = (page, name, ...args) =>
+  page.evaluate(async ([name, args]) => (await import('/pages/journal.js'))[name](...args), [name, args])
+const stateOf = (page) => page.evaluate(async () => (await import('/pages/journal.js')).state)
+
+/** The number of entries in the journal of broker 1. */
+const entriesOf = (page) =>
+  page.evaluate(async () => {
+    const of = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
+    const { name } = (await indexedDB.databases()).find(({ name }) => name.endsWith('/1'))
+    const database = await of(indexedDB.open(name))
+    const count = await of(database.transaction('journal').objectStore('journal').count())
+    database.close()
+    return count
+  })
+
+// The first move begins after about 26 sends.
+for (const sends of [5, 27, 40])
+  testMore(
+    `after kill -9 of the browser and ${sends} sends to 200 partitions, all acked ones are there`,
+    LONG,
+    async (t) => {
+      const [site, profile] = [await startSite(t), await temporaryProfile(t)]
+      const page = await (await openChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
+      let [acked, reports] = [0, 0]
+      await page.exposeFunction('report', (count) => {
+        acked = count
+        if (reports++ === sends) setImmediate(() => execFileSync('pkill', ['-9', '-f', `user-data-dir=${profile}`]))
+        return true
+      })
+      await call(page, 'start', 'orders')
+      await assert.rejects(
+        page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
+      )
+      assert.ok(reports > sends)
+
+      const again = await (await openChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
+      if (sends === 5) assert.ok((await entriesOf(again)) > 0)
+      await call(again, 'start')
+      assert.equal(await call(again, 'check', 'orders', acked), acked)
+    },
+  )
+
+testMore(
+  'a disk that many partitions have filled is read after a reload, and has room after a deletion',
+  LONG,
+  async (t) => {
+    const [site, browser] = [await startSite(t), await openChromium(t)]
+    const page = await browser.open(`${site.url}/pages/blank.html`)
+    const devtools = await browser.context.newCDPSession(page)
+    await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 80_000_000 })
+    await call(page, 'start', 'first', 'second')
+    await page.evaluate(
+      async () => void (await import('/pages/journal.js')).produce('first', () => true).catch(() => {}),
+    )
+    await until('the quota is reached', async () => (await stateOf(page)).isFull, { timeoutMs: 90_000 })
+    const { acked } = await stateOf(page)
+    await page.reload()
+    await call(page, 'start')
+    assert.equal(await call(page, 'check', 'first', acked), acked)
+    await call(page, 'remove', 'first')
+    await page.evaluate(async () => (await import('/pages/journal.js')).produce('second', (acked) => acked < 2000))
+    assert.equal(await call(page, 'check', 'second', 2000), 2000)
+  },
+)
