@@ -5,7 +5,8 @@ import { timed } from '../harness/figures.js'
 const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
 
 /**
- * @typedef {{ topic: string, replicas: number, batches: number }} Round
+ * @typedef {{ topic: string, replicas: number, batches: number, later?: number }} Round `later` batches go to another
+ *   topic before the reading, and push the first ones out of the cache
  * @typedef {{ write: number, read: number }} Rates records per second
  */
 
@@ -14,12 +15,12 @@ const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
  * @param {import('kafkajs').Kafka} kafka @param {(bytes: Uint8Array) => Buffer} toValue what this client sends for bytes
  * @param {Round} round @returns {Promise<Rates>}
  */
-export async function writeAndRead(kafka, toValue, { topic, replicas, batches }) {
+export async function writeAndRead(kafka, toValue, { topic, replicas, batches, later = 0 }) {
   const [admin, producer] = [kafka.admin(), kafka.producer()]
   const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 50 })
   await Promise.all([admin.connect(), producer.connect(), consumer.connect()])
   await admin.createTopics({
-    topics: [{ topic, numPartitions: 1, replicationFactor: replicas }],
+    topics: [topic, `${topic}-later`].map((topic) => ({ topic, numPartitions: 1, replicationFactor: replicas })),
     waitForLeaders: false,
   })
   const messages = Array.from({ length: BATCH_RECORDS }, () => ({ value: toValue(noise(RECORD_BYTES)) }))
@@ -29,6 +30,7 @@ export async function writeAndRead(kafka, toValue, { topic, replicas, batches })
   const writeMs = await timed(async () => {
     for (let sent = 0; sent < batches; sent++) await send()
   })
+  for (let sent = 0; sent < later; sent++) await producer.send({ topic: `${topic}-later`, acks: -1, messages })
 
   await consumer.subscribe({ topic, fromBeginning: true })
   /** @type {number} */

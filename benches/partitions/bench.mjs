@@ -1,33 +1,55 @@
-// What many partitions cost: to create them, when they are idle, and in throughput.
+// What many partitions cost: to create them, when they are idle, for one record, in throughput, and to open them again.
 import { callsOf, openChromium } from '../harness/browser.mjs'
-import { column, sleep, spread } from '../harness/figures.js'
+import { column, figure, median, ratio, sleep, spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'
 
-const [SETTLE_MS, IDLE_MS, LOAD_MS] = sized([1000, 3000, 2000], [1, 300, 200])
+const [SETTLE_MS, IDLE_MS, RECORDS, SENDS] = sized([1000, 4000, 200, 200], [1, 300, 3, 3])
+const PARTITIONS = sized([1, 100, 1000], [1, 10])
+
+/** @typedef {Record<'created' | 'idle' | 'latency' | 'rate' | 'reopened', number>} Figures */
 
 export async function measure() {
-  const browser = await openChromium()
-  /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
-  const call = callsOf(await browser.open())
-  const rows = []
-  for (const partitions of sized([1, 100, 1000], [10])) {
-    const results = []
-    for (const round of rounds(1)) {
+  /** @type {Figures[][]} */
+  const results = PARTITIONS.map(() => [])
+  for (const round of rounds(3))
+    for (const [at, partitions] of PARTITIONS.entries()) {
       progress(`${partitions} partitions, round ${round}`)
-      const created = await call('open', partitions)
-      await sleep(SETTLE_MS)
-      const before = new Map((await browser.processes()).map(({ id, cpuTime }) => [id, cpuTime]))
-      await sleep(IDLE_MS)
-      const seconds = (await browser.processes()).reduce(
-        (sum, { id, cpuTime }) => sum + cpuTime - (before.get(id) ?? 0),
-        0,
-      )
-      results.push({ created, idle: (100 * 1000 * seconds) / IDLE_MS, rate: await call('throughput', LOAD_MS) })
-      await call('destroy')
+      results[at].push(await measureWith(partitions))
     }
-    const cells = [column(results, 'created'), column(results, 'idle'), column(results, 'rate')]
-    rows.push([partitions.toLocaleString('en'), ...cells.map((values) => spread(values))])
-  }
+  const rows = results.map((own, at) => {
+    /** The median, and the ratios to one partition. @param {keyof Figures} field */
+    const compared = (field, format = whole) => {
+      const ratios = own.map((figures, round) => figures[field] / results[0][round][field])
+      return [format(median(column(own, field))), at === 0 ? '' : spread(ratios, ratio)]
+    }
+    return [
+      PARTITIONS[at].toLocaleString('en'),
+      whole(median(column(own, 'created'))),
+      median(column(own, 'idle')).toFixed(1),
+      ...compared('latency', figure),
+      ...compared('rate'),
+      ...compared('reopened'),
+    ]
+  })
+  const ofOne = ['one record, ms', 'records/s', 'reopened, ms'].flatMap((name) => [name, 'of one partition'])
+  await report('partitions', ['partitions', 'created, ms', 'idle, % of a core', ...ofOne], rows)
+}
+
+/** In a new profile. @param {number} partitions @returns {Promise<Figures>} */
+async function measureWith(partitions) {
+  const browser = await openChromium()
+  const page = await browser.open()
+  /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
+  const call = callsOf(page)
+  const created = await call('create', partitions)
+  const latency = await call('latency', partitions, RECORDS)
+  const rate = await call('throughput', SENDS)
+  await page.reload()
+  const reopened = await call('reopen')
+  await sleep(SETTLE_MS)
+  const before = new Map((await browser.processes()).map(({ id, cpuTime }) => [id, cpuTime]))
+  await sleep(IDLE_MS)
+  const used = (await browser.processes()).map(({ id, cpuTime }) => cpuTime - (before.get(id) ?? 0))
   await browser.close()
-  await report('partitions', ['partitions', 'created and written to, ms', 'idle, % of a core', 'records/s'], rows)
+  return { created, latency, rate, reopened, idle: (100 * 1000 * used.reduce((sum, each) => sum + each)) / IDLE_MS }
 }
