@@ -28,6 +28,8 @@ const IDLE_MS: u32 = 1000;
 /// Rows are merged only while this many bytes are free, because a browser frees the old rows late.
 const MERGING_ROOM_BYTES: f64 = 1024.0 * 1024.0 * 1024.0;
 
+type Results = Vec<(IoId, IoResult)>;
+
 /// The work that waits for the storage.
 #[derive(Default)]
 pub struct IoQueue {
@@ -96,7 +98,7 @@ impl Inner {
     }
 
     /// Boxed, so that the wasm has its code once.
-    fn execute(&self, run: Run) -> Pin<Box<dyn Future<Output = Vec<(IoId, IoResult)>> + '_>> {
+    fn execute(&self, run: Run) -> Pin<Box<dyn Future<Output = Results> + '_>> {
         Box::pin(self.store.execute(run))
     }
 
@@ -169,7 +171,7 @@ impl Inner {
     }
 
     /// Passes results to the broker, unless its storage is lost.
-    fn complete(&self, results: Vec<(IoId, IoResult)>) {
+    fn complete(&self, results: Results) {
         if self.fenced.get() {
             return;
         }

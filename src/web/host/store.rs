@@ -24,7 +24,7 @@ thread_local! {
 
 pub enum Store {
     Memory(Rc<RefCell<MemoryStorage>>),
-    IndexedDb(IndexedDb),
+    IndexedDb(Box<IndexedDb>),
 }
 
 impl Store {
@@ -40,9 +40,9 @@ impl Store {
                     Some(epoch) => IndexedDb::open_as_owner(name, epoch, reserve).await,
                     None => IndexedDb::open(name).await,
                 };
-                Store::IndexedDb(db.map_err(|error| {
+                Store::IndexedDb(Box::new(db.map_err(|error| {
                     coded!("storageNotOpened", "storage can't be opened").because(error.coded())
-                })?)
+                })?))
             }
         };
         let opened = open_logs(&store, clock::now()).await;
