@@ -197,7 +197,8 @@ export interface Cluster extends AsyncDisposable {
   brokers(): Broker[]
   /**
    * Metrics of the cluster and of each running broker since its start, named as Kafka's JMX beans. `rate` is per
-   * second, over the last two seconds. The call sends no request: brokers report their metrics twice per second.
+   * second, over the last two seconds. The call sends no request: brokers report twice per second, idle ones
+   * every five seconds.
    */
   metrics(): MetricsReport & { brokers: Record<number, MetricsReport> }
   /**
