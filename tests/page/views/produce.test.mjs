@@ -104,7 +104,7 @@ test(
     await page.selectOption('[data-form=produce] [name=acks]', '0')
     await page.click('[data-form=produce] button.primary')
     await says(page, '[data-note=produce]', /no ack was requested/)
-    const chosen = (await readAll(page, 'orders', 6)).filter(({ key }) => key === 'chosen')
+    const chosen = (await readAll(page, 'orders', 7)).filter(({ key }) => key === 'chosen')
     assert.deepEqual(chosen, [
       { partition: 4, key: 'chosen', value: 'hello', headers: { trace: '42', via: ['page', 'hand'] } },
       { partition: 4, key: 'chosen', value: null, headers: { trace: '42', via: ['page', 'hand'] } },
