@@ -20,7 +20,7 @@ const BENCHMARKS = {
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
   failover: { what: 'from a killed leader to the next ack', seconds: 40 },
-  partitions: { what: 'throughput, latency, opening and idle load with many partitions', seconds: 170 },
+  partitions: { what: 'throughput, latency, opening and idle load with many partitions', seconds: 240 },
   'take-over': { what: "from the end of the owner's tab to the next ack", seconds: 35 },
   large: { what: 'writing, reading and opening a large log', seconds: 35 },
   flushes: { what: 'calls of fsync for each ack (needs strace)', seconds: 8 },

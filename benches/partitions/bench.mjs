@@ -3,7 +3,7 @@ import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, figure, median, ratio, sleep, spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'
 
-const [SETTLE_MS, IDLE_MS, RECORDS, SENDS] = sized([1000, 4000, 200, 200], [1, 300, 3, 3])
+const [SETTLE_MS, IDLE_MS, RECORDS, SENDS] = sized([4000, 4000, 200, 200], [1, 300, 3, 3])
 const PARTITIONS = sized([1, 100, 1000], [1, 10])
 
 /** @typedef {Record<'created' | 'idle' | 'latency' | 'rate' | 'reopened', number>} Figures */
@@ -42,14 +42,14 @@ async function measureWith(partitions) {
   /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
   const call = callsOf(page)
   const created = await call('create', partitions)
-  const latency = await call('latency', partitions, RECORDS)
-  const rate = await call('throughput', SENDS)
-  await page.reload()
-  const reopened = await call('reopen')
   await sleep(SETTLE_MS)
   const before = new Map((await browser.processes()).map(({ id, cpuTime }) => [id, cpuTime]))
   await sleep(IDLE_MS)
   const used = (await browser.processes()).map(({ id, cpuTime }) => cpuTime - (before.get(id) ?? 0))
+  const latency = await call('latency', partitions, RECORDS)
+  const rate = await call('throughput', SENDS)
+  await page.reload()
+  const reopened = await call('reopen')
   await browser.close()
   return { created, latency, rate, reopened, idle: (100 * 1000 * used.reduce((sum, each) => sum + each)) / IDLE_MS }
 }

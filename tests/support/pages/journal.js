@@ -44,7 +44,7 @@ export async function check(topic, count) {
       const number = Number(new TextDecoder().decode(message.key))
       if (number !== next[partition]) reject(new Error(`Record ${number} is in the place of ${next[partition]}.`))
       next[partition] += PARTITIONS
-      if (number < count && ++read === count) resolve()
+      if (number < count && ++read === count) resolve(undefined)
     }
     consumer.run({ eachMessage }).catch(reject)
   })
