@@ -94,7 +94,8 @@ test('reset removes the members of a group that still consumes', async (t) => {
   const cluster = await open(t)
   const kafka = cluster.kafka({ logLevel: 0 })
   await kafka.producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
-  const consumer = kafka.consumer({ groupId: 'billing' })
+  // Or its next request for metadata would create the topic again.
+  const consumer = kafka.consumer({ groupId: 'billing', allowAutoTopicCreation: false })
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({ eachMessage: async () => {} })
   await cluster.reset()
