@@ -280,8 +280,9 @@ testMore(
   { timeout: 240_000 },
   async (t) => {
     const { site, page: blank, browser } = await secondVisit(t)
-    await blank.close()
     const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=test', view: 'produce' })
+    // The generator's text compresses so well that it would need minutes.
+    await fillUp(blank)
     for (const [name, value] of [
       ['topic', 'new'],
       ['rate', '20000'],
