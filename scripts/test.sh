@@ -2,7 +2,7 @@
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
 #   quick   `make test`:      fmt clippy native build-quick js wasm tests
-#   more    `make test-more`: clients bugs install build trunk wasm-firefox tests-more
+#   more    `make test-more`: clients bugs build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -63,8 +63,6 @@ step_trunk() {
   trunk build --release --dist dist-test/trunk
   diff -rq --exclude=tabmq.tgz dist dist-test/trunk
 }
-# npm makes a release build of its own.
-step_install() { TABMQ_TIER='by name' by_name tests/package/git-install.test.mjs; }
 step_build-quick() { scripts/build.sh quick; }
 # Lints and types of the JavaScript and the scripts.
 step_js() {
@@ -160,7 +158,7 @@ tier_quick() {
   if run build-quick; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
-  beside clients bugs install
+  beside clients bugs
   if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
 }
 

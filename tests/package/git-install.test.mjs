@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, readdir, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { defer } from '../support/defer.mjs'
 import { fromRoot } from '../support/root.mjs'
-import { test, testByName } from '../support/tiers.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 const run = promisify(execFile)
 const PROGRAM = `
@@ -34,6 +34,18 @@ async function appAndRepository(t) {
   return { app, url: `git+file://${repository}` }
 }
 
+/** What `make build` has compiled from the same sources. It is dated a day later, or Cargo would take npm's clone for newer. */
+async function copyOfCompiled(copy) {
+  const target = resolve(fromRoot(''), process.env.CARGO_TARGET_DIR ?? 'target')
+  for (const folder of ['release', 'lab', 'wasm32-unknown-unknown/release', 'wasm32-unknown-unknown/lab'])
+    await cp(join(target, folder), join(copy, folder), { recursive: true, preserveTimestamps: true })
+  for (const name of await readdir(copy, { recursive: true })) {
+    const later = (await stat(join(copy, name))).mtimeMs / 1000 + 24 * 3600
+    await utimes(join(copy, name), later, later)
+  }
+  return copy
+}
+
 test("npm finds the package's name, version and command in the repository's package.json", async () => {
   const read = async (path) => {
     const { name, version, bin } = JSON.parse(await readFile(fromRoot(path), 'utf8'))
@@ -42,10 +54,10 @@ test("npm finds the package's name, version and command in the repository's pack
   assert.deepEqual(await read('package.json'), await read('www/sdk/package.json'))
 })
 
-testByName('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
+testMore('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
   const { app, url } = await appAndRepository(t)
-  // Another clone's files are all new to Cargo, so it would compile the checkout's output again.
-  await run('npm', ['install', url], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR: undefined } })
+  const CARGO_TARGET_DIR = await copyOfCompiled(join(dirname(app), 'target'))
+  await run('npm', ['install', url], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR } })
 
   const installed = await readdir(join(app, 'node_modules/tabmq'), { recursive: true, withFileTypes: true })
   const files = installed.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name))
@@ -56,7 +68,7 @@ testByName('an install from a git URL has the files of the tarball, and they pro
   assert.equal(stdout, 'two apples\n')
 })
 
-testByName('without Rust the install fails with a sentence that says what to do', async (t) => {
+testMore('without Rust the install fails with a sentence that says what to do', async (t) => {
   const { app, url } = await appAndRepository(t)
   // What the shell does for a command that it can't find. Cargo may be in one folder with Node, so no folder leaves the PATH.
   const commands = join(app, 'commands')
