@@ -30,6 +30,24 @@ export { defer, fromRoot }
 
 export const { CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER } = findBrowsers()
 
+/** Chromium takes only the last such list, so this one repeats what the tests need of Playwright's. */
+const UNUSED_FEATURES = [
+  // They take a third of the processor time until the page is open.
+  ...['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup', 'SpareRendererForSitePerProcess'],
+  // They ask servers on the internet.
+  ...[
+    'AimEnabled',
+    'LensOverlay',
+    'MediaRouter',
+    'NetworkTimeServiceQuerying',
+    'OptimizationHints',
+    'PreconnectToSearch',
+  ],
+  // They change how a page loads or closes.
+  ...['AvoidCorsURLLoaderRestartOnRedirect', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose'],
+  ...['HttpsFirstBalancedModeAutoEnable', 'HttpsUpgrades', 'PaintHolding', 'ThirdPartyStoragePartitioning'],
+]
+
 /**
  * Serves the built site: dist/ at /, tests/support/pages/ at /pages/, files built only for tests (kafkajs.js) at /dist-test/,
  * and the package's unbundled sources at /sources/. All have the same origin, as in an app that has copied dist/sdk/ into its
@@ -85,6 +103,7 @@ export async function openChromium(t, { profile, errorsAllowed, options, args = 
       '--disable-background-networking',
       '--disable-component-update',
       '--disable-sync',
+      `--disable-features=${UNUSED_FEATURES}`,
       ...args,
     ],
     ...options,

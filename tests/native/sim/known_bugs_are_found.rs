@@ -9,11 +9,24 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use tabmq::mutation::{Mutation, switch_on};
 use tabmq::sim::{Plan, run};
 
-/// Bugs that only a late seed finds. That seed is tried first, to save time.
-const LATE: [(Mutation, u64); 3] = [
-    (Mutation::SureByNewLeader, 268),
-    (Mutation::CommitsOutliveGeneration, 215),
+/// Bugs that only a late seed finds. That seed is tried first, to save time; `--nocapture` prints those that find them.
+const LATE: &[(Mutation, u64)] = &[
+    (Mutation::VoteTwice, 10),
+    (Mutation::VoteForShorterLog, 18),
+    (Mutation::PreVoteWhileLed, 11),
+    (Mutation::ReassignBeforeInSync, 11),
+    (Mutation::TwoVoterChangesAtOnce, 33),
+    (Mutation::ShrinkIsrAtOnce, 12),
+    (Mutation::UncleanWithoutLeave, 32),
     (Mutation::FollowerCommitsUnflushedTail, 642),
+    (Mutation::OtherStorageVotes, 18),
+    (Mutation::PausedLeaderActs, 27),
+    (Mutation::SureByNewLeader, 268),
+    (Mutation::GiveUpDeadLetters, 22),
+    (Mutation::FailedMarkerCounts, 20),
+    (Mutation::CommitsOutliveGeneration, 117),
+    (Mutation::AbortCommitsOffsets, 38),
+    (Mutation::OneDeliveryTooMany, 22),
 ];
 
 /// The first seed that finds the bug, and the invariant that failed.
