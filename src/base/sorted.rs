@@ -13,6 +13,7 @@ use std::borrow::Borrow;
 use std::cmp::Ordering;
 use std::fmt;
 use std::ops::RangeFrom;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use serde::{Serialize, Serializer};
 
@@ -20,6 +21,8 @@ pub use entries::Entries;
 
 /// The most entries in one vector. Tests split small collections, too.
 const RUN_MAX: usize = if cfg!(test) { 4 } else { 256 };
+/// A search first tries the entry where the last one ended, and this many after it.
+const NEAR: usize = if cfg!(test) { 2 } else { 8 };
 /// A list of up to this many items is sorted by insertion.
 const SHORT_MAX: usize = 32;
 
@@ -30,6 +33,17 @@ pub struct SortedMap<K, V> {
     runs: Vec<Vec<(K, V)>>,
     last: Vec<(K, V)>,
     len: usize,
+    hint: Hint,
+}
+
+/// Where the last search ended, as `run * RUN_MAX + index`. Most code asks for the same key again, or for one soon after it. It
+/// is atomic only to keep a map `Sync`.
+struct Hint(AtomicUsize);
+
+impl Clone for Hint {
+    fn clone(&self) -> Self {
+        Hint(AtomicUsize::new(0))
+    }
 }
 
 /// The place of a key: its run, and its index there, or as an error the index at which to insert it.
@@ -84,9 +98,35 @@ thread_local! {
 /// The search of all maps, which the wasm has only once. `runs`: the number of runs before the last one. `probe` gives the
 /// length of a run, and compares its entry at an index, or else its last one, with the wanted key.
 #[inline]
-fn locate(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
+fn locate(hint: &Hint, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
     #[cfg(feature = "counters")]
     SEARCHES.set(SEARCHES.get() + 1);
+    let found = near(hint.0.load(Relaxed), runs, probe).unwrap_or_else(|| anywhere(runs, probe));
+    let (run, Ok(at) | Err(at)) = found;
+    hint.0.store(run * RUN_MAX + at, Relaxed);
+    found
+}
+
+/// `None` unless the key is at `hint` or soon after it, within that run. Also for a small map, where that saves nothing.
+fn near(hint: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Option<Found> {
+    let (run, at) = (hint / RUN_MAX, hint % RUN_MAX);
+    if hint < NEAR || run > runs {
+        return None;
+    }
+    match probe(run, at) {
+        (length, Ordering::Equal) if at < length => Some((run, Ok(at))),
+        (length, Ordering::Less) if at + 1 < length => {
+            let count = NEAR.min(length - at - 1);
+            match search(count, |step| probe(run, at + 1 + step).1) {
+                Ok(step) => Some((run, Ok(at + 1 + step))),
+                Err(step) => (step < count).then_some((run, Err(at + 1 + step))),
+            }
+        }
+        _ => None,
+    }
+}
+
+fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
     let (Ok(run) | Err(run)) = search(runs, |run| probe(run, usize::MAX).1);
     // It begins with the last entry, since most new keys belong at the end.
     let at = match probe(run, usize::MAX) {
@@ -158,7 +198,7 @@ fn sorting_swaps(length: usize, before: &dyn Fn(usize, usize) -> bool) -> Vec<us
 impl<K, V> SortedMap<K, V> {
     /// An empty map.
     pub const fn new() -> Self {
-        Self { runs: Vec::new(), last: Vec::new(), len: 0 }
+        Self { runs: Vec::new(), last: Vec::new(), len: 0, hint: Hint(AtomicUsize::new(0)) }
     }
 
     /// Number of entries.
@@ -269,7 +309,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        locate(self.runs.len(), &|run, at| match self.run(run) {
+        locate(&self.hint, self.runs.len(), &|run, at| match self.run(run) {
             [] => (0, Ordering::Less),
             entries @ [.., last] => (entries.len(), entries.get(at).unwrap_or(last).0.borrow().cmp(key)),
         })
