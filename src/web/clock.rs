@@ -1,9 +1,19 @@
 //! The clock and the random source of a window or worker.
 
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::Performance;
+use wasm_bindgen::prelude::wasm_bindgen;
 
 use tabmq_base::time::Instant;
+
+// Each call finds the global `performance` anew, so it also follows a test runner's fake clock.
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(js_name = performance)]
+    type Clock;
+    #[wasm_bindgen(static_method_of = Clock, js_class = "performance", getter, js_name = timeOrigin)]
+    fn origin() -> f64;
+    #[wasm_bindgen(static_method_of = Clock, js_class = "performance", js_name = now)]
+    fn since_origin() -> f64;
+}
 
 /// Milliseconds since the Unix epoch that never go back: `performance.timeOrigin + performance.now()`.
 pub fn now() -> Instant {
@@ -12,9 +22,7 @@ pub fn now() -> Instant {
 
 /// The same with fractions, as precise as the browser allows.
 pub fn now_ms() -> f64 {
-    let performance = js_sys::Reflect::get(&js_sys::global(), &JsValue::from_str("performance"));
-    let performance: Option<Performance> = performance.ok().and_then(|value| value.dyn_into().ok());
-    performance.map_or_else(js_sys::Date::now, |clock| clock.time_origin() + clock.now())
+    Clock::origin() + Clock::since_origin()
 }
 
 /// A seed for the core's generator.
