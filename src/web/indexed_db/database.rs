@@ -14,8 +14,9 @@ use tabmq_storage::change::Change;
 use tabmq_storage::database::{Commit, Database, Read};
 
 use super::connection::{Connection, Mode};
+use super::listing::Listing;
 use super::migrations::{META, SEGMENTS};
-use super::reading::{Reading, RowSize, lists, text};
+use super::reading::{Reading, RowSize, text};
 use super::rows::{bytes_of, key_of, log_key, rows_of, span, store_of, value_of};
 use super::turns::Turns;
 
@@ -37,15 +38,12 @@ impl Stores {
     /// All small values and segment rows. Uses bulk requests, because a cursor needs a round trip for each.
     pub async fn inventory(&self) -> Result<Inventory, IoError> {
         let requests = |transaction: &IdbTransaction| {
-            let all = |name| {
-                let store = transaction.object_store(name)?;
-                Ok::<_, JsValue>((store.get_all_keys()?, store.get_all()?))
-            };
+            let all = |name| Listing::of(&transaction.object_store(name)?, &JsValue::UNDEFINED, 0);
             Ok([all(META)?, all(SEGMENTS)?])
         };
         let mut inventory = Inventory::default();
         for requests in self.connection.transact(&[META, SEGMENTS], Mode::Read, requests).await? {
-            let (keys, values) = lists(&requests)?;
+            let (keys, values) = requests.lists()?;
             for (key, value) in keys.iter().zip(values.iter()) {
                 if let Some(key) = key.as_string() {
                     inventory.meta.insert(key, bytes_of(&value));

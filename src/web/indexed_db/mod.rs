@@ -16,6 +16,7 @@ mod catalog;
 mod connection;
 mod database;
 mod garbage;
+mod listing;
 mod migrations;
 mod reading;
 mod reclaiming;

@@ -1,21 +1,23 @@
 //! A read of a log's chunks. It may take several transactions, but mostly takes one.
 
-use js_sys::Array;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{IdbCursor, IdbCursorDirection, IdbRequest, IdbTransaction};
+use web_sys::{IdbCursorDirection, IdbRequest, IdbTransaction};
 
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
 use tabmq_storage::database::Read;
 
 use super::connection::thrown;
-use super::rows::{Assembly, log_key, page, span, store_of};
+use super::listing::{Listing, Record};
+use super::rows::{Assembly, is_piece, log_key, page, span, store_of};
 
 /// Maximum number of rows per request.
 const PAGE_ROWS_MAX: usize = 1024;
 /// A request for more rows than this is also limited by offsets.
 const PAGE_ROWS_FEW: u32 = 8;
-/// It spans this many times the offsets that its rows are expected to have.
+/// The number of rows in the first request for a log. Fewer show that the log ends.
+const PAGE_ROWS_FIRST: usize = 4;
+/// A request that is limited by offsets spans this many times the offsets that its rows are expected to have.
 const SPAN_FACTOR: i64 = 4;
 
 /// The mean size of some rows. Storage can't be asked for a number of bytes, so the next rows are expected to be like these.
@@ -31,6 +33,8 @@ pub struct Reading {
     bytes_max: usize,
     /// The base offset of the chunk that contains `from`, if that is below `from`.
     floor: Floor,
+    /// True if that chunk is read with its key. That saves a transaction, but reads it twice if it begins at `from`.
+    is_eager: bool,
     below: Assembly,
     rows: Assembly,
     bytes: usize,
@@ -58,20 +62,21 @@ enum Floor {
 #[derive(Default)]
 struct Requests {
     floor: Option<IdbRequest>,
-    below: Option<(IdbRequest, IdbRequest)>,
-    rows: Option<(IdbRequest, IdbRequest)>,
+    below: Option<Listing>,
+    rows: Option<Listing>,
 }
 
 impl Reading {
     /// `size`: the mean row size of the log, from its last read.
     pub fn new(Read { log, from, bytes_max }: &Read, size: Option<&RowSize>) -> Reading {
-        // Enough rows for `bytes_max`. If the row size is unknown, two: fewer show that the log ends.
-        let page = size.map_or(2, |size| bytes_max.div_ceil(size.bytes).clamp(1, PAGE_ROWS_MAX));
+        let page =
+            size.map_or(PAGE_ROWS_FIRST, |size| bytes_max.div_ceil(size.bytes).clamp(1, PAGE_ROWS_MAX));
         Reading {
             log: *log,
             from: *from,
             bytes_max: *bytes_max,
-            floor: Floor::Unknown,
+            floor: if *from > Offset::ZERO { Floor::Unknown } else { Floor::Read },
+            is_eager: size.is_none(),
             below: Assembly::default(),
             rows: Assembly::default(),
             bytes: 0,
@@ -104,13 +109,14 @@ impl Reading {
             Floor::Unknown => {
                 let up_to = js(span(self.log, Offset::ZERO, self.from.plus(1)))?;
                 let prev = IdbCursorDirection::Prev;
-                let request = chunks.open_key_cursor_with_range_and_direction(&up_to, prev)?;
-                self.requests.floor = Some(request);
+                self.requests.floor = Some(match self.is_eager {
+                    true => chunks.open_cursor_with_range_and_direction(&up_to, prev)?,
+                    false => chunks.open_key_cursor_with_range_and_direction(&up_to, prev)?,
+                });
             }
             Floor::At(base) => {
                 let range = js(span(self.log, base, self.from))?;
-                self.requests.below =
-                    Some((chunks.get_all_keys_with_key(&range)?, chunks.get_all_with_key(&range)?));
+                self.requests.below = Some(Listing::of(&chunks, &range, 0)?);
             }
             Floor::Read => {}
         }
@@ -121,10 +127,10 @@ impl Reading {
             let until =
                 (self.page > PAGE_ROWS_FEW).then_some(Offset(self.next_base.0.saturating_add(offsets)));
             let range = |until| js(page(self.log, self.from, self.last.as_ref(), until));
-            self.requests.rows = Some((
-                chunks.get_all_keys_with_key_and_limit(&range(None)?, self.page)?,
-                chunks.get_all_with_key_and_limit(&range(until)?, self.page)?,
-            ));
+            self.requests.rows = Some(match until {
+                None => Listing::of(&chunks, &range(None)?, self.page)?,
+                Some(_) => Listing::with_more_keys(&chunks, &range(None)?, &range(until)?, self.page)?,
+            });
         }
         Ok(())
     }
@@ -134,19 +140,24 @@ impl Reading {
         let Requests { floor, below, rows } = std::mem::take(&mut self.requests);
         if let Some(request) = floor {
             let cursor = request.result().map_err(|error| thrown(&error))?;
-            let key = cursor.dyn_ref::<IdbCursor>().map(IdbCursor::key).transpose();
-            let base = key.map_err(|error| thrown(&error))?.as_ref().and_then(log_key).map(|(_, base)| base);
-            self.floor = base.filter(|base| *base < self.from).map_or(Floor::Read, Floor::At);
+            let row: &Record = cursor.unchecked_ref();
+            let key = if cursor.is_null() { JsValue::NULL } else { row.key() };
+            self.floor = Floor::Read;
+            match log_key(&key).filter(|(_, base)| *base < self.from) {
+                Some(_) if self.is_eager && !is_piece(&key) => self.below.add(&key, &row.value()),
+                Some((_, base)) => self.floor = Floor::At(base),
+                None => {}
+            }
         }
         if let Some(requests) = below {
             self.floor = Floor::Read;
-            let (keys, values) = lists(&requests)?;
+            let (keys, values) = requests.lists()?;
             for (key, value) in keys.iter().zip(values.iter()) {
                 self.below.add(&key, &value);
             }
         }
         if let Some(requests) = rows {
-            let (keys, values) = lists(&requests)?;
+            let (keys, values) = requests.lists()?;
             self.at_end = keys.length() < self.page;
             for (at, key) in (0..).zip(keys.iter()) {
                 self.next_base = log_key(&key).map_or(self.next_base, |(_, base)| base);
@@ -188,13 +199,6 @@ impl Reading {
         chunks.extend(self.rows.finish());
         chunks
     }
-}
-
-pub fn lists((keys, values): &(IdbRequest, IdbRequest)) -> Result<(Array, Array), IoError> {
-    let list = |request: &IdbRequest| {
-        request.result().map(JsCast::unchecked_into::<Array>).map_err(|error| thrown(&error))
-    };
-    Ok((list(keys)?, list(values)?))
 }
 
 pub fn text(error: &IoError) -> JsValue {

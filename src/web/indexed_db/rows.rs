@@ -46,6 +46,11 @@ pub fn log_key(key: &JsValue) -> Option<(LogId, Offset)> {
     Some((key.get(0).as_string()?.parse().ok()?, Offset(key.get(1).as_f64()? as i64)))
 }
 
+/// True for the key of a piece of a chunk.
+pub fn is_piece(key: &JsValue) -> bool {
+    key.dyn_ref::<Array>().is_some_and(|key| key.length() > 2)
+}
+
 /// The keys of a log from offset `from` (inclusive) to `to` (exclusive).
 pub fn span(log: LogId, from: Offset, to: Offset) -> Result<KeyRange, IoError> {
     keys(&key_of(log, from), false, &key_of(log, to), true)

@@ -92,7 +92,9 @@ export class Cluster {
     await this.#until(
       READY_WAIT_MS,
       () => {
-        const waiting = this.brokers().filter(({ id, state }) => state !== 'running' && !later.includes(id))
+        // Runs for each event, so not `brokers()`, which adds up all partitions.
+        const brokers = [...this.model.brokers.values()]
+        const waiting = brokers.filter(({ id, state }) => state !== 'running' && !later.includes(id))
         const failed = waiting.find(({ state }) => state === 'crashed')
         if (failed)
           throw new TabmqStartError(
