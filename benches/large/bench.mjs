@@ -3,23 +3,34 @@ import { callsOf, openChromium } from '../harness/browser.mjs'
 import { spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'
 
-/** Opening scans the last segment of a log. With both sizes it has 2 MB; with 1,000 MB it would be full. */
-const MEGABYTES = sized([10, 1002], [2, 10])
+/** Megabytes and partitions. */
+const SIZES = sized(
+  [
+    [10, 1],
+    [1002, 1],
+    [1002, 1000],
+  ],
+  [
+    [2, 1],
+    [4, 10],
+  ],
+)
 
 export async function measure() {
   const logs = []
-  for (const megabytes of MEGABYTES) {
-    progress(`writing ${megabytes} MB`)
+  for (const [megabytes, partitions] of SIZES) {
+    progress(`writing ${megabytes} MB to ${partitions} partitions`)
     const browser = await openChromium()
     const page = await browser.open()
     /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
     const call = callsOf(page)
     logs.push({
       megabytes,
+      partitions,
       browser,
       page,
       call,
-      written: await call('write', megabytes),
+      written: await call('write', megabytes, partitions),
       opened: /** @type {number[]} */ ([]),
     })
   }
@@ -31,17 +42,22 @@ export async function measure() {
     }
   }
   const rows = []
-  for (const { megabytes, browser, call, written, opened } of logs) {
+  for (const { megabytes, partitions, browser, call, written, opened } of logs) {
     progress(`reading ${megabytes} MB`)
-    const read = await call('read', megabytes)
+    const read = await call('read', megabytes, partitions)
     await browser.close()
     const seconds = [written, read].map(({ ms }) => (ms / 1000).toFixed(1))
     const memory = whole(Math.max(written.memoryBytes, read.memoryBytes) / 1e6)
-    rows.push([megabytes.toLocaleString('en'), ...seconds, memory, spread(opened)])
+    rows.push([
+      ...[megabytes, partitions].map((count) => count.toLocaleString('en')),
+      ...seconds,
+      memory,
+      spread(opened),
+    ])
   }
   await report(
     'large',
-    ['log, MB', 'written in, s', 'read in, s', "the broker's wasm memory, MB", 'opened in, ms'],
+    ['stored, MB', 'partitions', 'written in, s', 'read in, s', "the broker's wasm memory, MB", 'opened in, ms'],
     rows,
   )
 }

@@ -3,25 +3,27 @@ import { SINGLE, createTopic, noise, timeOfReading } from '../harness/cluster.js
 import { timed } from '../harness/figures.js'
 
 const topic = 'large'
-const RECORDS_PER_MB = 20
+/** Each send has a record for each partition. @param {number} partitions */
+const recordsPerMb = (partitions) => Math.max(20, partitions)
 
-/** @param {number} megabytes */
-export async function write(megabytes) {
+/** @param {number} megabytes @param {number} numPartitions */
+export async function write(megabytes, numPartitions) {
   const cluster = await createCluster(SINGLE)
-  await createTopic(cluster, topic)
+  await createTopic(cluster, topic, { numPartitions })
   const producer = cluster.kafka().producer()
-  const messages = Array.from({ length: RECORDS_PER_MB }, () => ({ value: noise(1e6 / RECORDS_PER_MB) }))
+  const length = recordsPerMb(numPartitions)
+  const messages = Array.from({ length }, (_, at) => ({ partition: at % numPartitions, value: noise(1e6 / length) }))
   const ms = await timed(async () => {
     for (let sent = 0; sent < megabytes; sent++) await producer.send({ topic, messages })
   })
   return closing(cluster, ms)
 }
 
-/** @param {number} megabytes */
-export async function read(megabytes) {
+/** @param {number} megabytes @param {number} partitions */
+export async function read(megabytes, partitions) {
   const cluster = await createCluster(SINGLE)
   const consumer = cluster.kafka().consumer({ groupId: 'readers' })
-  return closing(cluster, await timeOfReading(consumer, topic, megabytes * RECORDS_PER_MB))
+  return closing(cluster, await timeOfReading(consumer, topic, megabytes * recordsPerMb(partitions)))
 }
 
 export async function open() {

@@ -1,12 +1,12 @@
-// What many partitions cost: to create them, when they are idle, for one record, in throughput, and to open them again.
+// What many partitions cost: to create them, for one record, in throughput, and to open them again.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { column, figure, median, ratio, sleep, spread, whole } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'
 
-const [SETTLE_MS, IDLE_MS, RECORDS, SENDS] = sized([4000, 4000, 200, 200], [1, 300, 3, 3])
-const PARTITIONS = sized([1, 100, 1000], [1, 10])
+const [SETTLE_MS, RECORDS, SENDS] = sized([2000, 200, 200], [1, 3, 3])
+const PARTITIONS = sized([1, 3, 100, 1000], [1, 10])
 
-/** @typedef {Record<'created' | 'idle' | 'latency' | 'rate' | 'reopened', number>} Figures */
+/** @typedef {Record<'created' | 'latency' | 'rate' | 'reopened', number>} Figures */
 
 export async function measure() {
   /** @type {Figures[][]} */
@@ -25,14 +25,13 @@ export async function measure() {
     return [
       PARTITIONS[at].toLocaleString('en'),
       whole(median(column(own, 'created'))),
-      median(column(own, 'idle')).toFixed(1),
       ...compared('latency', figure),
       ...compared('rate'),
       ...compared('reopened'),
     ]
   })
   const ofOne = ['one record, ms', 'records/s', 'reopened, ms'].flatMap((name) => [name, 'of one partition'])
-  await report('partitions', ['partitions', 'created, ms', 'idle, % of a core', ...ofOne], rows)
+  await report('partitions', ['partitions', 'created, ms', ...ofOne], rows)
 }
 
 /** In a new profile. @param {number} partitions @returns {Promise<Figures>} */
@@ -43,13 +42,10 @@ async function measureWith(partitions) {
   const call = callsOf(page)
   const created = await call('create', partitions)
   await sleep(SETTLE_MS)
-  const before = new Map((await browser.processes()).map(({ id, cpuTime }) => [id, cpuTime]))
-  await sleep(IDLE_MS)
-  const used = (await browser.processes()).map(({ id, cpuTime }) => cpuTime - (before.get(id) ?? 0))
   const latency = await call('latency', partitions, RECORDS)
   const rate = await call('throughput', SENDS)
   await page.reload()
   const reopened = await call('reopen')
   await browser.close()
-  return { created, latency, rate, reopened, idle: (100 * 1000 * used.reduce((sum, each) => sum + each)) / IDLE_MS }
+  return { created, latency, rate, reopened }
 }
