@@ -2,7 +2,7 @@
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
 #   quick   `make test`:      fmt clippy native build-quick js wasm tests
-#   more    `make test-more`: clients bugs build trunk wasm-firefox tests-more
+#   more    `make test-more`: build-lab clients bugs build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -58,6 +58,8 @@ step_clients() {
   fi
 }
 step_build() { scripts/build.sh; }
+# Ahead of the step `build`, much of which can use only one core.
+step_build-lab() { scripts/build-lab.sh release dist-test/ahead; }
 # Trunk must give the site that the step `build` has put into dist/.
 step_trunk() {
   trunk build --release --dist dist-test/trunk
@@ -158,7 +160,7 @@ tier_quick() {
   if run build-quick; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
-  beside clients bugs
+  beside build-lab clients bugs
   if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
 }
 
