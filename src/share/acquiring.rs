@@ -14,6 +14,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 
+use tabmq_base::types::LogId;
 use tabmq_coordinator::ShareKey;
 use tabmq_effects::PeerResult;
 use tabmq_protocol::Response;
@@ -21,6 +22,7 @@ use tabmq_protocol::Response;
 use super::cache::{Demand, Stretch};
 use super::partition::Wanted;
 use super::questions::{Question, fetch_body};
+use super::schedule::SessionKey;
 use super::{Context, Fetch, Found, RETRY, Shares};
 
 const SPARE_BYTES: usize = 24 * 1024 * 1024;
@@ -42,15 +44,14 @@ impl Shares {
     pub(super) fn acquire_for(
         &mut self,
         cx: &mut Context<'_>,
-        group: &str,
-        member: &str,
+        session: &SessionKey,
         fetch: &mut Fetch,
     ) -> bool {
         let now = cx.turn.now;
         let may_read = fetch.reading.is_empty() || now <= fetch.deadline;
         let mut ends = std::mem::take(&mut fetch.reading);
         if ends.is_empty() {
-            ends = self.unread_partitions(cx, group, fetch);
+            ends = self.unread_partitions(cx, session, fetch);
         }
         let (mut offers, mut has_skipped) = (Vec::new(), false);
         let (mut left, mut bytes, mut reads, mut is_full) = (fetch.records_max, 0, 0, false);
@@ -96,26 +97,28 @@ impl Shares {
         if offers.is_empty() || (bytes < fetch.bytes_min && !is_full && now < fetch.deadline) {
             return has_skipped;
         }
-        self.acquire_offers(cx, &Rc::from(member), fetch, offers) || has_skipped
+        self.acquire_offers(cx, &Rc::from(session.1.as_str()), fetch, offers) || has_skipped
     }
 
     /// The partitions that may have records for a fetch, each with its high watermark, in the order in which they are used.
     fn unread_partitions(
         &mut self,
         cx: &mut Context<'_>,
-        group: &str,
-        fetch: &mut Fetch,
+        member: &SessionKey,
+        fetch: &Fetch,
     ) -> Vec<(ShareKey, i64)> {
         let (mut cached, mut others) = (Vec::new(), Vec::new());
         let has_spare = self.cached_bytes <= SPARE_BYTES;
-        for index in std::mem::take(&mut fetch.candidates) {
-            let Some(log) = fetch.partitions.get(index).copied() else { continue };
-            // The member may have changed its session through another connection. `tend` drops a partition that no session
-            // has, and this would load it again without end.
-            if !self.schedule.is_fetched(group, log) {
+        let Some(session) = self.sessions.get_mut(member) else { return Vec::new() };
+        let mut logs: Vec<LogId> = std::mem::take(&mut session.candidates).into_iter().collect();
+        let before = logs.partition_point(|log| Some(*log) < fetch.first);
+        logs.rotate_left(before);
+        let (group, mut stay) = (member.0.as_str(), Vec::new());
+        for log in logs {
+            let Some((_, _, high_watermark)) = cx.replicas.led(log) else {
+                stay.push(log);
                 continue;
-            }
-            let Some((_, _, high_watermark)) = cx.replicas.led(log) else { continue };
+            };
             let Some(shared) = self.shared(cx, group, log) else { continue };
             let key = || ShareKey { group: group.to_owned(), log };
             let Some(records) = &shared.records else {
@@ -129,8 +132,11 @@ impl Shares {
                 let is_cached = || shared.cache.stretch(position, Demand::until(position + 1)).bytes > 0;
                 let list = if !has_spare && is_cached() { &mut cached } else { &mut others };
                 list.push((key(), high_watermark.0));
-                fetch.candidates.insert(index);
+                stay.push(log);
             }
+        }
+        if let Some(session) = self.sessions.get_mut(member) {
+            session.candidates.extend(stay);
         }
         cached.append(&mut others);
         cached

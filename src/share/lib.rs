@@ -51,8 +51,8 @@ use dead_letters::Burial;
 use offsets::Job;
 use partition::{Acquired, SharePartition};
 use questions::Question;
-use schedule::{Schedule, Task};
-use sessions::{SessionKey, Sessions};
+use schedule::{Schedule, SessionKey, Task};
+use sessions::Sessions;
 
 pub use context::{Asked, Conn, Context, MissingTopic};
 pub use key::share_key;
@@ -129,7 +129,8 @@ enum AckResult {
 /// The part of a request that asks for records.
 #[derive(Debug, Clone)]
 struct Fetch {
-    partitions: Vec<LogId>,
+    /// The partition of its session with which it begins. `None` if it has no partitions.
+    first: Option<LogId>,
     deadline: Instant,
     /// Before the deadline, the member wants no fewer.
     bytes_min: usize,
@@ -140,8 +141,6 @@ struct Fetch {
     /// While it waits for reads: the partitions with records, and their high watermarks when it began to wait. It does not
     /// wait for later records.
     reading: Vec<(ShareKey, i64)>,
-    /// The indexes of the `partitions` that may have records for it. Each of the others has none until it changes.
-    candidates: SortedSet<usize>,
     found: Vec<Found>,
 }
 
@@ -229,21 +228,23 @@ impl Shares {
         }
     }
 
-    /// Has the requests that wait for a partition visited.
+    /// Makes a partition a candidate of its sessions, and has the requests that wait for it visited.
     fn wake(&mut self, key: &ShareKey) {
-        for watcher in self.schedule.watchers(key).to_vec() {
-            let fetch = self.waiting.get_mut(&watcher.token).and_then(|waiting| waiting.fetch.as_mut());
-            if let (Some(fetch), Some(index)) = (fetch, watcher.index) {
-                fetch.candidates.insert(index);
-            }
-            self.schedule.mark(Task::Request(watcher.token));
+        let mut tokens = self.schedule.watchers(key).to_vec();
+        for member in self.schedule.sessions(key) {
+            let Some(session) = self.sessions.get_mut(member) else { continue };
+            session.candidates.insert(key.log);
+            tokens.extend(&session.waiting);
+        }
+        for token in tokens {
+            self.schedule.mark(Task::Request(token));
         }
     }
 
     /// The acknowledgements that the write `number` or an earlier one has are done or have failed.
     fn written(&mut self, key: &ShareKey, number: u64, result: AckResult) {
-        for watcher in self.schedule.watchers(key) {
-            let Some(waiting) = self.waiting.get_mut(&watcher.token) else { continue };
+        for token in self.schedule.watchers(key) {
+            let Some(waiting) = self.waiting.get_mut(token) else { continue };
             for (log, ack) in &mut waiting.acks {
                 if *log == key.log && matches!(ack, AckResult::Writing(write) if *write <= number) {
                     *ack = result;
@@ -356,15 +357,19 @@ impl Shares {
         let Some(waiting) = self.waiting.get_mut(&token).filter(|waiting| !waiting.is_writing()) else {
             return false;
         };
+        let session = self.sessions.get_mut(&waiting.session);
+        let has_partition = || {
+            session
+                .is_some_and(|session| session.partitions.iter().any(|log| cx.replicas.led(*log).is_some()))
+        };
         let wants = |fetch: &mut Fetch| {
-            let has_partition = fetch.partitions.iter().any(|log| cx.replicas.led(*log).is_some());
-            fetch.records_max > 0 && fetch.bytes_max > 0 && has_partition
+            fetch.records_max > 0 && fetch.bytes_max > 0 && fetch.first.is_some() && has_partition()
         };
         let (mut has_changed, mut waits) = (false, false);
         if let Some(mut fetch) = waiting.fetch.take_if(wants) {
-            let (group, member) = waiting.session.clone();
+            let session = waiting.session.clone();
             let was_reading = !fetch.reading.is_empty();
-            has_changed = self.acquire_for(cx, &group, &member, &mut fetch);
+            has_changed = self.acquire_for(cx, &session, &mut fetch);
             waits = fetch.found.is_empty() && (!fetch.reading.is_empty() || cx.turn.now < fetch.deadline);
             // During its reads it has not looked at later records.
             if waits && was_reading && fetch.reading.is_empty() {
@@ -425,13 +430,6 @@ impl Shared {
 }
 
 impl Waiting {
-    /// The partitions that it fetches, each with its index, and then those that it acknowledges.
-    fn partitions(&self) -> impl Iterator<Item = (LogId, Option<usize>)> {
-        let fetched = self.fetch.as_ref().map_or(&[][..], |fetch| &fetch.partitions);
-        let fetched = fetched.iter().enumerate().map(|(index, log)| (*log, Some(index)));
-        fetched.chain(self.acks.iter().map(|(log, _)| (*log, None)))
-    }
-
     /// True until its acknowledgements are written.
     fn is_writing(&self) -> bool {
         self.acks.iter().any(|(_, result)| matches!(result, AckResult::Writing(_)))

@@ -3,8 +3,6 @@
 //!
 //! - 2: members may hold records for longer (KIP-1222), and may ask for an exact number of records (KIP-1206).
 
-use std::rc::Rc;
-
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Duration;
@@ -23,8 +21,8 @@ use tabmq_protocol::messages::{
 use tabmq_protocol::{ErrorCode, Refuse, Response, StrBytes};
 
 use super::partition::{Ack, RENEW};
-use super::schedule::{Task, Watcher};
-use super::sessions::{CLOSES, OPENS, SessionKey};
+use super::schedule::{SessionKey, Task};
+use super::sessions::{CLOSES, OPENS};
 use super::{AckResult, Asked, Context, Fetch, Shares, Waiting};
 
 /// The first version in which members may hold records for longer.
@@ -108,9 +106,11 @@ impl Shares {
     }
 
     fn park(&mut self, token: ReplyToken, waiting: Waiting) {
-        let group = Rc::from(waiting.session.0.as_str());
-        for (log, index) in waiting.partitions() {
-            self.schedule.watch(&group, log, Watcher { token, index });
+        for (log, _) in &waiting.acks {
+            self.schedule.watch(&waiting.session.0, *log, token);
+        }
+        if let Some(session) = self.sessions.get_mut(&waiting.session).filter(|_| waiting.fetch.is_some()) {
+            session.waiting.push(token);
         }
         self.schedule.mark(Task::Request(token));
         self.waiting.insert(token, waiting);
@@ -210,18 +210,17 @@ impl Shares {
         });
         let forgotten: Vec<LogId> = forgotten.collect();
         let conn = asked.conn;
-        let partitions = if epoch == CLOSES {
-            self.sessions.acknowledge(&session, epoch).map(|()| Vec::new())
+        let first = if epoch == CLOSES {
+            self.sessions.acknowledge(&session, epoch).map(|()| None)
         } else {
             let added = named.into_iter().map(|(log, _)| log).collect();
             self.sessions.fetch(&mut self.schedule, &session, epoch, conn, added, &forgotten)
         };
-        let partitions = partitions.map_err(|error| (error, String::new()))?;
+        let first = first.map_err(|error| (error, String::new()))?;
         let results = self.acknowledge_all(cx, asked, &session, acks, request.is_renew_ack);
         let bytes_max = (request.max_bytes.max(0) as usize).min(RESPONSE_BYTES_MAX);
         let fetch = Fetch {
-            candidates: (0..partitions.len()).collect(),
-            partitions,
+            first,
             deadline: cx.turn.now + Duration::from_millis(request.max_wait_ms.max(0) as u64),
             // No response has more than `max_bytes`.
             bytes_min: (request.min_bytes.max(0) as usize).min(bytes_max),
@@ -253,13 +252,19 @@ impl Shares {
     /// Answers a member's request, and closes its session if it asked for that.
     pub(super) fn answer_member(&mut self, cx: &mut Context<'_>, token: ReplyToken) {
         let Some(waiting) = self.waiting.remove(&token) else { return };
-        let group = Rc::from(waiting.session.0.as_str());
-        for (log, _) in waiting.partitions() {
-            self.schedule.unwatch(&group, log, token);
+        for (log, _) in &waiting.acks {
+            self.schedule.unwatch(&waiting.session.0, *log, token);
+        }
+        let mut candidates = Vec::new();
+        if let Some(session) = self.sessions.get_mut(&waiting.session) {
+            session.waiting.retain(|other| *other != token);
+            if waiting.fetch.as_ref().is_some_and(|fetch| fetch.first.is_some()) {
+                candidates.extend(&session.candidates);
+            }
         }
         let lock = cx.share_config(&waiting.session.0).lock_duration.as_millis() as i32;
         let response: Response = match waiting.fetch {
-            Some(fetch) => cx.fetched(fetch, &waiting.acks, lock).into(),
+            Some(fetch) => cx.fetched(fetch, &candidates, &waiting.acks, lock).into(),
             None => cx.acknowledged(&waiting.acks, lock).into(),
         };
         cx.turn.fx.reply(token, response);
@@ -270,11 +275,17 @@ impl Shares {
 }
 
 impl Context<'_> {
-    fn fetched(&self, fetch: Fetch, acks: &[(LogId, AckResult)], lock: i32) -> ShareFetchResponse {
+    fn fetched(
+        &self,
+        fetch: Fetch,
+        candidates: &[LogId],
+        acks: &[(LogId, AckResult)],
+        lock: i32,
+    ) -> ShareFetchResponse {
         let mut partitions: SortedMap<LogId, PartitionData> = SortedMap::new();
         let empty = |log: &LogId| PartitionData::default().with_partition_index(log.partition.0);
         let mut leaders = Vec::new();
-        for log in &fetch.partitions {
+        for log in candidates {
             if let Some(error) = self.share_error(*log) {
                 let (id, epoch) = self.leader_of(*log);
                 leaders.push(id);

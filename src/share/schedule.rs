@@ -16,22 +16,18 @@ pub(super) enum Task {
     Request(ReplyToken),
 }
 
-/// A waiting request that names a partition.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Watcher {
-    pub(super) token: ReplyToken,
-    /// The partition's index in `Fetch::partitions`. `None` if the request only acknowledges there.
-    pub(super) index: Option<usize>,
-}
+/// A group and a member.
+pub(super) type SessionKey = (String, String);
 
 /// What a group has of a partition on this broker.
 #[derive(Debug, Clone, Default)]
 struct Interest {
     /// `Shares` has the share partition.
     is_loaded: bool,
-    /// Number of sessions that fetch it.
-    sessions: usize,
-    watchers: Vec<Watcher>,
+    /// The sessions that fetch it.
+    sessions: Vec<Rc<SessionKey>>,
+    /// The waiting requests that acknowledge its records.
+    watchers: Vec<ReplyToken>,
 }
 
 /// See the file's head.
@@ -39,6 +35,8 @@ struct Interest {
 pub(super) struct Schedule {
     /// By partition and group. One request may name very many partitions, so they share the group's name.
     interests: SortedMap<LogId, SortedMap<Rc<str>, Interest>>,
+    /// The name that the next interest of the same group shares.
+    last_group: Rc<str>,
     due: SortedMap<Task, ()>,
     timers: Timers<Task>,
 }
@@ -49,12 +47,10 @@ impl Schedule {
         self.due.insert(task, ()).is_none()
     }
 
-    /// Marks a partition in each group that has loaded it or waits for it.
+    /// Marks a partition in each group that has loaded it, fetches it or waits for it.
     pub(super) fn mark_log(&mut self, log: LogId) {
-        for (group, interest) in self.interests.get(&log).into_iter().flatten() {
-            if interest.is_loaded || !interest.watchers.is_empty() {
-                self.due.insert(Task::Partition(ShareKey { group: group.as_ref().to_owned(), log }), ());
-            }
+        for (group, _) in self.interests.get(&log).into_iter().flatten() {
+            self.due.insert(Task::Partition(ShareKey { group: group.as_ref().to_owned(), log }), ());
         }
     }
 
@@ -87,42 +83,50 @@ impl Schedule {
     }
 
     pub(super) fn set_loaded(&mut self, key: &ShareKey, is_loaded: bool) {
-        self.change(&Rc::from(key.group.as_str()), key.log, &mut |interest| interest.is_loaded = is_loaded);
+        self.change(&key.group, key.log, &mut |interest| interest.is_loaded = is_loaded);
     }
 
     /// A session begins or ceases to fetch a partition.
-    pub(super) fn set_fetched(&mut self, group: &Rc<str>, log: LogId, is_fetched: bool) {
-        let mut is_loaded = false;
+    pub(super) fn set_fetched(&mut self, member: &Rc<SessionKey>, log: LogId, is_fetched: bool) {
+        let (group, mut is_loaded) = (member.0.as_str(), false);
         self.change(group, log, &mut |interest| {
-            interest.sessions = if is_fetched { interest.sessions + 1 } else { interest.sessions - 1 };
+            match is_fetched {
+                true => interest.sessions.push(member.clone()),
+                false => interest.sessions.retain(|other| other != member),
+            }
             is_loaded = interest.is_loaded;
         });
         // Without sessions it is unloaded.
         if is_loaded {
-            self.mark(Task::Partition(ShareKey { group: group.as_ref().to_owned(), log }));
+            self.mark(Task::Partition(ShareKey { group: group.to_owned(), log }));
         }
     }
 
     /// True if a member of the group fetches the partition.
     pub(super) fn is_fetched(&self, group: &str, log: LogId) -> bool {
-        self.interest(group, log).is_some_and(|interest| interest.sessions > 0)
+        self.interest(group, log).is_some_and(|interest| !interest.sessions.is_empty())
+    }
+
+    /// The sessions that fetch a share partition.
+    pub(super) fn sessions(&self, key: &ShareKey) -> &[Rc<SessionKey>] {
+        self.interest(&key.group, key.log).map_or(&[], |interest| &interest.sessions)
     }
 
     /// Adds a watcher, unless the request has just named the partition.
-    pub(super) fn watch(&mut self, group: &Rc<str>, log: LogId, watcher: Watcher) {
+    pub(super) fn watch(&mut self, group: &str, log: LogId, token: ReplyToken) {
         self.change(group, log, &mut |interest| {
-            if interest.watchers.last().is_none_or(|last| last.token != watcher.token) {
-                interest.watchers.push(watcher);
+            if interest.watchers.last().is_none_or(|last| *last != token) {
+                interest.watchers.push(token);
             }
         });
     }
 
-    pub(super) fn unwatch(&mut self, group: &Rc<str>, log: LogId, token: ReplyToken) {
-        self.change(group, log, &mut |interest| interest.watchers.retain(|watcher| watcher.token != token));
+    pub(super) fn unwatch(&mut self, group: &str, log: LogId, token: ReplyToken) {
+        self.change(group, log, &mut |interest| interest.watchers.retain(|watcher| *watcher != token));
     }
 
-    /// The waiting requests that name a share partition.
-    pub(super) fn watchers(&self, key: &ShareKey) -> &[Watcher] {
+    /// The waiting requests that acknowledge records of a share partition.
+    pub(super) fn watchers(&self, key: &ShareKey) -> &[ReplyToken] {
         self.interest(&key.group, key.log).map_or(&[], |interest| &interest.watchers)
     }
 
@@ -131,11 +135,14 @@ impl Schedule {
     }
 
     /// Changes an interest, and removes it if nothing is left of it.
-    fn change(&mut self, group: &Rc<str>, log: LogId, change: &mut dyn FnMut(&mut Interest)) {
+    fn change(&mut self, group: &str, log: LogId, change: &mut dyn FnMut(&mut Interest)) {
+        if *self.last_group != *group {
+            self.last_group = Rc::from(group);
+        }
         let groups = self.interests.entry(log).or_default();
-        let interest = groups.entry(group.clone()).or_default();
+        let interest = groups.entry(self.last_group.clone()).or_default();
         change(interest);
-        if !interest.is_loaded && interest.sessions == 0 && interest.watchers.is_empty() {
+        if !interest.is_loaded && interest.sessions.is_empty() && interest.watchers.is_empty() {
             groups.remove(group);
             if groups.is_empty() {
                 self.interests.remove(&log);
@@ -175,15 +182,22 @@ mod tests {
         let (loaded, awaited, token) = (key("a", 0), key("b", 0), ReplyToken(1));
         schedule.set_loaded(&loaded, true);
         schedule.set_loaded(&key("a", 1), true);
-        schedule.watch(&Rc::from("b"), awaited.log, Watcher { token, index: None });
-        schedule.set_fetched(&Rc::from("c"), loaded.log, true);
+        schedule.watch("b", awaited.log, token);
+        let member = Rc::new(("c".to_owned(), "m".to_owned()));
+        schedule.set_fetched(&member, loaded.log, true);
         schedule.mark_log(loaded.log);
-        assert!(schedule.due.keys().cloned().eq([loaded.clone(), awaited.clone()].map(Task::Partition)));
+        assert!(
+            schedule
+                .due
+                .keys()
+                .cloned()
+                .eq([loaded.clone(), awaited.clone(), key("c", 0)].map(Task::Partition))
+        );
 
         schedule.set_loaded(&loaded, false);
         schedule.set_loaded(&key("a", 1), false);
-        schedule.unwatch(&Rc::from("b"), awaited.log, token);
-        schedule.set_fetched(&Rc::from("c"), loaded.log, false);
+        schedule.unwatch("b", awaited.log, token);
+        schedule.set_fetched(&member, loaded.log, false);
         assert!(schedule.interests.is_empty());
     }
 }

@@ -1,15 +1,19 @@
 //! Share sessions (KIP-932): the partitions that a member of a share group fetches from this broker, so that its requests have
 //! only the changes. A session ends with its member's connection.
+//!
+//! A fetch looks only at its session's *candidates*: the partitions that may have records or an error for it. Each of the
+//! others has neither until it changes.
 
 use std::rc::Rc;
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::LogId;
+use tabmq_effects::ReplyToken;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
 
 use super::Conn;
-use super::schedule::Schedule;
+use super::schedule::{Schedule, SessionKey};
 
 /// The epoch that opens a session.
 pub(super) const OPENS: i32 = 0;
@@ -18,14 +22,14 @@ pub(super) const CLOSES: i32 = -1;
 /// The default of Kafka's `group.share.max.share.sessions`.
 const SESSIONS_MAX: usize = 2000;
 
-/// A group and a member.
-pub(super) type SessionKey = (String, String);
-
-#[derive(Debug, Clone)]
-struct Session {
+#[derive(Debug, Clone, Default)]
+pub(super) struct Session {
     /// The epoch of the next request.
     epoch: i32,
-    partitions: SortedSet<LogId>,
+    pub(super) partitions: SortedSet<LogId>,
+    pub(super) candidates: SortedSet<LogId>,
+    /// Its fetches that are not answered yet.
+    pub(super) waiting: Vec<ReplyToken>,
     /// The number of its fetches so far.
     fetches: usize,
     conn: Option<Conn>,
@@ -38,7 +42,7 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Opens or continues a session. Returns its partitions, each time beginning with another one.
+    /// Opens or continues a session. Returns the partition with which the fetch begins, each time another one.
     pub(super) fn fetch(
         &mut self,
         schedule: &mut Schedule,
@@ -47,31 +51,35 @@ impl Sessions {
         conn: Option<Conn>,
         added: Vec<LogId>,
         forgotten: &[LogId],
-    ) -> Result<Vec<LogId>, ErrorCode> {
+    ) -> Result<Option<LogId>, ErrorCode> {
         if epoch == OPENS {
             self.close(schedule, key);
             if self.open.len() >= SESSIONS_MAX {
                 return Err(ErrorCode::ShareSessionLimitReached);
             }
-            self.open.insert(key.clone(), Session { epoch, partitions: SortedSet::new(), fetches: 0, conn });
+            self.open.insert(key.clone(), Session { epoch, conn, ..Session::default() });
         }
         let session = self.continued(key, epoch)?;
-        let group = Rc::from(key.0.as_str());
+        let member = Rc::new(key.clone());
         for log in added {
             if session.partitions.insert(log) {
-                schedule.set_fetched(&group, log, true);
+                session.candidates.insert(log);
+                schedule.set_fetched(&member, log, true);
             }
         }
         for log in forgotten {
             if session.partitions.remove(log) {
-                schedule.set_fetched(&group, *log, false);
+                session.candidates.remove(log);
+                schedule.set_fetched(&member, *log, false);
             }
         }
-        let mut partitions: Vec<LogId> = session.partitions.iter().copied().collect();
-        let first = session.fetches % partitions.len().max(1);
+        let first = session.fetches % session.partitions.len().max(1);
         session.fetches = session.fetches.wrapping_add(1);
-        partitions.rotate_left(first);
-        Ok(partitions)
+        Ok(session.partitions.iter().nth(first).copied())
+    }
+
+    pub(super) fn get_mut(&mut self, key: &SessionKey) -> Option<&mut Session> {
+        self.open.get_mut(key)
     }
 
     /// Checks a request that only acknowledges.
@@ -95,8 +103,8 @@ impl Sessions {
     /// Closes a session. False if there was none.
     pub(super) fn close(&mut self, schedule: &mut Schedule, key: &SessionKey) -> bool {
         let Some(session) = self.open.remove(key) else { return false };
-        let group = Rc::from(key.0.as_str());
-        session.partitions.iter().for_each(|log| schedule.set_fetched(&group, *log, false));
+        let member = Rc::new(key.clone());
+        session.partitions.iter().for_each(|log| schedule.set_fetched(&member, *log, false));
         true
     }
 
@@ -129,17 +137,12 @@ mod tests {
             sessions.fetch(schedule, &key, 1, conn, vec![], &[]),
             Err(ErrorCode::ShareSessionNotFound)
         );
-        assert_eq!(
-            sessions.fetch(schedule, &key, 0, conn, vec![log(0), log(1)], &[]),
-            Ok(vec![log(0), log(1)])
-        );
-        assert_eq!(
-            sessions.fetch(schedule, &key, 1, conn, vec![log(2)], &[log(0)]),
-            Ok(vec![log(2), log(1)])
-        );
+        assert_eq!(sessions.fetch(schedule, &key, 0, conn, vec![log(0), log(1)], &[]), Ok(Some(log(0))));
+        assert_eq!(sessions.fetch(schedule, &key, 1, conn, vec![log(2)], &[log(0)]), Ok(Some(log(2))));
         assert_eq!(sessions.acknowledge(&key, 1), Err(ErrorCode::InvalidShareSessionEpoch));
         assert_eq!(sessions.acknowledge(&key, 2), Ok(()));
-        assert_eq!(sessions.fetch(schedule, &key, 3, conn, vec![], &[]), Ok(vec![log(1), log(2)]));
+        assert_eq!(sessions.fetch(schedule, &key, 3, conn, vec![], &[]), Ok(Some(log(1))));
+        assert!(sessions.get_mut(&key).unwrap().candidates.iter().eq(&[log(1), log(2)]));
         assert!(schedule.is_fetched("g", log(2)) && !schedule.is_fetched("g", log(0)));
         assert_eq!(sessions.disconnected(schedule, Conn(1)).len(), 1);
         assert!(!sessions.close(schedule, &key) && !schedule.is_fetched("g", log(2)));

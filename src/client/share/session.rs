@@ -14,6 +14,7 @@
 //! would wait for that write after every few. So such a fetch leaves them to the next request, and does not wait for records.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, earliest};
@@ -50,6 +51,9 @@ pub(super) const RENEW: i8 = 4;
 /// The type of acknowledgement of each record.
 pub(super) type Acks = SortedMap<Place, i8>;
 
+/// The partitions to read from a broker. Shared, so that a session sees at once that they are the same.
+pub(super) type Wanted = Arc<SortedSet<Partition>>;
+
 /// A request in flight.
 #[derive(Debug, Clone)]
 pub(super) struct InFlight {
@@ -66,7 +70,7 @@ pub(super) struct Session {
     /// The epoch of the next request.
     pub epoch: i32,
     /// The partitions that the broker has in the session.
-    partitions: SortedSet<Partition>,
+    partitions: Wanted,
     /// The locked records that are decoded.
     pub locks: Locks,
     /// Those that are not. There are none while a fetch is in flight.
@@ -157,7 +161,7 @@ impl Session {
 
     /// Sends the request that is due, if there is one. `wanted`: the partitions to read; `fetches`: the host needs records.
     /// False if the session is over: it has neither partitions nor locked records, and the broker does not know it.
-    pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: &SortedSet<Partition>, fetches: bool) -> bool {
+    pub fn act(&mut self, turn: &mut SessionTurn<'_>, wanted: &Wanted, fetches: bool) -> bool {
         let ends = wanted.is_empty() && self.locks.is_empty() && self.unread.is_empty();
         if ends && self.epoch == OPENS && self.in_flight.is_none() {
             return false;
@@ -197,11 +201,15 @@ impl Session {
         }
     }
 
-    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: &SortedSet<Partition>, wait: Duration) {
+    fn fetch(&mut self, turn: &mut SessionTurn<'_>, wanted: &Wanted, wait: Duration) {
         let options = turn.options;
         let mut partitions = acknowledgements(&self.acks);
-        for added in wanted.iter().filter(|partition| !self.partitions.contains(partition)) {
-            partitions.entry(*added).or_default();
+        let mut forgotten: Vec<Partition> = Vec::new();
+        if !Arc::ptr_eq(wanted, &self.partitions) {
+            for added in wanted.iter().filter(|partition| !self.partitions.contains(partition)) {
+                partitions.entry(*added).or_default();
+            }
+            forgotten.extend(self.partitions.iter().filter(|partition| !wanted.contains(partition)));
         }
         let partitions = partitions.into_iter().map(|((topic, index), batches)| {
             let batches = batches.into_iter().map(|(first, last, types)| {
@@ -218,8 +226,7 @@ impl Session {
         let topics = by_topic(partitions).into_iter().map(|(id, partitions)| {
             fetch::FetchTopic::default().with_topic_id(id).with_partitions(partitions)
         });
-        let forgotten = self.partitions.iter().filter(|partition| !wanted.contains(partition));
-        let forgotten = by_topic(forgotten.copied()).into_iter().map(|(id, partitions)| {
+        let forgotten = by_topic(forgotten.into_iter()).into_iter().map(|(id, partitions)| {
             fetch::ForgottenTopic::default().with_topic_id(id).with_partitions(partitions)
         });
         let body = ShareFetchRequest::default()
@@ -275,7 +282,7 @@ impl Session {
     /// has.
     pub fn lose(&mut self) -> Acks {
         self.epoch = OPENS;
-        self.partitions.clear();
+        self.partitions = Wanted::default();
         self.unread.clear();
         self.acks_at = None;
         self.forget(&|_| true)

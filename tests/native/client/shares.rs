@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tabmq::client::*;
 use tabmq::rng::Rng;
 use tabmq::sim::clients::Handle;
+use tabmq::sorted::SEARCHES;
 use tabmq::types::{BrokerId, TopicName};
 
 use super::load::*;
@@ -162,4 +163,37 @@ fn each_record_is_accepted_by_one_member_or_becomes_a_dead_letter_and_has_a_seco
         }
         assert!(workers.iter().all(|worker| !worker.accepted.is_empty()), "seed {seed}");
     }
+}
+
+/// Searches in maps stand for the work, as in `many_partitions`.
+#[test]
+fn a_shared_record_and_an_idle_second_take_no_more_work_with_many_partitions() {
+    let [few, many] = [30, 600].map(|partitions| {
+        let mut rig = Rig::with_topic(1, partitions);
+        let load = Load::new(rig.producer(producer_options()));
+        let mut worker = Worker::start(&mut rig, "a");
+        let mut wait = |rig: &mut Rig, turns: usize| {
+            let start = SEARCHES.get();
+            for _ in 0..turns {
+                worker.turn(rig);
+                run_all(rig, None, &mut [], ms(10));
+            }
+            (SEARCHES.get() - start, worker.accepted.len())
+        };
+        wait(&mut rig, 500);
+        // The least of several tries, since now and then the metadata is asked for, and the checkpoint is written.
+        let tries = (1..=4).map(|sent| {
+            let last = ProducerRecord { partition: Some(partitions - 1), ..record("k", "v") };
+            load.producer.call(&mut rig.bench.world, send(vec![last]));
+            let (one, accepted) = wait(&mut rig, 30);
+            assert_eq!(accepted, sent);
+            (one, wait(&mut rig, 100).0)
+        });
+        let (one, idle): (Vec<u64>, Vec<u64>) = tries.unzip();
+        [one, idle].map(|work| work.into_iter().min().unwrap())
+    });
+    assert!(
+        many.iter().zip(few).all(|(many, few)| *many < few + few / 4),
+        "one record, an idle second: {few:?} searches with few partitions, {many:?} with many"
+    );
 }

@@ -20,7 +20,7 @@ use super::super::{CallId, ClientError, NetError};
 use super::Out;
 use super::api::{Outcome, ShareBatch, ShareOptions, ShareReply};
 use super::locks::{Lock, Partition, Place};
-use super::session::{Acks, GAP, InFlight, RENEW, Session, SessionTurn};
+use super::session::{Acks, GAP, InFlight, RENEW, Session, SessionTurn, Wanted};
 use super::unread::{Decoded, Unread};
 
 /// `group.share.record.lock.duration.ms`, until a broker says how long its locks are.
@@ -49,7 +49,7 @@ pub(super) struct Sessions {
     /// Partitions that failed, with the time at which to read them again.
     paused: SortedMap<Partition, Instant>,
     /// The partitions to read from each broker.
-    wanted: SortedMap<BrokerId, SortedSet<Partition>>,
+    wanted: SortedMap<BrokerId, Wanted>,
     /// The version of the metadata and the assignment for which `wanted` holds. `None` if it leaves a partition out.
     planned: Option<(u64, Assignment)>,
     waiting: VecDeque<ShareBatch>,
@@ -107,7 +107,7 @@ impl Sessions {
                 }
             }
         }
-        self.wanted = wanted;
+        self.wanted = wanted.into_iter().map(|(leader, partitions)| (leader, partitions.into())).collect();
         self.planned = is_whole.then(|| (version, assigned.clone()));
     }
 
@@ -118,7 +118,7 @@ impl Sessions {
             self.sessions.entry(*leader).or_default();
         }
         let (options, renews, every) = (&self.options, self.renews, self.lock_time / 2);
-        let none = SortedSet::new();
+        let none = Wanted::default();
         self.sessions.retain(|broker, session| {
             if renews {
                 session.renew_due(now, every, options.extends_locks);
