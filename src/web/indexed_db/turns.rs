@@ -100,7 +100,8 @@ impl Turns {
         added.set_onsuccess(Some(on_answer.unchecked_ref()));
         added.set_onerror(Some(on_answer.unchecked_ref()));
         if turn.turn % TIDY_EVERY == 0.0 {
-            store.delete(&between(self.at(0.0), turn)?)?;
+            // Not from turn 0 on: LevelDB would walk over all the rows that it has deleted.
+            store.delete(&between(self.at(turn.turn - TIDY_EVERY), turn)?)?;
         }
         Ok(())
     }
