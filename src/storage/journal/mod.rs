@@ -93,6 +93,8 @@ struct State {
     bytes: usize,
     /// The entries below this number may have records that were deleted since.
     deleted_until: Offset,
+    /// The number and the size of each stored entry that could not be read.
+    damaged: Vec<(Offset, usize)>,
     round: Option<Round>,
     closed: Closed,
 }
@@ -139,6 +141,11 @@ impl Journal {
             state.closed.note(op, self.limits.row_bytes);
         }
         Ok(())
+    }
+
+    /// The number and the size of each entry that was found damaged since the last call. Its changes are lost.
+    pub fn take_damaged(&self) -> Vec<(Offset, usize)> {
+        std::mem::take(&mut self.state.borrow_mut().damaged)
     }
 
     /// How soon `step` is needed.
@@ -261,6 +268,9 @@ impl State {
             self.next = stored.base.plus(1);
             self.sizes.push_back(stored.bytes.len());
             self.bytes += stored.bytes.len();
+            if changes.is_empty() {
+                self.damaged.push((stored.base, stored.bytes.len()));
+            }
             for change in changes {
                 self.unmoved.apply(change);
             }

@@ -8,7 +8,9 @@ use std::pin::Pin;
 
 use wasm_bindgen_futures::spawn_local;
 
+use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{PartitionIndex, TopicName};
 use tabmq_broker::Input;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_replica::Space;
@@ -190,6 +192,18 @@ impl Inner {
             self.carry_out();
         } else if self.ending.get() && !self.io.is_running() {
             self.let_go();
+        }
+    }
+
+    /// Reports the damaged entries of the journal. No log can: the entries do not say any more whose records they had.
+    pub(super) fn tell_damage(&self) {
+        let Store::IndexedDb(db) = &self.store else { return };
+        for (end, size) in db.take_damaged_entries() {
+            let why = coded!("journalEntry", "an entry of the journal is unreadable");
+            let (topic, partition) = (TopicName::from("(journal)"), PartitionIndex(0));
+            let (bytes_cut, reason) = (size as u64, why.text.clone());
+            let event = ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
+            self.page.push_event(clock::now(), event, Some(why));
         }
     }
 

@@ -112,6 +112,7 @@ impl BrokerHost {
             ending: Cell::new(false),
             this: this.clone(),
         });
+        inner.tell_damage();
         inner.carry_out();
         inner.look_for_room_soon();
         Ok(BrokerHost { inner })

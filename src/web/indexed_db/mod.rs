@@ -220,6 +220,11 @@ impl IndexedDb {
         self.stores.abort_next.set(true);
     }
 
+    /// See `Journal::take_damaged`.
+    pub(crate) fn take_damaged_entries(&self) -> Vec<(tabmq_base::types::Offset, usize)> {
+        self.journal.take_damaged()
+    }
+
     /// How soon `move_some` is needed. While the storage is full, a move must free space.
     pub fn due(&self) -> Due {
         match self.is_full() {

@@ -48,6 +48,40 @@ for (const sends of [5, 27, 40])
   )
 
 testMore(
+  'a broker reports a damaged entry of its journal, also the last one, and gets the records again',
+  async (t) => {
+    const [site, browser] = [await startSite(t), await openChromium(t)]
+    const page = await browser.open(`${site.url}/pages/blank.html`)
+    await call(page, 'start', 'orders')
+    await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
+    await page.reload()
+    const damaged = await page.evaluate(async () => {
+      const of = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
+      const database = await of(indexedDB.open('tabmq/test/1'))
+      const transaction = database.transaction('journal', 'readwrite')
+      const store = transaction.objectStore('journal')
+      const [keys, values] = [await of(store.getAllKeys()), await of(store.getAll())]
+      // A large entry has several rows.
+      const first = keys.findIndex(([, number]) => number === keys.at(-1)[1])
+      values[first][10] ^= 1
+      store.put(values[first], keys[first])
+      await new Promise((resolve) => (transaction.oncomplete = resolve))
+      database.close()
+      return keys[first][1]
+    })
+    await call(page, 'start')
+    assert.equal(await call(page, 'check', 'orders', 800), 800)
+    const told = (await stateOf(page)).recovered.map(({ broker, topic, end, coded }) => [
+      broker,
+      topic,
+      end,
+      coded.code,
+    ])
+    assert.deepEqual(told, [[1, '(journal)', damaged, 'journalEntry']])
+  },
+)
+
+testMore(
   'a disk that many partitions have filled is read after a reload, and has room after a deletion',
   LONG,
   async (t) => {

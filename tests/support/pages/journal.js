@@ -3,12 +3,13 @@ import { open } from './scenario.js'
 
 const [PARTITIONS, SEND_RECORDS] = [200, 400]
 let cluster
-export const state = { acked: 0, isFull: false }
+export const state = { acked: 0, isFull: false, recovered: [] }
 
 export async function start(...topics) {
   cluster = await open()
   cluster.on('event', (event) => {
     if (event.type === 'storageFull' || event.type === 'storageHasRoom') state.isFull = event.type === 'storageFull'
+    if (event.type === 'logRecovered') state.recovered.push(event)
   })
   const specs = topics.map((topic) => ({ topic, numPartitions: PARTITIONS, replicationFactor: 3 }))
   if (specs.length > 0) await cluster.kafka().admin().createTopics({ topics: specs })

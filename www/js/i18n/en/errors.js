@@ -220,6 +220,7 @@ export default {
   'error.corrupt': 'a batch is corrupt: {cause}',
   'error.gap': 'the next batch begins at {found}',
   'error.epochBack': 'leader epoch {found} follows {latest}',
+  'error.journalEntry': 'an entry of the journal is unreadable',
   'error.segmentRow': 'the row of segment {base} is unreadable',
 
   // Opening a cluster, tabs, and the command

@@ -220,6 +220,7 @@ export default {
   'error.corrupt': '배치가 손상됨: {cause}',
   'error.gap': '다음 배치가 {found}에서 시작함',
   'error.epochBack': '리더 에포크 {latest} 다음에 {found}{이/가} 나옴',
+  'error.journalEntry': '저널의 항목 하나를 읽을 수 없음',
   'error.segmentRow': '세그먼트 {base}의 정보를 읽을 수 없음',
 
   // 클러스터 열기, 탭, 명령
