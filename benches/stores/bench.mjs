@@ -11,6 +11,7 @@ import { shell } from '../harness/tools.mjs'
 const STORES = [
   ['records', 'a raw put for each record'],
   ['chunks', 'packed chunks'],
+  ['fencedChunks', 'packed chunks, fenced'],
   ['sqlite', 'SQLite on OPFS'],
   ['tabmq', '**tabmq**'],
 ]

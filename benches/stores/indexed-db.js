@@ -2,14 +2,18 @@
 
 /** @typedef {import('./workload.js').Store} Store */
 
-const LOG = 'log'
+const [LOG, FENCE] = ['log', 'fence']
 
 /** One `put` for each record. @returns {Promise<Store>} */
 export const openRecords = () => open('records', 5000)
 
-/** One `put` for each write, of all its records in one value: the least that any log has to do. @returns {Promise<Store>} */
-export async function openChunks() {
-  const { write, readAll, destroy } = await open('chunks', 16)
+/**
+ * One `put` for each write, of all its records in one value: the least that any log has to do.
+ * @param {boolean} isFenced each write also adds its number to a second store, which stops a former owner
+ * @returns {Promise<Store>}
+ */
+export async function openChunks(isFenced) {
+  const { write, readAll, destroy } = await open('chunks', 16, isFenced)
   return {
     write: (values) => write([pack(values)]),
     async readAll() {
@@ -23,15 +27,17 @@ export async function openChunks() {
 }
 
 /** @param {string} name @param {number} valuesPerRead @returns {Promise<Store>} */
-async function open(name, valuesPerRead) {
+async function open(name, valuesPerRead, isFenced = false) {
+  const stores = isFenced ? [LOG, FENCE] : [LOG]
   const opening = indexedDB.open(name)
-  opening.onupgradeneeded = () => opening.result.createObjectStore(LOG)
+  opening.onupgradeneeded = () => stores.forEach((store) => opening.result.createObjectStore(store))
   const database = await resultOf(opening)
   let end = 0
   return {
     write: (values) =>
       new Promise((resolve, reject) => {
-        const transaction = database.transaction(LOG, 'readwrite', { durability: 'relaxed' })
+        const transaction = database.transaction(stores, 'readwrite', { durability: 'relaxed' })
+        if (isFenced) transaction.objectStore(FENCE).add(null, end)
         const log = transaction.objectStore(LOG)
         for (const value of values) log.put(value, end++)
         transaction.oncomplete = resolve
