@@ -49,12 +49,13 @@ for (const sends of [5, 27, 40])
 
 testMore(
   'a broker reports a damaged entry of its journal, also the last one, and gets the records again',
+  LONG,
   async (t) => {
     const [site, browser] = [await startSite(t), await openChromium(t)]
     const page = await browser.open(`${site.url}/pages/blank.html`)
     await call(page, 'start', 'orders')
     await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
-    await page.reload()
+    await call(page, 'kill', 1)
     const damaged = await page.evaluate(async () => {
       const of = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
       const database = await of(indexedDB.open('tabmq/test/1'))
@@ -69,7 +70,7 @@ testMore(
       database.close()
       return keys[first][1]
     })
-    await call(page, 'start')
+    await call(page, 'restart', 1)
     assert.equal(await call(page, 'check', 'orders', 800), 800)
     const told = (await stateOf(page)).recovered.map(({ broker, topic, end, coded }) => [
       broker,

@@ -28,6 +28,15 @@ export async function produce(topic, goesOn) {
   }
 }
 
+export const kill = (broker) => cluster.kill(broker)
+
+/** Starts a broker, and waits until it is in sync in all partitions. */
+export async function restart(broker) {
+  await cluster.start(broker)
+  const isInSync = () => cluster.model.topics.get('orders').every(({ isr }) => isr.includes(broker))
+  while (!isInSync()) await new Promise((resolve) => setTimeout(resolve, 50))
+}
+
 export const remove = (topic) =>
   cluster
     .kafka()
