@@ -19,9 +19,9 @@ use bytes::Bytes;
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
-use tabmq_base::time::{Instant, earliest};
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
-use tabmq_effects::{Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
+use tabmq_effects::{Asker, Lane, PeerError, PeerRequest, PeerResult, Reply, RequestId};
 use tabmq_protocol::frame::{FrameError, FrameReader};
 use tabmq_protocol::{
     ApiKey, DecodeError, RequestFrame, StrBytes, decode_request, decode_response, encode_request,
@@ -165,7 +165,13 @@ struct InFlight {
     id: RequestId,
     key: ApiKey,
     version: i16,
+    timeout: Duration,
     deadline: Instant,
+}
+
+/// True for the requests that brokers repeat while nothing happens: heartbeats and fetches.
+pub(super) fn is_poll(id: RequestId) -> bool {
+    matches!(id.asker, Asker::Quorum | Asker::Followers | Asker::Lifecycle)
 }
 
 /// All connections of one broker.
@@ -482,9 +488,9 @@ impl Connections {
             Ok(bytes) => bytes,
             Err(error) => panic!("a broker's request does not fit its version: {error}"),
         };
-        let deadline = now + request.timeout;
+        let (id, timeout, deadline) = (request.id, request.timeout, now + request.timeout);
         self.next_deadline = earliest(self.next_deadline, Some(deadline));
-        outbound.in_flight.push_back(InFlight { correlation_id, id: request.id, key, version, deadline });
+        outbound.in_flight.push_back(InFlight { correlation_id, id, key, version, timeout, deadline });
         let conn = Conn::Peer { broker: request.to, lane: request.lane, outbound: true };
         self.outputs.push_back(ConnOutput::Send(conn, bytes));
         Ok(())
@@ -535,6 +541,21 @@ impl Connections {
         }
         self.find_next_deadline();
         expired
+    }
+
+    /// Lets the timeouts of heartbeats and fetches begin again at `at`.
+    pub fn renew_polls(&mut self, at: Instant) {
+        for flight in self.outbound.values_mut().flat_map(|outbound| &mut outbound.in_flight) {
+            if is_poll(flight.id) {
+                flight.deadline = at + flight.timeout;
+            }
+        }
+        self.find_next_deadline();
+    }
+
+    /// True if this broker is connected with that one.
+    pub fn has_peer(&self, broker: BrokerId) -> bool {
+        self.outbound.contains_key(&(broker, Lane::Control))
     }
 
     /// The time at which `expire` must be called next.

@@ -28,6 +28,7 @@ mod quotas;
 mod repeats;
 mod replay;
 mod shares;
+mod sleep;
 mod verifier;
 
 use std::collections::VecDeque;
@@ -55,7 +56,7 @@ use tabmq_replica::{ReplicaManager, Space};
 use tabmq_share::Shares;
 
 use additions::Additions;
-use connections::{ConnOutput, Connections, Place};
+use connections::{ConnOutput, Connections, Place, is_poll};
 use control::ControlPlane;
 use coordinators::Coordinators;
 use forward::Forwarder;
@@ -219,6 +220,9 @@ pub struct Broker {
     wake_at: Option<Instant>,
     /// The time of the last input.
     turn_at: Instant,
+    /// When this broker last had work that its peers may take part in: see `sleep`.
+    active_at: Instant,
+    is_asleep: bool,
 }
 
 impl Broker {
@@ -267,6 +271,8 @@ impl Broker {
             stopped: false,
             wake_at: None,
             turn_at: now,
+            active_at: now,
+            is_asleep: false,
         };
         broker.settle(now);
         broker
@@ -278,6 +284,12 @@ impl Broker {
             self.metrics.frame_in();
         }
         self.notice_pause(now);
+        if let Input::Opened { conn: Conn::Peer { .. }, .. }
+        | Input::Closed(Conn::Peer { .. })
+        | Input::ShutDown = input
+        {
+            self.wake(now);
+        }
         match input {
             Input::Frame { from: Conn::Peer { broker, lane, outbound: true }, bytes } => {
                 if let Some((id, result)) = self.connections.response(broker, lane, bytes) {
@@ -473,11 +485,17 @@ impl Broker {
             self.answer(now, token, reply);
         }
         while let Some((io, user, op)) = self.fx.ios.pop_front() {
+            if !matches!(op, IoOp::Read { .. } | IoOp::WriteMeta { .. }) {
+                self.wake(now);
+            }
             self.ios.insert(io, user);
             self.outputs.push_back(Output::Submit { io, op });
         }
         while let Some(request) = self.fx.requests.pop_front() {
             let (to, id) = (request.to, request.id);
+            if to != self.config.node_id && !is_poll(id) {
+                self.wake(now);
+            }
             if to == self.config.node_id {
                 came_back = true;
                 let token = self.token(Origin::Loopback(id));
@@ -505,6 +523,7 @@ impl Broker {
             self.outputs.push_back(Output::Event(ClusterEvent::ConnectionRefused { reason }));
         }
         while let Some(event) = self.fx.events.pop_front() {
+            self.wake(now);
             self.outputs.push_back(Output::Event(event));
         }
         came_back || !self.fx.is_empty()

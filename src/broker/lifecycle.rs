@@ -113,6 +113,11 @@ impl Lifecycle {
         }
     }
 
+    /// Sets the time of the next heartbeat.
+    pub fn beat_at(&mut self, at: Instant) {
+        self.next_at = at;
+    }
+
     /// Sends the registration or heartbeat that is due.
     pub fn tick(
         &mut self,

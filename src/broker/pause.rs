@@ -8,7 +8,7 @@
 //! of the pause.
 
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::time::Instant;
+use tabmq_base::time::{Duration, Instant};
 use tabmq_effects::Turn;
 
 use super::Broker;
@@ -18,9 +18,17 @@ impl Broker {
     pub(super) fn notice_pause(&mut self, now: Instant) {
         // A part that wants another turn at once names a time in the past.
         let last_turn = std::mem::replace(&mut self.turn_at, now);
-        let Some(late) = self.wake_at.take().map(|at| now.since(at.max(last_turn))) else { return };
+        let mut late = self.wake_at.take().map_or(Duration::ZERO, |at| now.since(at.max(last_turn)));
         if late < self.config.quorum_fetch_timeout().min(self.config.broker_session_timeout() / 2) {
+            if self.is_asleep {
+                self.renew_peers(now);
+            }
             return;
+        }
+        if self.is_asleep {
+            // Its turns are rare, and the pause may have begun right after the last one.
+            late = now.since(last_turn);
+            self.wake(last_turn);
         }
         self.fx.event(ClusterEvent::Paused { for_ms: late.as_millis() as u64 });
         self.quorum.time_jumped(&mut Turn { now, fx: &mut self.fx }, late);

@@ -130,6 +130,12 @@ impl Controller {
         }
     }
 
+    /// Lets all sessions begin again at `at`.
+    pub fn renew_sessions(&mut self, at: Instant) {
+        let ends_at = at + self.config.broker_session_timeout();
+        self.sessions.values_mut().for_each(|session| session.ends_at = ends_at);
+    }
+
     /// Applies changed configs of this broker.
     pub fn set_config(&mut self, config: &BrokerConfig) {
         self.config = config.clone();

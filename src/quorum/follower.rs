@@ -17,7 +17,7 @@ use super::{RETRY, SnapshotId};
 pub(super) struct Following {
     pub(super) leader: BrokerId,
     /// The follower gives the leader up at this time if no fetch succeeds before.
-    give_up_at: Instant,
+    pub(super) give_up_at: Instant,
     /// When to fetch next; `None` while a fetch is in flight or waits for storage.
     pub(super) fetch_at: Option<Instant>,
     pub(super) in_flight: bool,

@@ -94,6 +94,17 @@ impl Leadership {
         earliest(earliest(parked, change), earliest(Some(self.check_at), begin_again))
     }
 
+    /// See `Quorum::renew_peers`.
+    pub(super) fn renew(&mut self, now: Instant, at: Instant, fetch_timeout: Duration) {
+        self.check_at = at + 2 * fetch_timeout;
+        for parked in self.parked.values_mut() {
+            parked.deadline = at;
+            if let Some(replica) = self.replicas.get_mut(&parked.replica) {
+                (replica.fetched_at, replica.caught_up_at) = (Some(now), Some(now));
+            }
+        }
+    }
+
     /// Sends `voter` another BeginQuorumEpoch at `at`.
     pub(super) fn begin_again(&mut self, voter: BrokerId, at: Instant) {
         self.begin_again.insert(voter, at);

@@ -389,6 +389,22 @@ impl Quorum {
         self.announce(turn);
     }
 
+    /// True if this node leads without a change of voters under way, or its leader answers.
+    pub fn is_steady(&self) -> bool {
+        let changes = matches!(&self.role, Role::Leader(leadership) if leadership.change.is_some());
+        self.role.hears_leader() && !changes
+    }
+
+    /// Counts the other nodes as heard `now`, and lets the timeouts for them begin at `at`. Waiting fetches end then.
+    pub fn renew_peers(&mut self, now: Instant, at: Instant) {
+        let fetch_timeout = self.node.config.quorum_fetch_timeout();
+        match &mut self.role {
+            Role::Leader(leadership) => leadership.renew(now, at, fetch_timeout),
+            Role::Follower(following) => following.give_up_at = at + fetch_timeout,
+            _ => {}
+        }
+    }
+
     /// When `tick` is to be called next.
     pub fn next_deadline(&self) -> Option<Instant> {
         let node = &self.node;

@@ -192,6 +192,15 @@ impl Fetches {
         }
     }
 
+    /// See `ReplicaManager::renew_followers`.
+    pub(super) fn renew_followers(&mut self, replicas: &mut Replicas, now: Instant, at: Instant) {
+        for (follower, id) in &self.of_followers {
+            if self.parked.set_deadline(*id, at) {
+                replicas.fetched_at.insert(*follower, now);
+            }
+        }
+    }
+
     /// Answers a fetch, or parks it.
     pub(super) fn serve(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, mut fetch: DelayedFetch) {
         if let Some(busy) = self.sessions.busy(replicas, fetch.session) {

@@ -218,6 +218,11 @@ impl ReplicaManager {
         self.finish(turn);
     }
 
+    /// Counts the followers whose fetch waits as heard `now`, and lets these fetches wait until `at`.
+    pub fn renew_followers(&mut self, now: Instant, at: Instant) {
+        self.fetches.renew_followers(&mut self.replicas, now, at);
+    }
+
     /// Writes the high watermark checkpoint before this broker stops.
     pub fn shut_down(&mut self, turn: &mut Turn<'_>) {
         self.checkpoint.write(&mut self.replicas, turn);

@@ -84,6 +84,15 @@ impl<T> Purgatory<T> {
         }
     }
 
+    /// False if the operation does not wait any more.
+    pub(super) fn set_deadline(&mut self, id: OperationId, at: Instant) -> bool {
+        let waits = self.parked.contains_key(&id);
+        if waits {
+            self.deadlines.set(id, at);
+        }
+        waits
+    }
+
     /// Removes and returns the operation with the earliest deadline, if that has passed. Call it until it returns `None`.
     pub(super) fn pop_due(&mut self, now: Instant) -> Option<T> {
         let id = self.deadlines.pop_due(now)?;

@@ -104,6 +104,8 @@ pub struct World {
     touched: Vec<BrokerId>,
     /// Brokers that have been resumed, and have not yet received all inputs from the time of their pause.
     resuming: VecDeque<BrokerId>,
+    /// See `let_sleep`.
+    lets_sleep: bool,
     steps: u64,
     digest: u64,
 }
@@ -133,6 +135,7 @@ impl World {
             keeps_frequent: true,
             touched: Vec::new(),
             resuming: VecDeque::new(),
+            lets_sleep: false,
             steps: 0,
             digest: 0,
         };
@@ -680,6 +683,30 @@ impl World {
         }
         self.touch(id);
         self.drain(id);
+        if self.lets_sleep {
+            self.agree_on_sleep();
+        }
+    }
+
+    /// From now on the brokers sleep while all are idle and none is paused or cut off, as their hosts in workers let them.
+    pub fn let_sleep(&mut self) {
+        self.lets_sleep = true;
+    }
+
+    fn agree_on_sleep(&mut self) {
+        let is_idle = |node: &Node| {
+            let now = node.clock.read(self.now);
+            node.paused_at.is_none() && node.broker.as_ref().is_some_and(|broker| broker.is_idle(now))
+        };
+        let sleeps = self.cuts.is_empty() && self.splits.is_empty() && self.nodes.values().all(is_idle);
+        for id in self.ids() {
+            if let Some(node) = self.nodes.get_mut(&id)
+                && let Some(broker) = node.broker.as_mut().filter(|broker| broker.is_asleep() != sleeps)
+            {
+                broker.set_asleep(node.clock.read(self.now), sleeps);
+                self.drain(id);
+            }
+        }
     }
 
     fn touch(&mut self, id: BrokerId) {

@@ -1,7 +1,7 @@
 //! The links between brokers: one MessagePort per pair of brokers carries all their connections.
 //!
 //! A message is `[tag, ArrayBuffer]`, with one whole Kafka frame, which is transferred. The tag is twice the number of
-//! the lane, plus one if the frame is a response.
+//! the lane, plus one if the frame is a response. A boolean says whether its sender is idle (`host::sleep`).
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -33,15 +33,28 @@ pub struct PeerLink {
     faults: Cell<LinkFaults>,
     /// Delayed frames, in order.
     delayed: RefCell<VecDeque<Array>>,
+    /// What this end has last said of being idle, and what the other end has.
+    told_idle: Cell<bool>,
+    is_peer_idle: Rc<Cell<bool>>,
     _on_message: Closure<dyn FnMut(MessageEvent)>,
 }
 
 impl PeerLink {
     /// Opens a link on a port. Each frame that arrives goes to `receive(lane, answer, frame)`. `answer`: true for a
-    /// response.
-    pub fn open(port: MessagePort, receive: impl Fn(Lane, bool, Bytes) + 'static) -> Rc<PeerLink> {
+    /// response. `idle_changed` is called when the peer says whether it is idle.
+    pub fn open(
+        port: MessagePort,
+        receive: impl Fn(Lane, bool, Bytes) + 'static,
+        idle_changed: impl Fn() + 'static,
+    ) -> Rc<PeerLink> {
+        let is_peer_idle = Rc::new(Cell::new(false));
+        let peer_idle = is_peer_idle.clone();
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-            if let Some((lane, answer, frame)) = read(&event.data()) {
+            let data = event.data();
+            if let Some(is_idle) = data.as_bool() {
+                peer_idle.set(is_idle);
+                idle_changed();
+            } else if let Some((lane, answer, frame)) = read(&data) {
                 receive(lane, answer, frame);
             }
         });
@@ -50,6 +63,8 @@ impl PeerLink {
             port,
             faults: Cell::default(),
             delayed: RefCell::default(),
+            told_idle: Cell::new(false),
+            is_peer_idle,
             _on_message: on_message,
         })
     }
@@ -57,6 +72,23 @@ impl PeerLink {
     /// Sets the faults for frames that this end sends.
     pub fn set_faults(&self, faults: LinkFaults) {
         self.faults.set(faults);
+    }
+
+    /// True if frames that this end sends have no faults.
+    pub fn is_sound(&self) -> bool {
+        let LinkFaults { cut, delay_ms, loss_ratio } = self.faults.get();
+        !cut && delay_ms == 0 && loss_ratio == 0.0
+    }
+
+    pub fn tell_idle(&self, is_idle: bool) {
+        if self.told_idle.replace(is_idle) != is_idle {
+            // Cannot fail: a boolean can be cloned.
+            let _ = self.port.post_message(&is_idle.into());
+        }
+    }
+
+    pub fn is_peer_idle(&self) -> bool {
+        self.is_peer_idle.get()
     }
 
     /// Sends a frame, subject to the faults.

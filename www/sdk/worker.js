@@ -49,6 +49,7 @@ self.onmessage = async ({ data: message, ports }) => {
       host.setLink(data.broker, data.cut, data.delayMs, data.lossRatio)
       break
     case 'freeze':
+      host.wake()
       standStill(data.state)
       break
     case 'shutDown':

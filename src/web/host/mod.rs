@@ -6,6 +6,7 @@ mod clients;
 mod config;
 mod io;
 mod page;
+mod sleep;
 mod store;
 
 use std::cell::{Cell, RefCell};
@@ -123,11 +124,16 @@ impl BrokerHost {
     pub fn connect_peer(&self, broker: i32, port: MessagePort) {
         let id = BrokerId(broker);
         self.disconnect_peer(broker);
-        let this = self.inner.this.clone();
-        let link = PeerLink::open(port, move |lane, answer, bytes| {
+        let (this, told) = (self.inner.this.clone(), self.inner.this.clone());
+        let receive = move |lane, answer, bytes| {
             if let Some(inner) = this.upgrade() {
                 let from = Conn::Peer { broker: id, lane, outbound: answer };
                 inner.give(Input::Frame { from, bytes });
+            }
+        };
+        let link = PeerLink::open(port, receive, move || {
+            if let Some(inner) = told.upgrade() {
+                inner.turn(|_, _| {});
             }
         });
         self.inner.peers.borrow_mut().insert(id, link);
@@ -183,6 +189,12 @@ impl BrokerHost {
         if let Some(link) = self.inner.peers.borrow().get(&BrokerId(broker)) {
             link.set_faults(LinkFaults { cut, delay_ms, loss_ratio });
         }
+        self.wake();
+    }
+
+    /// Wakes the cluster if it sleeps. Call it before this worker is frozen, or the peers would not notice that.
+    pub fn wake(&self) {
+        self.inner.turn(Broker::wake);
     }
 
     /// Begins a controlled shutdown. Posts `{ type: 'stopped' }` when it is done.
@@ -241,6 +253,7 @@ impl Inner {
 
     fn carry_out(&self) {
         let now = clock::now();
+        self.agree_on_sleep(now);
         loop {
             let output = self.broker.borrow_mut().poll_output();
             match output {

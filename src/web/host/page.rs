@@ -14,9 +14,9 @@ use tabmq_base::time::{Duration, Instant};
 /// A page of wasm memory.
 const PAGE_BYTES: f64 = 65536.0;
 
-/// After a message with more events than this, frequent ones wait: a ms for each further one, up to `PAUSE_MS_MAX`. With a
+/// After a message with more events than this, frequent ones wait: 2 ms for each further one, up to `PAUSE_MS_MAX`. With a
 /// thousand busy partitions they would take more time than the records.
-const EVENTS_AT_ONCE: usize = 64;
+const EVENTS_AT_ONCE: usize = 32;
 const PAUSE_MS_MAX: usize = 500;
 
 thread_local! {
@@ -60,7 +60,7 @@ impl Page {
         let mut buffer = self.events.borrow_mut();
         buffer.scheduled = false;
         if buffer.has_discrete || now >= buffer.paused_until {
-            let pause_ms = buffer.latest.len().saturating_sub(EVENTS_AT_ONCE).min(PAUSE_MS_MAX);
+            let pause_ms = (2 * buffer.latest.len().saturating_sub(EVENTS_AT_ONCE)).min(PAUSE_MS_MAX);
             buffer.paused_until = now + Duration::from_millis(pause_ms as u64);
             drop(buffer);
             self.flush_events();

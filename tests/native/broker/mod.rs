@@ -15,6 +15,7 @@ mod quotas;
 mod share_backlog;
 mod share_fetch;
 mod share_idle;
+mod sleep;
 mod storage_that_fails;
 mod time_that_jumps;
 mod transactions;

@@ -232,8 +232,12 @@ export class Workers {
     this.#workers.delete(id)
     if (comesBack && this.#isInMemory) this.#disks.set(id, { worker, ended: endBroker(worker) })
     else endWorker(worker)
-    if (silent) this.#silent.add(id)
-    else {
+    if (silent) {
+      this.#silent.add(id)
+      // Or peers that sleep would never notice.
+      for (const peer of this.#workers.values())
+        peer.postMessage({ type: 'setLink', broker: id, cut: true, delayMs: 0, lossRatio: 0 })
+    } else {
       for (const peer of this.#workers.values()) peer.postMessage({ type: 'disconnectPeer', broker: id })
       this.#connections.hangUp(id)
     }

@@ -1,4 +1,4 @@
-// The brokers' metrics, by Kafka's names, with their rates. Brokers report twice a second, and every 5 s while they are idle.
+// The brokers' metrics, by Kafka's names, with their rates. Brokers report twice a second, and seldom while they are idle.
 
 /** The time over which a rate is calculated, in ms. */
 const WINDOW_MS = 2000
