@@ -159,6 +159,10 @@ impl Shard {
         let config = turn.shared.config_of(&draft.name).consumer;
         let (session, interval) = (config.session_timeout, config.heartbeat_interval);
         let current = draft.group.current(&id);
+        if joins && draft.records.is_empty() {
+            // A coordinator that was replaced can commit no record, and so hands out no partitions.
+            draft.change(GroupChange::Current(id.clone(), Some(current.clone())));
+        }
         let tells = joins || is_full || current.assigned != assigned_before;
         let response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(wire(&id)))

@@ -1,7 +1,8 @@
 //! The seeds that are always run: by `simulation.rs`, and by `known_bugs_are_found.rs` with each known bug.
 
-/// The first 300 seeds, and one with a rare situation.
+/// The first 300 seeds, and those with a rare situation.
 pub fn fixed() -> Vec<u64> {
     // 642: a quorum node's own write fails although the leader has committed the records.
-    (1..=300).chain([642]).collect()
+    // 722696: a member joins again at a coordinator that was replaced, and whose clock stands still.
+    (1..=300).chain([642, 722696]).collect()
 }

@@ -358,6 +358,17 @@ fn an_empty_group_can_be_deleted_and_can_change_its_type() {
 }
 
 #[test]
+fn a_member_that_joins_again_gets_its_partitions_only_after_a_commit() {
+    let mut h = cluster();
+    heartbeat(&mut h, joins("a", &["t"])).unwrap();
+    let again = h.send(1, "c", joins("a", &["t"]));
+    assert!(h.answer(again).is_none());
+    h.commit();
+    let Some(Response::ConsumerGroupHeartbeat(response)) = h.answer(again) else { panic!() };
+    assert_eq!((response.error_code, response.member_epoch), (0, 1));
+}
+
+#[test]
 fn a_member_whose_removal_fails_is_removed_later() {
     let mut h = cluster();
     heartbeat(&mut h, joins("a", &["t"])).unwrap();
