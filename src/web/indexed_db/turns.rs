@@ -95,8 +95,8 @@ impl Turns {
         let store = transaction.object_store(META)?;
         let turn = self.at(self.next.get());
         let added = store.add_with_key(&JsValue::NULL, &turn.key())?;
-        let own = transaction.clone();
-        let on_answer = Closure::once_into_js(move |event: Event| answered(&own, &event));
+        let (own, commits) = (transaction.clone(), !self.prompt);
+        let on_answer = Closure::once_into_js(move |event: Event| answered(&own, &event, commits));
         added.set_onsuccess(Some(on_answer.unchecked_ref()));
         added.set_onerror(Some(on_answer.unchecked_ref()));
         if turn.turn % TIDY_EVERY == 0.0 {
@@ -152,11 +152,13 @@ impl Turn {
 
 /// Commits the transaction if its turn was taken, else aborts it. This happens here and not earlier, because Firefox
 /// completes a transaction after `commit` even if a request fails. `prevent_default` keeps the error from ending the
-/// worker in Firefox.
+/// worker in Firefox. `commits`: false if `commit` was called at once; a second call would throw, which is slow.
 #[expect(deprecated, reason = "`commit` is by web-sys, and by no browser")]
-fn answered(transaction: &IdbTransaction, event: &Event) {
+fn answered(transaction: &IdbTransaction, event: &Event, commits: bool) {
     if event.type_() == "success" {
-        let _ = transaction.commit();
+        if commits {
+            let _ = transaction.commit();
+        }
     } else {
         event.prevent_default();
         // Fails if the browser has already aborted the transaction.
