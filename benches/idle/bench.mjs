@@ -1,39 +1,35 @@
-// What a cluster costs while nothing happens, beside workers that only exchange as many messages.
+// What a cluster costs while nothing happens, beside an empty page.
 import { callsOf, openChromium } from '../harness/browser.mjs'
 import { sleep, spread } from '../harness/figures.js'
 import { progress, report, rounds, sized } from '../harness/job.mjs'
 
-const [SETTLE_MS, IDLE_MS] = sized([4000, 5000], [1, 300])
+const [SETTLE_MS, IDLE_MS] = sized([8000, 10000], [1, 300])
 const MANY = sized(1000, 10)
 
 /** @typedef {import('../harness/browser.mjs').Call<typeof import('./page.js')>} Call */
 
 const tenths = (/** @type {number} */ load) => load.toFixed(1)
 
+/** @type {[string, (call: Call) => Promise<void>][]} */
+const SETUPS = [
+  ['an empty page', async () => {}],
+  ['3 partitions', (call) => call('cluster', 3, false)],
+  ['1,000 partitions', (call) => call('cluster', MANY, false)],
+  ['3 partitions, and a consumer that waits', (call) => call('cluster', 3, true)],
+]
+
 export async function measure() {
-  const rows = []
-  for (const profile of /** @type {const} */ (['lab', 'kafka'])) {
-    /** @type {((call: Call) => Promise<void>)[]} */
-    const starts = [
-      (call) => call('cluster', profile, 3),
-      (call) => call('cluster', profile, MANY),
-      (call) => call('bareWorkers', profile),
-    ]
-    /** @type {number[][]} */
-    const loads = starts.map(() => [])
-    for (const round of rounds(3)) {
-      progress(`${profile}, round ${round}`)
-      for (const [at, start] of starts.entries()) loads[at].push(await loadAfter(start))
-    }
-    rows.push([`\`${profile}\``, ...loads.map((own) => spread(own, tenths))])
-  }
-  const empty = []
+  /** @type {number[][]} */
+  const loads = SETUPS.map(() => [])
   for (const round of rounds(3)) {
-    progress(`an empty page, round ${round}`)
-    empty.push(await loadAfter(async () => {}))
+    progress(`round ${round}`)
+    for (const [at, [, start]] of SETUPS.entries()) loads[at].push(await loadAfter(start))
   }
-  rows.push(['an empty page', '', '', spread(empty, tenths)])
-  await report('idle', ['% of a core', '3 partitions', '1,000 partitions', 'bare workers'], rows)
+  await report(
+    'idle',
+    ['', '% of a core'],
+    SETUPS.map(([name], at) => [name, spread(loads[at], tenths)]),
+  )
 }
 
 /** The % of a core that all of the browser's processes take. @param {(call: Call) => Promise<void>} start */

@@ -53,6 +53,7 @@ async function startAll(brokers) {
     'in the page, old records': (round) => call('kafkajs', { ...round, later: 3 * round.batches }),
     'in the page, in memory': (round) => call('kafkajsInMemory', round),
     "in the page, tabmq's client": (round) => call('ownClient', round),
+    'the bare log': (round) => call('bare', round),
   }
 }
 

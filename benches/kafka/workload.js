@@ -2,7 +2,7 @@
 import { noise } from '../harness/cluster.js'
 import { timed } from '../harness/figures.js'
 
-const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
+export const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
 
 /**
  * @typedef {{ topic: string, replicas: number, batches: number, later?: number }} Round `later` batches go to another

@@ -1,4 +1,5 @@
 import { createCluster } from '/sdk/index.js'
+import { startBareLog } from '../harness/bare-log.js'
 import { NO_JOIN_DELAY, REPLICATED, createTopic, noise } from '../harness/cluster.js'
 import { median, timed } from '../harness/figures.js'
 
@@ -50,6 +51,27 @@ export async function throughput(sends) {
   await producer.disconnect()
   return (1000 * sends * SEND_RECORDS) / ms
 }
+
+/** The same for the bare log, with the bytes of those records and batches. @param {number} partitions @param {number} sends */
+export async function bareThroughput(partitions, sends) {
+  const bytes = SEND_RECORDS * (RECORD_BYTES + 15) + 61 * partitions * (1 - (1 - 1 / partitions) ** SEND_RECORDS)
+  const log = startBareLog('bare', 3, partitions)
+  await log.send(bytes)
+  const ms = await timed(async () => {
+    for (let sent = 0; sent < sends; sent++) await log.send(bytes)
+  })
+  log.close()
+  return (1000 * sends * SEND_RECORDS) / ms
+}
+
+/** Returns the ms until the stored bare log has taken a record. @param {number} partitions */
+export const bareReopen = (partitions) =>
+  timed(async () => {
+    const log = startBareLog('bare', 3, partitions)
+    await log.open()
+    await log.send(RECORD_BYTES)
+    log.close()
+  })
 
 /** The median ms from the send of a record to its consumer. @param {number} numPartitions @param {number} count */
 export async function latency(numPartitions, count) {
