@@ -214,6 +214,10 @@ export interface Cluster extends AsyncDisposable {
   pause(id: number): Promise<void>
   /** Lets a paused broker go on, with all that it had in memory. */
   resume(id: number): Promise<void>
+  /**
+   * Shuts a broker down after the controller has moved its leaderships. That needs a majority of the voters: without one
+   * it rejects after 30 s, and the broker stops when there is one again. To end it at once, use `kill`.
+   */
   stop(id: number, options?: WaitOptions): Promise<void>
   /**
    * Resolves when the broker may lead partitions again. Rejects with TabmqStartError if its storage does not respond

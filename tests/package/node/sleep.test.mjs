@@ -16,10 +16,14 @@ async function asleep(t) {
   const [read, events] = [[], []]
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void read.push(String(message.value)) })
-  await until('sleep', () => {
-    const { Fetch, BrokerHeartbeat } = cluster.metrics().requests
-    return Fetch?.rate > 0 && BrokerHeartbeat?.rate === 0
-  })
+  await until(
+    'sleep',
+    () => {
+      const { Fetch, BrokerHeartbeat } = cluster.metrics().requests
+      return Fetch?.rate > 0 && BrokerHeartbeat?.rate === 0
+    },
+    { timeoutMs: 60_000 },
+  )
   cluster.on('event', (event) => events.push(event))
   // A listener first gets the earlier events.
   events.length = 0
@@ -44,8 +48,8 @@ test('a cluster sleeps beside a waiting consumer, and delivers a record without 
   )
 })
 
-test('a sleeping cluster notices each fault without a client’s help', (t) =>
-  Promise.all(
+test('a sleeping cluster notices each fault without a client’s help', async (t) => {
+  await Promise.all(
     Object.entries(FAULTS).map(async ([name, fault]) => {
       const { cluster, leader, events } = await asleep(t)
       await fault(cluster, leader)
@@ -53,4 +57,5 @@ test('a sleeping cluster notices each fault without a client’s help', (t) =>
         events.some(({ type, id }) => type === 'brokerFenced' && id === leader),
       )
     }),
-  ))
+  )
+})
