@@ -553,6 +553,12 @@ impl Connections {
         self.find_next_deadline();
     }
 
+    /// True if a heartbeat or fetch that was sent or renewed before `at` has no response yet.
+    pub fn awaits_poll_since(&self, at: Instant) -> bool {
+        let mut in_flight = self.outbound.values().flat_map(|outbound| &outbound.in_flight);
+        in_flight.any(|flight| is_poll(flight.id) && flight.deadline < at + flight.timeout)
+    }
+
     /// True if this broker is connected with that one.
     pub fn has_peer(&self, broker: BrokerId) -> bool {
         self.outbound.contains_key(&(broker, Lane::Control))

@@ -11,6 +11,9 @@ use super::Broker;
 
 /// A broker is idle after this time without a write, an event, or a request to a peer other than a heartbeat or a fetch.
 const IDLE_AFTER: Duration = Duration::from_secs(2);
+/// A heartbeat or fetch without a response for this long may be lost, and its timeout must run. Less than `IDLE_AFTER`,
+/// which follows the end of each fault of a link.
+const POLL_AGE_MAX: Duration = Duration::from_secs(1);
 /// Each turn of a sleeping broker puts these timers off by this time. One is due at least as often.
 const PUT_OFF: Duration = Duration::from_secs(3600);
 
@@ -21,6 +24,7 @@ impl Broker {
         now.since(self.active_at) >= IDLE_AFTER
             && self.lifecycle.is_running()
             && self.quorum.is_steady()
+            && (self.is_asleep || !self.connections.awaits_poll_since(now - POLL_AGE_MAX))
             && !self.replicas.is_suspended()
             && self.image.brokers().all(|(id, broker)| broker.is_active() && is_here(id))
     }
@@ -39,7 +43,8 @@ impl Broker {
         }
     }
 
-    /// Something happens that concerns the peers: the broker wakes, and is not idle for a while.
+    /// Something happens that concerns the peers: the broker wakes, and is not idle for a while. A host calls this
+    /// when a fault of a link ends.
     pub fn wake(&mut self, now: Instant) {
         self.active_at = now;
         if std::mem::take(&mut self.is_asleep) {

@@ -1,12 +1,12 @@
 //! An idle cluster sleeps: its brokers exchange nothing. It takes records at once, notices a failure as soon as a busy
 //! one does, and keeps the timers of its logs.
 
-use crate::support::Bench;
+use crate::support::{self, Bench};
 use tabmq::event::ClusterEvent;
 use tabmq::protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use tabmq::protocol::messages::*;
 use tabmq::protocol::{Response, StrBytes};
-use tabmq::sim::World;
+use tabmq::sim::{Latencies, World};
 use tabmq::time::Duration;
 use tabmq::types::BrokerId;
 
@@ -19,7 +19,10 @@ fn sleeps(world: &World) -> bool {
 
 /// Three brokers that sleep, with a record in each of three partitions.
 fn asleep(seed: u64) -> Bench {
-    let mut bench = Bench::new(seed, 3);
+    asleep_with(Bench::new(seed, 3))
+}
+
+fn asleep_with(mut bench: Bench) -> Bench {
     bench.world.let_sleep();
     bench.ready();
     bench.create_topic_through(BrokerId(1), "orders", 3, 3);
@@ -104,6 +107,35 @@ fn a_broker_that_crashes_in_sleep_is_replaced_and_the_others_stay_awake_until_it
         bench.world.start(old);
         bench.settled("orders", 3, 3);
         bench.world.run_until(20 * SECOND, "sleep", sleeps);
+    }
+}
+
+#[test]
+fn what_a_link_has_lost_is_repeated_before_the_cluster_sleeps_again() {
+    for (from, to) in [(1, 2), (1, 3), (2, 1), (2, 3), (3, 1), (3, 2)] {
+        let mut configs = support::configs(3);
+        for config in &mut configs {
+            // Kafka's defaults, which are longer than the time to fall asleep.
+            config.set("request.timeout.ms", "30000").unwrap();
+            config.set("replica.lag.time.max.ms", "30000").unwrap();
+        }
+        let world = World::new(5, support::START, configs, Latencies::default());
+        let mut bench = asleep_with(Bench { world });
+        let events = bench.world.events().len();
+        bench.world.set_cut(BrokerId(from), BrokerId(to), true);
+        for partition in 0..3 {
+            assert_eq!(
+                bench.try_produce(bench.leader("orders", partition), "orders", partition, b"second", 1).0,
+                0
+            );
+        }
+        bench.world.set_cut(BrokerId(from), BrokerId(to), false);
+        bench.world.run_for(60 * SECOND);
+        assert!(sleeps(&bench.world), "{from} to {to}: {:?}", disturbances(&bench, events));
+        bench.settled("orders", 3, 3);
+        for partition in 0..3 {
+            assert_eq!(bench.fetch(bench.leader("orders", partition), "orders", partition).len(), 2);
+        }
     }
 }
 
