@@ -254,7 +254,8 @@ export interface Cluster extends AsyncDisposable {
   on(name: 'event', listener: (event: ClusterEvent) => void): () => void
   bootstrapServers(): string[]
   /**
-   * Opens a port that carries Kafka's protocol as bytes; `null` closes it. For flow control, post 0 first, and later
+   * Opens a port that carries Kafka's protocol as bytes: post an ArrayBuffer or a Uint8Array. `null` closes it, from
+   * either end. For flow control, post 0 first, and later
    * the number of bytes read since the last report. The broker then sends at most 100 kB and one response more than you
    * have read.
    */

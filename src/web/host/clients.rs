@@ -1,6 +1,6 @@
 //! A broker's connections with its clients: a MessagePort for each.
 //!
-//! A client posts bytes, `null` to close the connection, and numbers: the bytes of responses that it has taken since
+//! A client posts bytes (an `ArrayBuffer` or a `Uint8Array`), `null` to close the connection, and numbers: the bytes of responses that it has taken since
 //! its last report, first 0. For a client that posts no number, every response counts as taken when it is posted.
 //!
 //! The broker posts bytes, and `null` when it closes the connection. To a client that came through TCP it also posts
@@ -91,8 +91,9 @@ impl Clients {
 
     /// Turns a client's message into the broker's input. `None` if it closes a connection that is closed already.
     pub fn receive(&self, number: u64, data: &JsValue) -> Option<Input> {
-        if let Some(buffer) = data.dyn_ref::<ArrayBuffer>() {
-            let bytes = Bytes::from(Uint8Array::new(buffer).to_vec());
+        let view = data.dyn_ref::<ArrayBuffer>().map(|buffer| Uint8Array::new(buffer));
+        if let Some(view) = view.as_ref().or_else(|| data.dyn_ref()) {
+            let bytes = Bytes::from(view.to_vec());
             if let Some(client) = self.ports.borrow().get(&number)
                 && let Some(read) = &client.read
             {
@@ -108,7 +109,11 @@ impl Clients {
             }
             Some(Input::Taken { by: Conn::Client(number), bytes: bytes as usize })
         } else {
-            self.remove(number)?.port.close();
+            let client = self.remove(number)?;
+            if !data.is_null() {
+                let _ = client.port.post_message(&JsValue::NULL);
+            }
+            client.port.close();
             Some(Input::Closed(Conn::Client(number)))
         }
     }

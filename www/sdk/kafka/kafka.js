@@ -52,14 +52,21 @@ export class Kafka {
   constructor(cluster, given) {
     const options = check(given, OPTIONS)
     retryOptions(options.retry)
-    const brokers = cluster
-      .bootstrapServers()
-      .map((server) => /** @type {[host: string, port: number]} */ (placeAt(server)))
+    let servers = cluster.bootstrapServers()
     const log = createLogger({ level: options.logLevel, creator: options.logCreator })
     /** @type {Shared['connect']} */
     const connect = (host, port) => cluster.connect(host, port)
     this.#shared = {
-      client: { clientId: options.clientId, brokers, requestTimeoutMs: options.requestTimeout },
+      client: {
+        clientId: options.clientId,
+        requestTimeoutMs: options.requestTimeout,
+        // Asked by each new client, because the first brokers may have left the cluster.
+        get brokers() {
+          const current = cluster.bootstrapServers()
+          if (current.length > 0) servers = current
+          return servers.map((server) => /** @type {[host: string, port: number]} */ (placeAt(server)))
+        },
+      },
       connect: options.logLevel >= logLevel.DEBUG ? logging(connect, log.namespace('Connection')) : connect,
       closed: cluster.closed,
       onRebalance: (listener) => cluster.onRebalance(listener),
