@@ -1,5 +1,5 @@
-// A replicated log without an engine: the messages and the commits to IndexedDB that a send needs, and nothing else. Its
-// rate is the limit of a cluster's.
+// A replicated log without an engine: the messages and the commits to IndexedDB that a send needs, and nothing else. It
+// shows what the storage alone costs. It reads one part at a time, so a broker that reads ahead may be faster.
 import { noise } from './cluster.js'
 
 /** @typedef {{ send: Uint8Array } | { read: number } | { open: true }} Call */

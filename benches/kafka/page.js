@@ -46,10 +46,13 @@ export async function bare({ topic, replicas, batches }) {
   const writeMs = await timed(async () => {
     for (let sent = 0; sent < batches; sent++) await send()
   })
+  let missing = (batches + 1) * BATCH_RECORDS * RECORD_BYTES
   const readMs = await timed(async () => {
-    for (let row = 0, count; (count = (await log.read(row)).length);) row += count
+    for (let row = 0, rows; (rows = await log.read(row)).length > 0; row += rows.length)
+      for (const { length } of rows) missing -= length
   })
   log.close()
+  if (missing !== 0) throw new Error(`The bare log lacks ${missing} bytes.`)
   return { write: (1000 * batches * BATCH_RECORDS) / writeMs, read: (1000 * (batches + 1) * BATCH_RECORDS) / readMs }
 }
 
