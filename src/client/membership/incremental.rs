@@ -286,7 +286,8 @@ impl Incremental {
                 body = body.with_topic_partitions(Some(topics.collect()));
             }
         }
-        turn.ask(Lane::Group, body, HEARTBEAT_VERSION_MAX, timeout)
+        // It may wait for a write. A commit behind it would be served after its timeout, and could undo a later one.
+        turn.ask(Lane::Join, body, HEARTBEAT_VERSION_MAX, timeout)
     }
 
     fn on_heartbeat(&mut self, turn: &mut Turn<'_>, body: ConsumerGroupHeartbeatResponse) {

@@ -54,9 +54,9 @@ pub enum Lane {
     /// Fetch and ShareFetch, which may wait for records. ShareAcknowledge, too: a broker ends a share session with its
     /// connection.
     Fetch,
-    /// JoinGroup and SyncGroup, which may wait for a whole rebalance.
+    /// JoinGroup and SyncGroup, which may wait for a whole rebalance, and ConsumerGroupHeartbeat.
     Join,
-    /// Heartbeats and commits.
+    /// Other heartbeats, and commits.
     Group,
 }
 
