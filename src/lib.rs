@@ -7,7 +7,8 @@
 //!             \           \- storage <- sim, web
 //!              \- files <- client <- sim, web
 //!
-//! base <- queues <- amqp, management <- queue_server (a client) <- queue_sim, queue_web
+//! base, selector <- queues <- amqp, management <- queue_server (a client) <- queue_sim, queue_web
+//!                        \- jms <- stomp, openwire <- queue_server
 //! ```
 
 #[doc(inline)]
@@ -26,9 +27,13 @@ pub use tabmq_effects as effects;
 #[doc(inline)]
 pub use tabmq_files as files;
 #[doc(inline)]
+pub use tabmq_jms as jms;
+#[doc(inline)]
 pub use tabmq_log as log;
 #[doc(inline)]
 pub use tabmq_management as management;
+#[doc(inline)]
+pub use tabmq_openwire as openwire;
 #[doc(inline)]
 pub use tabmq_protocol as protocol;
 #[doc(inline)]
@@ -42,7 +47,11 @@ pub use tabmq_quorum as quorum;
 #[doc(inline)]
 pub use tabmq_replica as replica;
 #[doc(inline)]
+pub use tabmq_selector as selector;
+#[doc(inline)]
 pub use tabmq_sim as sim;
+#[doc(inline)]
+pub use tabmq_stomp as stomp;
 #[doc(inline)]
 pub use tabmq_storage as storage;
 #[cfg(all(target_arch = "wasm32", feature = "web"))]

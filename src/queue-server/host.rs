@@ -6,6 +6,8 @@ use tabmq_client::{CallId, ClientInput, NetOutput};
 use tabmq_management::{Request, Response};
 use tabmq_queues::Event;
 
+use crate::ProtocolKind;
+
 /// The topic of the journal.
 pub const JOURNAL_TOPIC: &str = "__queues";
 /// A host stops reading a socket while this many of its bytes are not reported as `Read`.
@@ -31,8 +33,8 @@ pub struct Options {
 pub enum Input {
     /// From a connection to a broker, or `Tick`.
     Kafka(ClientInput<std::convert::Infallible>),
-    /// A client has connected: its socket and its addresses. It waits until the server runs.
-    Accepted(SocketId, String),
+    /// A client has connected: its socket, its addresses and its protocol. It waits until the server runs.
+    Accepted(SocketId, String, ProtocolKind),
     /// Bytes of a client.
     Bytes(SocketId, Bytes),
     /// This many more of the sent bytes have reached the client.

@@ -1,4 +1,4 @@
-//! The queue server: a Kafka client that serves RabbitMQ's clients, and keeps its state in a topic. It does no I/O itself.
+//! The queue server: a Kafka client that serves RabbitMQ's and ActiveMQ's clients, and keeps its state in a topic. It does no I/O.
 //!
 //! ```text
 //! sockets  ─► protocol ─┐           ┌─► journal ─► the partition of __queues
@@ -24,5 +24,6 @@ mod sockets;
 mod topics;
 
 pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BYTES};
+pub use protocol::ProtocolKind;
 pub use server::Server;
 pub use sockets::CONNECTIONS_MAX;

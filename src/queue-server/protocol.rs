@@ -1,8 +1,20 @@
-//! The protocol of one socket. This is the only file that names protocols: another one is another variant here.
+//! The protocol of one socket. This is the only file that names protocols.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_queues::{ConnectionId, Output, Queues};
+use tabmq_jms::{Context, Wire};
+use tabmq_queues::{ConnectionId, Output};
+
+/// What a client speaks. The host says so, since only AMQP asks for a password.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ProtocolKind {
+    /// AMQP 0-9-1.
+    Amqp,
+    /// STOMP 1.0 to 1.2.
+    Stomp,
+    /// The protocol of ActiveMQ's JMS client.
+    OpenWire,
+}
 
 /// Why publishers must wait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,78 +28,109 @@ pub struct Block {
 /// A state machine: bytes in; bytes and calls on the queues out.
 #[derive(Debug, Clone)]
 pub enum Protocol {
-    /// AMQP 0-9-1.
-    Amqp(tabmq_amqp::Connection),
+    Amqp(Box<tabmq_amqp::Connection>),
+    Jms(Box<tabmq_jms::Connection>),
 }
 
 impl Protocol {
     /// The protocol of a new socket. `name` has its addresses.
-    pub fn new(now: Instant, id: ConnectionId, name: String) -> Self {
-        Self::Amqp(tabmq_amqp::Connection::new(now, id, name))
+    pub fn new(now: Instant, id: ConnectionId, name: String, kind: ProtocolKind) -> Self {
+        let wire: Box<dyn Wire> = match kind {
+            ProtocolKind::Amqp => return Self::Amqp(Box::new(tabmq_amqp::Connection::new(now, id, name))),
+            ProtocolKind::Stomp => Box::<tabmq_stomp::Stomp>::default(),
+            ProtocolKind::OpenWire => Box::<tabmq_openwire::OpenWire>::default(),
+        };
+        Self::Jms(Box::new(tabmq_jms::Connection::new(now, id, name, wire)))
     }
 
     /// Takes bytes of the client.
-    pub fn receive(&mut self, now: Instant, bytes: Bytes, queues: &mut Queues) {
-        let Self::Amqp(amqp) = self;
-        amqp.receive(now, bytes, queues);
+    pub fn receive(&mut self, bytes: Bytes, context: &mut Context) {
+        match self {
+            Self::Amqp(amqp) => amqp.receive(context.now, bytes, context.queues),
+            Self::Jms(jms) => jms.receive(&bytes, context),
+        }
     }
 
     /// Takes an output of the queues.
-    pub fn output(&mut self, now: Instant, output: Output, queues: &mut Queues) {
-        let Self::Amqp(amqp) = self;
-        amqp.output(now, output, queues);
+    pub fn output(&mut self, output: Output, context: &mut Context) {
+        match self {
+            Self::Amqp(amqp) => amqp.output(context.now, output, context.queues),
+            Self::Jms(jms) => jms.output(output, context),
+        }
     }
 
     /// Stops at the next publish, or goes on.
-    pub fn set_block(&mut self, now: Instant, block: Option<Block>, queues: &mut Queues) {
-        let Self::Amqp(amqp) = self;
-        amqp.set_blocked(
-            now,
-            block.map(|block| block.reason),
-            block.is_some_and(|block| block.is_alarm),
-            queues,
-        );
+    pub fn set_block(&mut self, block: Option<Block>, context: &mut Context) {
+        let is_alarm = block.is_some_and(|block| block.is_alarm);
+        match self {
+            Self::Amqp(amqp) => {
+                amqp.set_blocked(context.now, block.map(|it| it.reason), is_alarm, context.queues)
+            }
+            Self::Jms(jms) => jms.set_blocked(block.is_some(), context),
+        }
     }
 
     /// Does what is due.
-    pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
-        let Self::Amqp(amqp) = self;
-        amqp.tick(now, queues);
+    pub fn tick(&mut self, context: &mut Context) {
+        match self {
+            Self::Amqp(amqp) => amqp.tick(context.now, context.queues),
+            Self::Jms(jms) => jms.tick(context),
+        }
+    }
+
+    /// The socket is closed. Takes the connection from the queues.
+    pub fn end(&mut self, id: ConnectionId, context: &mut Context) {
+        if let Self::Jms(jms) = self {
+            jms.end(context);
+        }
+        context.queues.disconnect(id);
     }
 
     /// When `tick` is due.
     pub fn deadline(&self) -> Option<Instant> {
-        let Self::Amqp(amqp) = self;
-        amqp.deadline()
+        match self {
+            Self::Amqp(amqp) => amqp.deadline(),
+            Self::Jms(jms) => jms.deadline(),
+        }
     }
 
     /// Moves the deadlines back.
     pub fn postpone(&mut self, by: Duration) {
-        let Self::Amqp(amqp) = self;
-        amqp.postpone(by);
+        match self {
+            Self::Amqp(amqp) => amqp.postpone(by),
+            Self::Jms(jms) => jms.postpone(by),
+        }
     }
 
     /// The number of bytes that `take_bytes` would give.
     pub fn unsent_bytes(&self) -> usize {
-        let Self::Amqp(amqp) = self;
-        amqp.unsent_bytes()
+        match self {
+            Self::Amqp(amqp) => amqp.unsent_bytes(),
+            Self::Jms(jms) => jms.unsent_bytes(),
+        }
     }
 
     /// All bytes to send.
     pub fn take_bytes(&mut self) -> Bytes {
-        let Self::Amqp(amqp) = self;
-        amqp.take_bytes().into()
+        match self {
+            Self::Amqp(amqp) => amqp.take_bytes().into(),
+            Self::Jms(jms) => jms.take_bytes().into(),
+        }
     }
 
     /// The number of received bytes that were used since the last call.
     pub fn take_read(&mut self) -> usize {
-        let Self::Amqp(amqp) = self;
-        amqp.take_read()
+        match self {
+            Self::Amqp(amqp) => amqp.take_read(),
+            Self::Jms(jms) => jms.take_read(),
+        }
     }
 
     /// True if the socket is to be closed after `take_bytes`.
     pub fn is_closed(&self) -> bool {
-        let Self::Amqp(amqp) = self;
-        amqp.is_closed()
+        match self {
+            Self::Amqp(amqp) => amqp.is_closed(),
+            Self::Jms(jms) => jms.is_closed(),
+        }
     }
 }

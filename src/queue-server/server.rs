@@ -98,9 +98,9 @@ impl Server {
                 Some((Owner::Producer, conn)) => self.topics.take_for_producer(now, renumbered(input, conn)),
                 None => {}
             },
-            Input::Accepted(id, name) => {
+            Input::Accepted(id, name, kind) => {
                 self.connections += 1;
-                if !(is_open && self.sockets.accept(id, ConnectionId(2 * self.connections - 1), name)) {
+                if !(is_open && self.sockets.accept(id, ConnectionId(2 * self.connections - 1), name, kind)) {
                     self.outputs.push_back(Output::Close(id));
                 }
                 self.start_waiting();
@@ -111,11 +111,7 @@ impl Server {
                     self.sockets.written(id, bytes, queues);
                 }
             }
-            Input::Closed(id) => {
-                if let (Some(connection), Some(queues)) = (self.sockets.remove(id), &mut self.queues) {
-                    queues.disconnect(connection);
-                }
-            }
+            Input::Closed(id) => self.sockets.remove(now, id, self.queues.as_mut()),
             Input::Request(call, _) if !is_open => self.outputs.push_back(unavailable(call, ENDED)),
             Input::Request(call, request) => {
                 self.connections += 1;
@@ -265,13 +261,13 @@ impl Server {
             {
                 self.sockets.block_all(now, alarm, queues);
             }
-            if self.topics.serve(now, queues) {
+            if self.topics.serve(now, queues) || self.sockets.serve_notices(queues) {
                 continue;
             }
             // Each may have a window of publishes waiting, so they go on one by one.
             let has_unblocked =
                 block(&self.journal, queues, self.alarm).is_none() && self.sockets.unblock_next(now, queues);
-            if !has_unblocked && !self.sockets.flush(queues, &mut self.outputs) {
+            if !has_unblocked && !self.sockets.flush(now, queues, &mut self.outputs) {
                 break;
             }
         }

@@ -5,10 +5,11 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
+use tabmq_jms::{Broker, Context};
 use tabmq_queues::{ConnectionId, Queues};
 
 use crate::host::{Output, SocketId, WINDOW_BYTES};
-use crate::protocol::{Block, Protocol};
+use crate::protocol::{Block, Protocol, ProtocolKind};
 
 /// The most sockets. Another one is closed at once.
 pub const CONNECTIONS_MAX: usize = 10_000;
@@ -34,6 +35,7 @@ struct Socket {
 struct Waiting {
     id: SocketId,
     name: String,
+    kind: ProtocolKind,
     received: Vec<Bytes>,
 }
 
@@ -48,15 +50,22 @@ pub struct Sockets {
     touched: Vec<ConnectionId>,
     /// Those that were told of a block, in that order.
     blocked: VecDeque<ConnectionId>,
+    broker: Broker,
 }
 
 impl Sockets {
     /// Adds a socket, which waits for `start`. False if there are too many.
-    pub fn accept(&mut self, id: SocketId, connection: ConnectionId, name: String) -> bool {
+    pub fn accept(
+        &mut self,
+        id: SocketId,
+        connection: ConnectionId,
+        name: String,
+        kind: ProtocolKind,
+    ) -> bool {
         let has_room = self.connections.len() < CONNECTIONS_MAX;
         if has_room {
             self.connections.insert(id, connection);
-            self.waiting.insert(connection, Waiting { id, name, received: Vec::new() });
+            self.waiting.insert(connection, Waiting { id, name, kind, received: Vec::new() });
         }
         has_room
     }
@@ -64,8 +73,8 @@ impl Sockets {
     /// Begins to serve the oldest waiting socket. Returns it with the bytes that it has received.
     pub fn start(&mut self, now: Instant) -> Option<(SocketId, Vec<Bytes>)> {
         let connection = *self.waiting.keys().next()?;
-        let Waiting { id, name, received } = self.waiting.remove(&connection)?;
-        let protocol = Protocol::new(now, connection, name);
+        let Waiting { id, name, kind, received } = self.waiting.remove(&connection)?;
+        let protocol = Protocol::new(now, connection, name, kind);
         let socket = Socket {
             id,
             protocol,
@@ -89,12 +98,12 @@ impl Sockets {
         }
     }
 
-    fn touch(&mut self, connection: ConnectionId) -> Option<&mut Socket> {
+    fn touch(&mut self, connection: ConnectionId) -> Option<(&mut Socket, &mut Broker)> {
         let socket = self.open.get_mut(&connection)?;
         if !std::mem::replace(&mut socket.is_touched, true) {
             self.touched.push(connection);
         }
-        Some(socket)
+        Some((socket, &mut self.broker))
     }
 
     /// Takes bytes of a client. Its publishes wait if there is a block.
@@ -110,16 +119,17 @@ impl Sockets {
         if let Some(block) = block {
             self.block(now, connection, block, queues);
         }
-        if let Some(socket) = self.touch(connection) {
-            socket.protocol.receive(now, bytes, queues);
+        if let Some((socket, broker)) = self.touch(connection) {
+            socket.protocol.receive(bytes, &mut Context { now, broker, queues });
         }
     }
 
     fn block(&mut self, now: Instant, connection: ConnectionId, block: Block, queues: &mut Queues) {
-        let Some(socket) = self.touch(connection).filter(|socket| socket.block != Some(block)) else {
+        let Some((socket, broker)) = self.touch(connection).filter(|(socket, _)| socket.block != Some(block))
+        else {
             return;
         };
-        socket.protocol.set_block(now, Some(block), queues);
+        socket.protocol.set_block(Some(block), &mut Context { now, broker, queues });
         if socket.block.replace(block).is_none() {
             self.blocked.push_back(connection);
         }
@@ -135,9 +145,9 @@ impl Sockets {
     /// Lets the socket go on that has been blocked longest. False if there is none.
     pub fn unblock_next(&mut self, now: Instant, queues: &mut Queues) -> bool {
         let Some(connection) = self.blocked.pop_front() else { return false };
-        if let Some(socket) = self.touch(connection) {
+        if let Some((socket, broker)) = self.touch(connection) {
             socket.block = None;
-            socket.protocol.set_block(now, None, queues);
+            socket.protocol.set_block(None, &mut Context { now, broker, queues });
         }
         true
     }
@@ -145,7 +155,7 @@ impl Sockets {
     /// This many more bytes have reached a client.
     pub fn written(&mut self, id: SocketId, bytes: usize, queues: &mut Queues) {
         let Some(&connection) = self.connections.get(&id) else { return };
-        if let Some(socket) = self.touch(connection) {
+        if let Some((socket, _)) = self.touch(connection) {
             socket.unwritten = socket.unwritten.saturating_sub(bytes);
             socket.check_window(connection, queues);
         }
@@ -159,38 +169,43 @@ impl Sockets {
         output: tabmq_queues::Output,
         queues: &mut Queues,
     ) {
-        if let Some(socket) = self.touch(connection) {
-            socket.protocol.output(now, output, queues);
+        if let Some((socket, broker)) = self.touch(connection) {
+            socket.protocol.output(output, &mut Context { now, broker, queues });
             socket.check_window(connection, queues);
         }
     }
 
-    /// Forgets a socket. Returns its connection.
-    pub fn remove(&mut self, id: SocketId) -> Option<ConnectionId> {
-        let connection = self.connections.remove(&id)?;
+    /// Acts on what has happened to the destinations of JMS. True if the queues may have new outputs.
+    pub fn serve_notices(&mut self, queues: &mut Queues) -> bool {
+        self.broker.serve(queues)
+    }
+
+    /// Forgets a socket, and takes its connection from the queues.
+    pub fn remove(&mut self, now: Instant, id: SocketId, queues: Option<&mut Queues>) {
+        let Some(connection) = self.connections.remove(&id) else { return };
         self.waiting.remove(&connection);
-        if let Some(socket) = self.open.remove(&connection) {
+        if let (Some(mut socket), Some(queues)) = (self.open.remove(&connection), queues) {
+            socket.protocol.end(connection, &mut Context { now, broker: &mut self.broker, queues });
             socket.timer.map(|at| self.timers.remove(&(at, connection)));
             if socket.block.is_some() {
                 self.blocked.retain(|other| *other != connection);
             }
         }
-        Some(connection)
     }
 
     /// Runs the timers that are due.
     pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
         while let Some(&(at, connection)) = self.timers.first().filter(|(at, _)| *at <= now) {
             self.timers.remove(&(at, connection));
-            if let Some(socket) = self.touch(connection) {
+            if let Some((socket, broker)) = self.touch(connection) {
                 socket.timer = None;
-                socket.protocol.tick(now, queues);
+                socket.protocol.tick(&mut Context { now, broker, queues });
             }
         }
     }
 
     /// Hands the host what the sockets have for it. True if one has closed, so that the queues may have new outputs.
-    pub fn flush(&mut self, queues: &mut Queues, outputs: &mut VecDeque<Output>) -> bool {
+    pub fn flush(&mut self, now: Instant, queues: &mut Queues, outputs: &mut VecDeque<Output>) -> bool {
         let mut has_closed = false;
         for connection in std::mem::take(&mut self.touched) {
             let Some(socket) = self.open.get_mut(&connection) else { continue };
@@ -199,8 +214,7 @@ impl Sockets {
             if socket.protocol.is_closed() {
                 let id = socket.id;
                 outputs.push_back(Output::Close(id));
-                self.remove(id);
-                queues.disconnect(connection);
+                self.remove(now, id, Some(queues));
                 has_closed = true;
                 continue;
             }
@@ -227,9 +241,10 @@ impl Sockets {
         if let Some(queues) = queues {
             for (&connection, socket) in &mut all.open {
                 let evicted = tabmq_queues::Output::Evicted { connection, reason: reason.to_owned() };
-                socket.protocol.output(now, evicted, queues);
+                let context = &mut Context { now, broker: &mut all.broker, queues };
+                socket.protocol.output(evicted, context);
                 socket.flush(true, outputs);
-                queues.disconnect(connection);
+                socket.protocol.end(connection, context);
             }
         }
         outputs.extend(all.connections.into_keys().map(Output::Close));

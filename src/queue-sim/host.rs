@@ -9,7 +9,7 @@ use tabmq_base::rng::Rng;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::CallId;
 use tabmq_management::{Request, Response};
-use tabmq_queue_server::{Input, Options, Output, Server, SocketId, State, WINDOW_BYTES};
+use tabmq_queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId, State, WINDOW_BYTES};
 use tabmq_queues::{Event, Queues};
 use tabmq_sim::{ToClient, World};
 
@@ -45,7 +45,8 @@ enum Transit {
 struct Socket {
     /// `None` when the server's end is closed.
     server: Option<ServerId>,
-    is_accepted: bool,
+    /// `None` once the server has accepted it.
+    unaccepted: Option<ProtocolKind>,
     is_client_gone: bool,
     /// What has arrived at the server's end, and waits for room in the window.
     arrived: VecDeque<Option<Bytes>>,
@@ -168,9 +169,17 @@ impl Host {
 
     /// Opens a socket to the newest server. Bytes may be sent at once; without a server, `Heard::Closed` follows.
     pub fn connect(&mut self, now: Instant) -> SocketId {
+        self.connect_to(now, ProtocolKind::Amqp)
+    }
+
+    /// As `connect`, for any protocol.
+    pub fn connect_to(&mut self, now: Instant, protocol: ProtocolKind) -> SocketId {
         self.next_socket += 1;
         let id = SocketId(self.next_socket);
-        self.sockets.insert(id, Socket { server: Some(self.newest), ..Socket::default() });
+        self.sockets.insert(
+            id,
+            Socket { server: Some(self.newest), unaccepted: Some(protocol), ..Socket::default() },
+        );
         match self.processes.contains_key(&self.newest) {
             true => self.carry(now, id, Transit::Up(Some(Bytes::new()))),
             false => self.close_at_server(now, id),
@@ -196,7 +205,7 @@ impl Host {
     /// Breaks a socket: bytes on their way are lost, and both ends see it close.
     pub fn reset(&mut self, id: SocketId) {
         let Some(socket) = self.sockets.remove(&id) else { return };
-        if let Some(server) = socket.server.filter(|_| socket.is_accepted) {
+        if let Some(server) = socket.server.filter(|_| socket.unaccepted.is_none()) {
             self.push(server, Input::Closed(id));
         }
         if !socket.is_client_gone {
@@ -323,9 +332,9 @@ impl Host {
         let Some(process) = socket.server.and_then(|server| self.processes.get_mut(&server)) else { return };
         assert!(count <= socket.unread, "the server has read more of {id:?} than it got");
         socket.unread -= count;
-        if !std::mem::replace(&mut socket.is_accepted, true) {
-            let port = 50_000 + id.0 % 15_000;
-            process.push(Input::Accepted(id, format!("127.0.0.1:{port} -> 127.0.0.1:5672")));
+        if let Some(protocol) = socket.unaccepted.take() {
+            let (port, own) = (50_000 + id.0 % 15_000, [5672, 61613, 61616][protocol as usize]);
+            process.push(Input::Accepted(id, format!("127.0.0.1:{port} -> 127.0.0.1:{own}"), protocol));
         }
         while socket.unread < WINDOW_BYTES
             && let Some(arrived) = socket.arrived.pop_front()

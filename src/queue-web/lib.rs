@@ -12,7 +12,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
-use tabmq_queue_server::{Input, Options, Output, Server, SocketId};
+use tabmq_queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
 
 pub use sink::Sink;
 
@@ -69,9 +69,14 @@ impl QueueServer {
         self.take(now, Input::Kafka(ClientInput::Tick));
     }
 
-    /// A client has connected. `name` is the connection's in the management API.
-    pub fn accepted(&mut self, now: f64, socket: u32, name: String) {
-        self.take(now, Input::Accepted(SocketId(socket), name));
+    /// A client has connected. `name` is the connection's in the management API. `protocol`: `amqp`, `stomp` or `openwire`.
+    pub fn accepted(&mut self, now: f64, socket: u32, name: String, protocol: &str) {
+        let kind = match protocol {
+            "stomp" => ProtocolKind::Stomp,
+            "openwire" => ProtocolKind::OpenWire,
+            _ => ProtocolKind::Amqp,
+        };
+        self.take(now, Input::Accepted(SocketId(socket), name, kind));
     }
 
     /// Bytes of a client.

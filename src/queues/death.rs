@@ -34,6 +34,7 @@ pub fn dead_letter(message: &Message, death: Death) -> Message {
     let mut properties = message.properties.clone();
     let expiration = properties.expiration.take();
     let headers = properties.headers.get_or_insert_default();
+    headers.remove(crate::jms::fields::EXPIRATION);
     let (queue, reason) = (Value::text(death.queue), Value::text(death.reason.as_str()));
     let exchange = Value::text(&*message.exchange);
     let mut deaths: Vec<Table> =

@@ -21,8 +21,10 @@ pub(crate) struct Entry {
     /// When it expires; in the queue of a delayed exchange, when it is due.
     pub deadline: Instant,
     pub body_bytes: u32,
-    /// How often it has come back to a quorum queue.
+    /// How often it has come back from a client. Only a quorum queue stores each change.
     pub returns: u32,
+    /// 0, or a hash of its `JMSXGroupID` whose last bit says that it ends the group. In the scheduler, a hash of its job.
+    pub group: u64,
     /// Its priority, as far as its queue tells priorities apart.
     pub level: u8,
     pub is_stored: bool,
@@ -31,8 +33,17 @@ pub(crate) struct Entry {
     pub has_died: bool,
     /// True once a dead-letter routing key has replaced its keys. Its `CC` and `BCC` then count no more.
     pub has_one_key: bool,
+    /// True if JMS has sent or rejected it. It then expires at any position, and has a dead-letter queue by default.
+    pub is_jms: bool,
     /// Set if a client has made it die, and its dead letter has to wait. Loading then does not make it ready.
     pub death: Option<DeathReason>,
+}
+
+impl Entry {
+    /// How often a client may have seen it.
+    pub fn deliveries(&self) -> u32 {
+        self.returns.max(self.is_redelivered.into())
+    }
 }
 
 impl Keyed for Entry {
@@ -42,23 +53,25 @@ impl Keyed for Entry {
 
     /// The last word is free. An entry with a `death` is about to leave, and has no words.
     fn to_words(&self) -> Option<Words> {
-        let Self { message, deadline, body_bytes, returns, level, death: None, .. } = *self else {
+        let Self { message, deadline, body_bytes, returns, group, level, death: None, .. } = *self else {
             return None;
         };
-        let flags = [self.is_stored, self.is_redelivered, self.has_died, self.has_one_key];
+        let flags = [self.is_jms, self.is_stored, self.is_redelivered, self.has_died, self.has_one_key];
         let small = flags
             .iter()
             .fold(u64::from(returns) << 8 | u64::from(level), |all, flag| all << 1 | u64::from(*flag));
-        Some([message.0, deadline.0, body_bytes.into(), small, 0])
+        Some([message.0, deadline.0, body_bytes.into(), small, group, 0])
     }
 
-    fn from_words([message, deadline, body_bytes, small, _]: Words) -> Option<Self> {
+    fn from_words([message, deadline, body_bytes, small, group, _]: Words) -> Option<Self> {
         Some(Self {
             message: MessageId(message),
             deadline: Instant(deadline),
             body_bytes: body_bytes as u32,
-            returns: (small >> 12) as u32,
-            level: (small >> 4) as u8,
+            returns: (small >> 13) as u32,
+            group,
+            level: (small >> 5) as u8,
+            is_jms: small & 16 != 0,
             is_stored: small & 8 != 0,
             is_redelivered: small & 4 != 0,
             has_died: small & 2 != 0,
@@ -74,13 +87,15 @@ mod tests {
 
     #[test]
     fn words_hold_each_field() {
-        for bit in 0..4 {
+        for bit in 0..5 {
             let entry = Entry {
                 message: MessageId(1 << 52),
                 deadline: NEVER,
                 body_bytes: u32::MAX - 1,
                 returns: u32::MAX - 2,
+                group: u64::MAX - 3,
                 level: 0x81,
+                is_jms: bit == 4,
                 is_stored: bit == 0,
                 is_redelivered: bit == 1,
                 has_died: bit == 2,

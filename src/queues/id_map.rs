@@ -238,7 +238,7 @@ mod tests {
         }
 
         fn to_words(&self) -> Option<Words> {
-            (!self.1.is_multiple_of(300)).then_some([self.0, self.1, 0, 0, 0])
+            (!self.1.is_multiple_of(300)).then_some([self.0, self.1, 0, 0, 0, 0])
         }
 
         fn from_words([key, value, ..]: Words) -> Option<Self> {

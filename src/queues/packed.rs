@@ -1,7 +1,7 @@
 //! Rows of numbers in few bytes: each is the difference from the one above it, as a zigzag varint. Only memory has this form.
 
 /// One row.
-pub(crate) type Words = [u64; 5];
+pub(crate) type Words = [u64; 6];
 
 pub(crate) fn pack(rows: &mut dyn Iterator<Item = Words>) -> Box<[u8]> {
     let (mut bytes, mut above) = (Vec::with_capacity(1024), Words::default());
@@ -43,7 +43,11 @@ mod tests {
 
     #[test]
     fn any_differences_come_back() {
-        let rows = [[0, u64::MAX, 1 << 63, 64, 63], [u64::MAX, 0, 0, 0, 1 << 63], [1, 1 << 63, 127, 128, 5]];
+        let rows = [
+            [0, u64::MAX, 1 << 63, 64, 63, 0],
+            [u64::MAX, 0, 0, 0, 1 << 63, 0],
+            [1, 1 << 63, 127, 128, 5, 0],
+        ];
         let mut found = Vec::new();
         unpack(&pack(&mut rows.into_iter()), &mut |row| found.push(row));
         assert_eq!(found, rows);

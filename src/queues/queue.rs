@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::id_map::IdMap;
+use crate::jms::Filter;
 use crate::ready::Ready;
+use crate::search::Groups;
 use crate::settings::{Overflow, QueueType, Resource};
 use crate::{
     ConnectionId, ConsumerId, Counters, DeathReason, MessageId, Name, QueueSettings, QueueSpec, ReaderId,
@@ -69,6 +72,47 @@ pub(crate) struct Positions {
     pub offsets: SortedMap<i32, i64>,
 }
 
+/// What a queue keeps for JMS.
+#[derive(Debug, Clone)]
+pub(crate) struct Selection {
+    pub filter: Option<Box<Filter>>,
+    /// With one, all its consumers take the first message that they may have.
+    pub subscribers: u32,
+    /// The subscriber that gets all messages.
+    pub exclusive: Option<ConsumerId>,
+    /// They are not among its consumers.
+    pub browsers: Vec<ConsumerId>,
+    pub groups: Groups,
+    /// The messages that are leased for selectors.
+    pub reads: Vec<MessageId>,
+    /// Why clients have rejected the entries that are leaving.
+    pub causes: SortedMap<MessageId, Bytes>,
+    /// No ready message of JMS expires earlier.
+    pub next_expiry: Instant,
+    /// No sweep for such messages begins earlier.
+    pub rests_until: Instant,
+}
+
+impl Selection {
+    fn new(spec: &QueueSpec) -> Self {
+        Self {
+            filter: Filter::of(&spec.arguments).ok().flatten(),
+            subscribers: 0,
+            exclusive: None,
+            browsers: Vec::new(),
+            groups: Groups::default(),
+            reads: Vec::new(),
+            causes: SortedMap::new(),
+            next_expiry: NEVER,
+            rests_until: Instant(0),
+        }
+    }
+
+    pub fn sweep_at(&self) -> Instant {
+        self.next_expiry.max(self.rests_until)
+    }
+}
+
 /// See the file's head.
 #[derive(Debug, Clone)]
 pub(crate) struct Queue {
@@ -91,6 +135,7 @@ pub(crate) struct Queue {
     /// The consumers that may have room, by priority and in the order of their turns. No list is empty.
     pub turns: BTreeMap<i64, VecDeque<ConsumerId>>,
     pub has_exclusive_consumer: bool,
+    pub selection: Selection,
     pub source: Option<Source>,
     /// For `x-expires`.
     pub used_at: Instant,
@@ -119,6 +164,7 @@ impl Queue {
             name,
             role,
             settings: QueueSettings::new(kind, &spec.arguments, None),
+            selection: Selection::new(&spec),
             spec,
             policy: None,
             owner: None,
@@ -195,6 +241,8 @@ impl Queue {
         }
         if let Role::Delay(due) = &mut self.role {
             due.insert((entry.deadline, entry.message));
+        } else if entry.is_jms {
+            self.selection.next_expiry = self.selection.next_expiry.min(entry.deadline);
         }
         self.ready.insert(entry);
     }
@@ -208,9 +256,12 @@ impl Queue {
         self.ready.remove(level, message)
     }
 
-    /// When `pop_overdue` next gives an entry, or the queue expires.
+    /// When `pop_overdue` next gives an entry, a sweep is due, or the queue expires.
     pub fn deadline(&self) -> Instant {
-        self.next_deadline().map_or(NEVER, |(at, ..)| at).min(self.expires_at())
+        self.next_deadline()
+            .map_or(NEVER, |(at, ..)| at)
+            .min(self.selection.sweep_at())
+            .min(self.expires_at())
     }
 
     /// When it is deleted for `x-expires`, if nobody uses it.
@@ -241,8 +292,19 @@ impl Queue {
         Some(entry)
     }
 
-    /// False while another one is the single active consumer.
+    /// Puts a consumer behind those of its priority, but before those that own more groups, so that new groups spread evenly.
+    pub fn add_turn(&mut self, priority: i64, consumer: ConsumerId) {
+        let (turns, groups) = (self.turns.entry(priority).or_default(), &self.selection.groups);
+        let own = groups.count(consumer);
+        let busier = turns.iter().rev().take_while(|other| groups.count(**other) > own).count();
+        turns.insert(turns.len() - busier, consumer);
+    }
+
+    /// False while another one is the single active or the exclusive consumer.
     pub fn is_active(&self, consumer: ConsumerId) -> bool {
-        !self.settings.single_active || self.consumers.first() == Some(&consumer)
+        match self.selection.exclusive {
+            Some(exclusive) => exclusive == consumer,
+            None => !self.settings.single_active || self.consumers.first() == Some(&consumer),
+        }
     }
 }

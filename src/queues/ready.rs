@@ -81,6 +81,11 @@ impl Ready {
         self.levels.values()
     }
 
+    /// The lowest level first.
+    pub fn by_level(&self) -> impl DoubleEndedIterator<Item = (u8, &IdMap<Entry>)> {
+        self.levels.iter().map(|(level, entries)| (*level, entries))
+    }
+
     /// Removes all entries.
     pub fn drain(&mut self) -> impl Iterator<Item = Entry> + use<> {
         let all = std::mem::replace(self, Self::new(self.high_turns.is_some()));

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use tabmq_base::time::Instant;
 
-use crate::entry::{NEVER, QueueId};
+use crate::entry::{Entry, NEVER, QueueId};
 use crate::id_map::{IdMap, Keyed};
+use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
+use crate::search::Search;
 use crate::store::Mark;
 use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
 
@@ -22,8 +24,20 @@ pub(crate) struct Connection {
     pub exclusive_queues: BTreeSet<QueueId>,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ConsumerKind {
+    /// Its prefetch limits it.
+    Plain,
+    /// Its session's credit limits it.
+    Subscriber { is_exclusive: bool },
+    /// A subscriber that is only shown the messages before this one.
+    Browser { before: MessageId },
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct Consumer {
+    pub kind: ConsumerKind,
+    pub search: Search,
     pub session: SessionId,
     pub queue: QueueId,
     pub spec: ConsumerSpec,
@@ -39,10 +53,28 @@ pub(crate) struct Consumer {
 }
 
 impl Consumer {
+    pub fn new(session: SessionId, queue: QueueId, spec: ConsumerSpec, priority: i64) -> Self {
+        Self {
+            kind: ConsumerKind::Plain,
+            search: Search::default(),
+            session,
+            queue,
+            spec,
+            priority,
+            is_started: false,
+            has_turn: false,
+            served_at: 0,
+            unacked: 0,
+            credit: 0,
+        }
+    }
+
     /// True if its own prefetch allows no more.
     pub fn is_full(&self) -> bool {
         let spare = u32::from(mutated(Mutation::PrefetchOffByOne));
-        self.spec.prefetch > 0 && self.unacked.saturating_sub(spare) >= self.spec.prefetch
+        self.kind == ConsumerKind::Plain
+            && self.spec.prefetch > 0
+            && self.unacked.saturating_sub(spare) >= self.spec.prefetch
     }
 }
 
@@ -79,8 +111,16 @@ pub(crate) struct Outgoing {
     pub mark: Mark,
     pub body_bytes: u32,
     pub header: Option<(&'static str, i64)>,
+    pub is_first_of_group: bool,
     pub redelivered: bool,
     pub remaining: u64,
+}
+
+impl Outgoing {
+    /// A subscriber learns how often the message was delivered, in any type of queue.
+    pub fn for_subscriber(self, entry: &Entry) -> Self {
+        Self { header: entry.is_redelivered.then_some((fields::RETURNS, entry.deliveries().into())), ..self }
+    }
 }
 
 /// An output that waits in a session.
@@ -109,6 +149,8 @@ pub(crate) struct Session {
     /// Those of `held` that count towards `prefetch`.
     pub limited: u32,
     pub prefetch: u32,
+    /// Of a session with subscribers: the deliveries that it may still get.
+    pub credit: Option<i64>,
     pub unconfirmed: u64,
     pub outputs: VecDeque<Pending>,
     pub output_bytes: u64,
@@ -143,6 +185,7 @@ impl Session {
             held: IdMap::default(),
             limited: 0,
             prefetch: 0,
+            credit: None,
             unconfirmed: 0,
             outputs: VecDeque::new(),
             output_bytes: 0,
@@ -175,8 +218,23 @@ impl Session {
         self.outputs.len() >= RUN_AHEAD.0 || self.output_bytes >= RUN_AHEAD.1
     }
 
-    /// True if its shared prefetch allows no more.
+    /// True if its shared prefetch or its credit allows no more.
     pub fn is_full(&self) -> bool {
+        let spare = i64::from(mutated(Mutation::PrefetchOffByOne));
         self.prefetch > 0 && self.limited >= self.prefetch
+            || self.credit.is_some_and(|credit| credit + spare <= 0)
+    }
+
+    /// Pays for the last output, which is a delivery.
+    pub fn use_credit(&mut self, is_first_of_group: bool) {
+        self.credit = self.credit.map(|credit| credit - 1);
+        if let Some(Pending::Delivery(outgoing)) = self.outputs.back_mut() {
+            outgoing.is_first_of_group = is_first_of_group && self.credit.is_some();
+        }
+    }
+
+    /// Takes back the credit of deliveries that will not leave.
+    pub fn refund(&mut self, deliveries: usize) {
+        self.credit = self.credit.map(|credit| credit + deliveries as i64);
     }
 }

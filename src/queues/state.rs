@@ -31,6 +31,7 @@ pub struct Queues {
     pub(crate) consumers: BTreeMap<ConsumerId, Consumer>,
     pub(crate) agenda: Agenda,
     pub(crate) topics: Topics,
+    pub(crate) jms: crate::jms::State,
     pub(crate) rewrite: Option<Rewrite>,
     pub(crate) trace: Trace,
     pub(crate) counters: Counters,
@@ -52,6 +53,7 @@ impl Queues {
             consumers: BTreeMap::new(),
             agenda: Agenda::default(),
             topics: Topics::default(),
+            jms: Default::default(),
             rewrite: None,
             trace: Trace::default(),
             counters: Counters::default(),
@@ -86,9 +88,9 @@ pub(crate) struct Confirm {
 pub(crate) struct Agenda {
     /// Queues that may have something to deliver or drop.
     pub dirty: VecDeque<QueueId>,
-    /// Queues whose dead letters or due messages wait for the clock to move.
+    /// Queues whose dead letters, due messages or selectors wait for the clock to move.
     pub deferred: VecDeque<QueueId>,
-    /// The copies of such messages that were made since it last moved.
+    /// The copies of such messages that were made since it last moved, and the entries that were passed over.
     pub routed_on: usize,
     /// Sessions that may have an output.
     pub listed: VecDeque<SessionId>,

@@ -6,7 +6,7 @@ use super::checks::{REPLY_TO, detach, refuse, unsupported};
 use super::dispatch::outgoing;
 use crate::entry::QueueId;
 use crate::queue::{Queue, Role};
-use crate::session::{Consumer, Pending, Session};
+use crate::session::{Consumer, ConsumerKind, Pending, Session};
 use crate::settings::{ConsumerSettings, QueueType};
 use crate::{
     ConsumerId, ConsumerSpec, Error, ErrorKind, QueueSpec, Queues, ReaderId, SessionId, TopicRequest,
@@ -157,18 +157,7 @@ impl Queues {
             queue.consumers.insert(id);
             queue.has_exclusive_consumer = spec.exclusive;
         }
-        let consumer = Consumer {
-            session,
-            queue,
-            spec,
-            priority,
-            is_started: false,
-            has_turn: false,
-            served_at: 0,
-            unacked: 0,
-            credit: 0,
-        };
-        self.consumers.insert(id, consumer);
+        self.consumers.insert(id, Consumer::new(session, queue, spec, priority));
         id
     }
 
@@ -179,6 +168,9 @@ impl Queues {
             session.consumers.remove(&id);
             session.passed_over.remove(&(consumer.served_at, id));
             session.reply_queue.take_if(|_| queue.role == Role::Reply);
+        }
+        if let ConsumerKind::Browser { .. } = consumer.kind {
+            return queue.selection.browsers.retain(|other| *other != id);
         }
         queue.consumers.remove(&id);
         if let Some(turns) = queue.turns.get_mut(&consumer.priority).filter(|_| consumer.has_turn) {
@@ -193,6 +185,8 @@ impl Queues {
         if queue.topic().is_some() {
             self.topics.requests.push_back(TopicRequest::Close(ReaderId(id.0)));
         }
+        self.pass_on(id, &consumer);
+        let Some(queue) = self.queues.get(&consumer.queue) else { return };
         match queue.consumers.first() {
             Some(&oldest) if queue.settings.single_active => self.offer(oldest),
             None if queue.spec.auto_delete => self.remove_queue(consumer.queue, None),
@@ -201,7 +195,7 @@ impl Queues {
     }
 }
 
-fn check_consumer(queue: &Queue, session: &Session, spec: &ConsumerSpec) -> Result<(), Error> {
+pub(super) fn check_consumer(queue: &Queue, session: &Session, spec: &ConsumerSpec) -> Result<(), Error> {
     let resource = queue.resource();
     if queue.topic().is_some() && spec.prefetch == 0 {
         return refuse(format!("consumer prefetch count is not set for stream {resource}"));

@@ -6,6 +6,7 @@ use super::checks::{
 };
 use crate::access::Access;
 use crate::entry::{Entry, QueueId};
+use crate::jms::{Filter, Notice};
 use crate::queue::{Queue, Role};
 use crate::session::Pending;
 use crate::settings::QueueType;
@@ -142,6 +143,7 @@ impl Queues {
             return Ok(queue.id);
         }
         let kind = QueueSettings::check(resource, &spec)?;
+        Filter::of(&spec.arguments)?;
         let argument = |name| spec.arguments.get(name).and_then(Value::as_str);
         if let Some(exchange) = argument("x-dead-letter-exchange") {
             vhost.permit(&client, Access::Read, resource)?;
@@ -184,6 +186,7 @@ impl Queues {
         if let Some(vhost) = self.vhosts.get_mut(&queue.vhost).filter(|_| !queue.is_delay()) {
             vhost.queues.insert(queue.name.clone(), id);
         }
+        self.notify_queue(&queue, Notice::Added);
         self.queues.insert(id, Box::new(queue));
         self.apply_queue_policy(id);
     }
@@ -229,7 +232,9 @@ impl Queues {
         if let Some(connection) = queue.owner.and_then(|owner| self.connections.get_mut(&owner)) {
             connection.exclusive_queues.remove(&id);
         }
-        for id in &queue.consumers {
+        self.notify_queue(&queue, Notice::Removed);
+        queue.selection.reads.iter().for_each(|message| self.store.end_lease(*message));
+        for id in queue.consumers.iter().chain(&queue.selection.browsers) {
             if let Some(consumer) = self.consumers.remove(id)
                 && let Some(session) = self.sessions.get_mut(&consumer.session)
             {
@@ -246,7 +251,12 @@ impl Queues {
         self.close_topics(&queue, session);
     }
 
-    fn drop_entries(&mut self, queue: &Queue, entries: impl Iterator<Item = Entry>, reason: DropReason) {
+    pub(super) fn drop_entries(
+        &mut self,
+        queue: &Queue,
+        entries: impl Iterator<Item = Entry>,
+        reason: DropReason,
+    ) {
         for entry in entries {
             self.trace.dropped(queue, entry.message, reason);
             self.store.remove_entry(queue.id, &entry);

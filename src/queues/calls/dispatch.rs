@@ -1,13 +1,15 @@
 //! Serving a queue: expiry, deliveries, length limits and dead letters, in this order.
 
+use bytes::Bytes;
 use tabmq_base::time::Duration;
 
-use super::publish::Origin;
+use super::publish::{Origin, Placed};
 use crate::death::{Death, dead_letter, is_cycle, unrejected_deaths};
 use crate::entry::{Entry, NEVER, QueueId};
+use crate::jms::{SCHEDULER, VHOST};
 use crate::mutation::{Mutation, mutated};
 use crate::queue::{Leaving, Queue};
-use crate::session::{Held, Outgoing, Pending};
+use crate::session::{ConsumerKind, Held, Outgoing, Pending};
 use crate::settings::{Overflow, QueueType};
 use crate::state::Timer;
 use crate::store::{Fetched, Mark, Store};
@@ -16,9 +18,9 @@ use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Event, Message, Que
 
 /// The longest wait for an ack, unless the queue says otherwise.
 pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// The most copies of dead letters and due messages that are made at one time of the clock, by all calls together. The rest follows
-/// when the clock has moved, so that other clients get their turns.
-const ROUTED_ON_MAX: usize = 4096;
+/// The most copies of dead letters and due messages that are made, and entries that are passed over, at one time of the clock, by all
+/// calls together. The rest follows when the clock has moved, so that other clients get their turns.
+pub(super) const ROUTED_ON_MAX: usize = 4096;
 /// So many bytes of a body count as one more copy.
 const ROUTED_ON_BYTES: usize = 8 << 10;
 /// The most copies, and bytes of their bodies, that one message may become in one round of a cycle of dead letters.
@@ -73,6 +75,17 @@ impl Queues {
             let Some(again) = self.queues.get_mut(&id) else { return };
             queue = again;
         }
+        if queue.selection.sweep_at() <= now
+            || !queue.selection.browsers.is_empty()
+            || !queue.selection.reads.is_empty()
+        {
+            if queue.selection.sweep_at() <= now {
+                self.sweep(id);
+            }
+            self.end_selection(id);
+            let Some(again) = self.queues.get_mut(&id) else { return };
+            queue = again;
+        }
         let deadline = queue.deadline();
         self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
         let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
@@ -90,14 +103,18 @@ impl Queues {
         let Some(consumer) = self.consumers.get_mut(&id).filter(|it| it.is_started && !it.has_turn) else {
             return;
         };
-        let Some(queue) = self.queues.get_mut(&consumer.queue).filter(|queue| queue.is_active(id)) else {
+        let Some(queue) = self.queues.get_mut(&consumer.queue) else { return };
+        if let ConsumerKind::Browser { .. } = consumer.kind {
+            return self.agenda.touch(queue);
+        }
+        if !queue.is_active(id) {
             return;
-        };
+        }
         if queue.topic().is_some() {
             return self.ask_stream(id);
         }
         consumer.has_turn = true;
-        queue.turns.entry(consumer.priority).or_default().push_back(id);
+        queue.add_turn(consumer.priority, id);
         self.agenda.touch(queue);
     }
 
@@ -119,6 +136,9 @@ impl Queues {
     /// Gives the next message to the consumer whose turn it is. False if that can't be done now.
     pub(super) fn deliver_next(&mut self, id: QueueId) -> bool {
         let Some(queue) = self.queues.get_mut(&id) else { return false };
+        if queue.selection.subscribers > 0 {
+            return self.deliver_selected(id);
+        }
         let Some(entry) = queue.ready.first(|entry| self.store.can_deliver(entry)) else {
             self.agenda.waiting_queues.insert(id);
             return false;
@@ -184,7 +204,7 @@ impl Queues {
             redelivered,
         });
         let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
-        let deadline = if needs_ack { self.now + timeout } else { NEVER };
+        let deadline = if needs_ack && session.credit.is_none() { self.now + timeout } else { NEVER };
         let is_limited = needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
         session.limited += u32::from(is_limited);
         session.held.insert(Held {
@@ -198,6 +218,7 @@ impl Queues {
         });
         self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
         let outgoing = outgoing(&mut self.store, queue, &entry, queue.ready.len());
+        let outgoing = if session.credit.is_some() { outgoing.for_subscriber(&entry) } else { outgoing };
         self.agenda.send(
             to,
             session,
@@ -208,7 +229,9 @@ impl Queues {
     /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any more.
     pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
-        if let Some(reason) = reason.filter(|_| queue.settings.dead_letter_exchange.is_none()) {
+        if let Some(reason) = reason
+            .filter(|it| queue.settings.dead_letter_exchange.is_none() && !has_default(queue, &entry, *it))
+        {
             return self.discard(id, &entry, DropReason::Died(reason));
         }
         queue.leaving.push_back(Leaving::new(entry, reason));
@@ -251,9 +274,10 @@ impl Queues {
                 return;
             };
             queue.leaving.pop_front();
+            let cause = queue.selection.causes.remove(&message);
             self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
             match fetched {
-                Fetched::Message(message) => self.route_on(id, leaving, &message),
+                Fetched::Message(message) => self.route_on(id, leaving, &message, cause),
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Lost),
             }
         }
@@ -269,9 +293,19 @@ impl Queues {
     }
 
     /// Replaces an entry by a new message, in one batch.
-    fn route_on(&mut self, id: QueueId, Leaving { entry, reason, .. }: Leaving, old: &Message) {
+    fn route_on(
+        &mut self,
+        id: QueueId,
+        Leaving { entry, reason, .. }: Leaving,
+        old: &Message,
+        cause: Option<Bytes>,
+    ) {
         let Some(queue) = self.queues.get(&id) else { return };
         let (exchange, message) = match (reason, queue.settings.dead_letter_exchange.clone()) {
+            (None, _) if entry.is_jms && &*queue.name == SCHEDULER => return self.fire(id, &entry, old),
+            (Some(reason), None) if has_default(queue, &entry, reason) => {
+                return self.dead_letter_by_default(id, &entry, reason, old, cause);
+            }
             (None, _) => (queue.name.clone(), without_delay(old)),
             // A policy has taken the dead-letter exchange away meanwhile.
             (Some(reason), None) => return self.discard(id, &entry, DropReason::Died(reason)),
@@ -307,6 +341,7 @@ impl Queues {
             has_died: is_dead_letter || entry.has_died,
             has_one_key,
             is_dead_letter,
+            is_jms: entry.is_jms,
             has_too_many_copies: is_dead_letter
                 && route.as_ref().is_some_and(|route| self.multiplies(&message, &route.queues)),
             ..Origin::default()
@@ -319,14 +354,25 @@ impl Queues {
         }
         self.store.journal.begin();
         let placed = self.place(&vhost, &message, route.unwrap_or_default(), origin);
-        match self.topics.appending.get_mut(&placed.id) {
+        self.replace_entry(id, entry, reason, placed);
+        self.store.journal.end();
+    }
+
+    /// Deletes the entry from which a message was made, as soon as no stream is still to take that.
+    pub(super) fn replace_entry(
+        &mut self,
+        id: QueueId,
+        entry: Entry,
+        reason: Option<DeathReason>,
+        by: Placed,
+    ) {
+        match self.topics.appending.get_mut(&by.id) {
             Some(appending) => {
                 appending.origin = Some((id, entry));
                 self.store.write_death(id, entry, reason);
             }
             None => self.store.remove_entry(id, &entry),
         }
-        self.store.journal.end();
     }
 
     /// True if a dead letter is in a cycle whose copies would exceed `CYCLE_COPIES_MAX`. With N queues that are bound to their own
@@ -346,6 +392,11 @@ impl Queues {
     }
 }
 
+/// True if JMS decides what becomes of an entry that dies in a queue without a dead-letter exchange.
+fn has_default(queue: &Queue, entry: &Entry, reason: DeathReason) -> bool {
+    entry.is_jms && reason != DeathReason::Maxlen && &*queue.vhost == VHOST
+}
+
 /// A delivery of this entry as a browse makes it. A message that is not in memory is leased.
 pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remaining: u64) -> Outgoing {
     let message = store.message(entry.message).cloned();
@@ -362,6 +413,7 @@ pub(super) fn outgoing(store: &mut Store, queue: &Queue, entry: &Entry, remainin
         body_bytes: entry.body_bytes,
         header: (queue.is_quorum() && entry.is_redelivered)
             .then_some(("x-delivery-count", entry.returns.into())),
+        is_first_of_group: false,
         redelivered: entry.is_redelivered,
         remaining,
     }

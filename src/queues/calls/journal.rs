@@ -89,7 +89,8 @@ impl Queues {
         session.outputs.retain(|pending| match pending {
             Pending::Delivery(outgoing)
                 if outgoing.consumer.is_some_and(|consumer| {
-                    consumers.contains(&consumer) || !self.store.journal.is_committed(outgoing.mark)
+                    outgoing.id.is_some() && consumers.contains(&consumer)
+                        || !self.store.journal.is_committed(outgoing.mark)
                 }) =>
             {
                 consumers.extend(outgoing.consumer);
@@ -99,6 +100,7 @@ impl Queues {
             _ => true,
         });
         session.output_bytes -= recalled.iter().map(|outgoing| u64::from(outgoing.body_bytes)).sum::<u64>();
+        session.refund(recalled.len());
         self.agenda.list(id, session);
         for outgoing in recalled {
             if outgoing.message.is_none() {

@@ -9,6 +9,7 @@ mod consume;
 mod declare;
 mod dispatch;
 mod exchanges;
+mod jms;
 mod journal;
 mod load;
 mod operator;

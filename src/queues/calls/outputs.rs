@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::jms::fields::FIRST_OF_GROUP;
 use crate::session::{Outgoing, Pending};
 use crate::state::Confirm;
 use crate::store::Fetched;
@@ -137,9 +138,13 @@ impl Queues {
         let Outgoing { id, needs_ack, consumer, message_id, redelivered, remaining, .. } = outgoing;
         let mut extra_headers: Table =
             outgoing.header.map(|(name, n)| (name, Value::I64(n))).into_iter().collect();
+        if outgoing.is_first_of_group {
+            extra_headers.set(FIRST_OF_GROUP, Value::Bool(true));
+        }
         let message = match outgoing.message.map(Fetched::Message).or_else(|| self.store.redeem(message_id)) {
             Some(Fetched::Message(message)) => without_bcc(message),
             _ if consumer.is_some() => {
+                self.sessions.get_mut(&session)?.refund(1);
                 let held = self.take_delivery(session, id?)?;
                 let entry = self.take_entry(held.queue, held.message)?;
                 self.discard(held.queue, &entry, DropReason::Lost);
@@ -160,7 +165,7 @@ impl Queues {
 
 /// A message keeps `BCC` in its queues, since its dead letter is routed by it too.
 pub(super) fn without_bcc(mut message: Arc<Message>) -> Arc<Message> {
-    if header(&message, "BCC").is_some() {
+    if let Some(Value::Array(_)) = header(&message, "BCC") {
         Arc::make_mut(&mut message).properties.headers.as_mut().map(|headers| headers.remove("BCC"));
     }
     message

@@ -1,11 +1,12 @@
 //! Publishing: the checks of a message, and its way into the queues of its route.
 
 use bytes::Bytes;
-use tabmq_base::time::Duration;
+use tabmq_base::time::{Duration, Instant};
 
 use super::checks::{REPLY_TO, check_length, exchange_named, not_found, queue_named, refuse};
 use crate::access::Access;
 use crate::entry::{Entry, NEVER, QueueId};
+use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
 use crate::queue::{Leaving, Queue};
 use crate::session::Session;
@@ -37,6 +38,16 @@ pub(super) struct Origin {
     pub has_too_many_copies: bool,
     /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes only once.
     pub is_record: bool,
+    pub is_jms: bool,
+    /// Of a scheduled message.
+    pub due: Option<Instant>,
+}
+
+impl Origin {
+    /// A message of JMS, whose properties `CC` and `BCC` mean nothing.
+    pub fn jms() -> Self {
+        Self { is_jms: true, has_one_key: true, ..Self::default() }
+    }
 }
 
 /// What has become of a message.
@@ -134,12 +145,7 @@ impl Queues {
     fn check_message(&self, session: &Session, vhost: &Vhost, message: &Message) -> Result<(), Error> {
         let (client, properties) = (&session.client, &message.properties);
         let resource = exchange_named(&client.vhost, &message.exchange);
-        if message.body.len() > BODY_BYTES_MAX {
-            let size = message.body.len();
-            return refuse(format!(
-                "message size {size} is larger than configured max size {BODY_BYTES_MAX}"
-            ));
-        }
+        check_body(message)?;
         check_length("the routing key", &message.routing_key)?;
         if session.permitted.as_ref() != Some(&message.exchange) {
             vhost.permit(client, Access::Write, resource)?;
@@ -173,7 +179,7 @@ impl Queues {
     }
 
     /// Has the session wait for its message, and serves the queues.
-    fn published(&mut self, id: SessionId, placed: Placed, ticket: Option<u64>) {
+    pub(super) fn published(&mut self, id: SessionId, placed: Placed, ticket: Option<u64>) {
         self.counters.published += 1;
         if let Some(session) = self.sessions.get_mut(&id) {
             session.written = session.written.max(placed.mark);
@@ -198,8 +204,20 @@ impl Queues {
     }
 
     /// Gives a message an id, and puts it into the queues of its route. Its entries are committed together.
-    pub(super) fn place(&mut self, vhost: &Name, message: &Message, route: Route, origin: Origin) -> Placed {
+    pub(super) fn place(
+        &mut self,
+        vhost: &Name,
+        message: &Message,
+        mut route: Route,
+        origin: Origin,
+    ) -> Placed {
         let id = MessageId(self.next_id());
+        route.queues.retain(|queue| {
+            self.queues.get(queue).and_then(|queue| queue.selection.filter.as_ref()).is_none_or(|filter| {
+                let sender = origin.connection.and_then(|id| self.connections.get(&id));
+                filter.admits(message, sender.map(|connection| &connection.client.properties))
+            })
+        });
         self.trace_route(vhost, id, message, &route, origin);
         let is_persistent = origin.is_record || message.properties.is_persistent();
         let (mut users, mut is_stored) = (0, false);
@@ -213,12 +231,24 @@ impl Queues {
             self.store.add_message(id, message, users, is_stored);
         }
         let ttl = message.properties.expiration.as_deref().and_then(|text| expiration(text).ok());
+        let expiry = Some(fields::expiration(message))
+            .filter(|ms| origin.is_jms && *ms > 0)
+            .map(|ms| Instant(ms as u64));
+        let group = match origin.due {
+            Some(_) => fields::text(message, fields::JOB_ID).map_or(0, |job| fields::group_named(job)),
+            None => fields::group(message),
+        };
         let (mut accepted, mut streams) = (true, Vec::new());
         for queue_id in route.queues {
             let Some(queue) = self.queues.get_mut(&queue_id) else { continue };
+            let limit = time_limit(queue, message, ttl).map_or(NEVER, |limit| self.now + limit);
             let entry = Entry {
                 message: id,
-                deadline: time_limit(queue, message, ttl).map_or(NEVER, |limit| self.now + limit),
+                deadline: origin
+                    .due
+                    .unwrap_or(expiry.filter(|_| !queue.is_delay()).map_or(limit, |at| at.min(limit))),
+                group,
+                is_jms: origin.is_jms,
                 body_bytes: message.body.len() as u32,
                 returns: 0,
                 level: queue.level(message.properties.priority),
@@ -258,7 +288,7 @@ impl Queues {
         queue.add(entry);
         self.agenda.touch(queue);
         // Before expiry and length limits are looked at: a time to live of 0 means now or never.
-        if queue.ready.len() == 1 {
+        if queue.ready.len() == 1 && entry.deadline >= self.now {
             self.deliver_next(id);
         }
     }
@@ -279,6 +309,13 @@ impl Queues {
             exchanges: route.exchanges.clone(),
             queues: queues.map(|queue| queue.name.clone()).collect(),
         });
+    }
+}
+
+pub(super) fn check_body(message: &Message) -> Result<(), Error> {
+    match message.body.len() {
+        ..=BODY_BYTES_MAX => Ok(()),
+        size => refuse(format!("message size {size} is larger than configured max size {BODY_BYTES_MAX}")),
     }
 }
 

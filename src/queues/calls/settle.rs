@@ -76,18 +76,27 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&id) else { return };
         let Some(mut entry) = queue.take_held(message) else { return };
         entry.is_redelivered = true;
+        entry.returns = entry.returns.saturating_add(was_sent.into());
         if queue.is_quorum() && was_sent {
-            entry.returns = entry.returns.saturating_add(1);
             if queue.settings.delivery_limit.is_some_and(|limit| u64::from(entry.returns) > limit) {
                 return self.leave(id, entry, Some(DeathReason::DeliveryLimit));
             }
             self.store.write_entry(id, &entry);
         }
-        self.trace.emit(queue, |vhost, queue| Event::Requeued { vhost, queue, message });
+        self.make_ready(id, entry);
+    }
+
+    /// Puts an entry that was held back at its position.
+    pub(super) fn make_ready(&mut self, id: QueueId, entry: Entry) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        self.trace.emit(queue, |vhost, queue| Event::Requeued { vhost, queue, message: entry.message });
+        for consumer in queue.consumers.iter().take_while(|_| queue.selection.subscribers > 0) {
+            self.consumers.entry(*consumer).and_modify(|consumer| consumer.search.returned(&entry));
+        }
         if mutated(Mutation::RequeueAtTail) {
             queue.ready.insert_last(entry);
         } else {
-            queue.ready.insert(entry);
+            queue.add(entry);
         }
         self.agenda.touch(queue);
     }

@@ -406,6 +406,7 @@ impl Queues {
         });
         self.agenda.advance_timer(Timer::Session(to), &mut session.timer, deadline);
         let outgoing = Outgoing {
+            is_first_of_group: false,
             id: Some(delivery),
             needs_ack: true,
             consumer: Some(id),

@@ -141,6 +141,12 @@ impl Queues {
         self.lookup(vhost, queue).into_iter().flat_map(|queue| self.consumer_views(queue))
     }
 
+    /// The number of message groups that a consumer owns.
+    pub fn groups_of(&self, consumer: ConsumerId) -> usize {
+        let queue = self.consumers.get(&consumer).and_then(|consumer| self.queues.get(&consumer.queue));
+        queue.map_or(0, |queue| queue.selection.groups.count(consumer))
+    }
+
     /// What a consumer has not acknowledged, oldest first. Nothing for a stream.
     pub fn held_messages(&self, consumer: ConsumerId) -> impl Iterator<Item = MessageView<'_>> {
         let session = self.consumers.get(&consumer).and_then(|consumer| self.sessions.get(&consumer.session));

@@ -31,11 +31,11 @@ impl Keyed for (Entry, i64) {
     }
 
     fn to_words(&self) -> Option<Words> {
-        self.0.to_words().map(|[a, b, c, d, _]| [a, b, c, d, self.1 as u64])
+        self.0.to_words().map(|[a, b, c, d, e, _]| [a, b, c, d, e, self.1 as u64])
     }
 
     fn from_words(words: Words) -> Option<Self> {
-        Some((Entry::from_words(words)?, words[4] as i64))
+        Some((Entry::from_words(words)?, words[5] as i64))
     }
 }
 

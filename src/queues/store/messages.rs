@@ -47,7 +47,8 @@ impl Store {
     pub fn write_entry(&mut self, queue: QueueId, entry: &Entry) {
         if entry.is_stored {
             let key = self.journal.copy(&record::entry_key(queue, entry.message));
-            let value = Some(self.journal.copy(&record::entry(entry)));
+            let (value, length) = record::entry(entry);
+            let value = Some(self.journal.copy(&value[..length]));
             self.journal.write(Record { key, value }, None);
         }
     }

@@ -1,4 +1,4 @@
-//! The records of the journal: a stored format, version 1; a position has version 2.
+//! The records of the journal: a stored format, version 1; a position has version 2, and so has an entry that JMS concerns.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
 //! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
@@ -24,9 +24,10 @@
 //!                                                      properties, body. The whole value, with its version, is cut into pieces
 //!                                                      of 512 KiB, numbered from 0
 //! 17 entry       u64 queue id, u64 message id          u8 flags (1 is a dead letter, 2 CC and BCC count no more,
-//!                                                      4 was rejected, 8 is beyond its delivery limit),
+//!                                                      4 was rejected, 8 is beyond its delivery limit, 16 is of JMS),
 //!                                                      u8 priority level, u32 bytes of the body,
-//!                                                      u32 returns, u64 expiry or due time (ms since 1970; all ones: none)
+//!                                                      u32 returns, u64 expiry or due time (ms since 1970; all ones: none),
+//!                                                      u64 group (not in version 1)
 //! ```
 //!
 //! Kinds 1 to 9 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
@@ -48,6 +49,7 @@ use crate::{
 
 const VERSION: u8 = 1;
 const POSITION_VERSION: u8 = 2;
+const JMS_ENTRY_VERSION: u8 = 2;
 /// The most bytes in the value of a content's record.
 pub(crate) const PIECE_BYTES: usize = 512 << 10;
 
@@ -183,25 +185,36 @@ pub(crate) fn entry_key(queue: QueueId, message: MessageId) -> [u8; 17] {
     key
 }
 
-pub(crate) fn entry(entry: &Entry) -> [u8; 19] {
-    let mut value = [VERSION; 19];
+/// The value is the first so many bytes.
+pub(crate) fn entry(entry: &Entry) -> ([u8; 27], usize) {
+    let (version, length) =
+        if entry.is_jms || entry.group != 0 { (JMS_ENTRY_VERSION, 27) } else { (VERSION, 19) };
+    let mut value = [version; 27];
     let mut to = &mut value[1..];
     let death = match entry.death {
         None => 0,
         Some(DeathReason::DeliveryLimit) => 8,
         Some(_) => 4,
     };
-    to.put_u8(u8::from(entry.has_died) | u8::from(entry.has_one_key) << 1 | death);
+    to.put_u8(
+        u8::from(entry.has_died) | u8::from(entry.has_one_key) << 1 | death | u8::from(entry.is_jms) << 4,
+    );
     to.put_u8(entry.level);
     to.put_u32(entry.body_bytes);
     to.put_u32(entry.returns);
     to.put_u64(entry.deadline.0);
-    value
+    to.put_u64(entry.group);
+    (value, length)
 }
 
 /// The journal does not know who has seen a message, so each counts as redelivered.
 pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, LoadError> {
-    read_version(&mut value)?;
+    let has_group = value.first() == Some(&JMS_ENTRY_VERSION);
+    if has_group {
+        value.advance(1)
+    } else {
+        read_version(&mut value)?
+    }
     let flags = value.try_get_u8()?;
     Ok(Entry {
         message,
@@ -216,6 +229,8 @@ pub(crate) fn read_entry(message: MessageId, mut value: &[u8]) -> Result<Entry, 
         body_bytes: value.try_get_u32()?,
         returns: value.try_get_u32()?,
         deadline: Instant(value.try_get_u64()?),
+        group: if has_group { value.try_get_u64()? } else { 0 },
+        is_jms: flags & 16 != 0,
         is_stored: true,
         is_redelivered: true,
     })

@@ -40,10 +40,10 @@ impl Keyed for Content {
 
     fn to_words(&self) -> Option<Words> {
         let Self { id, offset, bytes, users, moves, message: None } = *self else { return None };
-        Some([id.0, offset as u64, bytes.into(), users.into(), moves.into()])
+        Some([id.0, offset as u64, bytes.into(), users.into(), moves.into(), 0])
     }
 
-    fn from_words([id, offset, bytes, users, moves]: Words) -> Option<Self> {
+    fn from_words([id, offset, bytes, users, moves, _]: Words) -> Option<Self> {
         let (bytes, users, moves) = (bytes as u32, users as u32, moves as u32);
         Some(Self { id: MessageId(id), offset: offset as i64, bytes, users, moves, message: None })
     }

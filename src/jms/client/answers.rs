@@ -1,0 +1,97 @@
+//! The answers to requests, which leave in the order of the requests, each when what it has stored is committed.
+
+use std::collections::VecDeque;
+
+use super::{Client, ConsumerNumber, Context, Event, control};
+use crate::{Error, Exception};
+
+#[derive(Debug, Clone, Default)]
+struct Answer {
+    /// Its confirms and its barrier that have not come.
+    waits: u32,
+    error: Option<Error>,
+    /// The consumer that gets messages after it.
+    starts: Option<ConsumerNumber>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Answers {
+    waiting: VecDeque<Answer>,
+    /// The number of the first of them, which is also the ticket of its sends.
+    first: u64,
+    /// The numbers of those whose barrier has not come.
+    barriers: VecDeque<u64>,
+    /// That of the current request.
+    next: Answer,
+    is_wanted: bool,
+    awaits_writes: bool,
+}
+
+impl Answers {
+    /// The current answer waits for all sends and acks so far, not only for definitions.
+    pub fn await_writes(&mut self) {
+        self.awaits_writes = true;
+    }
+
+    pub fn start_after(&mut self, consumer: ConsumerNumber) {
+        self.next.starts = Some(consumer);
+    }
+
+    /// For a send of the current request.
+    pub fn ticket(&mut self) -> Option<u64> {
+        self.next.waits += u32::from(self.is_wanted);
+        self.is_wanted.then(|| self.first + self.waiting.len() as u64)
+    }
+
+    pub fn confirm(&mut self, ticket: u64, accepted: bool) {
+        let Some(answer) = self.waiting.get_mut(ticket.wrapping_sub(self.first) as usize) else { return };
+        answer.waits -= 1;
+        if !accepted {
+            let text = "The message was refused: its queue is at its length limit, or its Kafka topic has not taken it";
+            answer.error.get_or_insert(Exception::ResourceAllocation.because(text));
+        }
+    }
+
+    pub fn barrier(&mut self) {
+        if let Some(number) = self.barriers.pop_front() {
+            self.confirm(number, true);
+        }
+    }
+}
+
+impl Client {
+    /// Begins a request. All calls until `end_request` are part of it.
+    pub fn begin_request(&mut self, wants_answer: bool) {
+        (self.answers.is_wanted, self.answers.awaits_writes) = (wants_answer, false);
+    }
+
+    /// True if an `Event::Answer` will follow: if one was wanted, and for each error.
+    pub fn end_request(&mut self, result: Result<(), Error>, context: &mut Context) -> bool {
+        let answers = &mut self.answers;
+        let mut answer = Answer { error: result.err(), ..std::mem::take(&mut answers.next) };
+        if !answers.is_wanted && answer.error.is_none() {
+            answer.starts.inspect(|consumer| self.start(*consumer, context));
+            return false;
+        }
+        if self.has_logged_in {
+            answer.waits += 1;
+            answers.barriers.push_back(answers.first + answers.waiting.len() as u64);
+            context.queues.barrier(control(self.id), answers.awaits_writes);
+        }
+        answers.waiting.push_back(answer);
+        self.give_answers(context);
+        true
+    }
+
+    pub(crate) fn pending_answers(&self) -> usize {
+        self.answers.waiting.len()
+    }
+
+    pub(super) fn give_answers(&mut self, context: &mut Context) {
+        while let Some(answer) = self.answers.waiting.pop_front_if(|answer| answer.waits == 0) {
+            self.answers.first += 1;
+            self.events.push_back(Event::Answer(answer.error.map_or(Ok(()), Err)));
+            answer.starts.inspect(|consumer| self.start(*consumer, context));
+        }
+    }
+}

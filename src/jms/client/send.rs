@@ -1,0 +1,122 @@
+//! Sends: at once, or held in a transaction. And the requests to the scheduler, which are messages too.
+
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use tabmq_base::time::Instant;
+use tabmq_queues::Message;
+use tabmq_queues::jms::{Address, fields};
+
+use super::destinations::check_parts;
+use super::{Client, Context, control};
+use crate::limits::HELD_BYTES_MAX;
+use crate::{Error, JmsMessage};
+
+const SCHEDULER_MANAGEMENT: &str = "ActiveMQ.Scheduler.Management";
+
+/// A message from a client.
+#[derive(Debug, Clone)]
+pub struct Sending {
+    /// The parts of its destination.
+    pub to: Vec<Address>,
+    /// The message.
+    pub message: JmsMessage,
+    /// The size of its frame.
+    pub bytes: usize,
+    /// Of a client that repeats sends when it reconnects: the producer, and the message's number there.
+    pub producer: Option<(Bytes, i64)>,
+}
+
+/// A send that has passed its checks.
+#[derive(Debug, Clone)]
+pub(super) struct Checked {
+    pub to: Vec<Address>,
+    message: Message,
+    producer: Option<(Bytes, i64)>,
+}
+
+impl Client {
+    /// Sends a message to each part of its destination, or to none.
+    pub fn send(
+        &mut self,
+        sending: Sending,
+        transaction: Option<&[u8]>,
+        context: &mut Context,
+    ) -> Result<(), Error> {
+        self.logged_in()?;
+        let Sending { to, mut message, bytes, producer } = sending;
+        check_parts(&to)?;
+        if to.len() > 1 {
+            message.original_destination = to.clone();
+        }
+        let message = message.into_message()?;
+        if to[0].name.eq_ignore_ascii_case(SCHEDULER_MANAGEMENT) {
+            return self.manage_schedules(&message, context);
+        }
+        let checked = Checked { to, message, producer };
+        checked.check(context)?;
+        let Some(name) = transaction else {
+            context.queues.atomically(|queues| {
+                self.route(checked, &mut Context { queues, now: context.now, broker: context.broker })
+            });
+            return Ok(());
+        };
+        let is_too_large = self.held_bytes + bytes > HELD_BYTES_MAX;
+        let transaction = self.transaction(name)?;
+        if is_too_large {
+            return Err(
+                transaction.fail(Error::too_many("bytes in a connection's transactions", HELD_BYTES_MAX))
+            );
+        }
+        transaction.count(checked.to.len())?;
+        transaction.bytes += bytes;
+        transaction.sends.push(checked);
+        self.held_bytes += bytes;
+        Ok(())
+    }
+
+    pub(super) fn route(&mut self, Checked { to, message, producer }: Checked, context: &mut Context) {
+        let session = control(self.id);
+        self.answers.await_writes();
+        if producer
+            .is_some_and(|(producer, sequence)| !context.broker.producers.admit(&producer, sequence, self.id))
+        {
+            // The first copy may not be committed yet.
+            return context.queues.await_all(session);
+        }
+        let copies = std::iter::repeat_n(message, to.len());
+        for (part, message) in to.iter().zip(copies) {
+            context.queues.send(session, part, message, self.answers.ticket());
+        }
+    }
+
+    fn manage_schedules(&mut self, request: &Message, context: &mut Context) -> Result<(), Error> {
+        let time = |name| fields::integer(request, name).map(|ms| Instant(ms.max(0) as u64));
+        let due: RangeInclusive<Instant> = match time("ACTION_START_TIME").zip(time("ACTION_END_TIME")) {
+            Some((start, end)) => start..=end,
+            None => Instant(0)..=Instant(u64::MAX),
+        };
+        let job = fields::text(request, fields::JOB_ID).map(|job| &job[..]);
+        let action = fields::text(request, "AMQ_SCHEDULER_ACTION").map(|action| &action[..]);
+        let job = match (action, job, fields::reply_to(request)) {
+            (Some(b"BROWSE"), _, Some(reply_to)) => return self.list_schedules(reply_to, due, context),
+            (Some(b"REMOVE"), Some(job), _) => Some(job),
+            (Some(b"REMOVEALL"), ..) => None,
+            _ => {
+                return Err(Error::new(
+                    "AMQ_SCHEDULER_ACTION must be BROWSE with a JMSReplyTo, REMOVE with a scheduledJobId, or REMOVEALL",
+                ));
+            }
+        };
+        self.answers.await_writes();
+        context.queues.on_behalf_of(control(self.id), |queues| queues.unschedule(job, due));
+        Ok(())
+    }
+}
+
+impl Checked {
+    /// Makes the queues too.
+    fn check(&self, context: &mut Context) -> Result<(), Error> {
+        Ok(self.to.iter().try_for_each(|part| context.queues.check_send(part, &self.message))?)
+    }
+}

@@ -1,0 +1,202 @@
+//! Acknowledgements and transactions.
+
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use tabmq_queues::{DeathReason, Outcome};
+
+use super::consume::Unacked;
+use super::send::Checked;
+use super::{Client, ConsumerNumber, Context, control};
+use crate::limits::{NAME_BYTES_MAX, OBJECTS_MAX, TRANSACTION_STEPS_MAX};
+use crate::{Error, Exception};
+
+/// The most bytes of a rejection's cause that a dead letter gets.
+const CAUSE_BYTES_MAX: usize = 4096;
+
+/// What a client says of messages.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Verdict {
+    /// They count no more towards the prefetch, but are not settled.
+    Received,
+    /// They are done.
+    Ack,
+    /// They are dead, maybe for a known cause.
+    Reject(Option<Bytes>),
+    /// The client has found them expired.
+    Expired,
+}
+
+/// Messages of one consumer, each with its sequence number.
+#[derive(Debug, Clone)]
+pub(super) struct Settlement {
+    pub consumer: ConsumerNumber,
+    pub messages: Vec<(u64, Unacked)>,
+    verdict: Verdict,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Transaction {
+    pub sends: Vec<Checked>,
+    pub settlements: Vec<Settlement>,
+    pub bytes: usize,
+    steps: usize,
+    /// Why it can only be rolled back.
+    failure: Option<String>,
+}
+
+impl Transaction {
+    /// Returns the error.
+    pub fn fail(&mut self, error: Error) -> Error {
+        self.failure.get_or_insert_with(|| error.text.clone());
+        error
+    }
+
+    pub fn count(&mut self, steps: usize) -> Result<(), Error> {
+        self.steps = self.steps.saturating_add(steps);
+        if self.steps <= TRANSACTION_STEPS_MAX {
+            return Ok(());
+        }
+        Err(self.fail(Error::too_many("sends and acknowledgements in a transaction", TRANSACTION_STEPS_MAX)))
+    }
+}
+
+impl Client {
+    /// Settles a consumer's messages with these sequence numbers: at once, or when the transaction is committed.
+    pub fn settle(
+        &mut self,
+        number: ConsumerNumber,
+        sequences: RangeInclusive<u64>,
+        verdict: Verdict,
+        transaction: Option<&[u8]>,
+        context: &mut Context,
+    ) -> Result<(), Error> {
+        let Some(consumer) = self.consumers.get(&number) else { return Ok(()) };
+        let meant = consumer.unacked.range(*sequences.start()..).take_while(|(at, _)| sequences.contains(at));
+        let messages = Vec::from_iter(meant.map(|(sequence, unacked)| (*sequence, *unacked)));
+        let transaction = transaction.filter(|_| verdict != Verdict::Received);
+        transaction.map(|name| self.transaction(name)?.count(messages.len())).transpose()?;
+        let Some(consumer) = self.consumers.get_mut(&number) else { return Ok(()) };
+        for (sequence, unacked) in &messages {
+            match verdict {
+                Verdict::Received => {
+                    consumer.unacked.insert(*sequence, Unacked { has_credit: false, ..*unacked })
+                }
+                _ => consumer.unacked.remove(sequence),
+            };
+        }
+        let credit = messages.iter().filter(|(_, unacked)| unacked.has_credit).count() as i64;
+        let settlement = Settlement { consumer: number, messages, verdict };
+        match transaction {
+            Some(name) => self.transaction(name)?.settlements.push(settlement),
+            None => self.apply(&settlement, context),
+        }
+        context.queues.add_credit(self.session(number), credit);
+        Ok(())
+    }
+
+    /// Begins a transaction.
+    pub fn begin(&mut self, name: &[u8]) -> Result<(), Error> {
+        self.logged_in()?;
+        if name.len() > NAME_BYTES_MAX {
+            return Err(Error::too_many("bytes of a transaction's name", NAME_BYTES_MAX));
+        }
+        if self.transactions.contains_key(name) {
+            return Err(Error::new(format!(
+                "The transaction was already started: {}",
+                String::from_utf8_lossy(name)
+            )));
+        }
+        if self.transactions.len() >= OBJECTS_MAX {
+            return Err(Error::too_many("open transactions of a connection", OBJECTS_MAX));
+        }
+        self.transactions.insert(Bytes::copy_from_slice(name), Transaction::default());
+        Ok(())
+    }
+
+    /// Refuses a transaction that is not open.
+    pub fn check_transaction(&mut self, name: &[u8]) -> Result<(), Error> {
+        self.transaction(name).map(drop)
+    }
+
+    /// Makes a transaction's commit fail, because a part of it has failed without the program hearing of it.
+    pub fn fail_transaction(&mut self, name: &[u8], error: &Error) {
+        self.transaction(name).map(|transaction| transaction.fail(error.clone())).ok();
+    }
+
+    /// Applies a transaction, in one batch of the journal. One that has failed is rolled back.
+    pub fn commit(&mut self, name: &[u8], context: &mut Context) -> Result<(), Error> {
+        if let Some(failure) = self.transaction(name)?.failure.clone() {
+            self.rollback(name, context)?;
+            return Err(Exception::TransactionRolledBack
+                .because(format!("The transaction was rolled back: {failure}")));
+        }
+        let Transaction { sends, settlements, .. } = self.take_transaction(name)?;
+        context.queues.atomically(|queues| {
+            let context = &mut Context { queues, now: context.now, broker: context.broker };
+            for send in sends {
+                // A queue may have been deleted meanwhile. A temporary one stays so.
+                send.to.iter().for_each(|part| drop(context.queues.open_destination(part)));
+                self.route(send, context);
+            }
+            settlements.iter().for_each(|settlement| self.apply(settlement, context));
+        });
+        self.release_ended(&settlements, context);
+        Ok(())
+    }
+
+    /// Drops a transaction's sends. Its messages stay with their consumers, and can be settled again.
+    pub fn rollback(&mut self, name: &[u8], context: &mut Context) -> Result<(), Error> {
+        let Transaction { settlements, .. } = self.take_transaction(name)?;
+        for Settlement { consumer, messages, .. } in &settlements {
+            if let Some(consumer) = self.consumers.get_mut(consumer) {
+                consumer
+                    .unacked
+                    .extend(messages.iter().map(|(at, it)| (*at, Unacked { has_credit: false, ..*it })));
+            }
+        }
+        self.release_ended(&settlements, context);
+        Ok(())
+    }
+
+    pub(super) fn transaction(&mut self, name: &[u8]) -> Result<&mut Transaction, Error> {
+        let missing = || Error::new(format!("Invalid transaction id: {}", String::from_utf8_lossy(name)));
+        self.transactions.get_mut(name).ok_or_else(missing)
+    }
+
+    fn take_transaction(&mut self, name: &[u8]) -> Result<Transaction, Error> {
+        let transaction = std::mem::take(self.transaction(name)?);
+        self.transactions.remove(name);
+        self.held_bytes -= transaction.bytes;
+        Ok(transaction)
+    }
+
+    /// The consumers that have ended were kept for this transaction.
+    fn release_ended(&mut self, settlements: &[Settlement], context: &mut Context) {
+        let mut ended = tabmq_base::sorted::SortedSet::new();
+        ended.extend(
+            settlements
+                .iter()
+                .map(|it| it.consumer)
+                .filter(|it| self.consumers.get(it).is_some_and(|it| it.has_ended)),
+        );
+        self.unsubscribe(&Vec::from_iter(ended), u64::MAX, context);
+    }
+
+    fn apply(&mut self, Settlement { consumer, messages, verdict }: &Settlement, context: &mut Context) {
+        let session = self.session(*consumer);
+        let deliveries = messages.iter().filter_map(|(_, unacked)| unacked.delivery);
+        self.answers.await_writes();
+        context.queues.on_behalf_of(control(self.id), |queues| match verdict {
+            Verdict::Received => {}
+            Verdict::Ack => queues.settle(session, &Vec::from_iter(deliveries), Outcome::Ack),
+            Verdict::Expired => {
+                deliveries.for_each(|id| queues.reject(session, id, DeathReason::Expired, None))
+            }
+            Verdict::Reject(cause) => {
+                let cause = cause.as_ref().map(|cause| cause.get(..CAUSE_BYTES_MAX).unwrap_or(cause));
+                deliveries.for_each(|id| queues.reject(session, id, DeathReason::Rejected, cause));
+            }
+        });
+    }
+}

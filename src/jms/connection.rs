@@ -1,0 +1,193 @@
+//! The server's side of one socket, for any protocol of JMS.
+
+use std::fmt::Debug;
+
+use bytes::Bytes;
+use dyn_clone::DynClone;
+use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_queues::{ConnectionId, Output};
+
+use crate::limits::{PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
+use crate::link::Phase;
+use crate::{Client, Context, Event, Link};
+
+/// What `Wire::read` has done.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Progress {
+    /// It has handled a frame.
+    Handled,
+    /// The input has no whole frame.
+    Incomplete,
+    /// The next frame sends a message, and the link is blocked.
+    Blocked,
+}
+
+/// A protocol: frames in, calls on the client out; its events in, frames out.
+pub trait Wire: Debug + DynClone + Send + Sync {
+    /// Handles the next frame of the input.
+    fn read(&mut self, link: &mut Link, client: &mut Client, context: &mut Context) -> Progress;
+    /// Writes an event.
+    fn event(&mut self, event: Event, link: &mut Link);
+    /// Writes a heartbeat.
+    fn heartbeat(&self, to: &mut Vec<u8>);
+}
+
+dyn_clone::clone_trait_object!(Wire);
+
+/// Why the input is not read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stall {
+    /// The server takes no messages, or earlier requests wait for it.
+    Server,
+    /// The client does not read its answers.
+    Client,
+}
+
+/// One client's connection: bytes in; bytes and calls on the queues out.
+#[derive(Debug, Clone)]
+pub struct Connection {
+    wire: Box<dyn Wire>,
+    link: Link,
+    client: Client,
+    stall: Option<Stall>,
+    /// The bytes of answers in the output.
+    answer_bytes: usize,
+    /// The received bytes that `take_read` has not reported.
+    unreported: usize,
+    /// The time of the last call.
+    now: Instant,
+}
+
+impl Connection {
+    /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`.
+    pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
+        let (link, client) = (Link::new(now), Client::new(id, name));
+        Self { wire, link, client, stall: None, answer_bytes: 0, unreported: 0, now }
+    }
+
+    /// Received bytes, in chunks of any size.
+    pub fn receive(&mut self, bytes: &Bytes, context: &mut Context) {
+        self.unreported += bytes.len();
+        self.link.heard_at = context.now;
+        if self.link.phase == Phase::Open {
+            self.link.input.extend_from_slice(bytes);
+        }
+        self.read(context);
+        if self.link.input.len() > UNREAD_BYTES_MAX {
+            let text = format!("More than {UNREAD_BYTES_MAX} bytes wait to be read; keep to the window");
+            self.wire.event(Event::Closed(text), &mut self.link);
+        }
+    }
+
+    /// An output of the queues for this connection.
+    pub fn output(&mut self, output: Output, context: &mut Context) {
+        self.client.output(output, context);
+        self.resume(context);
+    }
+
+    /// While blocked, the connection stops at its next message.
+    pub fn set_blocked(&mut self, is_blocked: bool, context: &mut Context) {
+        self.link.is_blocked = is_blocked;
+        self.resume(context);
+    }
+
+    /// Sends a heartbeat, ends what has timed out, and reads on after `take_bytes` has made room.
+    pub fn tick(&mut self, context: &mut Context) {
+        let now = context.now;
+        // A client can't be heard while the server does not read.
+        if self.stall == Some(Stall::Server) {
+            self.link.heard_at = now;
+        }
+        if self.link.ends_at().is_some_and(|at| at <= now) {
+            return self.link.close();
+        }
+        if self.link.beat_at().is_some_and(|at| at <= now) {
+            self.link.sent_at = now;
+            if self.link.output.is_empty() {
+                self.wire.heartbeat(&mut self.link.output);
+            }
+        }
+        self.client.end_pulls(context);
+        self.resume(context);
+    }
+
+    /// The socket is closed. What the client has sent still takes effect, also while blocked, since it need not wait for answers.
+    pub fn end(&mut self, context: &mut Context) {
+        self.link.is_blocked = false;
+        while self.link.phase == Phase::Open
+            && self.wire.read(&mut self.link, &mut self.client, context) == Progress::Handled
+        {}
+        self.client.close(context);
+    }
+
+    /// When `tick` is due. Each call may change it, `take_bytes` too.
+    pub fn deadline(&self) -> Option<Instant> {
+        if self.stall == Some(Stall::Client) && self.answer_bytes < UNSENT_ANSWER_BYTES_MAX {
+            return Some(self.now);
+        }
+        earliest(earliest(self.link.ends_at(), self.link.beat_at()), self.client.deadline())
+    }
+
+    /// Moves the deadlines back after the process was paused.
+    pub fn postpone(&mut self, by: Duration) {
+        self.link.postpone(by);
+    }
+
+    /// The number of bytes that `take_bytes` would give.
+    pub fn unsent_bytes(&self) -> usize {
+        self.link.output.len()
+    }
+
+    /// All bytes to send. Take them only when the client can read them.
+    pub fn take_bytes(&mut self) -> Vec<u8> {
+        (self.answer_bytes, self.link.sent_at) = (0, self.now);
+        std::mem::take(&mut self.link.output)
+    }
+
+    /// The number of received bytes that were used since the last call. Those of an incomplete frame count, which has its own limit.
+    pub fn take_read(&mut self) -> usize {
+        if self.stall.is_some() { 0 } else { std::mem::take(&mut self.unreported) }
+    }
+
+    /// True if the socket is to be closed after `take_bytes`. The server then calls `end` and `Queues::disconnect`.
+    pub fn is_closed(&self) -> bool {
+        self.link.phase == Phase::Closed
+    }
+
+    fn resume(&mut self, context: &mut Context) {
+        if self.stall == Some(Stall::Server) {
+            self.link.heard_at = context.now;
+        }
+        if self.stall.is_some() { self.read(context) } else { self.write_events(context.now) }
+    }
+
+    fn read(&mut self, context: &mut Context) {
+        self.stall = loop {
+            self.write_events(context.now);
+            if self.link.phase != Phase::Open {
+                self.link.input.clear();
+                break None;
+            }
+            if self.answer_bytes >= UNSENT_ANSWER_BYTES_MAX {
+                break Some(Stall::Client);
+            }
+            if self.client.pending_answers() >= PENDING_ANSWERS_MAX {
+                break Some(Stall::Server);
+            }
+            match self.wire.read(&mut self.link, &mut self.client, context) {
+                Progress::Handled => {}
+                Progress::Incomplete => break None,
+                Progress::Blocked => break Some(Stall::Server),
+            }
+        };
+    }
+
+    fn write_events(&mut self, now: Instant) {
+        self.now = now;
+        while let Some(event) = self.client.pop_event().filter(|_| !self.is_closed()) {
+            let (before, is_answer) = (self.link.output.len(), !matches!(event, Event::Message(_)));
+            self.wire.event(event, &mut self.link);
+            self.answer_bytes += if is_answer { self.link.output.len() - before } else { 0 };
+        }
+    }
+}

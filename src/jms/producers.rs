@@ -1,0 +1,41 @@
+//! The last message of each producer that may reconnect, so that a send that it repeats is dropped. Only memory has this.
+
+use bytes::Bytes;
+use tabmq_base::sorted::SortedMap;
+use tabmq_queues::ConnectionId;
+
+/// With more producers, the half that has sent longest ago is forgotten.
+const PRODUCERS_MAX: u64 = 10_000;
+
+#[derive(Debug, Clone, Copy)]
+struct Last {
+    sequence: i64,
+    connection: ConnectionId,
+    /// The number of all sends then.
+    sent_at: u64,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Producers {
+    last: SortedMap<Bytes, Last>,
+    sends: u64,
+}
+
+impl Producers {
+    /// False if another connection has sent this message.
+    pub fn admit(&mut self, producer: &[u8], sequence: i64, connection: ConnectionId) -> bool {
+        self.sends += 1;
+        let new = Last { sequence, connection, sent_at: self.sends };
+        match self.last.get_mut(producer) {
+            Some(last) if last.connection != connection && sequence <= last.sequence => return false,
+            Some(last) => *last = new,
+            None => drop(self.last.insert(Bytes::copy_from_slice(producer), new)),
+        }
+        if self.last.len() as u64 > PRODUCERS_MAX {
+            let mut times = Vec::from_iter(self.last.values().map(|last| last.sent_at));
+            times.sort_unstable();
+            self.last.retain(|_, last| last.sent_at >= times[times.len() / 2]);
+        }
+        true
+    }
+}

@@ -1,0 +1,7 @@
+//! The calls for JMS's clients. See `crate::jms`.
+
+mod deaths;
+mod destinations;
+mod select;
+mod send;
+mod subscribe;

@@ -1,0 +1,147 @@
+//! Sending to a destination, now or by a schedule.
+
+use std::ops::RangeBounds;
+
+use bytes::Bytes;
+use tabmq_base::time::Instant;
+
+use crate::calls::checks::no_vhost;
+use crate::calls::publish::{Origin, Placed, check_body};
+use crate::entry::{Entry, QueueId};
+use crate::jms::schedule::Schedule;
+use crate::jms::{Address, AddressKind, VHOST, fields};
+use crate::queue::Role;
+use crate::vhost::Route;
+use crate::{DropReason, Error, Message, Queues, SessionId};
+
+impl Queues {
+    /// The checks of `send` alone, for a transaction. It makes the destination.
+    pub fn check_send(&mut self, to: &Address, message: &Message) -> Result<(), Error> {
+        self.vhost(VHOST).ok_or_else(|| no_vhost(VHOST))?;
+        check_body(message)?;
+        if Schedule::asked_by(self.now, message)?.is_some() {
+            self.open_scheduler()?;
+        }
+        self.open_destination(to)
+    }
+
+    /// Sends or schedules a message that has passed `check_send`. With a ticket, one `Output::Confirm` follows.
+    pub fn send(&mut self, session: SessionId, to: &Address, mut message: Message, ticket: Option<u64>) {
+        (message.exchange, message.routing_key) =
+            (to.exchange(), Bytes::copy_from_slice(to.key().as_bytes()));
+        let origin = Origin { connection: Some(session.connection), ..Origin::jms() };
+        let schedule = Schedule::asked_by(self.now, &message).ok().flatten();
+        let placed = match schedule.and_then(|schedule| Some((schedule, self.open_scheduler().ok()?))) {
+            Some((schedule, scheduler)) => {
+                let job = schedule.job(self.now, message, &self.new_jms_id());
+                self.place_job(scheduler, &job, origin)
+            }
+            None => self.place_at_destination(&message, origin),
+        };
+        self.published(session, placed, ticket);
+    }
+
+    /// Sends an advisory to the subscriptions of its topic, or only to this one of them.
+    pub fn advise(&mut self, topic: &Address, mut message: Message, only: Option<&str>) {
+        let Some(vhost) = self.vhosts.get(VHOST) else { return };
+        (message.exchange, message.routing_key) =
+            (topic.exchange(), Bytes::copy_from_slice(topic.name.as_bytes()));
+        let route = match only {
+            Some(name) => {
+                Route { queues: Vec::from_iter(vhost.queues.get(name).copied()), exchanges: Vec::new() }
+            }
+            None => vhost.route(&message.exchange, &message, true, self.trace.is_on),
+        };
+        if !route.queues.is_empty() {
+            message.properties.message_id = Some(self.new_jms_id().into());
+            self.place(&VHOST.into(), &message, route, Origin::jms());
+            self.run();
+        }
+    }
+
+    /// Deletes the scheduled messages that are due in this time: all, or those of one job.
+    pub fn unschedule(&mut self, job: Option<&[u8]>, due: impl RangeBounds<Instant>) {
+        let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else { return };
+        let group = job.map(fields::group_named);
+        let is_meant =
+            |entry: &Entry| due.contains(&entry.deadline) && group.is_none_or(|it| it == entry.group);
+        let mut entries = Vec::from_iter(queue.ready.iter().filter(is_meant));
+        for entry in &entries {
+            queue.ready.remove(entry.level, entry.message);
+            if let Role::Delay(due) = &mut queue.role {
+                due.remove(&(entry.deadline, entry.message));
+            }
+        }
+        queue.leaving.retain(|leaving| {
+            if is_meant(&leaving.entry) && leaving.is_leased {
+                self.store.end_lease(leaving.entry.message);
+            }
+            entries.extend(is_meant(&leaving.entry).then_some(leaving.entry));
+            !is_meant(&leaving.entry)
+        });
+        self.drop_entries(&queue, entries.into_iter(), DropReason::Purged);
+        self.queues.insert(queue.id, queue);
+    }
+
+    /// A JMS message id that no other message has.
+    pub fn new_jms_id(&mut self) -> String {
+        fields::message_id(self.next_id())
+    }
+
+    /// Makes a session's barriers wait for the records of these calls, whichever session they name.
+    pub fn on_behalf_of<T>(&mut self, session: SessionId, calls: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.store.journal.mark();
+        let result = calls(self);
+        let after = self.store.journal.mark();
+        if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
+            session.written = after;
+        }
+        result
+    }
+
+    /// Makes a session's barriers wait for all that was written, by whomever.
+    pub fn await_all(&mut self, session: SessionId) {
+        if let Some(session) = self.sessions.get_mut(&session) {
+            session.written = self.store.journal.mark();
+        }
+    }
+
+    /// Replaces a scheduled message that is due by its delivery and its next time, in one batch.
+    pub(in crate::calls) fn fire(&mut self, scheduler: QueueId, entry: &Entry, job: &Message) {
+        let firing = Schedule::fire(self.now, job, || self.new_jms_id());
+        let origin = Origin { cause: Some(entry.message), ..Origin::jms() };
+        self.store.journal.begin();
+        // The queue may have been deleted meanwhile.
+        let delivery = firing.delivery.filter(|it| self.open_destination(&Address::of(it)).is_ok());
+        let placed = delivery.map(|message| self.place_at_destination(&message, origin));
+        for job in &firing.jobs {
+            self.place_job(scheduler, job, origin);
+        }
+        match placed
+            .and_then(|placed| self.topics.appending.get_mut(&placed.id))
+            .filter(|_| firing.jobs.is_empty())
+        {
+            Some(appending) => appending.origin = Some((scheduler, *entry)),
+            None => self.store.remove_entry(scheduler, entry),
+        }
+        self.store.journal.end();
+    }
+
+    fn place_job(&mut self, scheduler: QueueId, job: &Message, origin: Origin) -> Placed {
+        let due = fields::integer(job, fields::DUE).map(|ms| Instant(ms as u64));
+        let route = Route { queues: vec![scheduler], exchanges: Vec::new() };
+        self.place(&VHOST.into(), job, route, Origin { due, ..origin })
+    }
+
+    pub(super) fn place_at_destination(&mut self, message: &Message, origin: Origin) -> Placed {
+        if !message.exchange.is_empty()
+            && let Address { kind: AddressKind::Topic, name } = Address::of(message)
+            && let Some(count) = self.jms.topics.get_mut(&name)
+        {
+            *count += 1;
+        }
+        let route =
+            self.vhosts.get(VHOST).map(|it| it.route(&message.exchange, message, true, self.trace.is_on));
+        self.place(&VHOST.into(), message, route.unwrap_or_default(), origin)
+    }
+}

@@ -1,0 +1,158 @@
+//! What lets a consumer take the first message that it may have: how far it has looked, and who owns each group.
+
+use std::sync::Arc;
+
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_selector::Selector;
+
+use crate::entry::Entry;
+use crate::{ConsumerId, MessageId};
+
+/// A consumer remembers this many entries that have come back behind it. With more it goes back to the first.
+const AGAIN_MAX: usize = 10_000;
+/// The most groups of a queue that have an owner. With more, the half that was used longest ago is free again.
+const GROUPS_MAX: usize = 100_000;
+
+/// One consumer's place in its queue. It passes over each entry once.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Search {
+    pub selector: Option<Arc<Selector>>,
+    /// By level: it has passed over the ready entries below this id, except those in `again`.
+    from: SortedMap<u8, u64>,
+    again: SortedSet<(u8, u64)>,
+    /// The first entry that it has passed over because another consumer owns the group.
+    first_foreign: Option<u64>,
+}
+
+impl Search {
+    pub fn new(selector: Option<Arc<Selector>>) -> Self {
+        Self { selector, ..Self::default() }
+    }
+
+    pub fn from(&self, level: u8) -> u64 {
+        self.from.get(&level).copied().unwrap_or(0)
+    }
+
+    /// The first id of this level that is to be looked at again.
+    pub fn first_again(&self, level: u8) -> Option<u64> {
+        self.again.iter().find(|(of, _)| *of == level).map(|(_, id)| *id)
+    }
+
+    pub fn pass(&mut self, level: u8, id: u64) {
+        if !self.again.remove(&(level, id)) {
+            self.from.insert(level, id + 1);
+        }
+    }
+
+    /// Passes over an entry whose group is another consumer's.
+    pub fn pass_foreign(&mut self, entry: &Entry) {
+        self.first_foreign =
+            Some(self.first_foreign.map_or(entry.message.0, |first| first.min(entry.message.0)));
+        self.pass(entry.level, entry.message.0);
+    }
+
+    /// An entry is ready again.
+    pub fn returned(&mut self, entry: &Entry) {
+        if entry.message.0 < self.from(entry.level) {
+            self.again.insert((entry.level, entry.message.0));
+        }
+        if self.again.len() > AGAIN_MAX {
+            self.go_back(self.again.iter().map(|(_, id)| *id).min().unwrap_or(0));
+        }
+    }
+
+    /// A group has no owner any more. None of its entries is below `first`.
+    pub fn group_freed(&mut self, first: u64) {
+        if let Some(foreign) = self.first_foreign {
+            self.first_foreign = (foreign < first).then_some(foreign);
+            self.go_back(foreign.max(first));
+        }
+    }
+
+    fn go_back(&mut self, to: u64) {
+        self.from.values_mut().for_each(|from| *from = to.min(*from));
+        self.again.retain(|(_, id)| *id < to);
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Group {
+    owner: ConsumerId,
+    /// Its last entry that was delivered, and the last that another consumer has passed over.
+    delivered: MessageId,
+    passed: MessageId,
+}
+
+/// The message groups of a queue, by `Entry::group` without its last bit.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Groups {
+    all: SortedMap<u64, Group>,
+    /// By owner.
+    counts: SortedMap<ConsumerId, usize>,
+}
+
+/// What a delivery means for the groups.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Taken {
+    /// The entry has given its group to the consumer.
+    pub is_first: bool,
+    /// Entries from this id on that were passed over may have no owner now.
+    pub freed_from: Option<u64>,
+}
+
+impl Groups {
+    /// False if another consumer owns the entry's group. The entry then counts as passed over.
+    pub fn allow(&mut self, consumer: ConsumerId, entry: &Entry) -> bool {
+        let Some(group) = self.all.get_mut(&(entry.group >> 1)).filter(|group| group.owner != consumer)
+        else {
+            return true;
+        };
+        group.passed = group.passed.max(entry.message);
+        false
+    }
+
+    /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the group can still be ready.
+    pub fn take(&mut self, owner: ConsumerId, entry: &Entry, takes_all: bool) -> Taken {
+        let (key, id) = (entry.group >> 1, entry.message);
+        if key == 0 {
+            return Taken::default();
+        }
+        let is_first = !self.all.contains_key(&key);
+        *self.counts.entry(owner).or_default() += usize::from(is_first);
+        let group = self.all.entry(key).or_insert(Group { owner, delivered: id, passed: MessageId(0) });
+        group.delivered = id;
+        let mut freed_from = None;
+        if entry.group & 1 != 0 {
+            let has_left_some = group.passed > MessageId(0) && !takes_all;
+            freed_from = if has_left_some { Some(0) } else { (group.passed > id).then_some(id.0) };
+            self.all.remove(&key);
+            *self.counts.entry(owner).or_default() -= 1;
+        } else if self.all.len() > GROUPS_MAX {
+            let mut times = Vec::from_iter(self.all.values().map(|group| group.delivered.0));
+            times.sort_unstable();
+            self.retain(&|group| group.delivered.0 >= times[GROUPS_MAX / 2]);
+            freed_from = Some(0);
+        }
+        Taken { is_first, freed_from }
+    }
+
+    /// Frees the groups of a consumer, or with `None` all. False if there were none.
+    pub fn free(&mut self, owner: Option<ConsumerId>) -> bool {
+        let before = self.all.len();
+        if owner.is_none_or(|owner| self.counts.contains_key(&owner)) {
+            self.retain(&|group| owner.is_some_and(|owner| group.owner != owner));
+        }
+        self.all.len() < before
+    }
+
+    /// The number of groups that a consumer owns.
+    pub fn count(&self, owner: ConsumerId) -> usize {
+        self.counts.get(&owner).copied().unwrap_or(0)
+    }
+
+    fn retain(&mut self, keep: &dyn Fn(&Group) -> bool) {
+        self.all.retain(|_, group| keep(group));
+        self.counts.clear();
+        self.all.values().for_each(|group| *self.counts.entry(group.owner).or_default() += 1);
+    }
+}

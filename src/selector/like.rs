@@ -1,0 +1,61 @@
+//! The patterns of `LIKE`.
+
+use crate::STEPS_MAX;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Piece {
+    Char(char),
+    /// `_`
+    One,
+    /// `%`
+    Many,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Pattern(Vec<Piece>);
+
+impl Pattern {
+    /// Before anything but `_`, `%` and itself, the escape is an ordinary character.
+    pub fn new(text: &str, escape: Option<char>) -> Self {
+        let (mut pieces, mut chars) = (Vec::new(), text.chars().peekable());
+        while let Some(next) = chars.next() {
+            let escaped = chars.next_if(|after| Some(next) == escape && ['_', '%', next].contains(after));
+            pieces.push(match (escaped, next) {
+                (Some(escaped), _) => Piece::Char(escaped),
+                (None, '_') => Piece::One,
+                (None, '%') => Piece::Many,
+                (None, other) => Piece::Char(other),
+            });
+        }
+        Self(pieces)
+    }
+
+    /// `None` if `steps` would exceed `STEPS_MAX`.
+    pub fn matches(&self, text: &str, steps: &mut usize) -> Option<bool> {
+        let (mut pieces, mut text) = (&self.0[..], text.chars());
+        // A mismatch goes back to the last `%` only, which then takes one more character.
+        let mut retry = None;
+        while *steps < STEPS_MAX {
+            *steps += 1;
+            if let [Piece::Many, rest @ ..] = pieces {
+                if rest.is_empty() {
+                    return Some(true);
+                }
+                (pieces, retry) = (rest, Some((rest, text.clone())));
+                continue;
+            }
+            match (pieces, text.next()) {
+                (_, None) => return Some(pieces.is_empty()),
+                ([first, rest @ ..], Some(next)) if [Piece::One, Piece::Char(next)].contains(first) => {
+                    pieces = rest
+                }
+                _ => {
+                    let Some((rest, from)) = &mut retry else { return Some(false) };
+                    from.next();
+                    (pieces, text) = (*rest, from.clone());
+                }
+            }
+        }
+        None
+    }
+}
