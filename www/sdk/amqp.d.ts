@@ -1,4 +1,4 @@
-// tabmq/amqp: a RabbitMQ-compatible queue server on a cluster. See API.md.
+// tabmq/amqp, and by its other name tabmq/stomp: a RabbitMQ- and ActiveMQ-compatible queue server on a cluster. See API.md.
 import type { Cluster } from './index.js'
 
 /**
@@ -10,6 +10,15 @@ import type { Cluster } from './index.js'
 export function openQueues(cluster: Cluster, options?: QueuesOptions): Promise<Queues>
 /** In Node: starts a queue server that keeps its journal in a Kafka cluster that tabmq does not run. */
 export function openQueues(options: JournalOptions): Promise<Queues>
+
+/**
+ * The option `webSocketFactory` of `@stomp/stompjs`: each socket speaks STOMP with the queue server. With a cluster, the
+ * first socket opens its queues.
+ */
+export function webSocketFactory(source: Cluster | Queues): () => InstanceType<WebSocketClass>
+
+/** What a connection speaks. Only AMQP asks for a password. */
+export type Protocol = 'amqp' | 'stomp' | 'openwire'
 
 export interface QueuesOptions {
   /** RabbitMQ's definitions.json, parsed or as text. They are imported now, and again after each `cluster.reset()` while these queues are open. */
@@ -73,11 +82,11 @@ export interface Queues extends AsyncDisposable {
    */
   readonly WebSocket: WebSocketClass & { install(url?: string | URL): () => void }
   /**
-   * A connection for AMQP 0-9-1. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more bytes
+   * A connection, by default for AMQP. The port carries, both ways: an ArrayBuffer of bytes; a number, for so many more bytes
    * that were read; and `null`, which closes it. Each end waits while 1 MiB of its bytes is not reported as read.
    * @param name of the connection in the management API, up to 255 characters
    */
-  connect(name?: string): InstanceType<typeof MessagePort>
+  connect(name?: string, protocol?: Protocol): InstanceType<typeof MessagePort>
   /**
    * Calls the management API. A `body` that is a text counts as JSON. Without a login, everything is allowed.
    * @param path with escapes: `/api/queues/%2F/orders`

@@ -1,5 +1,6 @@
-// tabmq/amqp: a RabbitMQ-compatible queue server on a cluster. Importing this file does nothing else.
-import { linkOf, openOnCluster } from './amqp/index.js'
+// tabmq/amqp, and by its other name tabmq/stomp: a RabbitMQ- and ActiveMQ-compatible queue server on a cluster.
+// Importing this file does nothing else.
+import { linkOf, openOnCluster, stompSockets } from './amqp/index.js'
 import { serveAttached } from './net/index.js'
 
 // For `attach`. It is no part of the package's API.
@@ -12,3 +13,6 @@ export function openQueues(cluster, options) {
   if (link) link.module ??= { openQueues, serveAttached }
   return openOnCluster(cluster, options)
 }
+
+/** @param {unknown} source */
+export const webSocketFactory = (source) => stompSockets(source, openQueues)

@@ -132,16 +132,30 @@ export interface ListenOptions {
   amqpPort?: number
   /** A port for RabbitMQ's management API, always on 127.0.0.1; 0: a free one. Default: no such port. */
   managementPort?: number
+  /** Ports for ActiveMQ's clients, on `host`; 0: a free one. They ask for no password. Default: no such ports. */
+  stompPort?: number
+  /** STOMP over WebSocket. */
+  stompWsPort?: number
+  /** For ActiveMQ's JMS client. */
+  openwirePort?: number
+  /** The sites whose pages may use `stompWsPort`, such as 'https://example.com'. Pages from this machine always may. */
+  origins?: string[]
   /** RabbitMQ's definitions, as an object or as the text of definitions.json: see `openQueues`. */
   definitions?: object | string
 }
 
-/** The addresses of the brokers, and the URLs of the ports for RabbitMQ's clients that were asked for. */
+/** The addresses of the brokers, and the URLs of the queue server's ports that were asked for. */
 export type Addresses = string[] & {
   /** Such as 'amqp://127.0.0.1:5672'. */
   amqpUrl?: string
   /** Such as 'http://127.0.0.1:15672'. */
   managementUrl?: string
+  /** Such as 'stomp://127.0.0.1:61613'. */
+  stompUrl?: string
+  /** Such as 'ws://127.0.0.1:61614'. */
+  stompWsUrl?: string
+  /** Such as 'tcp://127.0.0.1:61616'. */
+  openwireUrl?: string
 }
 
 export interface LinkFaults {

@@ -23,12 +23,12 @@ export class ClientPorts {
     this.#take = take
   }
 
-  /** @param {MessagePort} port @param {string} tab the client's @param {string} name of the connection */
-  accept(port, tab, name) {
+  /** @param {MessagePort} port @param {Extract<import('./messages.js').ToWorker, { type: 'accept' }>} client */
+  accept(port, { tab, name, protocol }) {
     const socket = (this.#last = (this.#last + 1) >>> 0)
     const client = { port, tab, ahead: 0, read: 0, unconfirmed: 0 }
     this.#clients.set(socket, client)
-    this.#take((server, now) => server.accepted(now, socket, name))
+    this.#take((server, now) => server.accepted(now, socket, name, protocol))
     port.onmessage = ({ data }) => this.#heard(socket, client, data)
     // Node reports a port whose other end was closed without a `null`.
     port.addEventListener('close', () => this.#drop(socket))

@@ -58,7 +58,7 @@ export class Driver {
   heard(message, port) {
     switch (message.type) {
       case 'accept':
-        this.#clients.accept(port, message.tab, message.name)
+        this.#clients.accept(port, message)
         if (this.#isEnded) this.#clients.hangUp()
         break
       case 'hangUp':

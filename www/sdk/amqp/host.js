@@ -67,7 +67,7 @@ export class Host {
       case 'connect':
         return this.#withServer((server) => {
           if (server && port && this.#tabs.has(from))
-            server.post({ type: 'accept', tab: from, name: message.name }, [port])
+            server.post({ type: 'accept', tab: from, name: message.name, protocol: message.protocol }, [port])
           else if (port) refuse(port)
         })
       case 'part':

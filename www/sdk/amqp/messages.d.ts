@@ -1,7 +1,7 @@
 // The messages between the tabs that have opened the queues, the tab that hosts the queue server, and the server's
 // worker. Those between tabs pass through the cluster's owner (tabs/queue-router.js). A transferred port is beside the
 // message.
-import type { QueuesState, StateChange } from '../amqp.js'
+import type { Protocol, QueuesState, StateChange } from '../amqp.js'
 
 /** A request of the management API. `body` is JSON, or empty. */
 export interface ApiRequest {
@@ -53,7 +53,7 @@ export type ToHost =
   /** The first message to each host, and again when `traces` changes. */
   | { type: 'hello'; traces: boolean }
   /** With the server's end of a client's connection. */
-  | { type: 'connect'; name: string }
+  | { type: 'connect'; name: string; protocol: Protocol }
   /** The next piece of the body of the following `request` or `definitions`. A WebSocket takes no long messages. */
   | { type: 'part'; text: string }
   | ({ type: 'request'; id: number } & ApiRequest)
@@ -110,7 +110,7 @@ export interface Link {
 export type ToWorker =
   | { type: 'open'; version: number; module: WebAssembly.Module; journal: Journal; cacheBytes: number }
   /** With the server's end of a client's connection. */
-  | { type: 'accept'; tab: string; name: string }
+  | { type: 'accept'; tab: string; name: string; protocol: Protocol }
   /** Closes the connections of a tab, or of all tabs. */
   | { type: 'hangUp'; tab?: string }
   | ({ type: 'request'; id: number } & ApiRequest)

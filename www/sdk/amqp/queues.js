@@ -3,7 +3,7 @@ import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened 
 import { stayAlive } from '../platform/index.js'
 import { Connections } from './connections.js'
 import { checkRequest } from './options.js'
-import { importing, reasonOf } from './protocol.js'
+import { PORTS, importing, reasonOf } from './protocol.js'
 import { loadTimer } from './load-progress.js'
 import { Route } from './route.js'
 import { webSocketClass } from './websocket.js'
@@ -74,12 +74,16 @@ export class Queues {
   }
 
   /** @type {Api['connect']} */
-  connect(name = `${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:5672`) {
+  connect(name, protocol = 'amqp') {
+    if (!Object.hasOwn(PORTS, protocol))
+      throw this.#public(new TabmqOptionError('protocol', "must be 'amqp', 'stomp' or 'openwire'"))
+    if (name === undefined)
+      name = `${this.#link.tab.slice(1, 13)}:${++this.#lastConnection} -> tabmq:${PORTS[protocol]}`
     if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX)
       throw this.#public(new TabmqOptionError('name', `must be a text of 1 to ${NAME_LENGTH_MAX} characters`))
     this.#checkOpen()
     const { client, server } = this.#connections.open()
-    this.#route.post({ type: 'connect', name }, server)
+    this.#route.post({ type: 'connect', name, protocol }, server)
     return client
   }
 

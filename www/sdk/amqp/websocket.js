@@ -1,4 +1,4 @@
-// A `WebSocket` class whose connections go to the queue server, for clients such as @cloudamqp/amqp-client.
+// A `WebSocket` class whose connections go to the queue server, for clients such as @cloudamqp/amqp-client and @stomp/stompjs.
 import { inNextTask } from './next-task.js'
 import { PortStream } from './port-stream.js'
 
@@ -13,10 +13,12 @@ const DEFAULT_URL = 'ws://tabmq'
 
 const encoder = new TextEncoder()
 
+/** @typedef {() => MessagePort | Promise<MessagePort>} Connect */
+
 /**
  * A class with the interface of `WebSocket`. Each instance is a connection to the queue server, whatever its URL.
  * `install(url)` lets the global `WebSocket` give such an instance for that URL, and the usual one for any other.
- * @param {() => MessagePort} connect opens a connection. If it throws, the socket fails as for a server that is down
+ * @param {Connect} connect opens a connection. If it throws, the socket fails as for a server that is down
  */
 export function webSocketClass(connect) {
   class QueueWebSocket extends PortWebSocket {
@@ -118,7 +120,7 @@ class PortWebSocket extends EventTarget {
       })
   }
 
-  /** @param {() => MessagePort} connect @param {string | URL} url @param {string | string[]} [protocols] */
+  /** @param {Connect} connect @param {string | URL} url @param {string | string[]} [protocols] */
   constructor(connect, url, protocols = []) {
     super()
     this.#url = urlOf(url)
@@ -193,13 +195,16 @@ class PortWebSocket extends EventTarget {
     this.#blobs = blobs
   }
 
-  /** @param {() => MessagePort} connect @param {string[]} offered */
-  #open(connect, offered) {
-    if (this.#state !== CONNECTING)
-      return this.#closed({ code: ABNORMAL, reason: '' }, new Error('Closed while connecting'))
+  /** @param {Connect} connect @param {string[]} offered */
+  async #open(connect, offered) {
     const { origin } = new URL(this.#url)
     try {
-      this.#stream = new PortStream(connect(), {
+      const port = this.#state === CONNECTING ? await connect() : undefined
+      if (!port || this.#state !== CONNECTING) {
+        port?.close()
+        throw new Error('Closed while connecting')
+      }
+      this.#stream = new PortStream(port, {
         data: (bytes) => {
           const data = this.#binaryType === 'blob' ? new Blob([bytes]) : bytes
           this.#stream?.markRead(bytes.byteLength)

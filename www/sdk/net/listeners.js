@@ -37,7 +37,7 @@ export class Listening {
   /** By broker. @type {Map<number, BrokerGate>} */ #gates = new Map()
   /** Ports that are being opened, by broker. @type {Map<number, Promise<void>>} */ #opening = new Map()
 
-  /** Of the ports for RabbitMQ's clients. @type {{ amqpUrl?: string, managementUrl?: string }} */ urls = {}
+  /** Of the queue server's ports. @type {import('../node/queue-ports.js').QueuePorts['urls']} */ urls = {}
 
   /**
    * @param {Door} door @param {number} first @param {string} host

@@ -1,6 +1,6 @@
 // The queue server of a page, for `npx tabmq attach`: both ends of what they add to the tunnel (tunnel.js).
 //
-//   { type: 'amqp', id, name }        connection `id` carries the bytes of an AMQP client
+//   { type: 'amqp', id, name, protocol }   connection `id` carries the bytes of a client
 //   { type: 'request', id, length }   connection `id` carries a request of the management API, `length` bytes of JSON;
 //                                     then the response as JSON, and its end. Both can be larger than a message
 import { relay } from './tunnel.js'
@@ -8,17 +8,19 @@ import { relay } from './tunnel.js'
 /**
  * What the ports need of a queue server.
  * @typedef {{ method: string, path: string, body: string, login?: { user: string, password: string } }} ApiRequest
+ * @typedef {import('../amqp.js').Protocol} Protocol
  * @typedef {Object} QueueServer
- * @property {(name: string) => import('../node/splice.js').PortLike} connect name: the addresses of both ends
+ * @property {(name: string, protocol: Protocol) => import('../node/splice.js').PortLike} connect name: the addresses of
+ *   both ends
  * @property {(request: ApiRequest) => Promise<{ status: number, body: string }>} request
  */
 
 /** The command's end. @param {import('./tunnel.js').Tunnel} tunnel @returns {QueueServer} */
 export function queuesOver(tunnel) {
   return {
-    connect(name) {
+    connect(name, protocol) {
       const { id, line } = tunnel.open()
-      tunnel.say({ type: 'amqp', id, name })
+      tunnel.say({ type: 'amqp', id, name, protocol })
       return line
     },
     async request(request) {
@@ -34,13 +36,13 @@ export function queuesOver(tunnel) {
 /**
  * The page's end. Returns the function that takes the command's messages of the two types.
  * @param {import('./tunnel.js').Tunnel} tunnel @param {QueueServer} queues
- * @returns {(message: { type: string, id: number, name: string, length: number }) => Promise<void>}
+ * @returns {(message: { type: string, id: number, name: string, protocol: Protocol, length: number }) => Promise<void>}
  */
 export function serveAttached(tunnel, queues) {
-  return async ({ type, id, name, length }) => {
+  return async ({ type, id, name, protocol, length }) => {
     const line = tunnel.line(id)
     try {
-      if (type === 'amqp') return relay(line, /** @type {MessagePort} */ (queues.connect(name)))
+      if (type === 'amqp') return relay(line, /** @type {MessagePort} */ (queues.connect(name, protocol)))
       line.postMessage(encoded(await queues.request(JSON.parse(await textOf(line, length)))))
     } catch {
       // The queue server has just ended. The command tells its client.

@@ -1,6 +1,6 @@
 // tabmq/amqp in Node.
 import { restored } from '../index.js'
-import { linkOf, openOnCluster, openOnJournal } from '../amqp/index.js'
+import { linkOf, openOnCluster, openOnJournal, stompSockets } from '../amqp/index.js'
 
 // For `listen`, `attach` and the command. They are no part of the package's API.
 export { serveAttached } from '../net/index.js'
@@ -11,3 +11,6 @@ export function openQueues(cluster, options) {
   const isJournal = !linkOf(cluster) && 'journal' in Object(cluster)
   return isJournal ? openOnJournal(cluster, restored) : openOnCluster(cluster, options)
 }
+
+/** @param {unknown} source */
+export const webSocketFactory = (source) => stompSockets(source, openQueues)

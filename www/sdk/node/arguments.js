@@ -1,6 +1,7 @@
 // The options of `npx tabmq` and its commands.
 import { parseArgs } from 'node:util'
 import { PORT_MAX } from '../base/index.js'
+import { PORT_NAMES } from './queue-ports.js'
 
 /** The options of the commands that wait for pages. */
 export const FOR_PAGES = /** @type {const} */ ({
@@ -10,10 +11,13 @@ export const FOR_PAGES = /** @type {const} */ ({
   help: { type: 'boolean', short: 'h' },
 })
 
-/** The options of the commands that have ports for RabbitMQ's clients. */
+/** The options of the commands that have the ports of a queue server. */
 export const FOR_QUEUES = /** @type {const} */ ({
   'amqp-port': { type: 'string' },
   'management-port': { type: 'string' },
+  'stomp-port': { type: 'string' },
+  'stomp-ws-port': { type: 'string' },
+  'openwire-port': { type: 'string' },
 })
 
 /** Ends with a sentence about what is wrong. @param {string} sentence @param {number} code @returns {never} */
@@ -63,34 +67,44 @@ export function portOf(text, option, help) {
 
 /**
  * The ports of FOR_QUEUES that were given.
- * @param {{ 'amqp-port'?: string, 'management-port'?: string }} values @param {string} help as in `portOf`
+ * @param {Record<string, unknown>} values @param {string} help as in `portOf`
  */
 export function queuePortsOf(values, help) {
-  const [amqpPort, managementPort] = /** @type {const} */ (['amqp-port', 'management-port']).map((option) => {
-    const text = values[option]
-    return text === undefined ? undefined : portOf(text, option, help)
-  })
-  return { amqpPort, managementPort }
+  /** @type {import('./queue-ports.js').PortNumbers} */ const ports = {}
+  for (const name of PORT_NAMES) {
+    const option = flagOf(`${name}Port`).slice(2)
+    if (option in values) ports[`${name}Port`] = portOf(String(values[option]), option, help)
+  }
+  return ports
 }
 
 /** The flag for an option of the package: `--amqp-port` for `amqpPort`. */
 export const flagOf = (option = 'port') => `--${option.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`)}`
 
 /** Prints where the queue server is. @param {import('./queue-ports.js').QueuePorts['urls']} urls */
-export function printQueueUrls({ amqpUrl, managementUrl }) {
+export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, managementUrl }) {
   if (amqpUrl) console.log(`the queue server is at ${amqpUrl}`)
+  if (stompUrl) console.log(`STOMP is at ${stompUrl}`)
+  if (stompWsUrl) console.log(`STOMP over WebSocket is at ${stompWsUrl}`)
+  if (openwireUrl) console.log(`OpenWire is at ${openwireUrl}`)
   if (managementUrl) console.log(`the management API is at ${managementUrl}`)
 }
 
-/** What to try with the ports for RabbitMQ's clients, as whole lines. @param {{ amqpUrl?: string, managementUrl?: string }} urls */
-export function queueHint({ amqpUrl, managementUrl }) {
+/** What to try with the queue server's ports, as whole lines. @param {import('./queue-ports.js').QueuePorts['urls']} urls */
+export function queueHint({ amqpUrl, stompUrl, managementUrl }) {
   const amqp = `Try it with amqp-tools, in another terminal:
     amqp-declare-queue -u ${amqpUrl} -d -q greetings.queue
     amqp-publish -u ${amqpUrl} -p -r greetings.queue -b hello
     amqp-get -u ${amqpUrl} -q greetings.queue
 `
   const management = `List the queues with curl:\n    curl -u guest:guest ${managementUrl}/api/queues\n`
-  return (amqpUrl ? amqp : '') + (managementUrl ? management : '')
+  const { hostname, port } = new URL(stompUrl ?? 'stomp://none')
+  const stomp = `Try it with stomp.py (pip install stomp.py), in another terminal:
+    stomp -H ${hostname} -P ${port}
+    > subscribe /queue/greetings
+    > send /queue/greetings hello
+`
+  return (amqpUrl ? amqp : '') + (stompUrl ? stomp : '') + (managementUrl ? management : '')
 }
 
 /**

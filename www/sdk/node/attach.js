@@ -2,7 +2,7 @@
 // ports, and a page has the brokers. It says which ports to open (cluster/attach.js), and gets the bytes of their
 // connections. So this process knows nothing of Kafka but the lengths of frames.
 //
-// The ports for RabbitMQ's clients are open from the start, and lead to the queue server of whichever page is attached.
+// The ports for queues are open from the start, and lead to the queue server of whichever page is attached.
 import { addressOf } from '../base/index.js'
 import { Tunnel, VERSION, queuesOver } from '../net/index.js'
 import {
@@ -23,7 +23,7 @@ import { Gate } from './gate.js'
 import { isLoopback } from './hosts.js'
 import { openQueuePorts } from './queue-ports.js'
 
-const HELP = `Lets Kafka and RabbitMQ clients on this machine reach a cluster that runs in a page.
+const HELP = `Lets Kafka, RabbitMQ and ActiveMQ clients on this machine reach a cluster that runs in a page.
 
     npx tabmq attach [options]
 
@@ -31,9 +31,12 @@ const HELP = `Lets Kafka and RabbitMQ clients on this machine reach a cluster th
     --amqp-port P      a port for RabbitMQ's clients, such as 5672
     --management-port P
                        a port for RabbitMQ's management API, such as 15672; only this machine reaches it
+    --stomp-port P     a port for STOMP, such as 61613
+    --stomp-ws-port P  a port for STOMP over WebSocket, such as 61614
+    --openwire-port P  a port for ActiveMQ's JMS client, such as 61616
     --host ADDRESS     the address to listen on (default 127.0.0.1, which only this machine reaches)
-    --origin URL       a site whose pages may join, such as https://example.com; can be repeated. Pages that come from
-                       this machine (http://localhost:5173) always may
+    --origin URL       a site whose pages may join or use STOMP, such as https://example.com; can be repeated. Pages that
+                       come from this machine (http://localhost:5173) always may
     --page-port P      the port for the page (default: a free one)
     --help             prints this
 `
@@ -50,7 +53,7 @@ const CONNECTIONS_MAX = 1000
 const GATES_MAX = 18
 
 /**
- * The ports for RabbitMQ's clients. `urls`: null without such ports; `server`: null while no page offers its queues.
+ * The ports for queues. `urls`: null without such ports; `server`: null while no page offers its queues.
  * @typedef {{ urls: import('./queue-ports.js').QueuePorts['urls'] | null,
  *   server: import('../net/queue-tunnel.js').QueueServer | null }} Queues
  */
@@ -91,7 +94,7 @@ export async function run(args) {
     await probe.open(port)
     probe.shut()
     if (Object.values(queuePorts).some((given) => given !== undefined))
-      queues.urls = (await openQueuePorts(whileAttached(queues), { host, ...queuePorts })).urls
+      queues.urls = (await openQueuePorts(whileAttached(queues), { host, origins, ...queuePorts })).urls
     await entrance.open(pagePort).catch((error) => refuse(`${error.message} (--page-port)`, 1))
   } catch (error) {
     refuse(`${error.message} (${flagOf(error.option)})`, 1)
@@ -109,7 +112,7 @@ function whileAttached(queues) {
     if (!queues.server) throw new Error('No page with a queue server is attached.')
     return queues.server
   }
-  return { connect: (name) => server().connect(name), request: (request) => server().request(request) }
+  return { connect: (...client) => server().connect(...client), request: (request) => server().request(request) }
 }
 
 /** @param {string} url */
@@ -151,9 +154,9 @@ function serve(socket, host, first, queues) {
   function offered(call) {
     const { connect, request } = queuesOver(tunnel)
     queues.server = server = {
-      connect(name) {
+      connect(...client) {
         admit()
-        return connect(name)
+        return connect(...client)
       },
       request,
     }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqOptionError, TabmqSnapshotError, createCluster } from '../index.js'
 import { placeAt } from '../base/index.js'
 import {
+  FOR_PAGES,
   FOR_QUEUES,
   endWhenAsked,
   flagOf,
@@ -14,6 +15,7 @@ import {
   refuse,
 } from './arguments.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './cli-queues.js'
+import { isLoopback } from './hosts.js'
 import { openQueuePorts } from './queue-ports.js'
 
 const HELP = `A Kafka-compatible cluster on this machine. Its data is in memory, and ends with it.
@@ -40,9 +42,17 @@ For RabbitMQ's clients, as guest with the password guest:
     --journal ADDRESS  starts no brokers, and stores the queues in the Kafka cluster at HOST:PORT[,HOST:PORT]
                        (with these two, --amqp-port is 5672 by default)
 
+For ActiveMQ's clients, on the same queues and without a password:
+
+    --stomp-port P     the port for STOMP 1.0 to 1.2, such as 61613
+    --stomp-ws-port P  the port for STOMP over WebSocket, such as 61614
+    --openwire-port P  the port for OpenWire, which the JMS client speaks, such as 61616
+    --origin URL       a site whose pages may use the WebSocket, such as https://example.com; can be repeated. Pages that
+                       come from this machine (http://localhost:5173) always may
+
 Two commands connect a page with the world outside it; add --help to each:
 
-    npx tabmq attach   lets Kafka and RabbitMQ clients on this machine reach a cluster that runs in a page
+    npx tabmq attach   lets clients on this machine reach a cluster that runs in a page
     npx tabmq pipe     lets a page reach a Kafka cluster
 `
 
@@ -55,6 +65,7 @@ const OPTIONS = /** @type {const} */ ({
   ui: { type: 'boolean' },
   load: { type: 'string' },
   ...FOR_QUEUES,
+  origin: FOR_PAGES.origin,
   definitions: { type: 'string' },
   journal: { type: 'string' },
   version: { type: 'boolean', short: 'v' },
@@ -113,7 +124,7 @@ const definitions = values.definitions === undefined ? undefined : readDefinitio
 const queuePorts = queuePortsOf(values, 'npx tabmq')
 if (definitions || journal !== undefined) queuePorts.amqpPort ??= AMQP_PORT
 
-/** Closes the connections of RabbitMQ's clients with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
+/** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
 let closeQueues
 endWhenAsked(() => closeQueues?.())
 try {
@@ -161,6 +172,9 @@ async function runOnJournal(journal) {
   if (needless) refuse(`--${needless}: can't be used with --journal, which starts no brokers`, 2)
   if (!journal.split(',').every((address) => placeAt(address.trim())))
     refuse('--journal: must be the address of a Kafka broker, such as localhost:9092. See npx tabmq --help', 2)
+  const withoutLogin = ['stomp-port', 'stomp-ws-port', 'openwire-port'].find((option) => option in values)
+  if (withoutLogin && !isLoopback(host))
+    refuse(`--${withoutLogin}: asks for no password, so with --journal it can't be opened on ${host}`, 2)
   // Before the server starts, which fences the one that has the journal: a second start by mistake must not end the first.
   const probe = await openQueuePorts(NO_SERVER, { host, ...queuePorts })
   await probe.close()
@@ -176,7 +190,7 @@ ${queueHint(urls)}Ctrl-C ends the queue server. Its durable queues stay in the j
 
 /** Opens the ports, and resolves with their URLs. @param {import('../amqp.js').Queues} queues */
 async function serveQueues(queues) {
-  const ports = await openQueuePorts(queues, { host, ...queuePorts })
+  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...queuePorts })
   closeQueues = () => queues.close().finally(ports.close)
   return ports.urls
 }

@@ -1,4 +1,4 @@
-// The TCP port for RabbitMQ's clients. Their bytes pass through this thread unread, to and from the queue server.
+// A TCP port for the clients of queues. Their bytes pass through this thread unread, to and from the queue server.
 //
 // Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server learns
 // which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client does.
@@ -12,20 +12,22 @@ const WINDOW_BYTES = 1024 * 1024
 /** The time in which a client must take the last bytes of a connection that the server has closed, in ms. */
 const LINGER_MS = 5000
 /** The same when the port closes, in ms. */
-const LAST_LINGER_MS = 500
+export const LAST_LINGER_MS = 500
 /** After this silence TCP asks whether the client's machine is still there, in ms. A client may have no heartbeats. */
 const KEEP_ALIVE_MS = 60000
 /** The most connections at the same time. Further ones are closed at once. */
-const CONNECTIONS_MAX = 10000
+export const CONNECTIONS_MAX = 10000
+/** The options of a port's server. */
+export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
 
-export class AmqpPort {
+/** Throws if no server takes connections. @typedef {(name: string) => import('./splice.js').PortLike} Connect */
+
+export class ClientPort {
   #connect
-  #server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }, (socket) =>
-    this.#accept(socket),
-  )
+  #server = createServer(TCP, (socket) => this.#accept(socket))
   /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
 
-  /** @param {import('../net/queue-tunnel.js').QueueServer['connect']} connect throws if no server takes connections */
+  /** @param {Connect} connect */
   constructor(connect) {
     this.#connect = connect
     this.#server.maxConnections = CONNECTIONS_MAX
@@ -48,10 +50,8 @@ export class AmqpPort {
   #accept(socket) {
     // `close` follows.
     socket.on('error', () => {})
-    const { remoteAddress, remotePort = 0, localAddress, localPort = 0 } = socket
     try {
-      const name = `${addressOf(plain(remoteAddress), remotePort)} -> ${addressOf(plain(localAddress), localPort)}`
-      join(socket, this.#connect(name))
+      join(socket, this.#connect(nameOf(socket)))
     } catch {
       socket.destroy()
       return
@@ -61,12 +61,16 @@ export class AmqpPort {
   }
 }
 
+/** The addresses of both ends. @param {import('node:net').Socket} socket */
+export const nameOf = ({ remoteAddress, remotePort = 0, localAddress, localPort = 0 }) =>
+  `${addressOf(plain(remoteAddress), remotePort)} -> ${addressOf(plain(localAddress), localPort)}`
+
 /**
  * Joins a client's socket and its connection to the queue server. What arrives from one side in one turn of the event loop
  * goes to the other in one piece: a system call or a message between threads costs more than copying a small chunk.
- * @param {import('node:net').Socket} socket @param {import('./splice.js').PortLike} port
+ * @param {import('node:stream').Duplex} socket @param {import('./splice.js').PortLike} port
  */
-function join(socket, port) {
+export function join(socket, port) {
   /** @type {Buffer[]} */ let incoming = []
   /** @type {Uint8Array[]} */ let outgoing = []
   /** Bytes that the server has still to use. */

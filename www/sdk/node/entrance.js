@@ -4,12 +4,10 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { isIP } from 'node:net'
-import { hostname } from 'node:os'
 import { WebSocketServer } from 'ws'
 import { TabmqListenError, inUrl } from '../base/index.js'
 import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../net/index.js'
-import { EVERYWHERE, LOOPBACK, isLocalName, nameIn } from './hosts.js'
+import { EVERYWHERE, admitsHost, admitsOrigin, nameIn } from './hosts.js'
 
 /** A page that has not answered for this time is gone, in ms. */
 const SILENCE_MS = 20000
@@ -115,18 +113,8 @@ export class Entrance {
 
   /** Why a request with this Host header is refused; null if it is not. */
   #objectionToHost(host = '') {
-    const name = nameIn(host)
-    const own = [
-      inUrl(this.#host),
-      ...this.#origins.map((origin) => (URL.canParse(origin) ? new URL(origin).host : '')),
-    ]
-    if (EVERYWHERE.includes(this.#host)) {
-      // No site can make an IP address point elsewhere.
-      if (isIP(name.replace(/^\[|]$/g, ''))) return null
-      own.push(hostname(), `${hostname()}.local`)
-    }
-    if (isLocalName(name) || (name && own.map(nameIn).includes(name))) return null
-    return `this host name is not admitted: use the printed address, or start it with --host ${name || 'NAME'}`
+    if (admitsHost(host, this.#host, this.#origins)) return null
+    return `this host name is not admitted: use the printed address, or start it with --host ${nameIn(host) || 'NAME'}`
   }
 
   /**
@@ -135,7 +123,7 @@ export class Entrance {
    */
   #objection({ headers: { host, origin }, url = '' }, protocol) {
     // Programs that are no browsers have no origin, and a page that comes from here has this one.
-    if (origin !== undefined && origin !== `http://${host}` && !this.#isAllowed(origin))
+    if (origin !== undefined && origin !== `http://${host}` && !admitsOrigin(origin, this.#origins))
       return this.#command === 'ui'
         ? 'only a page that comes from this machine may join'
         : `start it with --origin ${origin} to admit this page`
@@ -144,11 +132,6 @@ export class Entrance {
       return 'this address has been used or is too old: enter the last one that was printed'
     if (protocol && protocol !== SUBPROTOCOL) return COMMAND_IS_OLDER
     return this.#pages >= PAGES_MAX ? `${PAGES_MAX} pages are connected already` : null
-  }
-
-  /** @param {string} origin */
-  #isAllowed(origin) {
-    return this.#origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))
   }
 
   /** @param {import('ws').WebSocket} socket */

@@ -1,5 +1,7 @@
 // Which names mean this machine. A site can let its own name point here (DNS rebinding), so servers check the Host header.
 import { isIP } from 'node:net'
+import { hostname } from 'node:os'
+import { inUrl } from '../base/index.js'
 
 /** Addresses that only this machine can reach. */
 export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
@@ -18,3 +20,22 @@ export function nameIn(host) {
   const isHost = /^[\w.:[\]-]+$/.test(host) && URL.canParse(`http://${host}`)
   return isHost ? new URL(`http://${host}`).hostname.replace(/\.$/, '') : ''
 }
+
+/**
+ * True if a request with this Host header is meant for a server that listens on `own`.
+ * @param {string} header @param {string} own @param {string[]} origins the sites that were named
+ */
+export function admitsHost(header, own, origins) {
+  const name = nameIn(header)
+  const names = [inUrl(own), ...origins.map((origin) => (URL.canParse(origin) ? new URL(origin).host : ''))]
+  if (EVERYWHERE.includes(own)) {
+    // No site can make an IP address point elsewhere.
+    if (isIP(name.replace(/^\[|]$/g, ''))) return true
+    names.push(hostname(), `${hostname()}.local`)
+  }
+  return isLocalName(name) || (name !== '' && names.map(nameIn).includes(name))
+}
+
+/** True for a page of this machine, or of a site that was named. @param {string} origin @param {string[]} origins */
+export const admitsOrigin = (origin, origins) =>
+  origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))

@@ -8,6 +8,13 @@ const OPTIONS = {
   host: by(text, '127.0.0.1'),
   amqpPort: whole(0, PORT_MAX),
   managementPort: whole(0, PORT_MAX),
+  stompPort: whole(0, PORT_MAX),
+  stompWsPort: whole(0, PORT_MAX),
+  openwirePort: whole(0, PORT_MAX),
+  origins: {
+    check: (/** @type {unknown} */ v) => v === undefined || (Array.isArray(v) && v.every(text.check)),
+    want: 'a list of texts',
+  },
   definitions: anything,
 }
 

@@ -80,6 +80,8 @@ export const isPersisted = persist
 export const webSocket = async () =>
   /** @type {typeof globalThis.WebSocket} */ (/** @type {unknown} */ ((await import('ws')).WebSocket))
 
+export const webSocketServer = async () => (await import('ws')).WebSocketServer
+
 export const nextTask = setImmediate
 
 /** @type {typeof import('./ui.js').serveUi} */

@@ -1,0 +1,21 @@
+// `make compare`: runs one program for each protocol with ActiveMQ and with tabmq. With UPDATE=1 it records ActiveMQ's answers anew.
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { startActiveMq } from '../../support/activemq.mjs'
+import { defer } from '../../support/node.mjs'
+import { expected } from './differences.mjs'
+import { format, recorded, recordingOf, runJms, runStomp } from './program.mjs'
+import { startTabmq } from './tabmq.mjs'
+
+for (const [protocol, run] of Object.entries({ stomp: runStomp, jms: runJms }))
+  test(`tabmq answers ${protocol} as ActiveMQ does, or differences.mjs says why not`, async (t) => {
+    const activemq = await startActiveMq()
+    defer(t, activemq.close)
+    const [theirs, ours] = [await run(activemq), await run(await startTabmq(t))]
+    assert.doesNotMatch(format(theirs), /the case has failed/)
+    if (process.env.UPDATE) await writeFile(recordingOf(protocol), format(theirs))
+    for (const [name, lines] of Object.entries(theirs))
+      await t.test(name, () => assert.deepEqual(ours[name], expected(name, lines)))
+    assert.deepEqual(await recorded(protocol), theirs, 'the recording is not what ActiveMQ answers')
+  })
