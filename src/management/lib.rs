@@ -15,6 +15,7 @@ mod call;
 mod clients;
 mod export;
 mod import;
+mod jms;
 mod listing;
 mod login;
 mod message;
@@ -35,6 +36,7 @@ use tabmq_base::time::Instant;
 use tabmq_queues::{ConnectionId, Output, Queues, SessionId};
 
 use crate::call::Call;
+pub use crate::jms::scene::jms_scene;
 use crate::login::Caller;
 pub use crate::response::Response;
 use crate::routes::Answer;

@@ -6,7 +6,7 @@ use crate::bindings::Ends;
 use crate::call::Call;
 use crate::response::{Reply, Response, not_found};
 use crate::transfer::Transfer;
-use crate::{accounts, bindings, clients, export, import, listing, scene, status, topology};
+use crate::{accounts, bindings, clients, export, import, jms, listing, scene, status, topology};
 
 pub enum Answer {
     /// Nothing was changed.
@@ -105,6 +105,7 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         | ["vhosts" | "users", _, "topic-permissions"] => Ok(Json::Array(Vec::new())),
 
         ["tabmq", "scene", vhost] => scene::get(call, vhost),
+        ["tabmq", "jms", "scene"] => jms::scene::get(call),
         _ => return None,
     })
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 use tabmq_queues::settings::{ExchangeSettings, Resource};
-use tabmq_queues::{MessageView, Queues};
+use tabmq_queues::{ConsumerView, MessageView, QueueView, Queues};
 
 use crate::call::Call;
 use crate::json::{table_json, text_json};
@@ -19,7 +19,7 @@ const TEXT_BYTES_MAX: usize = 100;
 pub(crate) fn get(call: &Call, vhost: &str) -> Reply<Json> {
     call.administrator()?;
     call.see(vhost)?;
-    Ok(scene(call.queues, vhost, call.url.natural("messages", MESSAGES_MAX)?.unwrap_or(MESSAGES) as usize))
+    Ok(scene(call.queues, vhost, messages_wanted(call)?))
 }
 
 /// The exchanges, bindings, queues, consumers and connections of a virtual host, with the first `messages` of each queue and
@@ -42,45 +42,63 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
         }
     });
     let all_queues = queues.queues(vhost).map(|queue| {
-        let ready = queues.ready_messages(vhost, queue.name);
-        object! {
-            "name": &**queue.name,
-            "type": queue.settings.kind.as_str(),
-            "durable": queue.spec.durable,
-            "arguments": table_json(&queue.spec.arguments),
-            "ready": queue.ready,
-            "unacked": queue.unacked,
-            "dead_letter_exchange": queue.settings.dead_letter_exchange.as_deref(),
-            "dead_letter_routing_key": queue.settings.dead_letter_key.as_deref().map(text_json),
-            "messages": Json::from_iter(ready.take(messages).map(message_json)),
-        }
+        queue_json(
+            &queue,
+            queues.ready_messages(vhost, queue.name).take(messages).map(message_json).collect(),
+        )
     });
     let consumers = queues.consumers(vhost).map(|consumer| {
-        object! {
-            "id": consumer.id.0,
-            "tag": text_json(&consumer.spec.tag),
-            "queue": &**consumer.queue,
-            "connection": consumer.session.connection.0,
-            "prefetch": consumer.spec.prefetch,
-            "no_ack": consumer.spec.no_ack,
-            "active": consumer.is_active,
-            "unacked": consumer.unacked,
-            "messages": Json::from_iter(queues.held_messages(consumer.id).take(messages).map(message_json)),
-        }
+        consumer_json(&consumer, queues.held_messages(consumer.id).take(messages).map(message_json).collect())
     });
-    let connections = clients::listed(queues).filter(|it| *it.client.vhost == *vhost);
-    let connections = connections
-        .map(|it| object! { "id": it.id.0, "name": &*it.client.name, "label": clients::label(&it) });
     object! {
         "exchanges": Json::from_iter(exchanges),
         "bindings": Json::from_iter(bindings),
         "queues": Json::from_iter(all_queues),
         "consumers": Json::from_iter(consumers),
-        "connections": Json::from_iter(connections),
+        "connections": connections(queues, vhost),
     }
 }
 
-fn message_json(view: MessageView) -> Json {
+pub(crate) fn messages_wanted(call: &Call) -> Reply<usize> {
+    Ok(call.url.natural("messages", MESSAGES_MAX)?.unwrap_or(MESSAGES) as usize)
+}
+
+pub(crate) fn queue_json(queue: &QueueView, messages: Json) -> Json {
+    object! {
+        "name": &**queue.name,
+        "type": queue.settings.kind.as_str(),
+        "durable": queue.spec.durable,
+        "arguments": table_json(&queue.spec.arguments),
+        "ready": queue.ready,
+        "unacked": queue.unacked,
+        "dead_letter_exchange": queue.settings.dead_letter_exchange.as_deref(),
+        "dead_letter_routing_key": queue.settings.dead_letter_key.as_deref().map(text_json),
+        "messages": messages,
+    }
+}
+
+pub(crate) fn consumer_json(consumer: &ConsumerView, messages: Json) -> Json {
+    object! {
+        "id": consumer.id.0,
+        "tag": text_json(&consumer.spec.tag),
+        "queue": &**consumer.queue,
+        "connection": consumer.session.connection.0,
+        "prefetch": consumer.spec.prefetch,
+        "no_ack": consumer.spec.no_ack,
+        "active": consumer.is_active,
+        "unacked": consumer.unacked,
+        "messages": messages,
+    }
+}
+
+pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
+    let connections = clients::listed(queues).filter(|it| *it.client.vhost == *vhost);
+    connections
+        .map(|it| object! { "id": it.id.0, "name": &*it.client.name, "label": clients::label(&it) })
+        .collect()
+}
+
+pub(crate) fn message_json(view: MessageView) -> Json {
     let text = view.message.map(|message| {
         let start = message.body.get(..TEXT_BYTES_MAX).unwrap_or(&message.body);
         // The cut can fall within a character.

@@ -1,6 +1,7 @@
 // The cards of the picture of queues: producers, exchanges, queues and consumers, and the keys of bindings.
 import { html, nothing } from 'lit'
 import { number, t } from '../../../i18n/index.js'
+import { queueName } from './jms.js'
 import { bindingNode, nodeOf } from './layout.js'
 
 /**
@@ -9,6 +10,7 @@ import { bindingNode, nodeOf } from './layout.js'
  * @typedef {import('./types.js').Selection} Selection
  * @typedef {object} Drawing what each card is drawn from
  * @property {import('./types.js').Parts} parts
+ * @property {boolean} [jms]
  * @property {string} selected the node of the selection
  * @property {import('./flights.js').Flights} flights
  * @property {(selection: Selection) => () => void} picks
@@ -51,12 +53,13 @@ function card({ picks, selected, flights }, selection, { name, state = 'running'
 /** @param {Drawing} drawing @param {string} queue @param {Message[]} messages @param {string} [kind] */
 const cells = ({ flights }, queue, messages, kind = '') =>
   messages.map(
-    ({ id, text, routing_key, redelivered }) =>
+    ({ id, text, routing_key, redelivered, group, properties }) =>
       html`<li
         class="${kind} ${redelivered ? 'redelivered' : ''} ${flights.isUnderWay(id, queue) ? 'under-way' : ''}"
-        title=${[routing_key, redelivered && t('queues.redelivered')].filter(Boolean).join(', ') || nothing}
+        title=${[...(properties ?? [routing_key]), group && `JMSXGroupID=${group}`, redelivered && t('queues.redelivered')].filter(Boolean).join(', ') || nothing}
       >
-        <bdi>${kind ? '✓ ' : redelivered ? '↻ ' : ''}${text === null ? '…' : text || '␣'}</bdi>
+        <bdi>${kind ? '✓ ' : redelivered ? '↻ ' : ''}${text === null ? '…' : text || '␣'}</bdi
+        >${group ? html`<bdi class="qp-tag">${group}</bdi>` : ''}
       </li>`,
   )
 
@@ -74,7 +77,7 @@ export const exchangeCard = (drawing, exchange) =>
     { kind: 'exchange', name: exchange.name },
     {
       name: exchangeName(exchange.name),
-      facts: html`<small>${exchange.type}</small>`,
+      facts: html`<small>${drawing.jms ? t('queues.jms.topic') : exchange.type}</small>`,
       controls: drawing.parts.exchange?.(exchange),
     },
   )
@@ -83,10 +86,10 @@ export const exchangeCard = (drawing, exchange) =>
  * The keys of the bindings that lead to one card.
  * @param {Drawing} drawing @param {Binding[]} bindings @param {string} home the exchange beside which the card stands
  */
-export function keys({ picks, selected }, bindings, home) {
+export function keys({ picks, selected, jms }, bindings, home) {
   const key = (/** @type {Binding} */ binding) => {
     const [node, text] = [bindingNode(binding), keyText(binding)]
-    const route = `${exchangeName(binding.source)} → ${binding.destination}`
+    const route = jms ? binding.source : `${exchangeName(binding.source)} → ${binding.destination}`
     return html`<button
       type="button"
       class="qp-key ${binding.implicit || !text ? 'implicit' : ''} ${node === selected ? 'selected' : ''}"
@@ -95,7 +98,7 @@ export function keys({ picks, selected }, bindings, home) {
       @click=${picks({ kind: 'binding', binding })}
     >
       ${binding.source === home ? '' : html`<span class="qp-from" aria-hidden="true">${exchangeName(binding.source)}: </span>`}<bdi
-        >${text || t('queues.noKey')}</bdi
+        >${text || t(jms ? 'queues.jms.all' : 'queues.noKey')}</bdi
       ><span class="hidden"> (${route})</span>
     </button>`
   }
@@ -105,17 +108,24 @@ export function keys({ picks, selected }, bindings, home) {
   </div>`
 }
 
-/** @param {Drawing} drawing @param {import('./types.js').Queue} queue */
-export function queueCard(drawing, queue) {
-  const { name, type, ready, unacked, messages, dead_letter_exchange: deadLetters = null } = queue
-  const facts = html`${type === 'classic' ? '' : html`<small>${type}</small>`}
+/** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {boolean} isRead true if it has a consumer that runs */
+export function queueCard(drawing, queue, isRead) {
+  const { type, ready, unacked, messages, subscription, dead_letter_exchange: deadLetters = null } = queue
+  const [name, selection] = [queueName(queue), /** @type {const} */ ({ kind: 'queue', name: queue.name })]
+  if (queue.hasEnded)
+    return html`<div class="pic-client qp-queue qp-ended" data-node=${nodeOf('queue', queue.name)}>
+      <small>${t('queues.jms.ended')}</small>
+    </div>`
+  const role = !subscription ? 'queue' : subscription.name === null ? 'subscription' : 'durable'
+  const facts = html`${type !== 'classic' ? html`<small>${type}</small>` : drawing.jms ? html`<small>${t(`queues.jms.${role}`)}</small>` : ''}
+    ${role === 'durable' && !isRead ? html`<small class="qp-offline">${t('queues.jms.offline')}</small>` : ''}
     <small data-ready=${ready}>${t('queues.ready', { count: ready })}</small>
     ${unacked ? html`<small>${t('queues.unacked', { count: unacked })}</small>` : ''}`
   const body = html`<ol class="pic-received qp-ready" aria-label=${t('queues.readyIn', { name })}>
-      ${cells(drawing, name, messages)}
+      ${cells(drawing, queue.name, messages)}
     </ol>
     ${deadLetters === null ? '' : html`<small class="qp-dead">${t('queues.deadLettersTo', { exchange: exchangeName(deadLetters) })}</small>`}`
-  return card(drawing, { kind: 'queue', name }, { name, facts, body, controls: drawing.parts.queue?.(queue) })
+  return card(drawing, selection, { name, facts, body, controls: drawing.parts.queue?.(queue) })
 }
 
 /** @param {Drawing} drawing @param {import('./types.js').Consumer} consumer @param {string} name */
@@ -123,7 +133,14 @@ export function consumerCard(drawing, consumer, name) {
   const { id, queue, state, prefetch, no_ack, active, unacked, messages, done = [] } = consumer
   const holds = prefetch ? t('queues.holds', { count: unacked, prefetch }) : t('queues.unacked', { count: unacked })
   const facts = html`<small>${!active ? t('queues.standby') : no_ack ? t('queues.noAck') : holds}</small>`
+  const { selector, groups = 0, groupNames = [] } = consumer
+  const owned =
+    groupNames.length === groups
+      ? t('queues.jms.groupNames', { count: groups, names: groupNames.join(', ') })
+      : t('queues.jms.groups', { count: groups })
   const body = html`<div class="qp-deliveries">
+    ${selector ? html`<code class="qp-selector" title=${selector}><span class="hidden">${t('queues.jms.selector')}: </span><bdi>${selector}</bdi></code>` : ''}
+    ${groups ? html`<small class="qp-owned" data-groups=${groups}>${owned}</small>` : ''}
     <ol class="pic-received" aria-label=${t('picture.received', { name })}>
       ${cells(drawing, queue, messages)}${cells(drawing, queue, done, 'done')}
     </ol>

@@ -1,6 +1,7 @@
 // Flies the events of the trace through the picture of queues. The steps of one message follow each other.
 import { t } from '../../../i18n/index.js'
 import { isStill } from '../lines.js'
+import { isScheduled, topicOf } from './jms.js'
 import { bindingNode, nodeOf, takes } from './layout.js'
 import { curve, measure, middle, pointOn } from './lines.js'
 
@@ -46,7 +47,8 @@ export class Flights {
     const known = this.#trips.get(event.type === 'routed' ? (event.cause ?? event.message) : event.message)
     if (this.#flying.size >= MESSAGES_MAX && !(known && this.#flying.has(known))) return
     const trip = this.#trip(event.message)
-    if (event.type === 'routed') return this.#routed(trip, event, ms)
+    if (event.type === 'routed')
+      return this.#picture.scene.jms ? this.#sent(trip, event, ms) : this.#routed(trip, event, ms)
     const { queue } = event
     const [node, holder] = [nodeOf('queue', queue), trip.holders.get(queue) ?? this.#holder(event.message, queue)]
     const fly = (/** @type {string[]} */ nodes, kind = '') =>
@@ -95,6 +97,43 @@ export class Flights {
       const copy = (/** @type {string} */ queue) =>
         this.#fly(wayTo(nodeOf('queue', queue), exchanges), { text, kind: picture.colourOf(queue), ms: ms * 1.6 })
       return Promise.all(drawn.slice(0, STEPS_MAX).map(copy))
+    })
+  }
+
+  /** As `#routed`, for JMS. @param {Trip} trip @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number} ms */
+  #sent(trip, event, ms) {
+    const { connection, cause, text, queues } = event
+    trip.text = text
+    const picture = this.#picture
+    const { diedIn, steps } = (cause !== null && this.#trips.get(cause)) || {}
+    const from =
+      diedIn !== undefined
+        ? nodeOf('queue', diedIn)
+        : cause !== null
+          ? 'scheduler'
+          : nodeOf('producer', connection ?? '')
+    const [topic, kind] = [topicOf(event), diedIn === undefined ? 'qp-sent' : 'lost']
+    return this.#step(trip, queues, steps?.get(diedIn ?? ''), async () => {
+      // The next time of a schedule has no way to go.
+      if (isScheduled(event)) return cause === null && this.#fly([from, 'scheduler'], { text, kind, ms })
+      const node = topic ? nodeOf('exchange', topic) : nodeOf('queue', event.routingKey)
+      await this.#fly([from, node], { text, kind, ms })
+      if (!topic) return
+      if (!queues.length) {
+        this.#note(node, () => t('queues.jms.unwanted'))
+        return this.#fly([node], { text: `✕ ${text}`, kind: 'lost', ms: ms * 2 })
+      }
+      const copy = (/** @type {string} */ queue) => {
+        const to = nodeOf('queue', queue)
+        const keys = picture.bindingsTo(to).filter(({ source }) => source === topic)
+        return this.#fly([node, ...keys.map(bindingNode), to], { text, kind: picture.colourOf(queue), ms: ms * 1.6 })
+      }
+      return Promise.all(
+        queues
+          .filter((queue) => picture.draws(queue))
+          .slice(0, STEPS_MAX)
+          .map(copy),
+      )
     })
   }
 

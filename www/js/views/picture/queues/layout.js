@@ -1,4 +1,5 @@
 // Which parts of a scene are drawn, and in which rows. Each queue has a row, beside the first exchange that is bound to it.
+import { DEAD_LETTER_QUEUE, queueName } from './jms.js'
 
 /**
  * @typedef {import('./types.js').Scene} Scene
@@ -30,6 +31,11 @@ export function groupBy(items, keyOf) {
   return groups
 }
 
+/** @param {Queue} a @param {Queue} b */
+const inOrder = (a, b) =>
+  Number(a.name === DEAD_LETTER_QUEUE) - Number(b.name === DEAD_LETTER_QUEUE) ||
+  queueName(a).localeCompare(queueName(b), 'en', { numeric: true })
+
 /** The scene's bindings, and the routes that need none. @param {Scene} scene @returns {Binding[]} */
 function routesOf({ bindings, queues, exchanges }) {
   const bound = new Set(bindings.map(targetOf))
@@ -60,7 +66,9 @@ export function layoutOf(scene, filter, inUse) {
   const matches = (/** @type {string} */ name) => name.toLowerCase().includes(wanted)
   const into = (/** @type {string} */ kind, /** @type {string} */ name) => incoming.get(nodeOf(kind, name)) ?? []
   const queues = scene.queues.filter(
-    ({ name }) => matches(name) || into('queue', name).some((one) => matches(one.source) || matches(one.routing_key)),
+    (queue) =>
+      matches(queueName(queue)) ||
+      into('queue', queue.name).some((one) => matches(one.source) || matches(one.routing_key)),
   )
 
   const deadLetters = new Set(queues.map((queue) => queue.dead_letter_exchange))
@@ -74,7 +82,7 @@ export function layoutOf(scene, filter, inUse) {
     (matches(name) && (outgoing.has(name) || into('exchange', name).length > 0 || !/^(amq\.|$)/.test(name)))
   // Messages flow downwards: first the exchanges that only producers publish to, last those of dead letters.
   const rank = (/** @type {Exchange} */ { name }) =>
-    name && deadLetters.has(name) ? 3 : !name ? 2 : Math.sign(into('exchange', name).length)
+    name && deadLetters.has(name) ? 3 : !name ? (scene.jms ? -1 : 2) : Math.sign(into('exchange', name).length)
   const exchanges = [{ name: '', type: 'direct' }, ...scene.exchanges.filter(({ name }) => name)]
     .filter(isShown)
     .sort((a, b) => rank(a) - rank(b))
@@ -85,7 +93,7 @@ export function layoutOf(scene, filter, inUse) {
     const bound = outgoing.get(exchange.name)?.filter((one) => one.destination_type === 'queue') ?? []
     const own = [...new Set(bound.flatMap(({ destination }) => unplaced.get(destination) ?? []))]
     for (const { name } of own) unplaced.delete(name)
-    const drawn = own.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })).slice(0, room)
+    const drawn = own.sort(inOrder).slice(0, room)
     room -= drawn.length
     return { exchange, queues: drawn, isLeftOut: own.length > 0 && drawn.length === 0 }
   })

@@ -10,6 +10,7 @@ import { View } from '../../../kit/view.js'
 import { laneClass } from '../names.js'
 import { KEYS_MAX, consumerCard, exchangeCard, keys, producerCard, queueCard } from './cards.js'
 import { Flights } from './flights.js'
+import { isAdvisory, isScheduled, topicOf, withEndedSubscriptions } from './jms.js'
 import { DRAWN_MAX, bindingNode, groupBy, layoutOf, nodeOf, targetOf } from './layout.js'
 import { drawLines } from './lines.js'
 
@@ -21,6 +22,7 @@ await addTexts('queues')
  * @typedef {import('./types.js').Scene} Scene
  * @typedef {import('./types.js').Selection} Selection
  * @typedef {import('./cards.js').Drawing} Drawing
+ * @typedef {{ exchange?: string, queue?: string }} Target
  */
 
 /** With more queues than these, the cards are smaller, and there is a filter. */
@@ -41,7 +43,7 @@ export class QueuePicture extends View {
   #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()))
   #isNarrow = false
   #layout = layoutOf(EMPTY_SCENE, '', [])
-  /** The exchange to which each connection has last published. @type {Map<number, string>} */ #published = new Map()
+  /** Where each connection has last published. @type {Map<number, Target>} */ #published = new Map()
   /** The colour of each drawn queue. It stays while others come and go. @type {Map<string, number>} */ #colours =
     new Map()
   #nextColour = 0
@@ -73,10 +75,14 @@ export class QueuePicture extends View {
    * @param {import('./types.js').TraceEvent[]} events @param {number} [ms] for the way from one card to the next
    */
   play(events, ms = 550) {
-    const flown = events.slice(0, EVENTS_MAX)
-    for (const event of flown)
-      if (event.type === 'routed' && this.producers.some(({ connection }) => connection === event.connection))
-        this.#published.set(Number(event.connection), event.exchanges[0] ?? '')
+    const { jms } = this.scene
+    const flown = events.slice(0, EVENTS_MAX).filter((event) => !isAdvisory(event))
+    for (const event of flown) {
+      if (event.type !== 'routed' || !this.producers.some(({ connection }) => connection === event.connection)) continue
+      const exchange = jms ? topicOf(event) : (event.exchanges[0] ?? '')
+      if (!jms || !isScheduled(event))
+        this.#published.set(Number(event.connection), jms && !exchange ? { queue: event.routingKey } : { exchange })
+    }
     return Promise.all(flown.map((event) => this.flights.play(event, ms)))
   }
 
@@ -127,9 +133,9 @@ export class QueuePicture extends View {
         : nodeOf(one.kind, 'id' in one ? one.id : one.name)
   }
 
-  /** @param {import('./types.js').Producer} producer */
-  #exchangeOf({ exchange, connection }) {
-    return exchange ?? this.#published.get(connection)
+  /** @param {import('./types.js').Producer} producer @returns {Target} */
+  #targetOf({ exchange, queue, connection }) {
+    return (exchange ?? queue) === undefined ? (this.#published.get(connection) ?? {}) : { exchange, queue }
   }
 
   #resized() {
@@ -140,8 +146,8 @@ export class QueuePicture extends View {
 
   willUpdate() {
     if (!this.hasUpdated) this.#isNarrow = this.clientWidth < this.narrowPx
-    const inUse = this.producers.map((one) => this.#exchangeOf(one))
-    this.#layout = layoutOf(this.scene, this.filter, inUse)
+    const inUse = this.producers.map((one) => this.#targetOf(one).exchange)
+    this.#layout = layoutOf(this.scene.jms ? withEndedSubscriptions(this.scene) : this.scene, this.filter, inUse)
     this.#consumers = groupBy(this.scene.consumers, ({ queue }) => queue)
     // Many queues have the colours of their exchanges.
     const colour = (/** @type {string} */ name, /** @type {number} */ group) =>
@@ -153,17 +159,17 @@ export class QueuePicture extends View {
 
   render() {
     const { scene, parts, flights } = this
-    const { state = 'running' } = scene
+    const { state = 'running', jms } = scene
     /** @type {Drawing} */
     const drawing = {
-      ...{ parts, flights, selected: this.#selected },
+      ...{ parts, flights, jms, selected: this.#selected },
       picks: (detail) => () => this.dispatchEvent(new CustomEvent('pick', { detail })),
     }
     const title = (/** @type {string} */ column, /** @type {string} */ text, /** @type {unknown} */ controls) =>
       html`<div class="pic-title qp-of-${column}">${term(column, text)}${controls}</div>`
     const labels = new Map(scene.connections.map(({ id, label }) => [id, label]))
     return html`<div
-      class="pic qp ${this.#isLarge ? 'large' : ''} ${this.#isNarrow ? 'narrow' : ''}"
+      class="pic qp ${this.#isLarge ? 'large' : ''} ${this.#isNarrow ? 'narrow' : ''} ${jms ? 'jms' : ''}"
       ${css({ '--height': String(this.#height()) })}
     >
       <svg class="pic-lines" aria-hidden="true"></svg>
@@ -174,10 +180,10 @@ export class QueuePicture extends View {
         <span
           ><b>${t('queues.server')}</b> ${state === 'running' ? '' : html`<em>${t(`queues.state.${state}`)}</em>`}</span
         >
+        ${jms ? html`<small class="qp-scheduled ${scene.scheduled ? '' : 'none'}" data-node="scheduler">${scene.scheduled ? t('queues.jms.scheduled', { count: scene.scheduled }) : ''}</small>` : ''}
         ${this.#filter()} ${parts.server?.()}
       </div>
-      ${title('exchange', t('queues.exchanges'), parts.exchanges?.())}
-      ${title('queue', t('queues.queues'), parts.queues?.())}
+      ${jms ? html`<div class="pic-title qp-of-exchange">${t('queues.jms.destinations')}${parts.queues?.()}</div>` : [title('exchange', t('queues.exchanges'), parts.exchanges?.()), title('queue', t('queues.queues'), parts.queues?.())]}
       <div class="pic-title qp-of-consumer">${t('picture.consumers')}${parts.consumers?.()}</div>
       <div class="qp-groups">
         ${repeat(
@@ -185,9 +191,13 @@ export class QueuePicture extends View {
           ({ exchange }) => exchange.name,
           ({ exchange, queues }) =>
             html`<div class="qp-group" ${css({ '--rows': String(queues.length || 1) })}>
-              <div class="qp-source">
-                ${keys(drawing, this.bindingsTo(nodeOf('exchange', exchange.name)), exchange.name)}${exchangeCard(drawing, exchange)}
-              </div>
+              ${
+                jms && !exchange.name
+                  ? ''
+                  : html`<div class="qp-source">
+                      ${keys(drawing, this.bindingsTo(nodeOf('exchange', exchange.name)), exchange.name)}${exchangeCard(drawing, exchange)}
+                    </div>`
+              }
               ${repeat(
                 queues,
                 ({ name }) => name,
@@ -205,8 +215,11 @@ export class QueuePicture extends View {
   #row(drawing, queue, home, labels) {
     const consumers = this.#consumers.get(queue.name) ?? []
     const more = consumers.length - CONSUMERS_MAX
-    return html`<div class="qp-row ${this.colourOf(queue.name)}">
-      ${keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)), home)} ${queueCard(drawing, queue)}
+    const isRead = consumers.some(({ state = 'running' }) => state === 'running')
+    const isDirect = drawing.jms && !home
+    return html`<div class="qp-row ${this.colourOf(queue.name)} ${isDirect ? 'direct' : ''}">
+      ${isDirect || queue.hasEnded ? '' : keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)), home)}
+      ${queueCard(drawing, queue, isRead)}
       <div class="qp-consumers">
         ${repeat(
           consumers.slice(0, CONSUMERS_MAX),
@@ -272,12 +285,15 @@ export class QueuePicture extends View {
       }
     }
     for (const producer of this.producers) {
-      const exchange = this.#exchangeOf(producer)
-      if (exchange !== undefined) add('writes', nodeOf('producer', producer.connection), nodeOf('exchange', exchange))
+      const { exchange, queue } = this.#targetOf(producer)
+      const from = nodeOf('producer', producer.connection)
+      if (queue !== undefined) add('writes', from, nodeOf('queue', queue))
+      else if (exchange !== undefined) add('writes', from, nodeOf('exchange', exchange))
     }
     for (const { exchange } of this.#layout.groups) addBindings(nodeOf('exchange', exchange.name))
-    for (const { name, dead_letter_exchange: deadLetters = null } of this.#queues) {
+    for (const { name, dead_letter_exchange: deadLetters = null, hasEnded } of this.#queues) {
       const [node, colour] = [nodeOf('queue', name), this.colourOf(name)]
+      if (hasEnded) continue
       addBindings(node, colour)
       if (deadLetters !== null) add('dead', node, nodeOf('exchange', deadLetters))
       for (const { id, state = 'running' } of this.#consumers.get(name)?.slice(0, CONSUMERS_MAX) ?? [])

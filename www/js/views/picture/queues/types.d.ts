@@ -1,4 +1,5 @@
 // What the picture of queues draws: the answer of `GET /api/tabmq/scene/VHOST`, and what a view may add to it.
+// `GET /api/tabmq/jms/scene` has the same form with `jms`: its exchanges are topics, and its bindings' keys are selectors.
 
 export interface Message {
   id: number
@@ -6,12 +7,17 @@ export interface Message {
   /** The beginning of the body; null if the body is not in memory. */
   text: string | null
   redelivered?: boolean
+  /** JMS: its JMSXGroupID, and its first properties as `name=value`. */
+  group?: string | null
+  properties?: string[]
 }
 
 export interface Exchange {
   name: string
   type: string
   alternate_exchange?: string | null
+  /** JMS: the messages that were sent to the topic since the server started. */
+  enqueued?: number
 }
 
 export interface Binding {
@@ -24,6 +30,14 @@ export interface Binding {
   implicit?: 'default' | 'alternate'
 }
 
+export interface Subscription {
+  client_id: string
+  /** Null unless it is durable. */
+  name: string | null
+  topics: string[]
+  selector: string | null
+}
+
 export interface Queue {
   name: string
   type: string
@@ -34,6 +48,14 @@ export interface Queue {
   dead_letter_exchange: string | null
   dead_letter_routing_key: string | null
   messages: Message[]
+  /** JMS: set if the queue is a subscription to topics. */
+  subscription?: Subscription | null
+  /** JMS: counts since the server started. */
+  enqueued?: number
+  dispatched?: number
+  dequeued?: number
+  /** From the picture: the place of a subscription that has ended with its consumer. */
+  hasEnded?: boolean
 }
 
 export interface Consumer {
@@ -46,6 +68,13 @@ export interface Consumer {
   active: boolean
   unacked: number
   messages: Message[]
+  /** JMS: the selector of a queue's consumer, and the number of message groups that it owns. */
+  selector?: string | null
+  groups?: number
+  /** From a view: the names of those groups. */
+  groupNames?: string[]
+  /** From a view: the topic of a subscriber. With it, the subscriber is drawn even if the scene lacks its `queue`. */
+  topic?: string
   /** From a view: its name, instead of that of its connection. */
   label?: string
   /** From a view, for a consumer that the server does not have: `crashed`, `stopped` or `starting`. */
@@ -55,6 +84,9 @@ export interface Consumer {
 }
 
 export interface Scene {
+  jms?: boolean
+  /** JMS: the number of scheduled messages. */
+  scheduled?: number
   exchanges: Exchange[]
   bindings: Binding[]
   queues: Queue[]
@@ -69,6 +101,8 @@ export interface Producer {
   label: string
   /** The exchange to which its line leads. By default, the one to which it has last published. */
   exchange?: string
+  /** JMS: the queue to which its line leads. For a topic, use `exchange`. */
+  queue?: string
   /** `crashed`, `stopped` or `starting`; `running` by default. */
   state?: string
   /** A template instead of its card. */
