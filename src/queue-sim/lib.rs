@@ -1,6 +1,7 @@
-//! The queue server and AMQP clients in the simulator's world.
+//! The queue server and its clients in the simulator's world.
 //!
-//! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an AMQP client. `kafka`: Kafka's clients.
+//! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an AMQP client. `stomp`: a STOMP client.
+//!   `kafka`: Kafka's clients.
 //! - `harness`: all of these for tests. `simulation`: seeded runs with faults and invariants.
 
 // Unit tests run natively only.
@@ -13,8 +14,10 @@ mod kafka;
 pub mod methods;
 mod process;
 pub mod simulation;
+mod stomp;
 
 pub use client::{AmqpClient, Login, Received};
 pub use harness::{CHANNEL, Delivered, Harness, Peer};
 pub use host::{Heard, Host, ServerId};
+pub use stomp::StompClient;
 pub use tabmq_amqp::method::Method;

@@ -6,6 +6,7 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_selector::Selector;
 
 use crate::entry::Entry;
+use crate::mutation::{Mutation, mutated};
 use crate::{ConsumerId, MessageId};
 
 /// A consumer remembers this many entries that have come back behind it. With more it goes back to the first.
@@ -53,7 +54,7 @@ impl Search {
 
     /// An entry is ready again.
     pub fn returned(&mut self, entry: &Entry) {
-        if entry.message.0 < self.from(entry.level) {
+        if entry.message.0 < self.from(entry.level) && !mutated(Mutation::ReturnedNotSearchedAgain) {
             self.again.insert((entry.level, entry.message.0));
         }
         if self.again.len() > AGAIN_MAX {
@@ -108,7 +109,7 @@ impl Groups {
             return true;
         };
         group.passed = group.passed.max(entry.message);
-        false
+        mutated(Mutation::GroupsIgnored)
     }
 
     /// A consumer takes an entry that `allow` has let it. `takes_all`: no earlier entry of the group can still be ready.

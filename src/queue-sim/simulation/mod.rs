@@ -1,15 +1,17 @@
-//! Seeded runs of the queue server with AMQP clients, under the faults of Kafka's simulator and some of its own.
+//! Seeded runs of the queue server with AMQP and STOMP clients, under the faults of Kafka's simulator and some of its own.
 //! `docs/SIMULATOR.md` is the guide.
 //!
 //! - `plan`: what a seed draws, with `layout` (the queues) and `fault`.
 //! - `workload`: the clients, each a `publisher`, a `consumer` or the `declarer`, on a `link`. `servers`: starts and ends servers.
 //! - `ledger`: what the clients have sent and seen. `invariants`: the rules that must hold, one file each.
+//! - `jms`: the STOMP clients, with a ledger and rules of their own.
 //! - `run`: one seed from beginning to end. `shrink`: removes the faults that a failure does not need.
 
 mod consumer;
 mod declarer;
 mod fault;
 mod invariants;
+mod jms;
 mod layout;
 mod ledger;
 mod link;

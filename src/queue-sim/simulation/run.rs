@@ -12,6 +12,7 @@ use tabmq_sim::invariants::{Checked, Checker, Violation, metadata_caught_up};
 use tabmq_sim::{Affected, Schedule, World};
 
 use super::invariants::{journal_matches_memory, length_limit, progress};
+use super::jms;
 use super::layout::{SOURCE, SOURCE_PARTITIONS};
 use super::link::Phase;
 use super::plan::Plan;
@@ -32,7 +33,7 @@ const TURNS_MAX: u64 = 20_000;
 pub struct Outcome {
     /// The number of events of brokers and their networks.
     pub events: u64,
-    /// A hash of these events, and of all bytes that AMQP clients got.
+    /// A hash of these events, and of all bytes that clients of queues got.
     pub digest: u64,
     /// The run's duration in virtual time.
     pub duration: Duration,
@@ -78,6 +79,7 @@ struct Run<'a> {
     host: Host,
     admin: KafkaClient<Admin>,
     workload: Workload,
+    jms: jms::Workload,
     servers: Servers,
     schedule: Schedule,
     checker: Checker,
@@ -111,6 +113,7 @@ impl<'a> Run<'a> {
             host,
             admin: kafka::admin(&world),
             workload: Workload::new(plan, &world, is_traced),
+            jms: jms::Workload::new(plan.seed(), plan.body_bytes),
             servers: Servers::default(),
             schedule: Schedule::new(Vec::new(), world.now()),
             checker: Checker::default(),
@@ -133,7 +136,8 @@ impl<'a> Run<'a> {
             self.reload()?;
         }
         self.phase(Phase::Drain, |run| progress::drained(&run.host, &run.workload.judge.ledger))?;
-        self.workload.judge.at_the_end(self.host.newest())
+        self.workload.judge.at_the_end(self.host.newest())?;
+        self.jms.at_the_end()
     }
 
     fn set_up(&mut self) -> Checked {
@@ -173,7 +177,7 @@ impl<'a> Run<'a> {
         self.schedule = Schedule::new(faults, begin);
         self.schedule.start(begin);
         self.servers.schedule(begin, &self.plan.faults);
-        self.workload.begin(Phase::Work, &mut self.host);
+        self.begin(Phase::Work);
         let end = begin + self.plan.cluster.span;
         self.until("the faults end", |run| {
             let is_over =
@@ -228,12 +232,17 @@ impl<'a> Run<'a> {
         }
     }
 
+    fn begin(&mut self, phase: Phase) {
+        self.workload.begin(phase, &mut self.host);
+        self.jms.begin(phase, &mut self.host, &mut self.workload.judge);
+    }
+
     /// Begins a phase, and runs until no client waits and `is_done`.
     fn phase(&mut self, phase: Phase, is_done: impl Fn(&Self) -> Result<(), String>) -> Checked {
-        self.workload.begin(phase, &mut self.host);
+        self.begin(phase);
         self.until(&format!("the phase {phase:?} ends"), |run| {
             is_done(run)?;
-            run.workload.waits_for().map_or(Ok(()), Err)
+            run.workload.waits_for().or_else(|| run.jms.waits_for()).map_or(Ok(()), Err)
         })
     }
 
@@ -260,8 +269,15 @@ impl<'a> Run<'a> {
 
     /// Runs the next event, and checks it. Returns false if there is none until `until`.
     fn step(&mut self, until: Instant) -> Result<bool, Violation> {
-        let Self { world, host, workload, admin, servers, schedule, .. } = self;
-        let due = [host.next_at(), workload.next_at(), admin.wake_at, servers.next_at(), schedule.next_at()];
+        let Self { world, host, workload, jms, admin, servers, schedule, .. } = self;
+        let due = [
+            host.next_at(),
+            workload.next_at(),
+            jms.next_at(),
+            admin.wake_at,
+            servers.next_at(),
+            schedule.next_at(),
+        ];
         let due = due.into_iter().flatten().min().filter(|at| *at <= until);
         let has_stepped = world.step(due.unwrap_or(until).max(world.now()));
         workload.judge.ledger.now = world.now();
@@ -276,6 +292,7 @@ impl<'a> Run<'a> {
             if workload.next_at().is_some_and(|at| at <= world.now()) {
                 workload.act(world, host);
             }
+            jms.act(host, &mut workload.judge);
             host.wake(world);
         }
         self.hear();
@@ -290,9 +307,13 @@ impl<'a> Run<'a> {
                     let checksum = u64::from(tabmq_protocol::checksum::crc32c(&bytes));
                     self.digest =
                         (self.digest ^ checksum).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23);
+                    self.jms.hear(socket, Some(&bytes), &mut self.host, &mut self.workload.judge);
                     self.workload.receive(socket, bytes, &mut self.host);
                 }
-                Heard::Closed(socket) => self.workload.closed(socket),
+                Heard::Closed(socket) => {
+                    self.jms.hear(socket, None, &mut self.host, &mut self.workload.judge);
+                    self.workload.closed(socket);
+                }
                 Heard::State(id, state) => self.servers.changed(id, &state, &mut self.workload.judge),
                 Heard::Response(..) | Heard::Event(..) => {}
             }

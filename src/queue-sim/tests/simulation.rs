@@ -7,7 +7,7 @@ use tabmq_queue_sim::simulation::{Plan, run, run_and_trace, shrink};
 use tabmq_queues::mutation::{Mutation, switch_on};
 
 /// Each known bug, and an invariant that must report it.
-const KNOWN_BUGS: [(Mutation, &str); 12] = [
+const KNOWN_BUGS: [(Mutation, &str); 16] = [
     (Mutation::ConfirmBeforeCommit, "confirmed_kept"),
     (Mutation::DeliverBeforeCommit, "confirmed_kept"),
     (Mutation::AckNotStored, "acks_are_final"),
@@ -20,6 +20,10 @@ const KNOWN_BUGS: [(Mutation, &str); 12] = [
     (Mutation::JournalAcksOne, "confirmed_kept"),
     (Mutation::LoadBeforeFence, "fenced_confirms_nothing"),
     (Mutation::TimeoutMeansCommitted, "confirmed_kept"),
+    (Mutation::ReturnedNotSearchedAgain, "progress"),
+    (Mutation::GroupsIgnored, "groups_hold"),
+    (Mutation::UnreadMessageSelected, "selectors_hold"),
+    (Mutation::ScheduleKeptAfterFiring, "content_intact"),
 ];
 /// Each known bug shows within so many seeds.
 const SEEDS_MAX: u64 = 600;
@@ -36,6 +40,12 @@ fn the_first_seeds_keep_all_invariants() {
         reached.extend(outcome.reached.into_keys());
     }
     for situation in [
+        "STOMP: a transaction's result",
+        "STOMP: dead letter",
+        "STOMP: delivered in a group",
+        "STOMP: delivered to a durable subscription",
+        "STOMP: repeated by a schedule",
+        "STOMP: selected",
         "ack stored",
         "dead: expired",
         "dead: maxlen",

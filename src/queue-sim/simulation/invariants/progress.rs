@@ -3,8 +3,10 @@
 
 use tabmq_queue_server::State;
 use tabmq_queues::Queues;
+use tabmq_queues::jms::SCHEDULER;
 
 use crate::Host;
+use crate::simulation::jms;
 use crate::simulation::layout::{DELAYED, Kind};
 use crate::simulation::ledger::{Fate, Ledger, Number};
 
@@ -16,7 +18,8 @@ pub(in crate::simulation) fn settled(host: &Host) -> Result<&Queues, String> {
     if let Some(offset) = queues.wanted_offset() {
         return Err(format!("the server reads the journal at {offset}"));
     }
-    let delayed = queues.exchange("/", DELAYED).map_or(0, |exchange| exchange.delayed);
+    let delayed: u64 =
+        [DELAYED, SCHEDULER].iter().filter_map(|name| Some(queues.exchange("/", name)?.delayed)).sum();
     match (queues.uncommitted_bytes(), delayed) {
         (0, 0) => Ok(queues),
         (bytes, _) => Err(format!("{bytes} bytes are not committed, and {delayed} messages are delayed")),
@@ -38,6 +41,7 @@ pub(in crate::simulation) fn at_rest(host: &Host) -> Result<(), String> {
 /// Each queue is empty, and each confirmed record of a Kafka topic was delivered.
 pub(in crate::simulation) fn drained(host: &Host, ledger: &Ledger) -> Result<(), String> {
     let queues = settled(host)?;
+    jms::drained(queues)?;
     let planned = &ledger.layout.queues;
     for queue in planned.iter().filter(|queue| queue.kind != Kind::Stream) {
         if let Some(view) = queues.queue("/", &queue.name).filter(|view| view.ready + view.unacked > 0) {

@@ -7,6 +7,7 @@ use crate::calls::dispatch::{ROUTED_ON_MAX, outgoing};
 use crate::entry::{Entry, QueueId};
 use crate::id_map::IdMap;
 use crate::jms::fields;
+use crate::mutation::{Mutation, mutated};
 use crate::queue::Selection;
 use crate::session::{ConsumerKind, Outgoing, Pending};
 use crate::settings::QueueType;
@@ -248,6 +249,9 @@ fn selects(
 ) -> Option<bool> {
     let Some(selector) = selector else { return Some(true) };
     let id = entry.message;
+    if mutated(Mutation::UnreadMessageSelected) && store.message(id).is_none() {
+        return Some(true);
+    }
     if store.message(id).is_none() && !selection.reads.contains(&id) {
         selection.reads.push(id);
         store.lease(id);

@@ -10,6 +10,7 @@ use crate::calls::publish::{Origin, Placed, check_body};
 use crate::entry::{Entry, QueueId};
 use crate::jms::schedule::Schedule;
 use crate::jms::{Address, AddressKind, VHOST, fields};
+use crate::mutation::{Mutation, mutated};
 use crate::queue::Role;
 use crate::vhost::Route;
 use crate::{DropReason, Error, Message, Queues, SessionId};
@@ -122,6 +123,7 @@ impl Queues {
             .filter(|_| firing.jobs.is_empty())
         {
             Some(appending) => appending.origin = Some((scheduler, *entry)),
+            None if mutated(Mutation::ScheduleKeptAfterFiring) => {}
             None => self.store.remove_entry(scheduler, entry),
         }
         self.store.journal.end();

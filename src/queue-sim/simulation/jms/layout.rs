@@ -1,0 +1,78 @@
+//! The destinations of the STOMP clients, and their consumers.
+
+use tabmq_queues::jms::{Address, DEAD_LETTER_QUEUE};
+
+/// A queue or a durable subscription.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Place {
+    /// It has selectors, schedules and rejections.
+    Work,
+    Grouped,
+    AllNews,
+    RedNews,
+    /// What consumers of `Work` send in the transactions of their acks.
+    Results,
+    Dead,
+}
+
+impl Place {
+    /// Where a consumer subscribes.
+    pub(super) fn source(self) -> &'static str {
+        match self {
+            Self::AllNews => "/topic/jms.news.>",
+            Self::RedNews => "/topic/jms.*.today",
+            _ => self.destination(),
+        }
+    }
+
+    /// Where a producer sends to.
+    pub(super) fn destination(self) -> &'static str {
+        match self {
+            Self::Work => "/queue/jms.work",
+            Self::Grouped => "/queue/jms.grouped",
+            Self::AllNews | Self::RedNews => "/topic/jms.news.today",
+            Self::Results => "/queue/jms.results",
+            Self::Dead => "/queue/ActiveMQ.DLQ",
+        }
+    }
+
+    pub(super) fn is_subscription(self) -> bool {
+        matches!(self, Self::AllNews | Self::RedNews)
+    }
+}
+
+/// A consumer.
+#[derive(Debug)]
+pub(super) struct Reader {
+    pub(super) place: Place,
+    /// If it has a selector: true for the red messages, false for the others.
+    pub(super) wants_red: Option<bool>,
+}
+
+impl Reader {
+    pub(super) fn selector(&self) -> Option<&'static str> {
+        self.wants_red.map(|wants_red| {
+            if wants_red { "colour = 'red'" } else { "NOT (colour LIKE 'r_d') AND number >= 0" }
+        })
+    }
+}
+
+pub(super) static READERS: [Reader; 10] = [
+    Reader { place: Place::Work, wants_red: Some(true) },
+    Reader { place: Place::Work, wants_red: Some(true) },
+    Reader { place: Place::Work, wants_red: Some(false) },
+    Reader { place: Place::Grouped, wants_red: None },
+    Reader { place: Place::Grouped, wants_red: None },
+    Reader { place: Place::Grouped, wants_red: None },
+    Reader { place: Place::AllNews, wants_red: None },
+    Reader { place: Place::RedNews, wants_red: Some(true) },
+    Reader { place: Place::Results, wants_red: None },
+    Reader { place: Place::Dead, wants_red: None },
+];
+
+/// The group that its producers end now and then. The others keep their owners.
+pub(super) const ENDING_GROUP: u64 = 3;
+
+pub(super) fn is_own(queue: &str) -> bool {
+    queue.starts_with("jms.") || queue.starts_with(Address::SUBSCRIPTION) || queue == DEAD_LETTER_QUEUE
+}

@@ -1,0 +1,92 @@
+//! The STOMP clients of a run. They share the servers and the faults with the AMQP clients, and have destinations of their own.
+//!
+//! - `layout`: the destinations and their consumers. `client`: what a producer or a consumer does. `ledger`: what they have sent and
+//!   seen, and the rules for that.
+
+mod client;
+mod layout;
+mod ledger;
+
+use tabmq_base::rng::Rng;
+use tabmq_base::time::Instant;
+use tabmq_queue_server::SocketId;
+use tabmq_queues::Queues;
+use tabmq_sim::invariants::Checked;
+
+use super::invariants::Judge;
+use super::link::Phase;
+use crate::Host;
+use client::{Client, Context};
+use ledger::Ledger;
+
+const PRODUCERS: usize = 2;
+
+/// See the file's head.
+pub(super) struct Workload {
+    clients: Vec<Client>,
+    ledger: Ledger,
+    rng: Rng,
+    phase: Phase,
+}
+
+impl Workload {
+    pub(super) fn new(seed: u64, body_bytes: u64) -> Self {
+        let mut rng = Rng::new(seed ^ 0x5704_9b1d);
+        let roles = [None; PRODUCERS].into_iter().chain(layout::READERS.iter().map(Some));
+        let clients = roles.map(|reader| Client::new(reader, body_bytes, &mut rng)).collect();
+        Self { clients, ledger: Ledger::default(), rng, phase: Phase::Rest }
+    }
+
+    /// Begins a phase. Before `Rest` all clients close their sockets.
+    pub(super) fn begin(&mut self, phase: Phase, host: &mut Host, judge: &mut Judge) {
+        self.phase = phase;
+        self.each(host, judge, Client::begin);
+    }
+
+    /// When `act` is due.
+    pub(super) fn next_at(&self) -> Option<Instant> {
+        self.clients.iter().filter_map(|client| client.next_at(self.phase)).min()
+    }
+
+    pub(super) fn act(&mut self, host: &mut Host, judge: &mut Judge) {
+        self.each(host, judge, Client::act);
+    }
+
+    /// Bytes have reached a socket; with `None`, the server has closed it.
+    pub(super) fn hear(
+        &mut self,
+        socket: SocketId,
+        bytes: Option<&[u8]>,
+        host: &mut Host,
+        judge: &mut Judge,
+    ) {
+        self.each(host, judge, |client, context| client.hear(socket, bytes, context));
+    }
+
+    /// What a client still waits for in this phase.
+    pub(super) fn waits_for(&self) -> Option<String> {
+        self.clients.iter().find_map(|client| client.waits_for(self.phase))
+    }
+
+    /// Checks a run whose queues are empty.
+    pub(super) fn at_the_end(&self) -> Checked {
+        self.ledger.at_the_end()
+    }
+
+    fn each(&mut self, host: &mut Host, judge: &mut Judge, call: impl Fn(&mut Client, &mut Context<'_>)) {
+        let context =
+            &mut Context { host, judge, ledger: &mut self.ledger, rng: &mut self.rng, phase: self.phase };
+        self.clients.iter_mut().for_each(|client| call(client, context));
+    }
+}
+
+/// What is missing until the STOMP clients' queues are empty.
+pub(super) fn drained(queues: &Queues) -> Result<(), String> {
+    let mut own = queues.queues("/").filter(|queue| layout::is_own(queue.name));
+    match own.find(|queue| queue.ready + queue.unacked > 0) {
+        Some(queue) => {
+            Err(format!("{} has {} ready and {} unacknowledged", queue.name, queue.ready, queue.unacked))
+        }
+        None => Ok(()),
+    }
+}
