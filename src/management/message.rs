@@ -68,22 +68,23 @@ fn properties_of(fields: Fields) -> Result<Properties, Error> {
 /// An item of the response to `get`.
 pub fn delivery_json(delivery: &Delivery, format: Format) -> Json {
     let message = &delivery.message;
-    let length = message.body.len();
-    let shown = message.body.slice(..format.truncate.map_or(length, |most| most.min(length as u64) as usize));
-    let (payload, encoding) = match std::str::from_utf8(&shown) {
-        Ok(text) if !format.is_base64 => (text.to_owned(), "string"),
-        _ => (BASE64_STANDARD.encode(&shown), "base64"),
-    };
-    object! {
-        "payload": payload,
-        "payload_encoding": encoding,
-        "payload_bytes": length,
+    let json = object! {
         "redelivered": delivery.redelivered,
         "exchange": &*message.exchange,
         "routing_key": text_json(&message.routing_key),
         "message_count": delivery.remaining,
         "properties": properties_json(delivery),
-    }
+    };
+    merged(payload_json(&message.body, format), json)
+}
+
+pub fn payload_json(body: &[u8], format: Format) -> Json {
+    let shown = &body[..format.truncate.map_or(body.len(), |most| most.min(body.len() as u64) as usize)];
+    let (payload, encoding) = match std::str::from_utf8(shown) {
+        Ok(text) if !format.is_base64 => (text.to_owned(), "string"),
+        _ => (BASE64_STANDARD.encode(shown), "base64"),
+    };
+    object! { "payload": payload, "payload_encoding": encoding, "payload_bytes": body.len() }
 }
 
 fn properties_json(delivery: &Delivery) -> Json {

@@ -1,11 +1,13 @@
 //! The endpoints.
 
 use serde_json::Value as Json;
+use tabmq_queues::jms::AddressKind;
 
 use crate::bindings::Ends;
 use crate::call::Call;
+use crate::message::delivery_json;
 use crate::response::{Reply, Response, not_found};
-use crate::transfer::Transfer;
+use crate::transfer::{Transfer, move_back};
 use crate::{accounts, bindings, clients, export, import, jms, listing, scene, status, topology};
 
 pub enum Answer {
@@ -26,8 +28,12 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
         _ => change(method, path, call).map(|response| response.map(Answer::Changed)),
     };
     answer.unwrap_or_else(|| {
-        let has_only_post =
-            matches!(path, ["exchanges", _, _, "publish"] | ["queues", _, _, "get" | "contents"]);
+        let has_only_post = matches!(
+            path,
+            ["exchanges", _, _, "publish"]
+                | ["queues", _, _, "get" | "contents"]
+                | ["tabmq", "jms", "queues", _, "retry"]
+        );
         Err(if has_only_post || get(path, call).is_some() { Response::empty(405) } else { not_found() })
     })
 }
@@ -36,8 +42,13 @@ fn transfer(method: &str, path: &[&str], call: &mut Call) -> Option<Reply<Transf
     Some(match (method, path) {
         ("POST", ["exchanges", vhost, name, "publish"]) => Transfer::publish(call, vhost, exchange(name)),
         ("POST", ["queues", vhost, name, "get"]) => Transfer::get(call, vhost, name),
-        ("GET", ["tabmq", "queues", vhost, name, "messages"]) => Transfer::browse(call, vhost, name),
-        ("POST", ["tabmq", "queues", vhost, name, "retry"]) => Transfer::retry(call, vhost, name),
+        ("GET", ["tabmq", "queues", vhost, name, "messages"]) => {
+            Transfer::browse(call, vhost, name, delivery_json)
+        }
+        ("POST", ["tabmq", "queues", vhost, name, "retry"]) => Transfer::retry(call, vhost, name, move_back),
+        ("GET", ["tabmq", "jms", "queues", name, "messages"]) => jms::messages::browse(call, name),
+        ("POST", ["tabmq", "jms", "queues", name, "retry"]) => jms::messages::retry(call, name),
+        ("GET", ["tabmq", "jms", "schedules"]) => jms::schedules::list(call),
         _ => return None,
     })
 }
@@ -142,6 +153,11 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
 
         ("DELETE", ["connections", "username", user]) => clients::close_all_of(call, user),
         ("DELETE", ["connections", name]) => clients::close(call, name),
+
+        ("PUT", ["tabmq", "jms", "queues", name]) => jms::destinations::put(call, AddressKind::Queue, name),
+        ("PUT", ["tabmq", "jms", "topics", name]) => jms::destinations::put(call, AddressKind::Topic, name),
+        ("DELETE", ["tabmq", "jms", "topics", name]) => jms::destinations::delete_topic(call, name),
+        ("DELETE", ["tabmq", "jms", "schedules", job]) => jms::schedules::delete(call, job),
         _ => return None,
     })
 }

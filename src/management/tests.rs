@@ -2,6 +2,7 @@
 
 mod definitions;
 mod endpoints;
+mod jms;
 mod logins;
 mod messages;
 

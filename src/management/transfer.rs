@@ -3,6 +3,7 @@
 //! A request that takes messages asks for some, and then for a barrier, which comes after them. At the barrier it asks for more,
 //! or ends.
 
+use serde_json::Value as Json;
 use tabmq_queues::access::Access;
 use tabmq_queues::{Delivery, DeliveryId, Message, Name, Outcome, Output, Queues, SessionId, Value};
 
@@ -19,6 +20,11 @@ const BROWSE_COUNT_MAX: u64 = 1000;
 /// The dead letters that a retry takes at once. It bounds the bodies in memory.
 const RETRY_WINDOW: u64 = 16;
 
+/// Writes a message as an item of a response.
+type Item = fn(&Delivery, Format) -> Json;
+/// Puts a dead letter back where it has died. False if it must stay.
+type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
+
 #[derive(Debug, Clone)]
 pub enum Transfer {
     /// A declaration can still fail: a stream needs its topic.
@@ -28,6 +34,11 @@ pub enum Transfer {
     },
     Get(Get),
     Browse(List),
+    /// A browser of JMS. It ends with its last message, or after `wanted` more.
+    Subscribed {
+        list: List,
+        wanted: u32,
+    },
     Retry(Retry),
 }
 
@@ -35,6 +46,7 @@ pub enum Transfer {
 #[derive(Debug, Clone)]
 pub struct List {
     format: Format,
+    item: Item,
     items: String,
 }
 
@@ -55,6 +67,7 @@ pub struct Retry {
     /// The messages that are still to be asked for. Those that die again meanwhile are not among them.
     wanted: u64,
     retried: u64,
+    move_back: MoveBack,
 }
 
 impl Transfer {
@@ -88,27 +101,29 @@ impl Transfer {
             }
         };
         let wanted = fields.natural("count", i64::MAX as u64)?.unwrap_or(0);
-        let list = List::new(fields.required("encoding")?, fields.natural("truncate", i64::MAX as u64)?)?;
+        let list = List::new(
+            fields.required("encoding")?,
+            fields.natural("truncate", i64::MAX as u64)?,
+            delivery_json,
+        )?;
         let mut get = Get { queue: queue.into(), wanted, outcome, held: Vec::new(), list };
         get.ask(call.session, call.queues).map_err(channel_error)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Get(get))
     }
 
-    pub fn browse(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
+    pub fn browse(call: &mut Call, vhost: &str, queue: &str, item: Item) -> Reply<Self> {
         call.open(vhost)?;
         call.queues.queue(vhost, queue).ok_or_else(not_found)?;
-        let url = call.url;
-        let list = List::new(url.get("encoding").unwrap_or("auto"), url.natural("truncate", u64::MAX)?)?;
-        let skip = url.natural("skip", u64::MAX)?.unwrap_or(0);
-        let count = url.natural("count", BROWSE_COUNT_MAX)?.unwrap_or(BROWSE_COUNT);
-        call.queues.browse(call.session, queue, skip, count as u32)?;
+        let list = List::asked_by(call, item)?;
+        let (skip, count) = (call.url.natural("skip", u64::MAX)?.unwrap_or(0), count_wanted(call)?);
+        call.queues.browse(call.session, queue, skip, count)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Browse(list))
     }
 
     /// Looks at the first `count` messages. Those that can't be moved stay in their places.
-    pub fn retry(call: &mut Call, vhost: &str, queue: &str) -> Reply<Self> {
+    pub fn retry(call: &mut Call, vhost: &str, queue: &str, move_back: MoveBack) -> Reply<Self> {
         call.open(vhost)?;
         let ready = call.queues.queue(vhost, queue).ok_or_else(not_found)?.ready;
         // Moving a message into any queue is what a publish to the default exchange does.
@@ -119,7 +134,7 @@ impl Transfer {
         }
         let wanted =
             Fields(&call.json()?).natural("count", i64::MAX as u64)?.map_or(ready, |it| it.min(ready));
-        let mut retry = Retry { vhost: vhost.into(), queue: queue.into(), wanted, retried: 0 };
+        let mut retry = Retry { vhost: vhost.into(), queue: queue.into(), wanted, retried: 0, move_back };
         retry.ask(call.session, call.queues)?;
         call.queues.barrier(call.session, false);
         Ok(Self::Retry(retry))
@@ -142,6 +157,12 @@ impl Transfer {
             }
             (Self::Browse(list), Output::Delivery(_, delivery)) => list.add(&delivery),
             (Self::Browse(list), Output::Barrier(_)) => return Some(list.response()),
+            (Self::Subscribed { list, wanted }, Output::Delivery(_, delivery)) => {
+                list.add(&delivery);
+                *wanted -= 1;
+                return (*wanted == 0 || list.is_full()).then(|| list.response());
+            }
+            (Self::Subscribed { list, .. }, Output::Cancelled(..)) => return Some(list.response()),
             (Self::Get(get), Output::Delivery(_, delivery)) => {
                 get.list.add(&delivery);
                 get.held.extend(delivery.id);
@@ -154,9 +175,7 @@ impl Transfer {
                 }
                 queues.barrier(session, false);
             }
-            (Self::Retry(retry), Output::Delivery(_, delivery)) => {
-                retry.move_back(session, &delivery, queues)
-            }
+            (Self::Retry(retry), Output::Delivery(_, delivery)) => retry.take(session, &delivery, queues),
             (Self::Retry(retry), Output::Barrier(_)) => {
                 if !retry.ask(session, queues).unwrap_or(false) {
                     let left = queues.queue(&retry.vhost, &retry.queue).map_or(0, |it| it.ready + it.unacked);
@@ -171,12 +190,22 @@ impl Transfer {
     }
 }
 
+/// The parameter `count` of a browse.
+pub fn count_wanted(call: &Call) -> Reply<u32> {
+    Ok(call.url.natural("count", BROWSE_COUNT_MAX)?.unwrap_or(BROWSE_COUNT) as u32)
+}
+
 impl List {
-    fn new(encoding: &str, truncate: Option<u64>) -> Reply<Self> {
+    /// In the format that the query names.
+    pub fn asked_by(call: &Call, item: Item) -> Reply<Self> {
+        Self::new(call.url.get("encoding").unwrap_or("auto"), call.url.natural("truncate", u64::MAX)?, item)
+    }
+
+    fn new(encoding: &str, truncate: Option<u64>, item: Item) -> Reply<Self> {
         if !matches!(encoding, "auto" | "base64") {
             return Err(bad_request("Unsupported encoding. Please use auto or base64."));
         }
-        Ok(Self { format: Format { is_base64: encoding == "base64", truncate }, items: String::new() })
+        Ok(Self { format: Format { is_base64: encoding == "base64", truncate }, item, items: String::new() })
     }
 
     fn is_full(&self) -> bool {
@@ -190,7 +219,7 @@ impl List {
         if !self.items.is_empty() {
             self.items.push(',');
         }
-        self.items += &delivery_json(delivery, self.format).to_string();
+        self.items += &(self.item)(delivery, self.format).to_string();
     }
 
     fn response(&self) -> Response {
@@ -220,15 +249,20 @@ impl Retry {
         Ok(asked > 0)
     }
 
-    fn move_back(&mut self, session: SessionId, delivery: &Delivery, queues: &mut Queues) {
-        let Some((queue, message)) = before_death(&delivery.message) else { return };
+    fn take(&mut self, session: SessionId, delivery: &Delivery, queues: &mut Queues) {
         queues.atomically(|queues| {
-            if queues.publish_to_queue(session, queue, message) == Ok(true) {
+            if (self.move_back)(queues, session, &delivery.message) {
                 queues.settle(session, delivery.id.as_slice(), Outcome::Ack);
                 self.retried += 1;
             }
         });
     }
+}
+
+/// Moves a dead letter of AMQP, by its header `x-death`.
+pub fn move_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
+    before_death(dead_letter)
+        .is_some_and(|(queue, message)| queues.publish_to_queue(session, queue, message) == Ok(true))
 }
 
 /// The queue in which a dead letter has died last, and the message with the exchange and routing key that it had there.

@@ -1,9 +1,20 @@
 //! The virtual host `/` as JMS has it: what ActiveMQ's web console shows and does. All of it is for administrators.
 
+pub mod destinations;
+pub mod messages;
 pub mod scene;
+pub mod schedules;
 
 use tabmq_queues::Table;
-use tabmq_queues::jms::SELECTOR;
+use tabmq_queues::jms::{SELECTOR, VHOST};
+
+use crate::call::Call;
+use crate::response::Reply;
+
+fn allow(call: &Call) -> Reply<()> {
+    call.administrator()?;
+    call.see(VHOST)
+}
 
 /// The selector among the arguments of a subscription or a consumer, as its client has written it.
 fn selector_in(arguments: &Table) -> Option<&str> {

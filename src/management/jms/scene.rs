@@ -5,7 +5,7 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::jms::{self, Address, AddressKind, VHOST, fields};
 use tabmq_queues::{Destination, MessageView, Name, QueueView, Queues, Table, Value};
 
-use super::selector_in;
+use super::{allow, selector_in};
 use crate::call::Call;
 use crate::json::{merged, text_json};
 use crate::response::Reply;
@@ -18,8 +18,7 @@ const PROPERTIES_MAX: usize = 4;
 const VALUE_CHARS_MAX: usize = 40;
 
 pub(crate) fn get(call: &Call) -> Reply<Json> {
-    call.administrator()?;
-    call.see(VHOST)?;
+    allow(call)?;
     Ok(jms_scene(call.queues, messages_wanted(call)?))
 }
 

@@ -1,0 +1,32 @@
+//! The messages that wait for their time.
+
+use tabmq_queues::jms::{SCHEDULER, SubscriberSpec, VHOST};
+
+use super::allow;
+use super::messages::message_json;
+use crate::call::Call;
+use crate::response::{Reply, Response, not_found};
+use crate::transfer::{List, Transfer, count_wanted};
+
+/// The first `count`, in the order in which they were scheduled. A browser reads them, since they may be only in the journal.
+pub fn list(call: &mut Call) -> Reply<Transfer> {
+    allow(call)?;
+    call.open(VHOST)?;
+    let (list, wanted) = (List::asked_by(call, message_json)?, count_wanted(call)?);
+    if wanted == 0 || call.queues.scheduled().next().is_none() {
+        call.queues.barrier(call.session, false);
+        return Ok(Transfer::Browse(list));
+    }
+    let browser = SubscriberSpec { is_browser: true, no_ack: true, ..SubscriberSpec::default() };
+    call.queues.subscribe(call.session, SCHEDULER, &browser)?;
+    call.queues.add_credit(call.session, wanted.into());
+    Ok(Transfer::Subscribed { list, wanted })
+}
+
+/// Deletes all that waits under one `scheduledJobId`.
+pub fn delete(call: &mut Call, job: &str) -> Reply {
+    allow(call)?;
+    let before = call.queues.scheduled().count();
+    call.queues.unschedule(Some(job.as_bytes()), ..);
+    if call.queues.scheduled().count() < before { Ok(Response::empty(204)) } else { Err(not_found()) }
+}
