@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import { build, transform } from 'esbuild'
-import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
+import { startStompSite } from '../package/stomp/tools.mjs'
+import { fromRoot, openChromium, until } from '../support/browser.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 import { samplesOf } from './pages.mjs'
 
@@ -13,10 +14,11 @@ import { samplesOf } from './pages.mjs'
  * @param {(browser: Awaited<ReturnType<typeof openChromium>>) => Promise<void>} [prepare]
  */
 async function run(t, code, prepare) {
-  const site = await startSite(t)
+  const site = await startStompSite(t)
   const browser = await openChromium(t)
   const names = { tabmq: '/sdk/index.js', 'tabmq/': '/sdk/', 'tabmq/amqp': '/sdk/amqp.js' }
-  const imports = JSON.stringify({ imports: { ...names, 'tabmq/inline': '/sdk/inline.js' } })
+  const stomp = { 'tabmq/stomp': '/sdk/amqp.js', '@stomp/stompjs': '/stompjs/index.js' }
+  const imports = JSON.stringify({ imports: { ...names, ...stomp, 'tabmq/inline': '/sdk/inline.js' } })
   const body = `<!doctype html><script type="importmap">${imports}</script><script type="module">${code}\ndocument.title = 'done'</script>`
   await browser.context.route('**/sample.html', (route) => route.fulfill({ contentType: 'text/html', body }))
   /** @type {string[]} */
@@ -55,6 +57,11 @@ testMore("the code for RabbitMQ's clients sends and reads", { timeout: 120_000 }
   })
   const { printed } = await run(t, outputFiles[0].text)
   await until('both messages are printed', () => printed.includes('two apples') && printed.includes('three pears'))
+})
+
+testMore("the code for ActiveMQ's clients sends and reads", { timeout: 120_000 }, async (t) => {
+  const { printed } = await run(t, samplesOf('docs/ACTIVEMQ.md').join(''))
+  await until('the message is printed', () => printed.includes('a lamp'))
 })
 
 test('the code of the snapshot restores a cluster', { timeout: 120_000 }, async (t) => {

@@ -41,6 +41,7 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   const required =
     "require('tabmq').createCluster().then((cluster) => cluster.close()).then(() => console.log('closed'))"
   assert.equal((await run(process.execPath, ['--input-type=commonjs', '-e', required], here)).stdout, 'closed\n')
+  await checkStomp(here)
   const readme = await readFile(fromRoot('README.md'), 'utf8')
   const samples = [...readme.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
   const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
@@ -53,6 +54,28 @@ testMore('what a page loads of the package stays within its limits', async () =>
     assert.ok(kB <= kBMax, `${name} has ${kB} kB gzipped`)
   }
 })
+
+/** stompjs sends through tabmq/stomp and reads from the WebSocket port, with `import` and with `require`. @param {{ cwd: string }} here */
+async function checkStomp(here) {
+  const tool = (name) => `require(${JSON.stringify(fromRoot(`node_modules/${name}`))})`
+  for (const load of ['await import', 'require']) {
+    const program = `(async () => {
+      const { createCluster } = ${load}('tabmq'), { webSocketFactory } = ${load}('tabmq/stomp')
+      const { Client } = ${tool('@stomp/stompjs')}, WebSocket = ${tool('ws')}
+      const cluster = await createCluster({ brokers: 1 })
+      const { stompWsUrl } = await cluster.listen({ stompWsPort: 0 })
+      const sender = new Client({ webSocketFactory: webSocketFactory(cluster) })
+      const reader = new Client({ webSocketFactory: () => new WebSocket(stompWsUrl) })
+      sender.onConnect = () => sender.publish({ destination: '/queue/orders', body: 'a lamp' })
+      for (const client of [sender, reader]) client.activate()
+      const { body } = await new Promise((resolve) => (reader.onConnect = () => reader.subscribe('/queue/orders', resolve)))
+      for (const client of [sender, reader]) await client.deactivate()
+      await cluster.close()
+      console.log(body)
+    })()`
+    assert.equal((await run(process.execPath, ['--input-type=commonjs', '-e', program], here)).stdout, 'a lamp\n')
+  }
+}
 
 /** The package has its licence, and each file that its guides link to. @param {string} folder */
 async function checkContents(folder) {

@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { startActiveMq } from '../../support/activemq.mjs'
 import { defer } from '../../support/node.mjs'
+import { APPLICATIONS } from './applications.mjs'
 import { expected } from './differences.mjs'
 import { format, recorded, recordingOf, runJms, runStomp } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
@@ -19,3 +20,10 @@ for (const [protocol, run] of Object.entries({ stomp: runStomp, jms: runJms }))
       await t.test(name, () => assert.deepEqual(ours[name], expected(name, lines)))
     assert.deepEqual(await recorded(protocol), theirs, 'the recording is not what ActiveMQ answers')
   })
+
+test('ActiveMQ gives the applications what applications.test.mjs expects of tabmq', async (t) => {
+  const activemq = await startActiveMq()
+  defer(t, activemq.close)
+  for (const { name, skip, check } of APPLICATIONS)
+    await t.test(name, { skip, timeout: 300_000 }, (t) => check(t, activemq))
+})

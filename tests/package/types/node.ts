@@ -9,6 +9,13 @@ try {
 } catch (error) {
   if (error instanceof TabmqListenError && error.code === 'EADDRINUSE') console.log(error.port)
 }
+const { stompWsUrl } = await cluster.listen({
+  stompPort: 0,
+  stompWsPort: 0,
+  openwirePort: 0,
+  origins: ['https://example.com'],
+})
+console.log(stompWsUrl?.length)
 await cluster.kill(2, { silent: true })
 await cluster.reset()
 // @ts-expect-error: a port is a number

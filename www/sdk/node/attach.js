@@ -200,7 +200,7 @@ function serve(socket, host, first, queues) {
     for (const { broker, address } of addresses) console.log(`broker ${broker} is at ${address}`)
     if (queues.urls && server) printQueueUrls(queues.urls)
     else if (queues.urls)
-      console.error("tabmq: RabbitMQ's clients are refused: this page has an older tabmq, without queues. Update it")
+      console.error("tabmq: the queues' clients are refused: this page has an older tabmq, without queues. Update it")
     console.log(`ready
 
 ${queues.urls && server ? queueHint(queues.urls) : ''}Try it with kcat, in another terminal:

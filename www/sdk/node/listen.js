@@ -3,6 +3,9 @@ import { PORT_MAX, anything, by, check, flattened, restored, text, whole } from 
 import { Listening } from '../net/index.js'
 import { Gate } from './gate.js'
 
+/** @type {import('../base/options.js').Rule<string[]>} */
+const texts = { check: (v) => Array.isArray(v) && v.every(text.check), want: 'a list of texts' }
+
 const OPTIONS = {
   port: by(whole(0, PORT_MAX), 0),
   host: by(text, '127.0.0.1'),
@@ -11,18 +14,15 @@ const OPTIONS = {
   stompPort: whole(0, PORT_MAX),
   stompWsPort: whole(0, PORT_MAX),
   openwirePort: whole(0, PORT_MAX),
-  origins: {
-    check: (/** @type {unknown} */ v) => v === undefined || (Array.isArray(v) && v.every(text.check)),
-    want: 'a list of texts',
-  },
+  origins: by(texts, []),
   definitions: anything,
 }
 
 /** Opens all ports, or none. @param {import('../net/listeners.js').Door} door @param {any} given */
 export async function listen(door, given) {
-  const { port, host, ...forQueues } = check(given, OPTIONS)
+  const { port, host, origins, ...forQueues } = check(given, OPTIONS)
   const hasQueues = Object.values(forQueues).some((option) => option !== undefined)
-  const queuePorts = hasQueues ? await listenForQueues(door, { host, ...forQueues }) : null
+  const queuePorts = hasQueues ? await listenForQueues(door, { host, origins, ...forQueues }) : null
   const listening = new Listening(door, port, host, (_id, connect) => new Gate(host, connect))
   try {
     await listening.open()

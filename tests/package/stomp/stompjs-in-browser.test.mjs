@@ -1,0 +1,44 @@
+// Unmodified @stomp/stompjs in a page: through `webSocketFactory` of tabmq/stomp, and through the WebSocket port.
+import assert from 'node:assert/strict'
+import { openChromium } from '../../support/browser.mjs'
+import { BROWSERS, runPage } from '../../support/every-browser.mjs'
+import { open } from '../../support/node.mjs'
+import { EXCHANGED } from '../../support/pages/stompjs.js'
+import { testIn, testMore } from '../../support/tiers.mjs'
+import { ONE_BROKER, startStompSite } from './tools.mjs'
+
+const LIMIT = { timeout: 240_000 }
+
+for (const [name, openBrowser] of Object.entries(BROWSERS))
+  testIn(name)(`stompjs works in ${name}`, LIMIT, async (t) => {
+    const [site, browser] = [await startStompSite(t), await openBrowser(t)]
+    if (!browser) return
+    const run = (call, options) => runPage(browser, site.url, { module: 'stomp', call, options })
+    await t.test('messages, acks, a durable subscription and a schedule survive a reload and a kill', async () => {
+      assert.deepEqual(await run('beforeReload'), EXCHANGED)
+      assert.deepEqual(await run('afterReload'), {
+        news: ['rain', 'sun'],
+        orders: ['held', 'new'],
+        ticks: ['tick', 'tick'],
+        afterKill: ['held', 'new'],
+        errors: [],
+      })
+    })
+    await t.test('it reaches a cluster in Node through the WebSocket port', async (t) => {
+      const { stompWsUrl } = await (await open(t, ONE_BROKER)).listen({ stompWsPort: 0 })
+      assert.deepEqual(await run('throughPort', { url: stompWsUrl }), { ...EXCHANGED, protocol: 'v12.stomp' })
+    })
+  })
+
+testMore('two tabs share a topic, and the second goes on with the queues when the first closes', LIMIT, async (t) => {
+  const [site, browser] = [await startStompSite(t), await openChromium(t)]
+  const call = (page, name, ...args) =>
+    page.evaluate(async ([name, args]) => (await import('/pages/stomp.js'))[name](...args), [name, args])
+  const tabs = [await browser.open(`${site.url}/pages/blank.html`), await browser.open(`${site.url}/pages/blank.html`)]
+  for (const tab of tabs) await call(tab, 'joinChat')
+  for (const [at, tab] of tabs.entries()) await call(tab, 'send', '/topic/chat', `of tab ${at}`)
+  for (const tab of tabs) assert.deepEqual(await call(tab, 'heard', 2), ['of tab 0', 'of tab 1'])
+  await call(tabs[0], 'send', '/queue/orders', 'a lamp')
+  await tabs[0].close()
+  assert.deepEqual(await call(tabs[1], 'takeAfterReconnect', '/queue/orders'), ['a lamp'])
+})
