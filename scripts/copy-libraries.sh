@@ -22,6 +22,8 @@ node_modules/.bin/esbuild uqr --bundle --format=esm --minify --log-level=warning
 # Play's own connections to the queue server.
 echo "export { AMQPWebSocketClient } from '@cloudamqp/amqp-client/amqp-websocket-client'" |
   node_modules/.bin/esbuild --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/amqp-client.js"
+echo "export { Client } from '@stomp/stompjs'" |
+  node_modules/.bin/esbuild --bundle --format=esm --platform=neutral --minify --log-level=warning --outfile="$out/vendor/stompjs.js"
 # What the page and the package's archive.js import.
 echo "export { Inflate, deflateSync, inflateSync } from 'fflate'" |
   node_modules/.bin/esbuild --bundle --format=esm --minify --log-level=warning --outfile="$out/vendor/fflate.js"

@@ -21,6 +21,7 @@ const PAGE = [
   '@codemirror/lang-javascript',
   'amqplib',
   '@cloudamqp/amqp-client',
+  '@stomp/stompjs',
   'readable-stream',
 ]
 

@@ -11,6 +11,7 @@ const addresses = ({ topic, group }) => [
   ...['play', 'produce', 'learn', 'lessons/acks-1?step=2', 'lessons/edit', 'lab', 'topics', `topics/${topic}`],
   ...['records', 'groups', `groups/${group}`, 'transactions', 'charts', 'network', 'network/link-1-2', 'code', 'share'],
   ...['rabbitmq', 'exchanges', 'exchanges/orders?vhost=cafe', 'queues', 'queues/kitchen?vhost=cafe', 'code/rabbitmq'],
+  ...['activemq', 'destinations', 'destinations/cafe.orders', 'destinations/subscription://manager/urgent-news'],
 ]
 
 /** The visible texts whose type is smaller than 13 px. @param {Page} page */
@@ -52,8 +53,8 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
         const view = address.split(/[/?]/)[0].replace('lessons', 'learn')
         await page.waitForSelector(`main > tabmq-${view} h1`, { state: 'attached' })
         if (/^(lab|lessons\/acks)/.test(address)) await page.waitForSelector('tabmq-picture [data-node]')
-        if (view === 'rabbitmq') await page.waitForSelector('.qp-consumer.running')
-        if (/^(exchanges|queues)/.test(view)) await page.waitForSelector('main .panel')
+        if (/^(rabbit|active)mq$/.test(view)) await page.waitForSelector('.qp-consumer.running')
+        if (/^(exchanges|queues|destinations)/.test(view)) await page.waitForSelector('main .panel')
         const found = [...(await violations(page)), ...(await tinyTexts(page))]
         const wide = await page.evaluate(() => document.documentElement.scrollWidth)
         if (wide > width) found.push(`${wide} px wide`)

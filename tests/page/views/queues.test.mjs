@@ -1,19 +1,10 @@
 // Queues on the page, as a user drives them: Play, a dropped definitions.json, Inspect and Code.
 import assert from 'node:assert/strict'
-import { openChromium, startSite } from '../../support/browser.mjs'
-import { becomes, goTo, openPage, says, violations } from '../../support/page.mjs'
+import { becomes, goTo, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
+import { MARKUP, SENTENCE, choose, holds, open, submit, texts, waitsIn } from './queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
-
-const SENTENCE = '[data-sentence]'
-const MARKUP = '<img src=x>'
-
-/** @param {import('node:test').TestContext} t */
-async function open(t, { view = 'rabbitmq', query = '', reducedMotion = 'reduce' } = {}) {
-  const browser = await openChromium(t, { options: { reducedMotion, viewport: { width: 1280, height: 720 } } })
-  return openPage(browser, await startSite(t), { view, query: `lang=en&${query}` })
-}
 
 /** Opens the example by its button, without the demo of Kafka. @param {import('node:test').TestContext} t */
 async function openExample(t) {
@@ -30,28 +21,6 @@ async function send(page, key, ...texts) {
     await page.fill('[name=message]', text)
     await page.keyboard.press('Enter')
   }
-}
-
-const texts = async (/** @type {Page} */ page, /** @type {string} */ selector) =>
-  (await page.locator(selector).allTextContents()).map((text) => text.trim())
-const waitsIn = (page, queue, wanted) => becomes(() => texts(page, `[data-node="queue:${queue}"] li`), wanted)
-const holds = (page, name, wanted) =>
-  becomes(() => texts(page, `.qp-consumer:has([data-menu=${name}]) li:not(.done)`), wanted)
-
-/** @param {Page} page @param {string} name of the card @param {string} action */
-async function choose(page, name, action) {
-  await page.click(`[data-menu="${name}"]`)
-  await page.click(`[data-menu-do=${action}]`)
-}
-
-/** Fills the open dialog, and presses its last button. @param {Page} page @param {Record<string, string>} values */
-async function submit(page, values = {}) {
-  for (const [name, value] of Object.entries(values)) {
-    const field = page.locator(`dialog [name=${name}]`)
-    await ((await field.evaluate((one) => one.localName)) === 'select' ? field.selectOption(value) : field.fill(value))
-  }
-  await page.click('dialog .row.end > :last-child')
-  await page.waitForSelector('dialog', { state: 'detached' })
 }
 
 /** @param {Page} page @param {unknown} content @param {string} [selector] */

@@ -6,8 +6,6 @@ import { path, server } from './server.js'
 /** The page has a user of its own, so that it depends on nobody's password and changes nobody's permissions. */
 export const USER = 'tabmq-page'
 const PASSWORD = crypto.getRandomValues(new Uint32Array(4)).join('')
-/** Tells this tab's connections and consumers from those of other tabs. */
-export const TAB = Math.random().toString(36).slice(2, 6)
 
 /**
  * @typedef {object} Connection

@@ -1,5 +1,5 @@
 // What Play shows first: a café. It has a virtual host of its own, so that `/` stays empty for the user's programs.
-import { Consumer, consumers } from './clients.js'
+import { AmqpConsumer, amqpConsumers } from './clients.js'
 import { server } from './server.js'
 
 export const EXAMPLE = 'cafe'
@@ -44,6 +44,6 @@ export const createExample = () => server.api('POST', 'definitions', DEFINITIONS
 /** Starts the example's consumers, at those of its queues that exist. @param {{ name: string }[]} queues */
 export function startConsumers(queues) {
   for (const [queue, name, isManual] of CONSUMERS)
-    if (queues.some((one) => one.name === queue) && ![...consumers].some((one) => one.name === name))
-      new Consumer(EXAMPLE, queue, name, { prefetch: 1, isManual })
+    if (queues.some((one) => one.name === queue) && !amqpConsumers().some((one) => one.name === name))
+      new AmqpConsumer(EXAMPLE, queue, name, { prefetch: 1, isManual })
 }

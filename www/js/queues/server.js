@@ -10,6 +10,8 @@ await Promise.all([addTexts('queues'), addTexts('queues-views')])
 /** @typedef {import('../../sdk/amqp.js').Queues} Queues */
 
 export const JOURNAL = '__queues'
+/** Tells this tab's connections and consumers from those of other tabs. */
+export const TAB = Math.random().toString(36).slice(2, 6)
 
 /** The path of the management API with these names: path`queues/${vhost}/${name}`. @param {TemplateStringsArray} parts @param {string[]} names */
 export const path = (parts, ...names) => String.raw(parts, ...names.map(encodeURIComponent))

@@ -131,7 +131,10 @@ class Header extends View {
   #address(entry) {
     // Code, and Inspect at first, follow the switch of Play.
     /** @type {Record<string, string>} */
-    const first = this.#tabs.play === 'rabbitmq' ? { inspect: 'queues', code: 'code/rabbitmq' } : { inspect: TABS[0] }
+    const first =
+      this.#tabs.play === 'rabbitmq'
+        ? { inspect: 'queues', code: 'code/rabbitmq' }
+        : { inspect: this.#tabs.play === 'activemq' ? 'destinations' : TABS[0] }
     return `#/${this.#tabs[entry] ?? first[entry] ?? entry}`
   }
 

@@ -28,6 +28,7 @@ export const ROUTES = new Map(
   Object.entries({
     play: { entry: 'play', tag: 'tabmq-play', load: () => import('../views/play/play.js'), fills: true },
     rabbitmq: { entry: 'play', tag: 'tabmq-rabbitmq', load: () => import('../views/queues/play.js'), fills: true },
+    activemq: { entry: 'play', tag: 'tabmq-activemq', load: () => import('../views/queues/jms/play.js'), fills: true },
     produce: { entry: 'play', tag: 'tabmq-produce', load: () => import('../views/produce/produce.js') },
     learn,
     lessons: learn,
@@ -42,6 +43,11 @@ export const ROUTES = new Map(
     },
     exchanges: { entry: 'inspect', tag: 'tabmq-exchanges', load: () => import('../views/queues/exchanges.js') },
     queues: { entry: 'inspect', tag: 'tabmq-queues', load: () => import('../views/queues/queues.js') },
+    destinations: {
+      entry: 'inspect',
+      tag: 'tabmq-destinations',
+      load: () => import('../views/queues/jms/destinations.js'),
+    },
     charts: { entry: 'inspect', tag: 'tabmq-charts', load: () => import('../views/charts/charts.js') },
     // The page cannot see the links between real Kafka brokers.
     network: isKafka
@@ -52,9 +58,10 @@ export const ROUTES = new Map(
   }),
 )
 
-/** The addresses between which the switch Kafka | RabbitMQ chooses: of Play, and of Code. */
+export const PRODUCTS = ['Kafka', 'RabbitMQ', 'ActiveMQ']
+/** The addresses of a switch, in the order of `PRODUCTS`: of Play, and of Code. */
 export const SWITCHES = [
-  ['play', 'rabbitmq'],
+  ['play', 'rabbitmq', 'activemq'],
   ['code', 'code/rabbitmq'],
 ]
 

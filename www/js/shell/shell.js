@@ -13,7 +13,7 @@ import { embed, isEmbedded } from './embedded.js'
 import './failure.js'
 import './full-storage.js'
 import './header.js'
-import { ROUTES, SWITCHES, TABS } from './routes.js'
+import { PRODUCTS, ROUTES, SWITCHES, TABS } from './routes.js'
 import { settingsNote } from './settings-note.js'
 
 /** @typedef {HTMLElement & { pageTitle?: string }} Shown */
@@ -75,7 +75,7 @@ export class Shell extends View {
   render() {
     const here = ROUTES.get(this.#shown)
     const address = this.#shown === 'code' && route().param === 'rabbitmq' ? 'code/rabbitmq' : this.#shown
-    const [kafka, rabbitmq] = SWITCHES.find((pair) => pair.includes(address)) ?? []
+    const positions = SWITCHES.find((all) => all.includes(address))
     const tab = (/** @type {string} */ name, /** @type {string} */ text) =>
       html`<a href="#/${name}" aria-current=${name === address ? 'page' : nothing}>${text}</a>`
     const opening = html`<div class="opening">
@@ -85,7 +85,7 @@ export class Shell extends View {
     return html`<a class="skip" href="#main" @click=${this.#focusView}>${t('shell.skip')}</a>
       <tabmq-header .shown=${this.#shown} .hasFailed=${Boolean(this.failure)} .readyMs=${this.readyMs}></tabmq-header>
       ${here?.entry === 'inspect' ? html`<nav class="inspect-tabs" aria-label=${t('nav.inspect')}>${TABS.map((name) => tab(name, t(`nav.${name}`)))}</nav>` : ''}
-      ${kafka ? html`<nav class="product-tabs" aria-label="Kafka, RabbitMQ">${tab(kafka, 'Kafka')}${tab(rabbitmq, 'RabbitMQ')}</nav>` : ''}
+      ${positions ? html`<nav class="product-tabs" aria-label=${PRODUCTS.slice(0, positions.length).join(', ')}>${positions.map((name, at) => tab(name, PRODUCTS[at]))}</nav>` : ''}
       <main id="main" tabindex="-1" class=${here?.fills ? 'fills' : ''}>
         ${here?.isSimulated ? '' : this.#notices()} ${this.#view ?? (this.failure ? '' : opening)}
       </main>

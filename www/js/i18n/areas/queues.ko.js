@@ -122,7 +122,7 @@ export default {
   'queues.jms.all': '전부',
   'queues.jms.selector': '셀렉터',
   'queues.jms.groups': '그룹 {count}개 담당',
-  'queues.jms.groupNames': '담당 그룹: {names}',
+  'queues.jms.groupNames': '그룹 {count}개: {names}',
   'queues.jms.scheduled': '예약 {count}',
   'queues.jms.unwanted': '받는 구독 없음',
   'queues.filter': '이름이나 키로 찾기',

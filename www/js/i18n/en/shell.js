@@ -37,7 +37,7 @@ export default {
   'shell.theme.light': 'Theme: light',
   'shell.theme.dark': 'Theme: dark',
   'shell.trademark':
-    'tabmq is not affiliated with the Apache Software Foundation or Broadcom. Kafka and RabbitMQ are their trademarks.',
+    'tabmq is not affiliated with the Apache Software Foundation or Broadcom. Kafka, ActiveMQ and RabbitMQ are their trademarks.',
   'nav.play': 'Play',
   'nav.learn': 'Learn',
   'nav.inspect': 'Inspect',
@@ -53,6 +53,8 @@ export default {
   'nav.rabbitmq': 'Play with queues',
   'nav.exchanges': 'Exchanges',
   'nav.queues': 'Queues',
+  'nav.activemq': 'Play with JMS',
+  'nav.destinations': 'Destinations',
   'nav.charts': 'Charts',
   'nav.network': 'Network',
   'start.title': 'Cluster {cluster} did not start',

@@ -33,7 +33,7 @@ export default {
   'shell.theme.light': '테마: 밝게',
   'shell.theme.dark': '테마: 어둡게',
   'shell.trademark':
-    'Kafka는 Apache Software Foundation의, RabbitMQ는 Broadcom의 상표입니다. tabmq는 두 곳과 관련이 없습니다.',
+    'Kafka와 ActiveMQ는 Apache Software Foundation의, RabbitMQ는 Broadcom의 상표입니다. tabmq는 두 곳과 관련이 없습니다.',
   'nav.play': '해 보기',
   'nav.learn': '배우기',
   'nav.inspect': '살펴보기',
@@ -49,6 +49,8 @@ export default {
   'nav.rabbitmq': '큐로 해 보기',
   'nav.exchanges': '익스체인지',
   'nav.queues': '큐',
+  'nav.activemq': 'JMS로 해 보기',
+  'nav.destinations': '목적지',
   'nav.charts': '차트',
   'nav.network': '네트워크',
   'start.title': '{cluster} 클러스터를 시작하지 못했습니다',

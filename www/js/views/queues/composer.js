@@ -1,34 +1,28 @@
-// The form from which the user publishes. Its field is free again at once, so that several messages may wait together.
+// The form from which the user publishes.
 import { html } from 'lit'
 import { live } from 'lit/directives/live.js'
-import { app } from '../../app.js'
-import { explain, t } from '../../i18n/index.js'
-import { during } from '../../kit/toasts.js'
+import { t } from '../../i18n/index.js'
 import { publish } from '../../queues/clients.js'
 import { SAMPLE_WORDS } from '../../queues/example.js'
 import { exchangeName } from '../picture/queues/cards.js'
 import { exchangesOf, headersOf, shortText } from './dialogs.js'
+import { Outbox } from './outbox.js'
 
-/**
- * @typedef {import('../picture/queues/types.js').Scene} Scene
- * @typedef {import('../../kit/field.js').Entered} Entered
- */
+/** @typedef {import('../../kit/field.js').Entered} Entered */
 
 const SUGGESTIONS_MAX = 3
-const UNSENT_MAX = 20
 
 export class Composer {
   #host
-  #unsent = 0
-  /** Keeps the order of messages that wait for the connection. */ #ready = Promise.resolve()
-  /** @type {() => string} */ #error = () => ''
+  #outbox
   /** What the user has chosen; null until then. @type {string | null} */ #exchange = null
   /** @type {string | null} */ #key = null
   #headers = ''
 
-  /** @param {import('../../kit/view.js').View & { vhost: string, scene: Scene, ready: () => Promise<void> }} host */
+  /** @param {import('./stage.js').Stage} host */
   constructor(host) {
     this.#host = host
+    this.#outbox = new Outbox(host)
   }
 
   /** The chosen exchange; else the first that has bindings and takes no dead letters; else the default one. */
@@ -43,12 +37,8 @@ export class Composer {
 
   /** @param {string | null} exchange @param {string | null} [key] */
   choose(exchange, key = null) {
-    ;[this.#exchange, this.#key, this.#error] = [exchange, key, () => '']
+    ;[this.#exchange, this.#key, this.#outbox.error] = [exchange, key, () => '']
     this.#host.requestUpdate()
-  }
-
-  get field() {
-    return /** @type {HTMLInputElement | null} */ (this.#host.querySelector('.play-form [name=message]'))
   }
 
   /** Keys that have a route. @param {string} exchange @param {string | undefined} type */
@@ -69,30 +59,10 @@ export class Composer {
   }
 
   /** @param {Event} event @param {string} exchange @param {string} key @param {string} headers */
-  async #submit(event, exchange, key, headers) {
-    event.preventDefault()
-    const field = /** @type {HTMLInputElement} */ (this.field)
-    const [typed, { vhost }] = [field.value, this.#host]
-    const refusal = () =>
-      shortText(key, {}) || (this.#unsent < UNSENT_MAX ? '' : t('queues.tooMany', { count: UNSENT_MAX }))
-    this.#error = refusal() ? refusal : () => ''
-    this.#host.requestUpdate()
-    if (refusal()) return
-    field.value = ''
-    this.#unsent++
-    app.store.pause(false)
-    try {
-      await during(t('queues.confirming'), async () => {
-        const ready = () => this.#host.ready()
-        await (this.#ready = this.#ready.then(ready, ready))
-        await publish(vhost, { exchange, key, text: typed || field.placeholder, headers: headersOf(headers) })
-      })
-    } catch (error) {
-      this.#error = () => `${t('play.notSent')} ${explain(error)}`
-      field.value ||= typed
-    }
-    this.#unsent--
-    this.#host.requestUpdate()
+  #submit(event, exchange, key, headers) {
+    const { vhost } = this.#host
+    const send = (/** @type {string} */ text) => publish(vhost, { exchange, key, text, headers: headersOf(headers) })
+    return this.#outbox.submit(event, () => shortText(key, {}), send)
   }
 
   view() {
@@ -147,7 +117,7 @@ export class Composer {
         ${suggestions.map((one) => html`<button type="button" aria-pressed=${one === key} @click=${() => this.choose(exchange, one)}>${one}</button>`)}
       </div>
       <button class="primary">${t('play.send')}</button>
-      <p class="note bad whole" role="alert" data-note="send">${this.#error()}</p>
+      <p class="note bad whole" role="alert" data-note="send">${this.#outbox.error()}</p>
     </form>`
   }
 }

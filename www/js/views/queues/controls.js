@@ -1,14 +1,13 @@
 // The buttons on the cards of Play's picture of queues.
 import { html } from 'lit'
-import { app } from '../../app.js'
 import { rich, t } from '../../i18n/index.js'
 import { navigate } from '../../kit/router.js'
 import { toast } from '../../kit/toasts.js'
-import { Consumer, consumers, textOf } from '../../queues/clients.js'
-import { JOURNAL, server } from '../../queues/server.js'
-import { lastKnown } from '../last-known.js'
+import { AmqpConsumer, amqpConsumers } from '../../queues/clients.js'
+import { freeName } from '../../queues/consumer.js'
 import { exchangeName } from '../picture/queues/cards.js'
 import { CONSUMERS_MAX } from '../picture/queues/picture.js'
+import { addButton, journal, killButton, menu, settleButtons } from './buttons.js'
 import { hrefOf, serverButton } from './common.js'
 import { addBinding, addExchange, addQueue, askConsumer, purge, remove } from './dialogs.js'
 import { quoted } from './sentence.js'
@@ -16,14 +15,11 @@ import { quoted } from './sentence.js'
 /**
  * @typedef {import('./play.js').QueuePlay} Play
  * @typedef {import('../picture/queues/types.js').Consumer} Drawn
- * @typedef {import('../picture/queues/types.js').Selection} Selection
- * @typedef {[action: string, text: string, run: () => unknown]} Entry
+ * @typedef {import('./buttons.js').Entry} Entry
  */
 
-const OUTCOMES = /** @type {const} */ (['ack', 'requeue', 'reject'])
-
 /** @param {Drawn} drawn */
-const ownOf = ({ tag }) => [...consumers].find((one) => one.tag === tag)
+const ownOf = ({ tag }) => amqpConsumers().find((one) => one.tag === tag)
 
 /** @param {Play} play @returns {import('../picture/queues/types.js').Parts} */
 export function partsOf(play) {
@@ -33,21 +29,11 @@ export function partsOf(play) {
   const inspect = (/** @type {string} */ kind, /** @type {string} */ name) =>
     /** @type {Entry} */ (['inspect', t('nav.inspect'), () => navigate(hrefOf(kind, vhost, name))])
   /** @type {(kind: string, run: () => unknown, isPossible?: boolean) => unknown} */
-  const adds = (kind, run, isPossible = true) =>
-    html`<button
-      type="button"
-      class="quiet"
-      data-do="add-${kind}"
-      aria-label=${t(`queues.add.${kind}`)}
-      ?disabled=${!server.isUp || !isPossible}
-      @click=${() => play.act(run)}
-    >
-      + ${t('queues.add')}
-    </button>`
+  const adds = (kind, run, isPossible) => addButton(play, kind, t(`queues.add.${kind}`), run, isPossible)
   const queueNames = scene.queues.map(({ name }) => name)
   return {
     server: () => html`${play.vhostChooser()} ${serverButton()}`,
-    journal: () => html`${journal()} ${lastKnown(play.poll.silence)}`,
+    journal: () => journal(play),
     exchanges: () => adds('exchange', () => addExchange(vhost, scene)),
     queues: () => adds('queue', () => addQueue(vhost, scene, composer.exchange)),
     consumers: () => adds('consumer', () => addConsumer(play, queueNames), queueNames.length > 0),
@@ -67,37 +53,11 @@ export function partsOf(play) {
         ['delete', t('topics.delete'), () => remove(vhost, 'queue', name, type)],
       ]),
     consumer: (drawn) => consumerButtons(play, drawn),
-    deliveries: (drawn) => settleButtons(play, drawn),
+    deliveries: (drawn) => {
+      const own = ownOf(drawn)
+      return own ? settleButtons(play, own, drawn, own.queue, ['ack', 'requeue', 'reject']) : ''
+    },
   }
-}
-
-/** @param {Play} play @param {Selection} selection @param {string} name @param {(Entry | false)[]} entries */
-function menu(play, selection, name, entries) {
-  const isOpen = JSON.stringify(play.selection) === JSON.stringify(selection)
-  const button = (/** @type {Entry} */ [action, text, run]) =>
-    html`<button type="button" data-menu-do=${action} @click=${() => play.act(run)}>${text}</button>`
-  return html`<button
-      type="button"
-      class="quiet"
-      data-menu=${name}
-      aria-label=${t('play.actions', { name })}
-      aria-expanded=${isOpen}
-      @click=${() => play.pick(selection)}
-    >
-      ⋯
-    </button>
-    ${isOpen ? html`<div class="play-actions">${entries.map((entry) => (entry ? button(entry) : ''))}</div>` : ''}`
-}
-
-function journal() {
-  const [known] = app.store.sources.partitions(JOURNAL)
-  if (!known) return ''
-  const topic = html`<a href="#/topics/${JOURNAL}">${JOURNAL}</a>`
-  const ids = [...known.isr].sort((a, b) => a - b).join(', ')
-  return html`<small data-journal
-      >${rich(ids ? 'queues.journal' : 'queues.journalOffline', { topic, ids, count: known.isr.length })}</small
-    >
-    ${lastKnown(known.silence)}`
 }
 
 /** @param {Play} play @param {string[]} queues */
@@ -112,9 +72,7 @@ async function addConsumer(play, queues) {
   const { queue, ...settings } = chosen
   if (play.drawn.consumers.filter((one) => one.queue === queue).length >= CONSUMERS_MAX)
     return toast(t('queues.consumersMax', { count: CONSUMERS_MAX }), 'bad')
-  let number = 1
-  while ([...consumers].some(({ name }) => name === `worker-${number}`)) number++
-  const { name } = new Consumer(play.vhost, queue, `worker-${number}`, settings)
+  const { name } = new AmqpConsumer(play.vhost, queue, freeName('worker'), settings)
   play.sentence.begin(() => t('queues.say.consumes', { name, queue, count: settings.prefetch }))
 }
 
@@ -123,13 +81,11 @@ function consumerButtons(play, drawn) {
   const own = ownOf(drawn)
   if (!own) return ''
   const { name, queue } = own
-  const action = own.state === 'running' || own.state === 'starting' ? 'kill' : 'start'
-  const toggle = () => {
+  const say = (/** @type {string} */ action) => {
     const key =
       action === 'start' ? 'queues.say.consumes' : own.held.length ? 'queues.say.killed' : 'queues.say.killedIdle'
-    const params = { name, queue, count: own.settings.prefetch, text: own.held[0] && quoted(textOf(own.held[0])) }
+    const params = { name, queue, count: own.settings.prefetch, text: own.held[0] && quoted(own.held[0].text) }
     play.sentence.begin(() => rich(key, params), drawn.messages.slice(0, 1))
-    own[action]()
   }
   const change = async () => {
     const settings = await askConsumer(
@@ -142,44 +98,9 @@ function consumerButtons(play, drawn) {
     own.change(settings)
     play.sentence.begin(() => t('queues.say.consumes', { name, queue, count: settings.prefetch }))
   }
-  return html`<button
-      type="button"
-      class="play-${action}"
-      data-do="${action}-${name}"
-      aria-label=${t(`queues.consumer.${action}`, { name })}
-      ?disabled=${!server.isUp}
-      @click=${() => play.act(toggle)}
-    >
-      ${t(`broker.${action}`)}
-    </button>
-    ${menu(play, { kind: 'consumer', id: drawn.id }, name, [
-      ['settings', t('queues.settings'), change],
-      ['remove', t('live.do.remove'), () => own.remove()],
-    ])}`
-}
-
-/** The buttons keep the focus while there is no message, so they are not `disabled`. @param {Play} play @param {Drawn} drawn */
-function settleButtons(play, drawn) {
-  const own = ownOf(drawn)
-  if (!own?.settings.isManual) return ''
-  const settle = (/** @type {import('../../queues/clients.js').Outcome} */ outcome) => {
-    if (!own.held.length) return
-    const params = { name: own.name, queue: own.queue, text: quoted(textOf(own.held[0])) }
-    play.sentence.begin(() => rich(`queues.say.did.${outcome}`, params), drawn.messages.slice(0, 1))
-    own.settle(outcome)
-  }
-  return html`<div class="queue-settle" role="group" aria-label=${t('queues.oldest', { name: own.name })}>
-    ${OUTCOMES.map(
-      (outcome) =>
-        html`<button
-          type="button"
-          class="small"
-          data-do="${outcome}-${own.name}"
-          aria-disabled=${!own.held.length}
-          @click=${() => play.act(() => settle(outcome))}
-        >
-          ${t(`queues.do.${outcome}`)}
-        </button>`,
-    )}
-  </div>`
+  return html`${killButton(play, own, say)}
+  ${menu(play, { kind: 'consumer', id: drawn.id }, name, [
+    ['settings', t('queues.settings'), change],
+    ['remove', t('live.do.remove'), () => own.remove()],
+  ])}`
 }

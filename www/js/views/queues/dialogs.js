@@ -18,7 +18,7 @@ import { keyText } from '../picture/queues/cards.js'
 
 /** AMQP's limit of names and keys. */
 const NAME_BYTES_MAX = 255
-const PREFETCH_MAX = 100
+export const PREFETCH_MAX = 100
 
 /** @type {Rule} */
 export const shortText = (text) =>
@@ -32,7 +32,7 @@ const newName = (taken) => (text, values) =>
   (taken.some(({ name }) => name === text) ? t('queues.taken') : '')
 
 /** @param {number} min @returns {Rule} */
-const optionalNumber = (min) => (text, values) => text && wholeNumber(min, 2 ** 31 - 1)(text, values)
+export const optionalNumber = (min) => (text, values) => text && wholeNumber(min, 2 ** 31 - 1)(text, values)
 
 /** `a=1, b=2` as a table. @param {string} text @returns {Record<string, string>} */
 export const headersOf = (text) =>
@@ -157,17 +157,29 @@ export async function remove(vhost, kind, name, type) {
   return isSure && attempt(action, () => server.api('DELETE', path`${kind}s/${vhost}/${name}`))
 }
 
-/** @param {string} vhost @param {string} name */
-export async function purge(vhost, name) {
-  const [title, action] = [t('queues.purgeTitle', { name }), t('queues.purge')]
+/** @param {string} vhost @param {string} name @param {string} [shown] its name for the user */
+export async function purge(vhost, name, shown = name) {
+  const [title, action] = [t('queues.purgeTitle', { name: shown }), t('queues.purge')]
   const isSure = await confirm({ title, text: t('queues.purgeText'), action, danger: true })
   return isSure && attempt(action, () => server.api('DELETE', path`queues/${vhost}/${name}/contents`))
 }
 
+/** A consumer's fields `acks` and `prefetch`. @param {Form} form @param {string} manual what can be done by hand */
+export const settingsFields = (form, manual) =>
+  html`${field(form, 'acks', {
+    label: t('queues.acks'),
+    type: 'select',
+    options: [
+      { value: 'auto', label: t('queues.acks.auto') },
+      { value: 'manual', label: manual },
+    ],
+  })}
+  ${field(form, 'prefetch', { label: t('queues.prefetch'), type: 'number', width: 5, hint: t('queues.prefetchHint') })}`
+
 /**
  * Asks for a consumer's settings, and for its queue if there is a choice.
  * @param {() => string} title @param {() => string} action @param {string[]} queues
- * @param {import('../../queues/clients.js').Settings} settings
+ * @param {import('../../queues/consumer.js').Settings} settings
  */
 export const askConsumer = (title, action, queues, { prefetch, isManual }) =>
   openForm({
@@ -177,7 +189,6 @@ export const askConsumer = (title, action, queues, { prefetch, isManual }) =>
     rules: { prefetch: wholeNumber(1, PREFETCH_MAX) },
     fields: (form) =>
       html`${queues.length > 1 ? field(form, 'queue', { label: t('queues.queue'), type: 'select', options: queues }) : ''}
-      ${field(form, 'acks', { label: t('queues.acks'), type: 'select', options: ['auto', 'manual'].map((value) => ({ value, label: t(`queues.acks.${value}`) })) })}
-      ${field(form, 'prefetch', { label: t('queues.prefetch'), type: 'number', width: 5, hint: t('queues.prefetchHint') })}`,
+      ${settingsFields(form, t('queues.acks.manual'))}`,
     work: async ({ queue, prefetch, acks }) => ({ queue, prefetch: Number(prefetch), isManual: acks === 'manual' }),
   }).closed

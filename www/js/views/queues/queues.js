@@ -1,6 +1,5 @@
 // Inspect: the queues, and each one's messages, consumers and bindings. Looking at messages changes nothing.
 import { html } from 'lit'
-import { repeat } from 'lit/directives/repeat.js'
 import { dateTime, number, t } from '../../i18n/index.js'
 import { clipped } from '../../kit/parts.js'
 import { attempt, toast } from '../../kit/toasts.js'
@@ -8,6 +7,7 @@ import { server, path } from '../../queues/server.js'
 import { exchangeName } from '../picture/queues/cards.js'
 import { purge } from './dialogs.js'
 import { Inspector, facts, link } from './inspector.js'
+import { BODY_MAX, LINE_MAX, Pages } from './pages.js'
 
 /**
  * @typedef {{ consumer_tag: string, prefetch_count: number, ack_required: boolean, active: boolean }} Consumer
@@ -19,11 +19,6 @@ import { Inspector, facts, link } from './inspector.js'
  * @typedef {{ bindings: import('./inspector.js').Binding[], messages: Message[], skip: number }} Details
  */
 
-const PAGE = 20
-/** The most characters of a body that are shown in its line, and when it is opened. */
-const LINE_MAX = 120
-const BODY_MAX = 10_000
-
 /** A client may publish any header under this name. @param {Message} message @returns {Death[]} */
 function deathsOf({ properties }) {
   const deaths = properties.headers?.['x-death']
@@ -32,7 +27,7 @@ function deathsOf({ properties }) {
 
 /** @extends {Inspector<Queue, Details>} */
 class Queues extends Inspector {
-  /** The first message that is shown, and of which queue. */ #from = { address: '', skip: 0 }
+  #pages = new Pages(() => this.poll.refresh())
 
   constructor() {
     super('queue')
@@ -40,18 +35,13 @@ class Queues extends Inspector {
 
   /** @param {string} address @returns {Promise<Details>} */
   async loadDetails(address) {
-    if (this.#from.address !== address) this.#from = { address, skip: 0 }
-    const { skip } = this.#from
-    // A stream's messages are the records of its topic, and can't be browsed here.
-    const browsed = server.api('GET', `tabmq/${address}/messages?skip=${skip}&count=${PAGE}&truncate=${BODY_MAX * 4}`)
-    const [bindings, messages] = await Promise.all([
+    /** @type {(path: string) => Promise<Message[]>} */
+    const get = (path) => server.api('GET', path)
+    const [bindings, page] = await Promise.all([
       server.api('GET', `${address}/bindings`),
-      browsed.catch((error) => (error.status === 400 ? [] : Promise.reject(error))),
+      this.#pages.load(`tabmq/${address}/messages`, get),
     ])
-    const details = /** @type {Details} */ ({ bindings, messages, skip })
-    if (details.messages.length || !skip) return details
-    this.#from.skip = 0
-    return this.loadDetails(address)
+    return /** @type {Details} */ ({ bindings, ...page })
   }
 
   /** @returns {import('../../kit/table.js').Column<Queue>[]} */
@@ -96,7 +86,7 @@ class Queues extends Inspector {
       buttons: html`${hasDeadLetters ? html`<button type="button" class="primary" data-do="retry" title=${t('queues.retryTitle')} @click=${() => this.act(retry(queue))}>${t('queues.retry')}</button>` : ''}
       ${type === 'stream' ? '' : html`<button type="button" data-do="purge" @click=${() => this.act(purge(vhost, name))}>${t('queues.purge')}</button>`}`,
       main: html`<section class="panel" data-panel="messages">
-        ${type === 'stream' ? html`<p>${t('queues.stream')} <a href=${path`#/records?topic=${queue.kafka_topic ?? name}`}>${queue.kafka_topic}</a></p>` : this.#messages(queue, details)}
+        ${type === 'stream' ? html`<p>${t('queues.stream')} <a href=${path`#/records?topic=${queue.kafka_topic ?? name}`}>${queue.kafka_topic}</a></p>` : this.#pages.view(ready, details, (one) => message(vhost, one), t('queues.browseHint'))}
       </section>`,
       side: html`<section class="panel" data-panel="consumers">
           <h2>${t('picture.consumers')}</h2>
@@ -110,32 +100,6 @@ class Queues extends Inspector {
         </section>
         ${this.bindings(t('queues.bindings'), details.bindings, 'source')}`,
     }
-  }
-
-  /** @param {Queue} queue @param {Details} details */
-  #messages({ vhost, messages_ready: count }, { messages, skip }) {
-    const turns = (/** @type {'earlier' | 'later'} */ way, /** @type {number} */ to) => {
-      const isPossible = to >= 0 && to < count
-      const turn = () => {
-        if (isPossible) this.#from.skip = to
-        this.poll.refresh()
-      }
-      return html`<button type="button" class="small" data-do=${way} aria-disabled=${!isPossible} @click=${turn}>
-        ${t(`queues.${way}`)}
-      </button>`
-    }
-    return html`<div class="row spread">
-        <h2>${t('queues.readyMessages')}</h2>
-        ${count > PAGE ? html`<div class="row middle"><span class="note">${t('queues.range', { from: skip + 1, to: skip + messages.length, count })}</span>${turns('earlier', skip - PAGE)}${turns('later', skip + PAGE)}</div>` : ''}
-      </div>
-      <p class="hint">${t(messages.length ? 'queues.browseHint' : 'queues.noMessages')}</p>
-      <ol class="queue-messages">
-        ${repeat(
-          messages,
-          (_, index) => skip + index,
-          (one) => html`<li>${message(vhost, one)}</li>`,
-        )}
-      </ol>`
   }
 }
 customElements.define('tabmq-queues', Queues)

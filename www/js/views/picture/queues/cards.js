@@ -114,7 +114,7 @@ export function queueCard(drawing, queue, isRead) {
   const [name, selection] = [queueName(queue), /** @type {const} */ ({ kind: 'queue', name: queue.name })]
   if (queue.hasEnded)
     return html`<div class="pic-client qp-queue qp-ended" data-node=${nodeOf('queue', queue.name)}>
-      <small>${t('queues.jms.ended')}</small>
+      <small>${isRead ? '…' : t('queues.jms.ended')}</small>
     </div>`
   const role = !subscription ? 'queue' : subscription.name === null ? 'subscription' : 'durable'
   const facts = html`${type !== 'classic' ? html`<small>${type}</small>` : drawing.jms ? html`<small>${t(`queues.jms.${role}`)}</small>` : ''}
@@ -132,15 +132,15 @@ export function queueCard(drawing, queue, isRead) {
 export function consumerCard(drawing, consumer, name) {
   const { id, queue, state, prefetch, no_ack, active, unacked, messages, done = [] } = consumer
   const holds = prefetch ? t('queues.holds', { count: unacked, prefetch }) : t('queues.unacked', { count: unacked })
-  const facts = html`<small>${!active ? t('queues.standby') : no_ack ? t('queues.noAck') : holds}</small>`
   const { selector, groups = 0, groupNames = [] } = consumer
   const owned =
     groupNames.length === groups
       ? t('queues.jms.groupNames', { count: groups, names: groupNames.join(', ') })
       : t('queues.jms.groups', { count: groups })
+  const facts = html`<small>${!active ? t('queues.standby') : no_ack ? t('queues.noAck') : holds}</small>
+    ${groups ? html`<small class="qp-owned" data-groups=${groups}>${owned}</small>` : ''}`
   const body = html`<div class="qp-deliveries">
     ${selector ? html`<code class="qp-selector" title=${selector}><span class="hidden">${t('queues.jms.selector')}: </span><bdi>${selector}</bdi></code>` : ''}
-    ${groups ? html`<small class="qp-owned" data-groups=${groups}>${owned}</small>` : ''}
     <ol class="pic-received" aria-label=${t('picture.received', { name })}>
       ${cells(drawing, queue, messages)}${cells(drawing, queue, done, 'done')}
     </ol>

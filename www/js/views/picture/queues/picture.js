@@ -200,7 +200,7 @@ export class QueuePicture extends View {
               }
               ${repeat(
                 queues,
-                ({ name }) => name,
+                (queue) => this.#keyOf(queue),
                 (queue) => this.#row(drawing, queue, exchange.name, labels),
               )}
             </div>`,
@@ -229,6 +229,12 @@ export class QueuePicture extends View {
         ${more > 0 ? html`<small>+${number(more)}</small>` : ''}
       </div>
     </div>`
+  }
+
+  /** A subscription that ends with its consumer has another queue each time. Its row stays, and so does the focus. @param {import('./types.js').Queue} queue */
+  #keyOf({ name, subscription }) {
+    const [{ label = '', topic = '' } = {}] = this.#consumers.get(name) ?? []
+    return subscription?.name === null && label && topic ? nodeOf('consumer', label) : nodeOf('queue', name)
   }
 
   #filter() {

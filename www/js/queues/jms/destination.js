@@ -1,0 +1,32 @@
+// A destination of JMS, and the queues of a scene that belong to it.
+import { addTexts } from '../../i18n/index.js'
+
+await addTexts('queues-activemq')
+
+/**
+ * @typedef {{ kind: 'queue' | 'topic', name: string }} Destination
+ * @typedef {import('../../views/picture/queues/types.js').Scene} Scene
+ */
+
+/** The virtual host of all destinations. */
+export const VHOST = '/'
+
+/** As STOMP writes it. @param {Destination} destination */
+export const stompName = ({ kind, name }) => `/${kind}/${name}`
+
+/** The reverse of `stompName`. @param {string} text @returns {Destination} */
+export const parseStompName = (text) => ({
+  kind: text.startsWith('/topic/') ? 'topic' : 'queue',
+  name: text.slice('/queue/'.length),
+})
+
+/** False for a name that a client would take for several destinations, a pattern, or a temporary one. @param {string} name */
+export const isPlainName = (name) => name === name.trim() && !/,|:\/\/|(^|\.)[*>](\.|$)/.test(name)
+
+/** The destinations that the page can send to, queues first. @param {Scene} scene @returns {Destination[]} */
+export function destinationsOf({ queues, exchanges }) {
+  /** @type {(kind: Destination['kind'], all: { name: string }[]) => Destination[]} */
+  const of = (kind, all) => all.filter(({ name }) => isPlainName(name)).map(({ name }) => ({ kind, name }))
+  const isOwn = (/** @type {Destination} */ { name }) => Number(name.startsWith('ActiveMQ.'))
+  return [...of('queue', queues), ...of('topic', exchanges)].sort((a, b) => isOwn(a) - isOwn(b))
+}

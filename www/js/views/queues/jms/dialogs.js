@@ -1,0 +1,90 @@
+// What changes destinations, for Play and Inspect. Each resolves with a true value after a change.
+import { html } from 'lit'
+import { t } from '../../../i18n/index.js'
+import { confirm } from '../../../kit/dialog.js'
+import { field, needed } from '../../../kit/field.js'
+import { openForm } from '../../../kit/form-dialog.js'
+import { attempt, toast } from '../../../kit/toasts.js'
+import { stompConsumers } from '../../../queues/jms/clients.js'
+import { VHOST, destinationsOf, isPlainName } from '../../../queues/jms/destination.js'
+import { path, server } from '../../../queues/server.js'
+import { queueName } from '../../picture/queues/jms.js'
+import { shortText } from '../dialogs.js'
+
+/**
+ * @typedef {import('../../picture/queues/types.js').Scene} Scene
+ * @typedef {import('../../../queues/jms/destination.js').Destination} Destination
+ */
+
+/** @param {Scene} scene */
+export const addDestination = (scene) =>
+  openForm({
+    title: () => t('activemq.add'),
+    action: () => t('play.create'),
+    values: { name: '', kind: 'queue' },
+    rules: {
+      name: (name, values) =>
+        needed()(name, values) ||
+        shortText(name, values) ||
+        (isPlainName(name.trim()) ? '' : t('activemq.wrongName')) ||
+        (destinationsOf(scene).some((one) => one.name === name.trim() && one.kind === values.kind)
+          ? t('queues.taken')
+          : ''),
+    },
+    fields: (form) =>
+      html`${field(form, 'name', { label: t('queues.name') })}
+      ${field(form, 'kind', { label: t('queues.type'), type: 'select', options: ['queue', 'topic'].map((value) => ({ value, label: t(`queues.jms.${value}`) })), hint: t(`activemq.about.${form.values.kind}`) })}`,
+    errorsAt: 'name',
+    work: async ({ kind, name }) => {
+      await server.api('PUT', path`tabmq/jms/${kind}s/${name.trim()}`)
+      return /** @type {Destination} */ ({ kind, name: name.trim() })
+    },
+  }).closed
+
+/** @param {string} name @param {string} text @param {() => Promise<unknown>} work */
+async function remove(name, text, work) {
+  const action = t('topics.delete')
+  return (
+    (await confirm({ title: t('queues.deleteTitle', { name }), text, action, danger: true })) && attempt(action, work)
+  )
+}
+
+/** Deletes a queue or a durable subscription, and the page's own consumers of it. @param {Scene} scene @param {Scene['queues'][number]} queue */
+export function removeQueue(scene, queue) {
+  const { name, type, subscription } = queue
+  const own = stompConsumers().filter(({ source: { from, durable } }) =>
+    subscription
+      ? durable?.clientId === subscription.client_id && durable.name === subscription.name
+      : from.kind === 'queue' && from.name === name,
+  )
+  // A client of JMS is not told that its queue is gone.
+  if (scene.consumers.some((one) => one.queue === name && !own.some(({ tag }) => tag === one.tag)))
+    return void toast(t('activemq.inUse', { name: queueName(queue) }), 'bad')
+  const text = t(
+    type === 'stream'
+      ? 'queues.deleteText.stream'
+      : subscription
+        ? 'activemq.delete.subscription'
+        : 'activemq.delete.queue',
+  )
+  return remove(queueName(queue), text, () => {
+    for (const consumer of own) consumer.remove()
+    return server.api('DELETE', path`queues/${VHOST}/${name}`)
+  })
+}
+
+/** @param {string} name */
+export const removeTopic = (name) =>
+  remove(name, t('activemq.delete.topic'), () => server.api('DELETE', path`tabmq/jms/topics/${name}`))
+
+/** @param {string} job @param {string} name for the user */
+export const removeSchedule = (job, name) =>
+  remove(name, t('activemq.delete.schedule'), () => server.api('DELETE', path`tabmq/jms/schedules/${job}`))
+
+/** @param {string} queue */
+export const retry = (queue) =>
+  attempt(t('queues.retry'), async () => {
+    /** @type {{ retried: number, left: number }} */
+    const { retried, left } = await server.api('POST', path`tabmq/jms/queues/${queue}/retry`, {})
+    toast(t('activemq.retried', { count: retried, left }), 'good')
+  })
