@@ -1,8 +1,9 @@
 //! All that the page's picture draws of a virtual host, in one response.
 
 use serde_json::Value as Json;
+use tabmq_queues::jms::{self, Address, AddressKind};
 use tabmq_queues::settings::{ExchangeSettings, Resource};
-use tabmq_queues::{ConsumerView, MessageView, QueueView, Queues};
+use tabmq_queues::{ConsumerView, MessageView, QueueView, Queues, Value};
 
 use crate::call::Call;
 use crate::json::{table_json, text_json};
@@ -23,15 +24,19 @@ pub(crate) fn get(call: &Call, vhost: &str) -> Reply<Json> {
 }
 
 /// The exchanges, bindings, queues, consumers and connections of a virtual host, with the first `messages` of each queue and
-/// consumer. Ids are those of the events. The implicit bindings of the default exchange are left out.
+/// consumer. Ids are those of the events. The implicit bindings of the default exchange are left out, and so is
+/// what serves the advisories and schedules of JMS.
 pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
-    let exchanges = queues.exchanges(vhost).map(|exchange| {
+    let is_drawn =
+        |exchange: &str| vhost != jms::VHOST || ![jms::ADVISORIES, jms::SCHEDULER].contains(&exchange);
+    let shown = Vec::from_iter(queues.queues(vhost).filter(|queue| !has_only_advisories(queue)));
+    let exchanges = queues.exchanges(vhost).filter(|exchange| is_drawn(exchange.name)).map(|exchange| {
         let resource = Resource { what: "exchange", name: exchange.name, vhost };
         let settings = ExchangeSettings::new(resource, exchange.spec, exchange.policy.map(|(_, policy)| policy));
         let alternate = settings.ok().and_then(|settings| settings.alternate);
         object! { "name": &**exchange.name, "type": &*exchange.spec.kind, "alternate_exchange": alternate.as_deref() }
     });
-    let bindings = queues.bindings(vhost).map(|(source, binding)| {
+    let bindings = queues.bindings(vhost).filter(|(source, _)| is_drawn(source)).map(|(source, binding)| {
         let (kind, destination) = bindings::parts(&binding.destination);
         object! {
             "source": &**source,
@@ -41,13 +46,10 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
             "arguments": table_json(&binding.arguments),
         }
     });
-    let all_queues = queues.queues(vhost).map(|queue| {
-        queue_json(
-            &queue,
-            queues.ready_messages(vhost, queue.name).take(messages).map(message_json).collect(),
-        )
+    let all_queues = shown.iter().map(|queue| {
+        queue_json(queue, queues.ready_messages(vhost, queue.name).take(messages).map(message_json).collect())
     });
-    let consumers = queues.consumers(vhost).map(|consumer| {
+    let consumers = shown.iter().flat_map(|queue| queues.consumers_of(vhost, queue.name)).map(|consumer| {
         consumer_json(&consumer, queues.held_messages(consumer.id).take(messages).map(message_json).collect())
     });
     object! {
@@ -57,6 +59,11 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
         "consumers": Json::from_iter(consumers),
         "connections": connections(queues, vhost),
     }
+}
+
+fn has_only_advisories(queue: &QueueView) -> bool {
+    let topics = queue.spec.arguments.get(jms::TOPICS).and_then(Value::as_str);
+    topics.is_some_and(|list| Address::parse_list(list, AddressKind::Topic).iter().all(Address::is_advisory))
 }
 
 pub(crate) fn messages_wanted(call: &Call) -> Reply<usize> {

@@ -52,7 +52,7 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
             "subscription": Address::of_queue(queue.name).is_none().then(|| subscription_json(&queue.spec.arguments)),
             "enqueued": queue.counters.published,
             "dispatched": queue.counters.delivered,
-            "dequeued": queue.counters.acked,
+            "dequeued": dequeued(queue),
         };
         merged(queue_json(queue, ready.map(jms_message_json).collect()), more)
     });
@@ -71,6 +71,11 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
         "connections": connections(queues, VHOST),
         "scheduled": queues.scheduled().count(),
     }
+}
+
+/// The messages that have left, by any way. Acks alone would miss `ack:auto`, and the difference alone those from the journal.
+fn dequeued(queue: &QueueView) -> u64 {
+    queue.counters.acked.max(queue.counters.published.saturating_sub(queue.ready + queue.unacked))
 }
 
 /// The topics with the numbers of their messages, and each pair of a topic and a queue that gets them. A pattern that fits no

@@ -38,6 +38,7 @@ impl Server {
     /// The durable subscription `all` of a client, as a STOMP client's is stored.
     fn add_subscription(&mut self, client: &str, topic: &str, key: &str) {
         let queue = format!("subscription%3A%2F%2F{client}%2Fall");
+        let exchange = Address::parse(topic, AddressKind::Topic).exchange();
         let arguments = json!({
             "x-jms-topics": format!("topic://{topic}"),
             "x-jms-selector": "convert_string_expressions:n > 1",
@@ -46,7 +47,7 @@ impl Server {
         });
         self.check(&format!(
             r#"PUT queues/%2F/{queue} {{"durable":true,"arguments":{arguments}}} => 201
-               POST bindings/%2F/e/amq.topic/q/{queue} {{"routing_key":"{key}"}} => 201"#
+               POST bindings/%2F/e/{exchange}/q/{queue} {{"routing_key":"{key}"}} => 201"#
         ));
     }
 
@@ -75,6 +76,7 @@ fn the_scene_has_topics_subscriptions_selectors_and_groups_but_no_advisories() {
     let session = server.connect(1, "guest");
     server.add_subscription("a", "news.>", "news.#");
     server.add_subscription("b", "other.*", "other.*");
+    server.check(r#"PUT exchanges/%2F/ActiveMQ.Advisory {"type":"topic"} => 201"#);
     server.add_subscription("c", "ActiveMQ.Advisory.Queue", "ActiveMQ.Advisory.Queue");
     server.send(session, "topic://news.today", "one", &[("n", "1")]);
     server.send(session, "topic://news.today", "two", &[("n", "2")]);
@@ -97,6 +99,21 @@ fn the_scene_has_topics_subscriptions_selectors_and_groups_but_no_advisories() {
     let held = &consumer["messages"][0];
     assert_eq!((&held["group"], &held["properties"]), (&json!("table"), &json!(["kind=drink"])));
     assert_eq!(scene["scheduled"], 1);
+    assert!(!server.get("tabmq/scene/%2F").to_string().contains("ActiveMQ."));
+}
+
+#[test]
+fn a_message_that_needs_no_ack_counts_as_dequeued() {
+    let mut server = Server::new();
+    let session = server.connect(1, "guest");
+    server.send(session, "orders", "tea", &[]);
+    server
+        .queues
+        .subscribe(session, "orders", &SubscriberSpec { no_ack: true, ..SubscriberSpec::default() })
+        .unwrap();
+    server.queues.add_credit(session, 1);
+    server.run();
+    assert_eq!(column(&server.get("tabmq/jms/scene")["queues"], "dequeued"), json!([1]));
 }
 
 #[test]

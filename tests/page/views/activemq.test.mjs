@@ -75,6 +75,8 @@ testMore(
     await page.waitForSelector('tabmq-destinations [data-panel=queues]')
     await page.click('[data-entry=play]')
     await page.waitForSelector('tabmq-activemq')
+    await page.click('.product-tabs >> text=RabbitMQ')
+    await page.waitForSelector('[data-node="queue:kitchen"]')
   },
 )
 
@@ -170,7 +172,7 @@ testMore('Inspect: counts, browse, retry, send, purge, subscribers and schedules
   await picture(page, 'activemq-dead-letter.png')
   await page.click('[data-do=kill-cook]')
   await page.click('[data-entry=inspect]')
-  await becomes(() => rows(page, 'queues'), ['ActiveMQ.DLQ | 1 | 0 | 1 | 0', 'cafe.orders | 0 | 2 | 2 | 1'])
+  await becomes(() => rows(page, 'queues'), ['ActiveMQ.DLQ | 1 | 0 | 1 | 0', 'cafe.orders | 0 | 2 | 2 | 2'])
 
   await page.click('[data-panel=topics] [data-do=send]')
   await submit(page, { body: 'no milk', properties: 'level=5' })
@@ -229,7 +231,7 @@ testMore('Inspect: counts, browse, retry, send, purge, subscribers and schedules
     '.queue-messages li:last-child',
     /NON_PERSISTENT.*JMSPriority 9.*JMSCorrelationID c-1.*JMSReplyTo queue:\/\/answers/,
   )
-  assert.deepEqual(await texts(page, '.jms-counts dd'), ['2', '4', '2', '1'])
+  assert.deepEqual(await texts(page, '.jms-counts dd'), ['2', '4', '2', '2'])
   await says(page, '[data-panel=consumers] tbody', /barista-1.*kind = 'drink'/)
   await picture(page, 'activemq-queue.png')
   await page.click('[data-do=purge]')

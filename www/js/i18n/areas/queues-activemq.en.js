@@ -29,6 +29,7 @@ export default {
     one: 'One dead letter was sent back. Left here: {left}.',
     other: '{count} dead letters were sent back. Left here: {left}.',
   },
+  'activemq.itsSubscription': 'its subscription',
   'activemq.say.empty': 'There is no queue and no topic. Add one, or open the example.',
   'activemq.say.queue':
     'Press Send. One consumer whose selector matches gets your message, and a group stays with its consumer.',
@@ -59,7 +60,7 @@ export default {
   'activemq.count.dispatched': 'Dispatched',
   'activemq.count.dequeued': 'Dequeued',
   'activemq.countsHint':
-    'Pending messages are ready or unacked, and dequeued ones were acked. The totals begin when the queue server starts.',
+    'Pending messages are ready or unacked, and dequeued ones have left. The totals begin when the queue server starts, and can miss older messages.',
   'activemq.subscribers': 'Subscribers',
   'activemq.subscribes': 'The subscription of {client} to {topic}.',
   'activemq.clientId': 'Client id',

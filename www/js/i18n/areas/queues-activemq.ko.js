@@ -25,6 +25,7 @@ export default {
   'activemq.delete.topic': '구독도 메시지도 없는 토픽입니다. 다시 쓰면 목록에 돌아옵니다.',
   'activemq.delete.schedule': '이 메시지를 보내지 않으며, 남은 반복도 취소됩니다.',
   'activemq.retried': '데드 레터 {count}개를 돌려보냈습니다. 남은 메시지: {left}개.',
+  'activemq.itsSubscription': '그 구독',
   'activemq.say.empty': '큐도 토픽도 없습니다. 하나 추가하거나 예제를 여세요.',
   'activemq.say.queue':
     '보내기를 눌러 보세요. 셀렉터가 맞는 컨슈머 하나가 받고, 같은 그룹은 계속 같은 컨슈머가 받습니다.',
@@ -47,9 +48,9 @@ export default {
   'activemq.count.pending': '남음',
   'activemq.count.enqueued': '들어옴',
   'activemq.count.dispatched': '전달됨',
-  'activemq.count.dequeued': '처리됨',
+  'activemq.count.dequeued': '나감',
   'activemq.countsHint':
-    '남은 메시지는 대기 중이거나 ack 전인 것이고, 처리된 메시지는 ack 한 것입니다. 누계는 큐 서버가 시작할 때부터 셉니다.',
+    '남은 메시지는 대기 중이거나 ack 전인 것이고, 나간 메시지는 큐를 떠난 것입니다. 누계는 큐 서버가 시작할 때부터 세므로 그 전의 메시지는 빠질 수 있습니다.',
   'activemq.subscribers': '구독자',
   'activemq.subscribes': '{client}의 {topic} 구독입니다.',
   'activemq.clientId': '클라이언트 ID',

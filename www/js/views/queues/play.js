@@ -18,6 +18,9 @@ import { Stage } from './stage.js'
  * @typedef {import('../../kit/field.js').Entered} Entered
  */
 
+/** The queues of ActiveMQ's example, after which this is still a first visit. */
+const OF_JMS_EXAMPLE = /^(cafe\.orders$|ActiveMQ\.DLQ$|subscription:\/\/)/
+
 export class QueuePlay extends Stage {
   /** '' until the first answer has told which ones exist. */ vhost = ''
   composer = new Composer(this)
@@ -114,10 +117,10 @@ export class QueuePlay extends Stage {
       const missing = this.vhost
       // The cluster of a program or a test must not get the example by a slip.
       const isFirstVisit = !missing && option('demo') !== 'off' && app.isPlayground && !vhosts.includes(EXAMPLE)
-      /** @type {{ vhost: string, type: string }[]} */
+      /** @type {{ vhost: string, name: string, type: string }[]} */
       const all = vhosts.includes(EXAMPLE) ? [] : await server.api('GET', 'queues')
       // Each topic of Kafka is listed as a stream.
-      const queues = all.filter(({ type }) => type !== 'stream')
+      const queues = all.filter(({ type, name }) => type !== 'stream' && !OF_JMS_EXAMPLE.test(name))
       if (isFirstVisit && !queues.length && !dropped.file) vhosts = await createExample().then(list)
       if (this.vhost === missing)
         this.vhost = vhosts.includes(EXAMPLE) ? EXAMPLE : (queues[0]?.vhost ?? vhosts[0] ?? '/')

@@ -24,7 +24,7 @@ export class Composer {
   /** What the user has changed; null while it is the first sample. @type {Sample | null} */ #draft = null
   #delay = ''
 
-  /** @param {import('../stage.js').Stage} host */
+  /** @param {import('../stage.js').Stage & { drawn: import('../../picture/queues/types.js').Scene }} host */
   constructor(host) {
     this.#host = host
     this.#outbox = new Outbox(host)
@@ -32,7 +32,7 @@ export class Composer {
 
   /** @returns {Destination | undefined} */
   get destination() {
-    const all = destinationsOf(this.#host.scene)
+    const all = destinationsOf(this.#host.drawn)
     return all.find((one) => stompName(one) === this.#chosen) ?? all[0]
   }
 
@@ -89,7 +89,11 @@ export class Composer {
     >
       <label
         >${t('play.message')}
-        <input name="message" dir="auto" enterkeyhint="send" placeholder=${draft.label || t('queues.hello')}
+        <input
+          name="message"
+          dir="auto"
+          enterkeyhint="send"
+          placeholder=${(samples.find(isChosen) ?? draft).label || t('queues.hello')}
       /></label>
       <div class="queue-keys whole" role="group" aria-label=${t('activemq.samples')}>
         ${samples.map((one) => html`<button type="button" aria-pressed=${isChosen(one)} @click=${() => change(one)}>${one.label}</button>`)}
@@ -100,7 +104,7 @@ export class Composer {
           name="destination"
           @change=${(/** @type {Entered} */ { target }) => this.choose(parseStompName(target.value))}
         >
-          ${destinationsOf(this.#host.scene)
+          ${destinationsOf(this.#host.drawn)
             .map(stompName)
             .map(
               (name) => html`<option value=${name} .selected=${live(name === (to && stompName(to)))}>${name}</option>`,

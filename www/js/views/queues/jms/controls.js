@@ -30,7 +30,7 @@ const ownOf = ({ tag }) => stompConsumers().find((one) => one.tag === tag)
 /** @param {Play} play @returns {import('../../picture/queues/types.js').Parts} */
 export function partsOf(play) {
   /** @type {import('../../picture/queues/types.js').Scene} */
-  const scene = play.scene
+  const scene = play.drawn
   const destinations = destinationsOf(scene)
   const consume = async (/** @type {Destination[]} */ from) => {
     const consumer = await addConsumer(play.drawn, from)
@@ -58,7 +58,7 @@ export function partsOf(play) {
       menu(play, { kind: 'exchange', name }, name, [
         ...uses({ kind: 'topic', name }),
         ['inspect', t('nav.inspect'), () => navigate('#/destinations')],
-        !play.drawn.bindings.some(({ source }) => source === name) && [
+        !scene.bindings.some(({ source }) => source === name) && [
           'delete',
           t('topics.delete'),
           () => removeTopic(name),
@@ -69,7 +69,7 @@ export function partsOf(play) {
       return menu(play, { kind: 'queue', name }, queueName(queue), [
         name === DEAD_LETTER_QUEUE && ['retry', t('queues.retry'), () => retry(name)],
         ...(subscription ? [] : uses({ kind: 'queue', name })),
-        canResume(play, queue) && ['resume', t('activemq.resume'), () => resume(play, queue)],
+        canResume(scene, queue) && ['resume', t('activemq.resume'), () => resume(play, queue)],
         ['inspect', t('nav.inspect'), () => navigate(path`#/destinations/${name}`)],
         type !== 'stream' &&
           subscription?.name !== null && ['purge', t('queues.purge'), () => purge(VHOST, name, queueName(queue))],
@@ -84,9 +84,9 @@ export function partsOf(play) {
   }
 }
 
-/** True for a durable subscription without a subscriber that STOMP can ask for as it is. Any other request would empty it. @param {Play} play @param {Queue} queue */
-function canResume(play, { name, subscription, arguments: given }) {
-  if (!subscription?.name || play.drawn.consumers.some(({ queue }) => queue === name)) return false
+/** True for a durable subscription without a subscriber that STOMP can ask for as it is. Any other request would empty it. @param {import('../../picture/queues/types.js').Scene} scene @param {Queue} queue */
+function canResume(scene, { name, subscription, arguments: given }) {
+  if (!subscription?.name || scene.consumers.some(({ queue }) => queue === name)) return false
   const isSame = !('x-jms-no-local' in given) && String(given['x-jms-selector'] ?? CONVERTING).startsWith(CONVERTING)
   return isSame && subscription.topics.length === 1
 }

@@ -7,6 +7,7 @@ import { attempt } from '../../../kit/toasts.js'
 import { clientName, isProducer, openProducer, stompConsumers } from '../../../queues/jms/clients.js'
 import { addConsumers, createExample, hasExample } from '../../../queues/jms/example.js'
 import { server } from '../../../queues/server.js'
+import { withEndedSubscriptions } from '../../picture/queues/jms.js'
 import { Stage } from '../stage.js'
 import { Composer } from './composer.js'
 import { partsOf } from './controls.js'
@@ -41,7 +42,7 @@ export class JmsPlay extends Stage {
       if (!read.has(queue.name)) return []
       return { ...queue, subscription: { ...subscription, client_id: clientName(subscription.client_id) } }
     })
-    return { ...scene, queues }
+    return withEndedSubscriptions({ ...scene, queues })
   }
 
   /** @param {StompConsumer} consumer */

@@ -13,10 +13,11 @@ export class JmsSentence extends Sentence {
     this.#play = play
   }
 
-  /** @param {string} name */
+  /** A subscription that is called as its subscriber is would stand twice in a sentence. @param {string} name */
   queueName(name) {
-    const queue = this.#play.drawn.queues.find((one) => one.name === name)
-    return queue ? queueName(queue) : name.startsWith('subscription://') ? t('queues.jms.subscription') : name
+    if (!name.startsWith('subscription://')) return name
+    const { subscription: one } = this.#play.drawn.queues.find((queue) => queue.name === name) ?? {}
+    return one?.name && one.name !== one.client_id ? one.name : t('activemq.itsSubscription')
   }
 
   /** @param {Extract<import('../../picture/queues/types.js').TraceEvent, { type: 'routed' }>} event @param {number | undefined} producer */
@@ -35,7 +36,8 @@ export class JmsSentence extends Sentence {
         : queues.length
           ? 'copied'
           : 'unwanted'
-    const names = listed(queues.map((queue) => this.queueName(queue)))
+    const known = new Map(this.#play.drawn.queues.map((queue) => [queue.name, queueName(queue)]))
+    const names = listed(queues.map((name) => known.get(name) ?? '…'))
     const params = () => ({ text: quoted(event.text), name, names, count: queues.length })
     this.begin(
       () => html`${rich(`activemq.say.sent.${outcome}`, params())} ${this.#offline(queues)}`,
