@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::input::{InputError, Read, Whole, read, require, whole, yes};
+use crate::queues::jms::spec::{ReceiverSpec, SenderSpec};
 use crate::queues::spec::{BindingSpec, ExchangeSpec, PublisherSpec, QueueSpec, WorkerSpec};
 
 /// The longest run, in ms.
@@ -21,6 +22,29 @@ pub type Broker = Whole<1, BROKERS_MAX>;
 pub type Time = Whole<0, TIME_MAX>;
 pub type Pace = Whole<5, 60_000>;
 pub type Count = Whole<0, 5000>;
+
+/// What a command or a figure needs. A file has the earliest version that can hold it, so that earlier builds refuse only
+/// what they can't play.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Feature {
+    Kafka,
+    Queues,
+    Jms,
+}
+
+impl Feature {
+    pub fn script_version(self) -> u64 {
+        [1, 2, 3][self as usize]
+    }
+
+    pub fn lesson_version(self) -> u64 {
+        [1, 3, 4][self as usize]
+    }
+
+    pub fn name(self) -> &'static str {
+        ["Kafka", "queues", "JMS"][self as usize]
+    }
+}
 
 /// A command and its time.
 #[derive(Debug)]
@@ -151,6 +175,8 @@ pub enum Command {
     Unbind(BindingSpec),
     Publisher(Rc<PublisherSpec>),
     Worker(Rc<WorkerSpec>),
+    Sender(Rc<SenderSpec>),
+    Receiver(Rc<ReceiverSpec>),
     CrashQueueServer {},
     FreezeQueueServer {},
     StartQueueServer {},
@@ -167,11 +193,14 @@ pub enum Command {
 }
 
 impl Command {
-    /// True for a command that needs the queue server, and with it a later version of its file.
-    pub fn is_about_queues(&self) -> bool {
+    pub fn feature(&self) -> Feature {
         use Command::*;
-        matches!(self, Exchange(_) | Queue(_) | Bind(_) | Unbind(_) | Publisher(_) | Worker(_))
-            || matches!(self, CrashQueueServer {} | FreezeQueueServer {} | StartQueueServer {})
+        match self {
+            Exchange(_) | Queue(_) | Bind(_) | Unbind(_) | Publisher(_) | Worker(_) => Feature::Queues,
+            CrashQueueServer {} | FreezeQueueServer {} | StartQueueServer {} => Feature::Queues,
+            Sender(_) | Receiver(_) => Feature::Jms,
+            _ => Feature::Kafka,
+        }
     }
 
     /// The name of the client that the command adds.
@@ -181,6 +210,8 @@ impl Command {
             Command::Consumer(spec) => Some(&spec.client),
             Command::Publisher(spec) => Some(&spec.client),
             Command::Worker(spec) => Some(&spec.client),
+            Command::Sender(spec) => Some(&spec.client),
+            Command::Receiver(spec) => Some(&spec.client),
             _ => None,
         }
     }
@@ -218,6 +249,8 @@ impl Command {
                 require(writes || !spec.transactional, "transactional", "needs an `output` topic")?;
                 require(!writes || spec.protocol != Protocol::Share, "output", "is not for share groups")
             }
+            Command::Sender(spec) => spec.check(),
+            Command::Receiver(spec) => spec.check(),
             _ => Ok(()),
         }
     }
@@ -381,18 +414,25 @@ impl Name {
     pub fn of(name: &str) -> Self {
         Self(name.into())
     }
+
+    /// Checks a name that may have `max` characters.
+    pub fn up_to(name: &str, max: usize) -> Result<Self, String> {
+        let is_word = name.starts_with(char::is_alphabetic)
+            && name.chars().all(|letter| letter.is_alphanumeric() || "._-".contains(letter));
+        if is_word && name.chars().count() <= max {
+            return Ok(Self::of(name));
+        }
+        Err(format!(
+            "must begin with a letter, and have at most {max} letters, digits, dots, hyphens and underscores"
+        ))
+    }
 }
 
 impl TryFrom<String> for Name {
-    type Error = &'static str;
+    type Error = String;
 
-    fn try_from(name: String) -> Result<Self, Self::Error> {
-        let is_word = name.starts_with(char::is_alphabetic)
-            && name.chars().all(|letter| letter.is_alphanumeric() || "._-".contains(letter));
-        if is_word && name.chars().count() <= 24 {
-            return Ok(Self::of(&name));
-        }
-        Err("must begin with a letter, and have at most 24 letters, digits, dots, hyphens and underscores")
+    fn try_from(name: String) -> Result<Self, String> {
+        Self::up_to(&name, 24)
     }
 }
 

@@ -8,7 +8,7 @@ use tabmq::protocol::ErrorCode;
 use tabmq::protocol::error::wire_name;
 use tabmq::types::{Offset, TopicPartition};
 
-use crate::command::Name;
+use crate::command::{Feature, Name};
 use crate::fact::{Place, Process, RecordId};
 use crate::ledger::{Entry, Fate, Ledger, Partition, Reading, Slot, Told};
 use crate::queues::{Counted, QueueSide};
@@ -71,7 +71,7 @@ pub enum Measure {
     Events,
     Violations,
     Refusals,
-    // Of a publisher, a queue or a worker. These come last: see `is_about_queues`.
+    // Of a publisher, a queue or a worker. These come last: see `feature`.
     Published,
     Republished,
     Confirmed,
@@ -85,6 +85,7 @@ pub enum Measure {
     Finished,
     FinishedAgain,
     Overtaken,
+    KeyOvertaken,
     Rejected,
     DeadLettered,
     Discarded,
@@ -131,8 +132,13 @@ impl Figure {
         Ok(Self { measure, subject, kind: None })
     }
 
-    pub fn is_about_queues(&self) -> bool {
-        self.measure >= Measure::Published
+    pub fn feature(&self) -> Feature {
+        match self.measure {
+            // It came with message groups.
+            Measure::KeyOvertaken => Feature::Jms,
+            measure if measure >= Measure::Published => Feature::Queues,
+            _ => Feature::Kafka,
+        }
     }
 
     /// False if the stage has nothing by the subject's name. The figure would be 0 whatever happens.
@@ -144,7 +150,7 @@ impl Figure {
         let is_place = || self.partitions(ledger).next().is_some();
         match self.measure {
             _ if self.subject.is_none() => true,
-            _ if self.is_about_queues() => is_of_queues(),
+            _ if self.feature() > Feature::Kafka => is_of_queues(),
             Failures if is_of_queues() => true,
             Lag | Skipped if is_place() => true,
             Delivered | DeliveredAgain | Processed | ProcessedAgain | Skipped | Lag | OutOfOrder
@@ -266,6 +272,7 @@ impl Figure {
             Finished => messages(Counted::Finished),
             FinishedAgain => messages(Counted::FinishedAgain),
             Overtaken => messages(Counted::Overtaken),
+            KeyOvertaken => messages(Counted::KeyOvertaken),
             Rejected => messages(Counted::Rejected),
             DeadLettered => messages(Counted::DeadLettered),
             Discarded => messages(Counted::Discarded),

@@ -7,16 +7,16 @@ use std::rc::Rc;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::command::{TIME_MAX, Timed};
+use crate::command::{Feature, TIME_MAX, Timed};
 use crate::fact::About;
 use crate::figures::{Check, Count, Figure};
 use crate::input::{InputError, Read, Whole, parse, read, read_versioned, require};
 use crate::run::Run;
 use crate::script::Script;
 
-/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them. Only a lesson about
-/// queues needs version 3.
-const VERSION: u64 = 3;
+/// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them. For the
+/// later ones see `Feature`; a `comparison` needs version 4.
+const VERSION: u64 = 4;
 
 /// A text by language.
 #[derive(Debug, Deserialize)]
@@ -56,8 +56,11 @@ pub struct Lesson {
     /// The figures by which the runs are compared.
     #[serde(default)]
     figures: Vec<String>,
+    /// The rows of a table with a column for each run.
+    #[serde(default)]
+    comparison: Vec<Aspect>,
     #[serde(skip)]
-    may_have_queues: bool,
+    version: u64,
 }
 
 #[derive(Debug, Deserialize)]
@@ -128,6 +131,22 @@ struct Goal {
     check: Check,
 }
 
+/// A row of the comparison. A run's cell has the one finding whose check holds at its end.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Aspect {
+    #[serde(rename = "label")]
+    _label: Text,
+    findings: Vec<Finding>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Finding {
+    text: Text,
+    check: Check,
+}
+
 /// What one run of a lesson has shown.
 #[derive(Debug, Serialize)]
 pub struct Outcome {
@@ -139,7 +158,9 @@ pub struct Outcome {
     pub answers: Vec<usize>,
     /// For each step: the goals whose checks hold at its end, also those of other runs and steps.
     pub goals: Vec<Vec<usize>>,
-    /// At the end: the figures that the lesson names in `figures` and in its verdicts.
+    /// For each row of the comparison: the findings whose checks hold at the end.
+    pub findings: Vec<Vec<usize>>,
+    /// At the end: the figures that the lesson names in `figures`, in its verdicts and in its findings.
     pub figures: BTreeMap<String, Count>,
 }
 
@@ -147,16 +168,24 @@ impl Lesson {
     /// Reads a lesson's file.
     pub fn read(text: &str) -> Read<Self> {
         let json = parse(text)?;
-        let lesson = Self { may_have_queues: json["version"] == VERSION, ..read_versioned(&json, VERSION)? };
+        let lesson =
+            Self { version: json["version"].as_u64().unwrap_or(0), ..read_versioned(&json, VERSION)? };
         let has_layers = lesson.layers.is_some() || lesson.steps.iter().any(|step| step.layers.is_some());
         require(json["version"] != 1 || !has_layers, "version", "must be 2 in a lesson with `layers`")?;
+        require(
+            lesson.version >= 4 || json["comparison"].is_null(),
+            "version",
+            "must be 4 in a lesson with a `comparison`",
+        )?;
         // serde would take a list of values for an object, but the page does not.
-        for list in ["steps", "answers", "runs", "goals"] {
-            require(
-                json[list].as_array().into_iter().flatten().all(Value::is_object),
-                list,
-                "must be objects",
-            )?;
+        let are_objects = |list: &Value| list.as_array().into_iter().flatten().all(Value::is_object);
+        for list in ["steps", "answers", "runs", "goals", "comparison"] {
+            require(are_objects(&json[list]), list, "must be objects")?;
+        }
+        for (index, aspect) in lesson.comparison.iter().enumerate() {
+            let is_fit = are_objects(&json["comparison"][index]["findings"])
+                && (1..=6).contains(&aspect.findings.len());
+            require(is_fit, &format!("comparison[{index}].findings"), "must be 1 to 6 objects")?;
         }
         let (steps, answers, runs) = (lesson.steps.len(), lesson.answers.len(), lesson.runs.len());
         for (place, count, min, max) in [
@@ -164,6 +193,7 @@ impl Lesson {
             ("answers", answers, 2, 5),
             ("runs", runs, 1, 4),
             ("goals", lesson.goals.len(), 0, 5),
+            ("comparison", lesson.comparison.len(), 0, 6),
         ] {
             require((min..=max).contains(&count), place, format!("must be {min} to {max}, not {count}"))?;
         }
@@ -194,17 +224,11 @@ impl Lesson {
             self.goals.iter().enumerate().map(|(index, goal)| (format!("goals[{index}].check"), &goal.check));
         let checked = answers
             .chain(goals)
+            .chain(self.findings().map(|(place, finding)| (place + ".check", &finding.check)))
             .flat_map(|(place, check)| check.figures().map(move |figure| (place.clone(), figure)));
         let mut unknown: Vec<_> =
             checked.chain(named.iter().map(|(place, _, figure)| (place.clone(), figure))).collect();
-        if let Some((place, _)) =
-            unknown.iter().find(|(_, figure)| figure.is_about_queues() && !self.may_have_queues)
-        {
-            return Err(InputError::new(
-                place,
-                format!("is about queues, so the lesson's `version` must be {VERSION}"),
-            ));
-        }
+        unknown.iter().try_for_each(|(place, figure)| self.allows(figure.feature(), place))?;
         let mut outcomes = Vec::new();
         for index in 0..self.runs.len() {
             let (run, goals) = self.play_run(index)?;
@@ -214,6 +238,11 @@ impl Lesson {
                 digest: run.digest(),
                 answers: holding(&run, self.answers.iter().map(|answer| &answer.check)),
                 goals,
+                findings: self
+                    .comparison
+                    .iter()
+                    .map(|aspect| holding(&run, aspect.findings.iter().map(|finding| &finding.check)))
+                    .collect(),
                 figures: named
                     .iter()
                     .map(|(_, name, figure)| (name.to_string(), figure.of(&run.stage)))
@@ -228,7 +257,8 @@ impl Lesson {
         }
     }
 
-    /// Fails unless each run has given the answer that the file says, and each goal is met where the file says.
+    /// Fails unless each run has given the answer that the file says and one finding for each row of the comparison, and
+    /// each goal is met where the file says.
     pub fn confirm(&self, outcomes: &[Outcome]) -> Read<()> {
         for (index, (run, outcome)) in self.runs.iter().zip(outcomes).enumerate() {
             let what = match &outcome.answers[..] {
@@ -237,10 +267,32 @@ impl Lesson {
                 _ => "the checks of several answers hold at the end of this run".to_owned(),
             };
             require(outcome.answers == [run.answer], &format!("runs[{index}].answer"), what)?;
+            for (row, found) in outcome.findings.iter().enumerate() {
+                let what =
+                    format!("exactly one check must hold at the end of `runs[{index}]`, not {}", found.len());
+                require(found.len() == 1, &format!("comparison[{row}].findings"), what)?;
+            }
         }
         self.goals.iter().enumerate().try_for_each(|(index, goal)| {
             let is_met = outcomes[goal.run].goals[goal.step].contains(&index);
             require(is_met, &format!("goals[{index}].check"), "does not hold at the end of its step")
+        })
+    }
+
+    fn allows(&self, feature: Feature, place: &str) -> Read<()> {
+        let (name, version) = (feature.name(), feature.lesson_version());
+        require(
+            self.version >= version,
+            place,
+            format!("is about {name}, so the lesson's `version` must be {version}"),
+        )
+    }
+
+    /// Each with its place in the file.
+    fn findings(&self) -> impl Iterator<Item = (String, &Finding)> {
+        self.comparison.iter().enumerate().flat_map(|(row, aspect)| {
+            let findings = aspect.findings.iter().enumerate();
+            findings.map(move |(index, finding)| (format!("comparison[{row}].findings[{index}]"), finding))
         })
     }
 
@@ -294,8 +346,7 @@ impl Lesson {
             "names a run that the lesson does not have",
         )?;
         let timed = Timed::read(&json, begin)?;
-        let is_allowed = self.may_have_queues || !timed.command.is_about_queues();
-        require(is_allowed, "do", format!("is about queues, so the lesson's `version` must be {VERSION}"))?;
+        self.allows(timed.command.feature(), "do")?;
         require(timed.at < begin + step_ms, "at", format!("must be below the step's {step_ms} ms"))?;
         Ok(only.is_none_or(|only| only.contains(&run)).then_some((timed, may_fail == Some(true))))
     }
@@ -315,19 +366,20 @@ impl Lesson {
             .collect()
     }
 
-    /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts: place, name, figure.
+    /// The figures in `figures`, and as `{lost}`, `{#lost}` or `{@lost}` in verdicts and findings: place, name, figure.
     fn named_figures(&self) -> Read<Vec<(String, &str, Figure)>> {
         let listed =
             self.figures.iter().enumerate().map(|(index, name)| (format!("figures[{index}]"), name.as_str()));
-        let quoted = self.runs.iter().enumerate().flat_map(|(index, run)| {
-            let names = run
-                .verdict
+        let verdicts =
+            self.runs.iter().enumerate().map(|(index, run)| (format!("runs[{index}].verdict"), &run.verdict));
+        let findings = self.findings().map(|(place, finding)| (place + ".text", &finding.text));
+        let quoted = verdicts.chain(findings).flat_map(|(place, text)| {
+            let names = text
                 .0
                 .values()
                 .flat_map(|text| text.split('{').skip(1))
                 .filter_map(|rest| rest.split_once('}'));
-            names
-                .map(move |(name, _)| (format!("runs[{index}].verdict"), name.trim_start_matches(['@', '#'])))
+            names.map(move |(name, _)| (place.clone(), name.trim_start_matches(['@', '#'])))
         });
         let parsed = listed.chain(quoted).map(|(place, name)| match Figure::parse(name) {
             Ok(figure) => Ok((place, name, figure)),

@@ -10,7 +10,7 @@
 //! - `stage`: everything that exists at one moment. `hosts`, `operator`, `actors` and `guests` carry out its commands.
 //! - `observed`: the world with its observers. `recorder` turns the world's reports into `fact`s, with the help of
 //!   `frames`. `ledger` and `logs` know what became of each record.
-//! - `queues`: the queue server and its AMQP clients, in a run that has commands about them.
+//! - `queues`: the queue server and its AMQP and STOMP clients, in a run that has commands about them.
 //! - `run`: a stage with its past. `calls`: what the page asks of a run; `scene`, `figures` and `why` answer.
 
 mod actors;

@@ -7,12 +7,11 @@ use serde_json::{Value, json};
 use tabmq::config::{BrokerConfig, Profile};
 use tabmq::types::BrokerId;
 
-use crate::command::{Broker, Configs, PARTITIONS_MAX, Time, Timed};
+use crate::command::{Broker, Configs, Feature, PARTITIONS_MAX, Time, Timed};
 use crate::input::{InputError, Read, read, read_versioned, require, whole};
 
-/// The newest version of scripts. Only a script with commands about queues is written in it, so that earlier builds
-/// refuse that one and open all others.
-const VERSION: u64 = 2;
+/// The newest version of scripts: see `Feature`.
+const VERSION: u64 = 3;
 pub const COMMANDS_MAX: usize = 5000;
 
 /// Beyond the profile `lab`: whatever a lesson waits for happens within seconds, and nothing happens unasked.
@@ -73,8 +72,9 @@ impl Script {
             Timed::read(json, 0).map(Rc::new).map_err(|error| error.within(&format!("commands[{index}]")))
         });
         let script = Self::new(file.seed, file.cluster, commands.collect::<Read<_>>()?, file.until.0)?;
-        let is_allowed = json["version"] == VERSION || !script.has_queues();
-        require(is_allowed, "version", format!("must be {VERSION} in a script with commands about queues"))?;
+        let (version, name) = (script.feature().script_version(), script.feature().name());
+        let is_allowed = json["version"].as_u64() >= Some(version);
+        require(is_allowed, "version", format!("must be {version} in a script with commands about {name}"))?;
         Ok(script)
     }
 
@@ -87,12 +87,12 @@ impl Script {
 
     pub fn json(&self) -> Value {
         let commands: Vec<&Value> = self.commands.iter().map(|timed| &timed.json).collect();
-        let version = if self.has_queues() { VERSION } else { 1 };
+        let version = self.feature().script_version();
         json!({ "version": version, "seed": self.seed, "cluster": self.cluster.json, "commands": commands })
     }
 
-    fn has_queues(&self) -> bool {
-        self.commands.iter().any(|timed| timed.command.is_about_queues())
+    fn feature(&self) -> Feature {
+        self.commands.iter().map(|timed| timed.command.feature()).max().unwrap_or(Feature::Kafka)
     }
 }
 

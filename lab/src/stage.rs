@@ -276,6 +276,8 @@ impl Stage {
             | Command::Unbind(_)
             | Command::Publisher(_)
             | Command::Worker(_)
+            | Command::Sender(_)
+            | Command::Receiver(_)
             | Command::CrashQueueServer {}
             | Command::FreezeQueueServer {}
             | Command::StartQueueServer {} => {

@@ -110,7 +110,7 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
   await visit(page, '#/lessons/edit')
   await becomes(() => page.inputValue('[name=title]'), 'Mine')
 
-  const future = JSON.stringify({ version: 4, predictions: [0], goals: [0], verdicts: [], more: true })
+  const future = JSON.stringify({ version: 5, predictions: [0], goals: [0], verdicts: [], more: true })
   for (const [newer, language] of /** @type {[object, string][]} */ ([
     [{ 'tabmq.lesson.acks-1': future, 'tabmq.draft': future }, 'ko'],
     [{ 'tabmq.version': '2' }, 'en'],

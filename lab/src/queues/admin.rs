@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 use bytes::Bytes;
 use tabmq::coded;
 use tabmq::coded::Coded;
+use tabmq::queue_server::ProtocolKind;
 use tabmq::queue_sim::{Host, Method, methods};
 use tabmq::queues::{Table, Value};
 
@@ -37,7 +38,7 @@ impl Admin {
     pub fn new() -> Self {
         let (calls, is_open, is_sent, exchanges, queues, bindings) = Default::default();
         Self {
-            connection: Connection::new(Name::of(OPERATOR)),
+            connection: Connection::new(Name::of(OPERATOR), ProtocolKind::Amqp),
             calls,
             is_open,
             is_sent,
@@ -116,7 +117,7 @@ impl Admin {
                     self.calls.pop_front();
                     self.is_sent = false;
                 }
-                Said::Received(_) => {}
+                Said::Received(_) | Said::Frame(_) => {}
                 Said::Refused(text) => {
                     if let Some((command, _)) = self.calls.pop_front() {
                         refuse(lab, command, Coded::other(text));

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use tabmq::coded;
+use tabmq::queue_server::ProtocolKind;
 use tabmq::queue_sim::{Heard, Host};
 
 use super::connection::{Connection, Said};
@@ -29,6 +30,16 @@ pub struct Client {
 pub enum Spec {
     Publisher(Rc<PublisherSpec>),
     Worker(Rc<WorkerSpec>),
+}
+
+impl Spec {
+    /// True for a sender or a receiver.
+    pub fn is_jms(&self) -> bool {
+        match self {
+            Self::Publisher(spec) => spec.jms.is_some(),
+            Self::Worker(spec) => spec.jms.is_some(),
+        }
+    }
 }
 
 #[derive(Clone)]
@@ -164,7 +175,8 @@ impl Client {
     }
 
     fn start(&mut self, program: Program) {
-        self.running = Some((program, Connection::new(self.status.name.clone())));
+        let protocol = if self.spec.is_jms() { ProtocolKind::Stomp } else { ProtocolKind::Amqp };
+        self.running = Some((program, Connection::new(self.status.name.clone(), protocol)));
     }
 
     fn end(&mut self, at: &mut Context<'_>) {

@@ -1,11 +1,14 @@
-//! A program's connection with the queue server: a real AMQP client with one channel, which connects again when it ends.
+//! A program's connection with the queue server: a real AMQP client with one channel, or a real STOMP client. It connects
+//! again when it ends.
 
 use std::collections::VecDeque;
 
-use tabmq::queue_server::SocketId;
+use tabmq::queue_server::{ProtocolKind, SocketId};
 use tabmq::queue_sim::{AmqpClient, Heard, Host, Login, Method, Received};
 use tabmq::queues::Message;
+use tabmq::stomp::frame::Frame;
 
+use super::jms::stomp::StompClient;
 use crate::command::Name;
 use crate::fact::instant;
 
@@ -16,9 +19,11 @@ const RECONNECT_MS: i32 = 200;
 /// What a connection tells its program.
 #[derive(Clone)]
 pub enum Said {
-    /// The channel is open.
+    /// The channel is open, or CONNECTED has come.
     Opened,
     Received(Box<Received>),
+    /// A MESSAGE or a RECEIPT.
+    Frame(Frame),
     /// The server has closed the channel or the connection with this text. `Closed` follows.
     Refused(String),
     Closed,
@@ -27,39 +32,65 @@ pub enum Said {
 #[derive(Clone)]
 pub struct Connection {
     name: Name,
-    open: Option<(SocketId, AmqpClient)>,
+    protocol: ProtocolKind,
+    open: Option<(SocketId, Wire)>,
     /// When to connect, while there is no socket.
     connect_at: i32,
     said: VecDeque<Said>,
 }
 
+#[derive(Clone)]
+enum Wire {
+    Amqp(Box<AmqpClient>),
+    Stomp(StompClient),
+}
+
 impl Connection {
-    pub fn new(name: Name) -> Self {
-        Self { name, open: None, connect_at: 0, said: VecDeque::new() }
+    pub fn new(name: Name, protocol: ProtocolKind) -> Self {
+        Self { name, protocol, open: None, connect_at: 0, said: VecDeque::new() }
     }
 
     /// Connects if that is due.
     pub fn connect(&mut self, host: &mut Host, now: i32) {
         if self.open.is_none() && self.connect_at <= now {
-            let mut client = AmqpClient::new(Login { label: self.name.to_string(), ..Login::default() });
-            client.send(CHANNEL, &Method::ChannelOpen);
-            self.open = Some((host.connect(instant(now)), client));
+            let wire = if matches!(self.protocol, ProtocolKind::Stomp) {
+                Wire::Stomp(StompClient::new(&self.name))
+            } else {
+                let mut client = AmqpClient::new(Login { label: self.name.to_string(), ..Login::default() });
+                client.send(CHANNEL, &Method::ChannelOpen);
+                Wire::Amqp(Box::new(client))
+            };
+            self.open = Some((host.connect_to(instant(now), self.protocol), wire));
         }
     }
 
     pub fn send(&mut self, method: &Method) {
-        self.open.iter_mut().for_each(|(_, client)| client.send(CHANNEL, method));
+        if let Some((_, Wire::Amqp(client))) = &mut self.open {
+            client.send(CHANNEL, method);
+        }
     }
 
     pub fn publish(&mut self, message: &Message) {
-        self.open.iter_mut().for_each(|(_, client)| client.publish(CHANNEL, message, false));
+        if let Some((_, Wire::Amqp(client))) = &mut self.open {
+            client.publish(CHANNEL, message, false);
+        }
+    }
+
+    /// Writes frames, if this is an open connection of STOMP.
+    pub fn write(&mut self, frames: impl FnOnce(&mut StompClient)) {
+        if let Some((_, Wire::Stomp(client))) = &mut self.open {
+            frames(client);
+        }
     }
 
     /// Writes what was sent into the socket.
     pub fn flush(&mut self, host: &mut Host, now: i32) {
-        if let Some((socket, client)) = &mut self.open
-            && let Some(bytes) = client.take_bytes()
-        {
+        let Some((socket, wire)) = &mut self.open else { return };
+        let bytes = match wire {
+            Wire::Amqp(client) => client.take_bytes(),
+            Wire::Stomp(client) => client.take_bytes(),
+        };
+        if let Some(bytes) = bytes {
             host.send(instant(now), *socket, bytes);
         }
     }
@@ -74,27 +105,55 @@ impl Connection {
 
     /// Takes what has arrived. Returns false if it is for another connection.
     pub fn take(&mut self, host: &mut Host, now: i32, heard: &Heard) -> bool {
-        let Some((own, client)) = &mut self.open else { return false };
+        let Some((own, wire)) = &mut self.open else { return false };
         match heard {
-            Heard::Bytes(socket, bytes) if socket == own => client.receive(bytes.clone()),
+            Heard::Bytes(socket, bytes) if socket == own => match wire {
+                Wire::Amqp(client) => client.receive(bytes.clone()),
+                Wire::Stomp(client) => client.receive(bytes),
+            },
             Heard::Closed(socket) if socket == own => {
                 (self.open, self.connect_at) = (None, now + RECONNECT_MS);
                 self.said.push_back(Said::Closed);
             }
             _ => return false,
         }
-        while let Some(received) = self.open.as_mut().and_then(|(_, client)| client.pop()) {
+        self.read_methods(host, now);
+        self.read_frames(host, now);
+        true
+    }
+
+    fn read_methods(&mut self, host: &mut Host, now: i32) {
+        while let Some((_, Wire::Amqp(client))) = &mut self.open
+            && let Some(received) = client.pop()
+        {
             match &received.method {
                 Method::ChannelOpenOk => self.said.push_back(Said::Opened),
                 Method::ChannelClose { reply_text, .. } | Method::ConnectionClose { reply_text, .. } => {
-                    self.said
-                        .extend([Said::Refused(String::from_utf8_lossy(reply_text).into()), Said::Closed]);
-                    self.hang_up(host, now);
+                    self.refused(host, now, String::from_utf8_lossy(reply_text).into());
                 }
                 _ => self.said.push_back(Said::Received(Box::new(received))),
             }
         }
-        true
+    }
+
+    fn read_frames(&mut self, host: &mut Host, now: i32) {
+        while let Some((_, Wire::Stomp(client))) = &mut self.open
+            && let Some(read) = client.pop().transpose()
+        {
+            match read {
+                Ok(frame) if frame.command == "CONNECTED" => self.said.push_back(Said::Opened),
+                Ok(frame) if frame.command != "ERROR" => self.said.push_back(Said::Frame(frame)),
+                // Its last connection may still have the client id. The server closes this one, and another follows.
+                Ok(_) if !client.is_connected => {}
+                Ok(error) => self.refused(host, now, error.text("message").unwrap_or_default()),
+                Err(fault) => self.refused(host, now, fault.to_owned()),
+            }
+        }
+    }
+
+    fn refused(&mut self, host: &mut Host, now: i32, text: String) {
+        self.said.extend([Said::Refused(text), Said::Closed]);
+        self.hang_up(host, now);
     }
 
     /// The next thing that has happened.

@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tabmq::queues::{Event, MessageId};
 
+use super::jms::spec::Destination;
+use super::jms::subscriptions::subject_of;
+use super::spec::PublisherSpec;
 use super::step::{QueueFact, Step};
 use crate::command::Name;
 use crate::fact::{FactId, Node, What};
@@ -12,6 +15,8 @@ use crate::recorder::{Cause, Recorder};
 
 /// The queue server's name in facts. No client can have it.
 pub const SERVER: &str = "queue server";
+/// A topic of JMS is a routing key of this exchange.
+const TOPIC_EXCHANGE: &str = "amq.topic";
 
 /// What is counted for each message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,6 +32,7 @@ pub enum Counted {
     Finished,
     FinishedAgain,
     Overtaken,
+    KeyOvertaken,
     Rejected,
     DeadLettered,
     Discarded,
@@ -35,10 +41,21 @@ pub enum Counted {
 /// A message's number, with the queue and the worker concerned.
 type Place = (i32, Option<Name>, Option<Name>);
 
+/// A message as it was first published.
+#[derive(Clone)]
+pub struct Entry {
+    publisher: Name,
+    pub at: i32,
+    /// Empty for none.
+    key: Name,
+    /// For a sender's message: its key and its property, as its body repeats them for the picture.
+    caption: Option<Name>,
+}
+
 #[derive(Clone, Default)]
 pub struct Ledger {
-    /// The publisher of each message, and the time of its first publish. Message #1 is the first.
-    pub messages: Vec<(Name, i32)>,
+    /// Message #1 is the first.
+    pub messages: Vec<Entry>,
     counts: BTreeMap<Counted, BTreeMap<Place, usize>>,
     /// Published, and not routed yet.
     pub under_way: BTreeSet<i32>,
@@ -50,36 +67,51 @@ pub struct Ledger {
     last: BTreeMap<(i32, Option<Name>), FactId>,
     /// The worker that has a delivery, while its ack or its work is open.
     holders: BTreeMap<(i32, Name), Name>,
-    /// The highest number that was finished from each queue.
-    newest: BTreeMap<Name, i32>,
+    /// The highest number that was finished from each queue: of all messages, and of those with each key.
+    newest: BTreeMap<(Name, Option<Name>), i32>,
+    /// The worker that got the last message with each key, by queue and key.
+    last_receivers: BTreeMap<(Name, Name), Name>,
     /// When each worker, and any worker of each queue, last finished a message.
     pub finished_at: BTreeMap<Name, i32>,
     /// The fact of each worker's last end.
     ends: BTreeMap<Name, FactId>,
 }
 
-/// The body of a message.
-pub fn body_of(number: i32) -> String {
-    format!("#{number}")
-}
-
-/// The reverse of `body_of`.
+/// The reverse of `Ledger::body_of`.
 pub fn number_in(body: &str) -> Option<i32> {
-    body.strip_prefix('#')?.parse().ok()
+    body.strip_prefix('#')?.split(' ').next()?.parse().ok()
 }
 
 impl Ledger {
     /// The counted messages whose publisher, queue or worker is `chosen`, each as often as it was counted.
     pub fn counted(&self, what: Counted, chosen: impl Fn(&str) -> bool) -> Vec<i32> {
         let is_chosen = |(number, queue, worker): &Place| {
-            queue.iter().chain(worker).chain(self.publisher_of(*number)).any(|name| chosen(name))
+            queue.iter().chain(worker).chain(self.publisher_of(*number)).any(|name| chosen(subject_of(name)))
         };
         let places = self.counts.get(&what).into_iter().flatten().filter(|(place, _)| is_chosen(place));
         places.flat_map(|(place, count)| std::iter::repeat_n(place.0, *count)).collect()
     }
 
     pub fn publisher_of(&self, number: i32) -> Option<&Name> {
-        self.messages.get(usize::try_from(number - 1).ok()?).map(|(publisher, _)| publisher)
+        self.entry(number).map(|entry| &entry.publisher)
+    }
+
+    pub fn key_of(&self, number: i32) -> Option<&Name> {
+        self.entry(number).map(|entry| &entry.key).filter(|key| !key.is_empty())
+    }
+
+    /// The server tells only how many groups a consumer owns. They are among these.
+    pub fn keys_last_delivered_to(&self, worker: &Name) -> Vec<&Name> {
+        self.last_receivers.iter().filter(|(_, last)| *last == worker).map(|((_, key), _)| key).collect()
+    }
+
+    /// `#3`, or from a sender `#3 ann price=120`.
+    pub fn body_of(&self, number: i32) -> String {
+        format!("#{number}{}", self.entry(number).and_then(|entry| entry.caption.as_deref()).unwrap_or(""))
+    }
+
+    fn entry(&self, number: i32) -> Option<&Entry> {
+        self.messages.get(usize::try_from(number - 1).ok()?)
     }
 
     /// The server's id of a message; 0 if it was never in the queue.
@@ -87,16 +119,28 @@ impl Ledger {
         self.ids.get(&(number, queue.clone())).copied().unwrap_or(0)
     }
 
-    /// Enters a new message, and returns its number. `cause` is its command, or its publisher's start.
-    pub fn publish(&mut self, to: &mut Recorder, by: &Name, key: Name, confirms: bool, cause: FactId) -> i32 {
-        self.messages.push((by.clone(), to.now));
+    /// Enters a publisher's message with this `index`, and returns its number. `cause` is its command, or its publisher's start.
+    pub fn publish(
+        &mut self,
+        to: &mut Recorder,
+        by: &PublisherSpec,
+        index: usize,
+        key: Name,
+        cause: FactId,
+    ) -> i32 {
+        let caption = by.jms.as_ref().map(|sender| {
+            let key = if key.is_empty() { String::new() } else { format!(" {key}") };
+            let property = sender.property_of(index).map(|(name, value)| format!(" {name}={value}"));
+            Name::of(&(key + property.as_deref().unwrap_or("")))
+        });
+        self.messages.push(Entry { publisher: by.client.clone(), at: to.now, key: key.clone(), caption });
         let number = self.messages.len() as i32;
         self.count(Counted::Published, number, None, None);
-        if confirms {
+        if by.confirms {
             self.count(Counted::Unconfirmed, number, None, None);
         }
         self.under_way.insert(number);
-        self.note(to, by, Some(cause), number, None, Step::Published { key });
+        self.note(to, &by.client, Some(cause), number, None, Step::Published { key });
         number
     }
 
@@ -118,10 +162,13 @@ impl Ledger {
         let is_again = self.has(Counted::Finished, number, Some(queue));
         let what = if is_again { Counted::FinishedAgain } else { Counted::Finished };
         self.count(what, number, Some(queue), Some(by));
-        let newest = self.newest.entry(queue.clone()).or_default();
-        *newest = number.max(*newest);
-        if number < *newest && !is_again {
-            self.count(Counted::Overtaken, number, Some(queue), Some(by));
+        let of_key = self.key_of(number).map(|key| (Counted::KeyOvertaken, Some(key.clone())));
+        for (what, key) in of_key.into_iter().chain([(Counted::Overtaken, None)]) {
+            let newest = self.newest.entry((queue.clone(), key)).or_default();
+            *newest = number.max(*newest);
+            if number < *newest && !is_again {
+                self.count(what, number, Some(queue), Some(by));
+            }
         }
         self.finished_at.extend([by, queue].map(|name| (name.clone(), to.now)));
         self.note(to, by, None, number, Some(queue), Step::Finished { is_again });
@@ -219,6 +266,9 @@ impl Ledger {
         let (step, counted) = match event {
             Delivered { redelivered, .. } => {
                 self.holders.insert(copy, worker?.clone());
+                if let Some(key) = self.key_of(number).cloned() {
+                    self.last_receivers.insert((queue.clone(), key), worker?.clone());
+                }
                 let step = Step::Delivered { to: worker?.clone(), redelivered: *redelivered };
                 (step, redelivered.then_some(Counted::Redelivered))
             }
@@ -255,7 +305,12 @@ impl Ledger {
         key: String,
         into: Vec<Name>,
     ) {
-        let step = Step::Routed { exchange: from, key, queues: into.clone() };
+        let destination = Destination { is_topic: &*from == TOPIC_EXCHANGE, name: Name::of(&key) };
+        // A dead-letter exchange can take a sender's message along other ways.
+        let is_jms = self.entry(number).is_some_and(|entry| entry.caption.is_some())
+            && (destination.is_topic || (from.is_empty() && !into.is_empty()));
+        let destination = is_jms.then(|| destination.to_string());
+        let step = Step::Routed { exchange: from, key, queues: into.clone(), destination };
         let fact = self.note(to, &Name::of(SERVER), None, number, None, step);
         if into.is_empty() {
             self.count(Counted::Unrouted, number, None, None);

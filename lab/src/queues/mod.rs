@@ -2,11 +2,13 @@
 //! command has no trace of them.
 //!
 //! - `spec`: the fields of the commands. `admin` declares; a `client` is a `publisher` or a `worker`, with a `connection`.
+//! - `jms`: what differs for a client that speaks STOMP.
 //! - `ledger`: what became of each message. It notes each `step` as a fact. `scene`: what the page draws.
 
 mod admin;
 mod client;
 mod connection;
+pub mod jms;
 mod ledger;
 mod publisher;
 mod scene;
@@ -15,7 +17,7 @@ mod status;
 pub mod step;
 mod worker;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use serde_json::{Value, json};
@@ -33,6 +35,8 @@ use crate::observed::Observed;
 use crate::recorder::Cause;
 use admin::Admin;
 use client::{Client, Context, Spec};
+use jms::spec::Destination;
+use jms::subscriptions::{Subscriptions, rename_in_scene, subject_of};
 use ledger::{Ledger, SERVER, number_in};
 use step::{QueueFact, Step};
 
@@ -42,6 +46,8 @@ pub use ledger::Counted;
 const VHOST: &str = "/";
 /// How many events of the trace are kept for the picture's flights.
 const EVENTS_MAX: usize = 100;
+/// The most queues and topics that senders and receivers name.
+const DESTINATIONS_MAX: usize = 8;
 /// More messages than a queue of a run can have.
 const MESSAGES_ALL: u16 = u16::MAX;
 
@@ -60,6 +66,9 @@ pub struct QueueSide {
     clients: Vec<Client>,
     /// The client of each connection of the running server that has got a delivery.
     receivers: BTreeMap<ConnectionId, Name>,
+    /// What senders and receivers have named. The first use makes each.
+    destinations: BTreeSet<Destination>,
+    subscriptions: Subscriptions,
     pub ledger: Ledger,
     /// The last events, each with its time, and with positions in `clients` for its connection and consumer.
     events: VecDeque<Rc<Value>>,
@@ -83,6 +92,8 @@ impl QueueSide {
             admin,
             clients,
             receivers,
+            destinations: BTreeSet::new(),
+            subscriptions: Subscriptions::default(),
             ledger,
             events,
         };
@@ -95,9 +106,14 @@ impl QueueSide {
         self.clients.iter().map(|client| &client.status.name)
     }
 
+    fn queue_names(&self) -> BTreeSet<&Name> {
+        let used = self.destinations.iter().filter(|one| !one.is_topic).map(|queue| &queue.name);
+        used.chain(&self.admin.queues).collect()
+    }
+
     /// True if a client or a queue has a name that is `chosen`.
     pub fn has(&self, chosen: impl Fn(&str) -> bool) -> bool {
-        self.client_names().chain(&self.admin.queues).any(|name| chosen(name))
+        self.client_names().chain(self.queue_names()).any(|name| chosen(name))
     }
 
     /// True while a declaration, a message or a confirm is under way.
@@ -108,14 +124,15 @@ impl QueueSide {
     /// The sum of `ready` or `unacked` over the `chosen` queues, as the server counts.
     pub fn queue_count(&self, field: &str, chosen: impl Fn(&str) -> bool) -> i64 {
         let seen = self.seen(0);
-        let queues = scene::each(&seen["queues"]).filter(|queue| queue["name"].as_str().is_some_and(&chosen));
+        let queues = scene::each(&seen["queues"])
+            .filter(|queue| queue["name"].as_str().map(subject_of).is_some_and(&chosen));
         queues.filter_map(|queue| queue[field].as_i64()).sum()
     }
 
     /// The time from the first publish to the last message that a `chosen` worker or queue has finished, in ms.
     pub fn drain_ms(&self, chosen: impl Fn(&str) -> bool) -> i32 {
         let last = self.ledger.finished_at.iter().filter(|(name, _)| chosen(name)).map(|(_, at)| *at).max();
-        last.zip(self.ledger.messages.first()).map_or(0, |(last, (_, first))| last - first)
+        last.zip(self.ledger.messages.first()).map_or(0, |(last, first)| last - first.at)
     }
 
     /// The names of the publishers, the queues and the workers.
@@ -124,7 +141,7 @@ impl QueueSide {
             self.clients.iter().partition(|client| matches!(client.spec, Spec::Publisher(_)));
         let [publishers, workers] =
             [publishers, workers].map(|all| all.iter().map(|one| &one.status.name).collect());
-        [publishers, self.admin.queues.iter().collect(), workers]
+        [publishers, self.queue_names().into_iter().collect(), workers]
     }
 
     /// What the page draws.
@@ -138,6 +155,7 @@ impl QueueSide {
         };
         let mut scene = scene::scene(self.seen(scene::MESSAGES_MAX), &self.clients, &self.ledger);
         scene["state"] = state.into();
+        scene["jms"] = self.is_jms().into();
         scene["events"] = self.events.iter().map(|event| Value::clone(event)).collect();
         scene
     }
@@ -156,6 +174,14 @@ impl QueueSide {
             Command::Worker(spec) => {
                 self.admin.knows(None, Some(&spec.queue))?;
                 self.enter(lab, Spec::Worker(spec.clone()))
+            }
+            Command::Sender(spec) => {
+                self.admit(&spec.destination)?;
+                self.enter(lab, Spec::Publisher(Rc::new(spec.publisher())))
+            }
+            Command::Receiver(spec) => {
+                self.admit(&spec.destination)?;
+                self.enter(lab, Spec::Worker(Rc::new(spec.worker())))
             }
             Command::CrashQueueServer {} => self.change(lab, Process::Crashed),
             Command::FreezeQueueServer {} => self.change(lab, Process::Frozen),
@@ -186,6 +212,18 @@ impl QueueSide {
     fn context<'a>(&'a mut self, lab: &'a mut Observed) -> (&'a mut Vec<Client>, Context<'a>) {
         let Self { host, ledger, clients, admin, ended, .. } = self;
         (clients, Context { lab, host, ledger, may_connect: admin.is_idle(), server_end: *ended })
+    }
+
+    fn admit(&mut self, named: &Destination) -> Done {
+        if self.destinations.len() >= DESTINATIONS_MAX && !self.destinations.contains(named) {
+            return Err(coded!(
+                "labDestinationsMax",
+                "a run has at most {max} destinations",
+                max = DESTINATIONS_MAX
+            ));
+        }
+        self.destinations.insert(named.clone());
+        Ok(())
     }
 
     fn enter(&mut self, lab: &mut Observed, spec: Spec) -> Done {
@@ -249,19 +287,31 @@ impl QueueSide {
     fn end(&mut self, lab: &mut Observed) {
         let end = self.set(lab, Process::Crashed);
         (self.ended, self.is_loaded) = (Some(end), false);
-        self.receivers.clear();
+        (self.receivers, self.subscriptions) = Default::default();
         self.ledger.cut_off(&mut lab.recorder, None, end);
+    }
+
+    /// True if the picture can be drawn in the terms of JMS, which has no exchanges.
+    fn is_jms(&self) -> bool {
+        let has_amqp =
+            !self.admin.exchanges.is_empty() || self.clients.iter().any(|client| !client.spec.is_jms());
+        !self.destinations.is_empty() && !has_amqp
     }
 
     /// The server's own scene, with the first `messages` of each queue and consumer.
     fn seen(&self, messages: u16) -> Value {
         match (self.host.queues(), &self.last_seen) {
             (Some(queues), None) => {
-                let mut seen = management::scene(queues, VHOST, messages.into());
+                let mut seen = if self.is_jms() {
+                    management::jms_scene(queues, messages.into())
+                } else {
+                    management::scene(queues, VHOST, messages.into())
+                };
                 // The server offers each of Kafka's topics as a stream. The Lab draws those as logs.
                 if let Some(queues) = seen["queues"].as_array_mut() {
                     queues.retain(|queue| queue["type"] != "stream");
                 }
+                rename_in_scene(queues, &mut seen);
                 seen
             }
             (_, last) => last.as_deref().cloned().unwrap_or_default(),
@@ -270,8 +320,11 @@ impl QueueSide {
 
     /// Takes everything that the host has to tell.
     fn listen(&mut self, lab: &mut Observed) {
-        while let Some(heard) = self.host.pop() {
+        while let Some(mut heard) = self.host.pop() {
             let now = lab.now();
+            if let Heard::Event(_, event) = &mut heard {
+                self.subscriptions.rename_in_event(self.host.queues(), event);
+            }
             match &heard {
                 Heard::Event(_, event) => self.trace(lab, event),
                 Heard::State(_, state) => self.server_is(lab, state),

@@ -1,14 +1,13 @@
-//! A program that publishes numbered messages at a steady pace, while it is connected. With confirms it keeps each
+//! A program that publishes numbered messages at a steady pace, while it is connected. With confirms, or receipts, it keeps each
 //! message until its confirm, and publishes what is left again on its next connection.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use tabmq::queue_sim::{Method, methods};
-use tabmq::queues::Message;
 
 use super::connection::{Connection, Said};
-use super::ledger::{Ledger, body_of};
+use super::ledger::Ledger;
 use super::spec::PublisherSpec;
 use super::status::Status;
 use crate::command::{Content, Name};
@@ -25,9 +24,21 @@ pub struct Publisher {
     last_at: Option<i32>,
     /// What is to be published next, each with the fact that asks for it.
     drafts: VecDeque<(Option<Name>, Content, FactId)>,
-    /// By their delivery tags.
-    unconfirmed: BTreeMap<u64, (i32, Message)>,
+    /// By their delivery tags, or the ids of their receipts.
+    unconfirmed: BTreeMap<u64, Outgoing>,
     last_tag: u64,
+}
+
+/// A message, before a protocol has given it its form.
+#[derive(Clone)]
+pub struct Outgoing {
+    number: i32,
+    /// Its position among those of its publisher.
+    pub index: usize,
+    /// Empty for none.
+    pub key: Name,
+    pub body: String,
+    pub is_poison: bool,
 }
 
 impl Publisher {
@@ -57,20 +68,28 @@ impl Publisher {
         match said {
             Said::Opened => {
                 (self.is_open, self.last_tag) = (true, 0);
-                if self.spec.confirms {
+                if self.spec.confirms && self.spec.jms.is_none() {
                     via.send(&methods::confirm_select());
                 }
-                for (number, message) in std::mem::take(&mut self.unconfirmed).into_values() {
-                    ledger.republish(to, &self.spec.client, number, server_end);
-                    self.publish(via, number, message);
+                for message in std::mem::take(&mut self.unconfirmed).into_values() {
+                    ledger.republish(to, &self.spec.client, message.number, server_end);
+                    self.publish(via, message);
                 }
             }
             Said::Received(received) => {
                 // No queue of the Lab refuses a message, so there are no nacks.
                 let Method::BasicAck { delivery_tag, multiple } = received.method else { return };
                 let first = if multiple { 0 } else { delivery_tag };
-                for (_, (number, _)) in self.unconfirmed.extract_if(first..=delivery_tag, |_, _| true) {
+                for (_, Outgoing { number, .. }) in
+                    self.unconfirmed.extract_if(first..=delivery_tag, |_, _| true)
+                {
                     ledger.confirm(to, &self.spec.client, number);
+                }
+            }
+            Said::Frame(receipt) => {
+                let tag = receipt.text("receipt-id").and_then(|id| id.parse().ok());
+                if let Some(message) = tag.and_then(|tag| self.unconfirmed.remove(&tag)) {
+                    ledger.confirm(to, &self.spec.client, message.number);
                 }
             }
             Said::Refused(_) | Said::Closed => self.is_open = false,
@@ -85,26 +104,33 @@ impl Publisher {
         while self.is_open
             && let Some((key, content, cause)) = self.drafts.pop_front()
         {
-            let PublisherSpec { client, exchange, keys, confirms, persistent, .. } = &*self.spec;
-            let in_turn = || keys.get(status.done as usize % keys.len().max(1)).cloned();
-            let key = key.or_else(in_turn).unwrap_or_else(|| Name::of(""));
-            let number = ledger.publish(to, client, key.clone(), *confirms, cause);
-            let mut message = methods::message(exchange.as_deref().unwrap_or(""), &key, body_of(number));
-            message.properties.delivery_mode = Some(if *persistent { 2 } else { 1 });
-            message.properties.kind = (content == Content::Poison).then(|| POISON.into());
+            let (keys, index) = (&self.spec.keys, status.done as usize);
+            let key =
+                key.or_else(|| keys.get(index % keys.len().max(1)).cloned()).unwrap_or_else(|| Name::of(""));
+            let number = ledger.publish(to, &self.spec, index, key.clone(), cause);
+            let (body, is_poison) = (ledger.body_of(number), content == Content::Poison);
             status.done += 1;
-            self.publish(via, number, message);
+            self.publish(via, Outgoing { number, index, key, body, is_poison });
         }
         if status.state == Process::Stopping && self.is_idle() {
             status.state = Process::Stopped;
         }
     }
 
-    fn publish(&mut self, via: &mut Connection, number: i32, message: Message) {
-        via.publish(&message);
-        if self.spec.confirms {
-            self.last_tag += 1;
-            self.unconfirmed.insert(self.last_tag, (number, message));
+    fn publish(&mut self, via: &mut Connection, outgoing: Outgoing) {
+        let PublisherSpec { exchange, confirms, persistent, jms, .. } = &*self.spec;
+        self.last_tag += 1;
+        if let Some(sender) = jms {
+            via.write(|client| client.send(sender, &outgoing, confirms.then_some(self.last_tag)));
+        } else {
+            let mut message =
+                methods::message(exchange.as_deref().unwrap_or(""), &outgoing.key, outgoing.body.clone());
+            message.properties.delivery_mode = Some(if *persistent { 2 } else { 1 });
+            message.properties.kind = outgoing.is_poison.then(|| POISON.into());
+            via.publish(&message);
+        }
+        if *confirms {
+            self.unconfirmed.insert(self.last_tag, outgoing);
         }
     }
 }

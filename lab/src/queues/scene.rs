@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use super::client::{Client, Spec};
-use super::ledger::{Counted, Ledger, body_of};
+use super::jms::spec::Destination;
+use super::ledger::{Counted, Ledger};
 use super::spec::WorkerSpec;
 
 /// How many messages of a queue, of a worker, or of those that are gone are drawn.
@@ -24,6 +25,7 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
             }
             Spec::Worker(spec) => consumer(id, client, spec, ledger),
         };
+        add_jms(&mut json, client, &seen, ledger);
         json["connection"] = id.into();
         json["label"] = json!(status.name);
         json["state"] = json!(status.state);
@@ -44,6 +46,31 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
     })
 }
 
+/// What a sender or a receiver has asked for, and the groups that the server has given to a receiver.
+fn add_jms(json: &mut Value, client: &Client, seen: &Value, ledger: &Ledger) {
+    let name = &client.status.name;
+    match &client.spec {
+        Spec::Publisher(spec) => {
+            let Some(sender) = &spec.jms else { return };
+            json["destination"] = sender.destination.to_string().into();
+        }
+        Spec::Worker(spec) => {
+            let Some(receiver) = &spec.jms else { return };
+            let Destination { is_topic, name: topic } = &receiver.destination;
+            json["destination"] = receiver.destination.to_string().into();
+            // A subscription has its selector itself, and with its one consumer, groups mean nothing.
+            if *is_topic {
+                json["topic"] = json!(topic);
+                return;
+            }
+            json["selector"] = json!(receiver.selector.as_deref());
+            let known = each(&seen["consumers"]).find(|consumer| consumer["tag"] == **name);
+            json["groups"] = known.and_then(|consumer| consumer["groups"].as_u64()).unwrap_or(0).into();
+            json["groupNames"] = json!(ledger.keys_last_delivered_to(name));
+        }
+    }
+}
+
 /// The items of a list; none if it is absent.
 pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
@@ -51,7 +78,7 @@ pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
 
 /// A worker's messages are those that it really has: with automatic acks the server knows nothing of them.
 fn consumer(id: usize, client: &Client, spec: &WorkerSpec, ledger: &Ledger) -> Value {
-    let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "text": body_of(number), "redelivered": redelivered });
+    let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "text": ledger.body_of(number), "routing_key": ledger.key_of(number).filter(|_| spec.jms.is_none()), "redelivered": redelivered });
     let held = client.tasks().take(MESSAGES_MAX.into()).map(|task| message(task.number, task.redelivered));
     let done = client.status.finished.iter().map(|(number, is_again)| message(*number, *is_again));
     json!({

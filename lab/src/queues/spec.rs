@@ -1,9 +1,11 @@
 //! The fields of the commands about queues. `docs/LAB.md` explains each.
 
 use std::ops::Deref;
+use std::rc::Rc;
 
 use serde::Deserialize;
 
+use super::jms::spec::{ReceiverSpec, SenderSpec};
 use crate::command::{Count, Name, Pace};
 use crate::input::{Whole, whole, yes};
 
@@ -74,6 +76,9 @@ pub struct PublisherSpec {
     pub confirms: bool,
     #[serde(default = "yes")]
     pub persistent: bool,
+    /// Set if it is a sender.
+    #[serde(skip)]
+    pub jms: Option<Rc<SenderSpec>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -97,6 +102,9 @@ pub struct WorkerSpec {
     pub crash_on: Option<Number>,
     #[serde(default)]
     pub crash_point: CrashPoint,
+    /// Set if it is a receiver.
+    #[serde(skip)]
+    pub jms: Option<Rc<ReceiverSpec>>,
 }
 
 /// What a worker does with a message on which it has failed.

@@ -32,6 +32,9 @@ pub enum Step {
         exchange: Name,
         key: String,
         queues: Vec<Name>,
+        /// For a sender's message: `/queue/NAME` or `/topic/NAME`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        destination: Option<String>,
     },
     Delivered {
         to: Name,

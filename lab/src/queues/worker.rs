@@ -1,10 +1,12 @@
-//! A program that consumes a queue, and works on one delivery at a time.
+//! A program that consumes a queue or a subscription, and works on one delivery at a time.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
+use bytes::Bytes;
 use tabmq::queue_sim::{Method, Received, methods};
 use tabmq::queues::Table;
+use tabmq::stomp::frame::Frame;
 
 use super::connection::{Connection, Said};
 use super::ledger::{Ledger, number_in};
@@ -28,8 +30,15 @@ pub struct Worker {
 pub struct Task {
     pub number: i32,
     pub redelivered: bool,
-    tag: u64,
+    tag: Tag,
     is_poison: bool,
+}
+
+/// What an ack names.
+#[derive(Clone)]
+enum Tag {
+    Amqp(u64),
+    Stomp(Bytes),
 }
 
 impl Worker {
@@ -47,10 +56,14 @@ impl Worker {
         server_end: Option<FactId>,
     ) {
         match said {
-            Said::Opened => {
-                via.send(&methods::qos(self.spec.prefetch.0 as u16));
-                via.send(&methods::consume(&self.spec.queue, self.spec.auto_ack, Table::default()));
-            }
+            Said::Opened => match &self.spec.jms {
+                Some(receiver) => via.write(|client| client.subscribe(receiver)),
+                None => {
+                    via.send(&methods::qos(self.spec.prefetch.0 as u16));
+                    via.send(&methods::consume(&self.spec.queue, self.spec.auto_ack, Table::default()));
+                }
+            },
+            Said::Frame(message) => self.tasks.extend(task_in(&message)),
             Said::Received(received) => self.tasks.extend(task_of(&received)),
             // Its acks would be void, and the server delivers the messages again.
             Said::Refused(_) | Said::Closed if !self.spec.auto_ack => {
@@ -73,7 +86,7 @@ impl Worker {
     }
 
     fn work(&mut self, to: &mut Recorder, ledger: &mut Ledger, via: &mut Connection, status: &mut Status) {
-        let Some(task @ Task { number, tag, .. }) = self.tasks.front().cloned() else { return };
+        let Some(task @ Task { number, .. }) = self.tasks.front().cloned() else { return };
         let spec = self.spec.clone();
         let worked_ms = to.now - *self.since.get_or_insert(to.now);
         let is_fatal = !status.has_crashed && spec.crash_on.is_some_and(|fatal| fatal.0 == number);
@@ -86,14 +99,12 @@ impl Worker {
         }
         self.since = None;
         self.tasks.pop_front();
-        let answer = if self.fails(&task, to.now) {
-            let requeue = spec.on_failure == OnFailure::Requeue;
+        let (has_failed, requeue) = (self.fails(&task, to.now), spec.on_failure == OnFailure::Requeue);
+        if has_failed {
             ledger.reject(to, &spec.client, number, &spec.queue, (!spec.auto_ack).then_some(requeue));
-            methods::nack(tag, requeue)
         } else {
             status.count_finished(number, ledger.finish(to, &spec.client, number, &spec.queue));
-            methods::ack(tag)
-        };
+        }
         if is_fatal {
             (status.state, status.has_crashed) = (Process::Crashed, true);
         }
@@ -101,7 +112,11 @@ impl Worker {
             ledger.release(number, &spec.queue);
         }
         if !spec.auto_ack && !is_fatal {
-            via.send(&answer);
+            match task.tag {
+                Tag::Amqp(tag) if has_failed => via.send(&methods::nack(tag, requeue)),
+                Tag::Amqp(tag) => via.send(&methods::ack(tag)),
+                Tag::Stomp(id) => via.write(|client| client.settle(&id, !has_failed)),
+            }
         }
     }
 
@@ -121,7 +136,16 @@ fn task_of(Received { method, message, .. }: &Received) -> Option<Task> {
     Some(Task {
         number: number_in(str::from_utf8(&message.body).ok()?)?,
         redelivered: *redelivered,
-        tag: *delivery_tag,
+        tag: Tag::Amqp(*delivery_tag),
         is_poison: message.properties.kind.as_ref().is_some_and(|kind| kind == POISON),
+    })
+}
+
+fn task_in(message: &Frame) -> Option<Task> {
+    Some(Task {
+        number: number_in(str::from_utf8(&message.body).ok()?)?,
+        redelivered: message.header("redelivered").is_some(),
+        tag: Tag::Stomp(message.header("ack").cloned().unwrap_or_default()),
+        is_poison: message.header("type").is_some_and(|kind| kind == POISON),
     })
 }

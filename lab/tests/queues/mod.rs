@@ -20,7 +20,7 @@ fn with_queues(more: Value) -> Value {
 }
 
 /// Kills a worker, the server and a broker, the first two at about `at`.
-fn faults(at: i32) -> Value {
+pub fn faults(at: i32) -> Value {
     json!([
         { "at": at - 40, "do": "crashClient", "client": "ann" },
         { "at": at, "do": "crashQueueServer" },
@@ -30,12 +30,12 @@ fn faults(at: i32) -> Value {
     ])
 }
 
-fn count(run: &mut Run, name: &str) -> i64 {
+pub fn count(run: &mut Run, name: &str) -> i64 {
     figure(run, name)["value"].as_i64().unwrap()
 }
 
 /// The last fact of a step, and its causes.
-fn causes_of(run: &mut Run, step: &str) -> String {
+pub fn causes_of(run: &mut Run, step: &str) -> String {
     let story = ask(run, "story", json!({ "last": 400 }));
     let fact = story.as_array().unwrap().iter().rfind(|fact| fact["step"] == step).expect(step);
     let explained = ask(run, "explain", json!({ "fact": fact["id"] }));
@@ -52,7 +52,7 @@ fn causes_of(run: &mut Run, step: &str) -> String {
         .join(" ")
 }
 
-fn lesson_at_end(id: &str, run: usize) -> Run {
+pub fn lesson_at_end(id: &str, run: usize) -> Run {
     let lesson = with_checks(id);
     let end: i64 = lesson["steps"].as_array().unwrap().iter().map(|step| step["ms"].as_i64().unwrap()).sum();
     played(&Lesson::read(&lesson.to_string()).unwrap().play().unwrap()[run].script, end as i32)

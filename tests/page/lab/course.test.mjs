@@ -46,6 +46,7 @@ test('each statement opens its lesson and has its released address, and no clust
   assert.deepEqual(await listed('.statement:not([data-statement=disk])', 'data-statement'), [
     ...RELEASED,
     ...Object.keys(CHAPTERS.rabbitmq),
+    ...Object.keys(CHAPTERS.activemq),
   ])
   assert.deepEqual(
     await listed('.statement .course-link', 'href'),
@@ -114,7 +115,7 @@ for (const lang of ['en', 'ko']) {
         assert.doesNotMatch(await page.innerText('.lesson-text'), /[{}]|\[\[/, id)
         await page.keyboard.press('ArrowRight')
       }
-      await says(page, '.lesson-settings', /^[^{}]+$/)
+      await says(page, '.lesson-settings, .lesson-comparison', /^[^{}]+$/)
       assert.deepEqual(
         await page.locator('.lesson-settings h3').allTextContents(),
         runs.map(({ label }) => label[lang]),

@@ -139,7 +139,7 @@ for (const lang of ['en', 'ko']) {
       await page.setInputFiles('[name=run]', {
         name: 'run.json',
         mimeType: 'text/plain',
-        buffer: Buffer.from('{"version": 3}'),
+        buffer: Buffer.from('{"version": 4}'),
       })
       await says(page, '.lab-error', /a later tabmq/)
       assert.equal(await digest(page), before)

@@ -32,7 +32,8 @@ const AVOIDED =
   /crash|shuts? down|\bStory\b|\borders\b|sequence(?! number)|\bP\d|tickets-\d|lesson|\{@|주문|복제본|지연|수업|[이을은]\(/i
 
 /** Each part of a lesson: its texts, and the last step that the reader has seen by then. */
-function partsOf({ title, summary, question, answers, runs, steps, reason, figures }) {
+function partsOf({ title, summary, question, answers, runs, steps, reason, figures = [], comparison = [] }) {
+  const findings = comparison.flatMap(({ label, findings }) => [label, ...findings.map(({ text }) => text)])
   const names = figures.map((figure) => ({ en: CATALOGUES.en.texts[`lab.figure.${figure.split(':')[0]}`] }))
   return [
     {
@@ -40,7 +41,7 @@ function partsOf({ title, summary, question, answers, runs, steps, reason, figur
       texts: [title, summary, question, ...answers.map(({ text }) => text), ...runs.map(({ label }) => label)],
     },
     ...steps.map(({ text, action = {} }, step) => ({ step, texts: [text, action] })),
-    { step: steps.length, texts: [reason, ...runs.map(({ verdict }) => verdict), ...names] },
+    { step: steps.length, texts: [reason, ...runs.map(({ verdict }) => verdict), ...findings, ...names] },
   ]
 }
 

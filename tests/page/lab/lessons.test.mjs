@@ -177,7 +177,7 @@ for (const lang of ['en', 'ko']) {
     await t.test('a wrong link says where and what, and shows no lesson', async () => {
       const own = (change) => `#/lessons/own?lesson=${pack(JSON.stringify({ ...lesson, ...change }))}`
       for (const [hash, said] of /** @type {[string, RegExp][]} */ ([
-        [own({ version: 4, news: 1 }), /version: a later tabmq/],
+        [own({ version: 5, news: 1 }), /version: a later tabmq/],
         [own({ figures: ['luck'] }), /figures\[0\]: there is no figure `luck`/],
         [own({}).slice(0, 500), words('lab.link.damaged')],
         ['#/lessons/acks-2', words('lessons.unknown')],

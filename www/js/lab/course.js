@@ -40,6 +40,12 @@ export const CHAPTERS = {
     confirms: ['confirms'],
     logOrQueue: ['log-or-queue', 'more-workers'],
   },
+  activemq: {
+    destinations: ['queue-or-topic', 'durable-subscriber'],
+    selectors: ['selectors'],
+    messageGroups: ['message-groups'],
+    whichOne: ['which-one'],
+  },
 }
 export const LESSONS = Object.values(CHAPTERS).flatMap((statements) => Object.values(statements).flat())
 

@@ -10,6 +10,8 @@ import { lang, number, t } from '../i18n/index.js'
 export const LESSON_VERSION = 2
 /** The version of a lesson with commands about queues, which earlier builds must refuse. */
 export const QUEUES_VERSION = 3
+/** The same for a lesson about JMS, or with a comparison. It is the newest. */
+export const JMS_VERSION = 4
 /** @type {Layer[]} */
 export const LAYERS = ['offsets', 'keys', 'copies', 'replicas', 'watermark', 'commits', 'quorum', 'acks', 'segments']
 /** The engine sends one range more if there are further ones (lab/src/figures.rs). */
@@ -34,8 +36,11 @@ export const questionOf = (lesson, run) =>
   said(lesson.question).replaceAll('{setting}', () => said(lesson.runs[run].label))
 
 /** @param {Lesson} lesson @param {import('./lesson-types.js').Outcome} outcome of that run @param {number} run */
-export const verdictOf = (lesson, { figures }, run) =>
-  said(lesson.runs[run].verdict).replace(/\{([@#]*)([^{}]*)\}/g, (blank, sign, name) => {
+export const verdictOf = (lesson, outcome, run) => withFigures(lesson.runs[run].verdict, outcome)
+
+/** @param {import('./lesson-types.js').Text} text @param {import('./lesson-types.js').Outcome} outcome */
+export const withFigures = (text, { figures }) =>
+  said(text).replace(/\{([@#]*)([^{}]*)\}/g, (blank, sign, name) => {
     if (!Object.hasOwn(figures, name)) return blank
     if (sign.startsWith('#')) return messageNames(figures[name])
     return sign ? figures[name].offsets || '–' : number(figures[name].value)

@@ -21,6 +21,8 @@ export interface Lesson {
   runs: { label: Text; answer: number; verdict: Text }[]
   goals?: { text: Text; run?: number; step: number; check: string }[]
   figures?: string[]
+  /** The rows of a table with a column for each run. A cell has the finding whose check holds. */
+  comparison?: { label: Text; findings: { text: Text; check: string }[] }[]
 }
 
 export interface Step {
@@ -40,5 +42,7 @@ export type Outcome = {
   digest: string
   answers: number[]
   goals: number[][]
+  /** For each row of the comparison, the findings that hold. */
+  findings: number[][]
   figures: Record<string, Count>
 }

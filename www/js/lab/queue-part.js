@@ -1,5 +1,5 @@
 // The Lab's part about queues. It is loaded when a run, a lesson or a draft first has them.
-import { QUEUES_VERSION } from './lesson-format.js'
+import { JMS_VERSION, QUEUES_VERSION } from './lesson-format.js'
 
 /** @typedef {typeof import('../views/lab/queues/index.js')} QueuePart */
 
@@ -18,7 +18,7 @@ export async function loadQueuePart() {
   return (queuePart ??= load && (await load()))
 }
 
-/** Only a script with commands about queues has version 2. @param {import('./types.js').Script} script */
+/** Only a script with commands about queues has a version above 1. @param {import('./types.js').Script} script */
 export const hasQueues = ({ version }) => version > 1
 
 /** Loads the part if a lesson needs it. @param {string} lesson its JSON, which may be wrong */
@@ -29,5 +29,5 @@ export async function loadQueuePartFor(lesson) {
   } catch {
     // The engine says what is wrong.
   }
-  if (version === QUEUES_VERSION) await loadQueuePart()
+  if ([QUEUES_VERSION, JMS_VERSION].includes(version)) await loadQueuePart()
 }

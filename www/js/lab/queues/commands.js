@@ -19,6 +19,20 @@ export const FIELDS = {
   onFailure: ['reject', 'requeue'],
   crashOn: 'number',
   crashPoint: ['midway', 'beforeAck'],
+  destination: 'name',
+  grouped: [true, false],
+  property: 'name',
+  values: 'numbers',
+  receipts: [true, false],
+  selector: 'name',
+  durable: [true, false],
+}
+
+/** @type {Record<string, string>} */
+export const JMS_COMMANDS = {
+  sender: 'client destination keys= grouped=false property= values= everyMs=500 count=∞ receipts=true persistent=true',
+  receiver:
+    'client destination selector= durable=false prefetch=1 workMs=300 autoAck=false failsOn= crashOn= crashPoint=midway',
 }
 
 /** @type {Record<string, string>} */
@@ -33,7 +47,8 @@ export const COMMANDS = {
   crashQueueServer: '',
   freezeQueueServer: '',
   startQueueServer: '',
+  ...JMS_COMMANDS,
 }
 
 export const FIGURES = `published republished confirmed unconfirmed unrouted vanished queued ready unacked redelivered
-  finished finishedAgain overtaken rejected deadLettered discarded drainMs`.split(/\s+/)
+  finished finishedAgain overtaken keyOvertaken rejected deadLettered discarded drainMs`.split(/\s+/)

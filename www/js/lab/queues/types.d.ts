@@ -3,7 +3,13 @@ import type { Consumer, Message, Producer, Scene, TraceEvent } from '../../views
 import type { Process } from '../types.js'
 
 /** A client's `connection` and `id` are its position among the clients of queues, and stay when it connects again. */
-type Program = { label: string; state: Process; paceMs: number }
+type Program = {
+  label: string
+  state: Process
+  paceMs: number
+  /** Of a sender or a receiver: `/queue/NAME` or `/topic/NAME`. */
+  destination?: string
+}
 
 export type Publisher = Producer &
   Program & {

@@ -50,7 +50,12 @@ class Lab extends Part {
     const { run, error } = this.session
     const again = html`<p>
       <button type="button" data-do="new" @click=${() => this.#open(FIRST_RUN)}>${t('lab.new')}</button>
-      <button type="button" data-do="new-queues" @click=${() => this.#openQueues()}>${t('lab.new')} (RabbitMQ)</button>
+      <button type="button" data-do="new-queues" @click=${() => this.#openQueues('FIRST_RUN')}>
+        ${t('lab.new')} (RabbitMQ)
+      </button>
+      <button type="button" data-do="new-jms" @click=${() => this.#openQueues('FIRST_JMS_RUN')}>
+        ${t('lab.new')} (ActiveMQ)
+      </button>
     </p>`
     return html`<div class="head lab-head">
         <h1>${t('nav.lab')}</h1>
@@ -142,10 +147,11 @@ class Lab extends Part {
     scrollTo({ top: 0 })
   }
 
-  async #openQueues() {
+  /** @param {'FIRST_RUN' | 'FIRST_JMS_RUN'} name */
+  async #openQueues(name) {
     try {
       const part = await loadQueuePart()
-      if (part) await this.#open(part.FIRST_RUN)
+      if (part) await this.#open(part[name])
     } catch (error) {
       await this.session.fail(error)
     }

@@ -118,7 +118,7 @@ class Contents extends View {
     const texts = Promise.all(['queues-course', 'queues'].map(addTexts)).catch(() => null)
     const titles = await Promise.all(LESSONS.map(titleOf))
     this.#chapters = Object.entries(CHAPTERS)
-    if (!(await texts)) this.#chapters = this.#chapters.filter(([name]) => name !== 'rabbitmq')
+    if (!(await texts)) this.#chapters = this.#chapters.filter(([name]) => !['rabbitmq', 'activemq'].includes(name))
     this.#titles = new Map(LESSONS.map((id, index) => [id, titles[index]]))
     this.requestUpdate()
   }

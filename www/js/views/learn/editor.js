@@ -6,11 +6,11 @@ import { confirm } from '../../kit/dialog.js'
 import { dropZone } from '../../kit/drop.js'
 import { copy } from '../../kit/parts.js'
 import { navigate } from '../../kit/router.js'
-import { store, stored } from '../../kit/settings.js'
+import { VERSIONS, store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { fetchLesson } from '../../lab/course.js'
 import { Mistake } from '../../lab/engine.js'
-import { LESSON_VERSION, QUEUES_VERSION, upgraded } from '../../lab/lesson-format.js'
+import { JMS_VERSION, LESSON_VERSION, upgraded } from '../../lab/lesson-format.js'
 import { loadQueuePartFor, queuePart } from '../../lab/queue-part.js'
 import { Part } from '../lab/part.js'
 import { errorNote } from '../lab/words.js'
@@ -19,6 +19,9 @@ import { isEditable } from './lists.js'
 
 /** The lesson with which the first draft begins. */
 const EXAMPLE = 'decoupling'
+
+// A draft is a lesson, so the newest draft that may be read is the newest lesson.
+VERSIONS.draft = JMS_VERSION
 
 class Editor extends Part {
   static properties = { query: { attribute: false } }
@@ -128,10 +131,7 @@ class Editor extends Part {
 customElements.define('tabmq-lesson-editor', Editor)
 
 /** The earliest version that can hold a draft. @param {import('../../lab/lesson-types.js').Lesson} draft */
-const versionOf = ({ steps }) =>
-  steps.some(({ commands = [] }) => commands.some((command) => queuePart?.isAboutQueues(command)))
-    ? QUEUES_VERSION
-    : LESSON_VERSION
+const versionOf = (draft) => (draft.comparison ? JMS_VERSION : (queuePart?.versionOf(draft) ?? LESSON_VERSION))
 
 /** @param {string} address */
 function copyLink(address) {

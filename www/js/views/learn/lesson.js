@@ -97,7 +97,12 @@ export class LessonView extends Part {
     const { id, link, lesson, run, step, isShort } = place
     const current = lesson.steps[step]
     const time = () => (session.isPlaying || session.now >= session.end ? '' : `&t=${session.now}`)
-    return html`<div class="lesson" data-step=${step} data-run=${run} aria-busy=${id !== this.name}>
+    return html`<div
+      class="lesson ${lesson.comparison ? 'compared' : ''}"
+      data-step=${step}
+      data-run=${run}
+      aria-busy=${id !== this.name}
+    >
       <header>
         ${all}
         <h1 dir="auto">${said(lesson.title)}</h1>

@@ -1,6 +1,6 @@
 // Adds to and removes from the lists of a draft, and keeps what refers to their items right.
 import { COMMANDS } from '../../lab/commands.js'
-import { LESSON_VERSION, QUEUES_VERSION } from '../../lab/lesson-format.js'
+import { JMS_VERSION, LESSON_VERSION, QUEUES_VERSION } from '../../lab/lesson-format.js'
 
 /** @typedef {'steps' | 'answers' | 'runs' | 'goals'} List */
 
@@ -47,7 +47,7 @@ export function isEditable(text) {
     /** @type {import('../../lab/lesson-types.js').Lesson} */
     const { version, cluster = {}, steps, answers, runs, goals = [], layers } = JSON.parse(text)
     return (
-      [1, LESSON_VERSION, QUEUES_VERSION].includes(version) &&
+      [1, LESSON_VERSION, QUEUES_VERSION, JMS_VERSION].includes(version) &&
       [{ layers }, ...steps].every((part) => Array.isArray(part.layers ?? [])) &&
       isObject(cluster) &&
       runs.every(({ label }) => isText(label)) &&

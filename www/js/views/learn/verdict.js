@@ -2,7 +2,7 @@
 import { html, nothing } from 'lit'
 import { number, t } from '../../i18n/index.js'
 import { term, withTerms } from '../../kit/terms.js'
-import { QUEUES_VERSION, said, verdictOf } from '../../lab/lesson-format.js'
+import { QUEUES_VERSION, said, verdictOf, withFigures } from '../../lab/lesson-format.js'
 import { figureName } from '../lab/words.js'
 
 /** @typedef {import('./lesson.js').Place} Place */
@@ -51,7 +51,9 @@ function figureTable({ runs, figures }, outcomes) {
 }
 
 /** @param {Place} place @param {(run: number) => string} watch the address that plays a whole run */
-export function sideBySide({ lesson, outcomes, run: shown }, watch) {
+export function sideBySide(place, watch) {
+  const { lesson, outcomes, run: shown } = place
+  if (lesson.comparison?.length) return comparison(place, watch)
   const setting = (/** @type {Place['outcomes'][0]} */ outcome, /** @type {number} */ run) =>
     html`<li aria-current=${run === shown ? 'true' : nothing}>
       <h3 id="setting-${run}" dir="auto">${said(lesson.runs[run].label)}</h3>
@@ -61,4 +63,31 @@ export function sideBySide({ lesson, outcomes, run: shown }, watch) {
   return html`<ul class="lesson-settings" aria-label=${t('lessons.settings')}>
     ${outcomes.map(setting)}
   </ul>`
+}
+
+/** The settings as columns, with what was found in each run. @param {Place} place @param {(run: number) => string} watch */
+function comparison({ lesson, outcomes, run: shown }, watch) {
+  /** @type {(label: string, cell: (outcome: Place['outcomes'][0], run: number) => string, kind?: string) => unknown} */
+  const row = (label, cell, kind = '') =>
+    html`<tr>
+      <th scope="row" dir="auto">${label}</th>
+      ${outcomes.map((outcome, run) => html`<td class=${run === shown ? `shown ${kind}` : ''} dir="auto">${cell(outcome, run)}</td>`)}
+    </tr>`
+  const column = (/** @type {Place['lesson']['runs'][0]} */ { label }, /** @type {number} */ run) =>
+    html`<th scope="col" class=${run === shown ? 'shown' : ''} aria-current=${run === shown ? 'true' : nothing}>
+      <bdi id="setting-${run}">${said(label)}</bdi>
+      <a href=${watch(run)} data-watch=${run} aria-describedby="setting-${run}">${t('lessons.watch')}</a>
+    </th>`
+  return html`<div class="lesson-comparison scroll" tabindex="0" role="group" aria-label=${t('lessons.settings')}>
+    <table>
+      <tr>
+        <td></td>
+        ${lesson.runs.map(column)}
+      </tr>
+      ${lesson.comparison?.map(({ label, findings }, index) =>
+        row(said(label), (outcome) => withFigures(findings[outcome.findings[index][0]].text, outcome)),
+      )}
+      ${row(t('labQueues.atEnd'), (outcome, run) => verdictOf(lesson, outcome, run), 'lesson-verdict')}
+    </table>
+  </div>`
 }

@@ -23,7 +23,26 @@ export function controls(session, sight) {
   const kill = (/** @type {Command} */ command) => quick(command, t('lab.quick.kill'))
   const exchange = sight.script.commands.find((command) => command.do === 'exchange')?.exchange
   const named = (/** @type {string} */ kind, field = kind) => ({ do: kind, [field]: freeName(sight, field, kind) })
+  const destination = sight.script.commands.find((command) => command.destination)?.destination
+  /** @type {Parts} */
+  const ofJms = {
+    producers: () => html`<p>${asked({ ...named('sender', 'client'), destination }, t('lab.quick.producer'))}</p>`,
+    consumers: () =>
+      asked({ ...named('receiver', 'client'), destination, workMs: WORK_MS }, t('labQueues.quick.receiver')),
+  }
+  /** @type {Parts} */
+  const ofAmqp = {
+    producers: () => html`<p>${asked({ ...named('publisher', 'client'), exchange }, t('lab.quick.producer'))}</p>`,
+    exchanges: () => asked(named('exchange'), t('labQueues.quick.exchange')),
+    queues: () => asked(named('queue'), t('labQueues.quick.queue')),
+    queue: ({ name: queue }) =>
+      html`<span
+        >${asked({ do: 'bind', exchange, queue }, t('labQueues.quick.bind'))}
+        ${quick({ ...named('worker', 'client'), queue, workMs: WORK_MS }, t('labQueues.quick.worker'))}</span
+      >`,
+  }
   return {
+    ...(scene?.jms ? ofJms : ofAmqp),
     server: () =>
       html`<span
         >${scene?.state === 'running' ? quick({ do: 'freezeQueueServer' }, t('labQueues.quick.freeze')) : ''}
@@ -40,16 +59,8 @@ export function controls(session, sight) {
             >`,
         )}
       </p>`,
-    producers: () => html`<p>${asked({ ...named('publisher', 'client'), exchange }, t('lab.quick.producer'))}</p>`,
-    exchanges: () => asked(named('exchange'), t('labQueues.quick.exchange')),
-    queues: () => asked(named('queue'), t('labQueues.quick.queue')),
     producer: ({ label: client, state }) =>
       isUp(state) ? quick({ do: 'send', client }, t('lab.quick.send')) : start({ do: 'startClient', client }),
-    queue: ({ name: queue }) =>
-      html`<span
-        >${asked({ do: 'bind', exchange, queue }, t('labQueues.quick.bind'))}
-        ${quick({ ...named('worker', 'client'), queue, workMs: WORK_MS }, t('labQueues.quick.worker'))}</span
-      >`,
     consumer: ({ label: client, state }) =>
       isUp(state) ? kill({ do: 'crashClient', client }) : start({ do: 'startClient', client }),
   }

@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { t } from '../../../i18n/index.js'
 import { exchangeName } from '../../picture/queues/cards.js'
 import { clientControls, commandButton } from '../controls.js'
+import { queueWords } from './jms.js'
 
 /**
  * @param {import('../../../lab/session.js').Session} session @param {import('../../../lab/queues/types.js').QueueScene} scene
@@ -13,12 +14,18 @@ import { clientControls, commandButton } from '../controls.js'
 export function details(session, scene, selection, controls) {
   switch (selection.kind) {
     case 'exchange': {
+      if (scene.jms) return { title: selection.name, body: html`<p>${t('labQueues.jms.topic')}</p>` }
       const type = selection.name ? scene.exchanges.find(({ name }) => name === selection.name)?.type : 'default'
       if (!type) return undefined
       return { title: exchangeName(selection.name), body: html`<p>${t(`labQueues.routes.${type}`)}</p>` }
     }
     case 'binding': {
       const { source: exchange, destination: queue, routing_key: pattern, implicit } = selection.binding
+      if (scene.jms)
+        return {
+          title: `${exchange} → ${queueWords(queue)}`,
+          body: html`<p>${pattern ? t('labQueues.jms.selected', { selector: pattern }) : t('labQueues.jms.all')}</p>`,
+        }
       const type = implicit ? 'default' : scene.exchanges.find(({ name }) => name === exchange)?.type
       if (!type) return undefined
       return {
@@ -30,9 +37,11 @@ export function details(session, scene, selection, controls) {
     case 'queue': {
       const queue = scene.queues.find(({ name }) => name === selection.name)
       if (!queue) return undefined
-      const settings = Object.entries(queue.arguments).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+      const settings = Object.entries(queue.subscription ? {} : queue.arguments).map(
+        ([name, value]) => `${name}=${JSON.stringify(value)}`,
+      )
       return {
-        title: queue.name,
+        title: queueWords(queue.name),
         body: html`<p>${t('labQueues.queueHas', { ready: queue.ready, unacked: queue.unacked })}</p>
           ${settings.map((setting) => html`<p><code>${setting}</code></p>`)}`,
       }
@@ -40,12 +49,15 @@ export function details(session, scene, selection, controls) {
     default: {
       const client = [...scene.producers, ...scene.consumers].find(({ connection }) => connection === selection.id)
       if (!client) return undefined
-      const { label: name, state, paceMs } = client
+      const { label: name, state, paceMs, destination } = client
       const [pace, count, commands] =
-        'queue' in client
-          ? [t('labQueues.pace.worker', { queue: client.queue, ms: paceMs }), null, []]
+        'finished' in client
+          ? [t('labQueues.pace.worker', { queue: destination ?? client.queue, ms: paceMs }), null, []]
           : [
-              t('labQueues.pace.publisher', { exchange: exchangeName(client.exchange ?? ''), ms: paceMs }),
+              t('labQueues.pace.publisher', {
+                exchange: destination ?? exchangeName(client.exchange ?? ''),
+                ms: paceMs,
+              }),
               client.count,
               ['send'],
             ]

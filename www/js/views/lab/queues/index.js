@@ -2,6 +2,7 @@
 import { addTexts } from '../../../i18n/index.js'
 import { stylesReady, useStyles } from '../../../kit/styles.js'
 import { COMMANDS, FIELDS, FIGURES, SUBJECTS } from '../../../lab/commands.js'
+import { JMS_VERSION, LESSON_VERSION, QUEUES_VERSION } from '../../../lab/lesson-format.js'
 import * as own from '../../../lab/queues/commands.js'
 
 export { details } from './details.js'
@@ -10,15 +11,21 @@ export { layersOf, pictures } from './picture.js'
 export { stepWords } from './words.js'
 
 useStyles('./queues.css', import.meta.url)
-await Promise.all([addTexts('queues-lab'), stylesReady()])
+await Promise.all([addTexts('queues-lab'), addTexts('queues-course'), stylesReady()])
 
 Object.assign(FIELDS, own.FIELDS)
 Object.assign(COMMANDS, own.COMMANDS)
-Object.assign(SUBJECTS, { queues: Object.keys(own.COMMANDS).join(' ') })
+const ofJms = Object.keys(own.JMS_COMMANDS)
+const ofAmqp = Object.keys(own.COMMANDS).filter((name) => !ofJms.includes(name))
+Object.assign(SUBJECTS, { queues: ofAmqp.join(' '), jms: ofJms.join(' ') })
 FIGURES.push(...own.FIGURES)
 
-/** @param {import('../../../lab/types.js').Command} command */
-export const isAboutQueues = (command) => Object.hasOwn(own.COMMANDS, command.do)
+/** The earliest version that can hold a lesson's commands and figures. @param {import('../../../lab/lesson-types.js').Lesson} lesson */
+export function versionOf(lesson) {
+  const names = lesson.steps.flatMap(({ commands = [] }) => commands.map((command) => command.do))
+  if (names.some((name) => ofJms.includes(name)) || JSON.stringify(lesson).includes('keyOvertaken')) return JMS_VERSION
+  return names.some((name) => ofAmqp.includes(name)) ? QUEUES_VERSION : LESSON_VERSION
+}
 
 /** With this run free play begins. */
 export const FIRST_RUN = JSON.stringify({
@@ -31,5 +38,24 @@ export const FIRST_RUN = JSON.stringify({
     { do: 'publisher', client: 'shop', exchange: 'tickets', keys: ['jazz.seoul', 'rock.seoul'], everyMs: 1000 },
     { do: 'worker', client: 'ann', queue: 'printing', workMs: 1500 },
     { do: 'worker', client: 'bob', queue: 'printing', workMs: 1500 },
+  ],
+})
+
+/** The same for ActiveMQ's clients. */
+export const FIRST_JMS_RUN = JSON.stringify({
+  version: 3,
+  seed: 1,
+  commands: [
+    { do: 'receiver', client: 'ann', destination: '/topic/tickets', durable: true, workMs: 600 },
+    { do: 'receiver', client: 'bob', destination: '/topic/tickets', selector: 'price > 100', workMs: 1500 },
+    {
+      at: 1000,
+      do: 'sender',
+      client: 'shop',
+      destination: '/topic/tickets',
+      property: 'price',
+      values: [40, 150],
+      everyMs: 1000,
+    },
   ],
 })

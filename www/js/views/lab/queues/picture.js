@@ -5,6 +5,7 @@ import { View } from '../../../kit/view.js'
 import { hasQueues } from '../../../lab/queue-part.js'
 import { EMPTY_SCENE } from '../../picture/queues/picture.js'
 import { controls } from './controls.js'
+import { hasJms, withDestinations } from './jms.js'
 
 /**
  * @typedef {import('../../../lab/queues/types.js').QueueScene} QueueScene
@@ -38,14 +39,15 @@ export const layersOf = (script) => (hasQueues(script) && !hasTopics(script) ? [
 /** @param {Shown} shown @param {() => unknown} ofLog draws the picture of brokers and topics */
 export function pictures(shown, ofLog) {
   const ofQueues = html`<tabmq-lab-queues .shown=${shown}></tabmq-lab-queues>`
-  if (!hasTopics(shown.run.sight.script)) return ofQueues
+  const { script } = shown.run.sight
+  if (!hasTopics(script)) return ofQueues
   return html`<div class="lab-twins ${shown.isFree ? '' : 'beside'}">
     <div>
       <p class="lab-twin">${t('labQueues.side.log')}</p>
       ${ofLog()}
     </div>
     <div>
-      <p class="lab-twin">${t('labQueues.side.queue')}</p>
+      <p class="lab-twin">${t(hasJms(script) ? 'labQueues.side.jms' : 'labQueues.side.queue')}</p>
       ${ofQueues}
     </div>
   </div>`
@@ -72,10 +74,15 @@ class LabQueues extends View {
     const drawn = /** @type {import('../../picture/queues/picture.js').QueuePicture} */ (picture)
     const isSmooth = speed !== Infinity && now > before.now && now - before.now <= JUMP_MS * Math.max(1, speed)
     if (run !== before.run || !isSmooth) return drawn.reset()
-    const events = (run.sight.scene.queues?.events ?? [])
+    const { events: all = [], producers = [] } = run.sight.scene.queues ?? {}
+    const isOfSender = (/** @type {number | null} */ id) =>
+      producers.some((one) => one.connection === id && one.destination)
+    const events = all
       .filter(({ at }) => at > before.now)
       .map((event) =>
-        event.type === 'routed' ? { ...event, text: label(event.text, event.routingKey, layers) } : event,
+        event.type === 'routed' && !drawn.scene.jms && !isOfSender(event.connection)
+          ? { ...event, text: label(event.text, event.routingKey, layers) }
+          : event,
       )
     if (events.length) drawn.play(events, Math.min(Math.max(HOP_MS / speed, HOP_MIN_MS), HOP_MAX_MS))
   }
@@ -83,14 +90,23 @@ class LabQueues extends View {
   render() {
     if (!this.shown) return ''
     const { session, run, layers, isFree, pick } = this.shown
-    const scene = run.sight.scene.queues ?? NOT_STARTED
+    const scene = withDestinations(run.sight.scene.queues ?? NOT_STARTED)
     const free = isFree && run === session.run ? controls(session, run.sight) : {}
-    const queues = scene.queues.map((queue) => ({
-      ...queue,
-      messages: queue.messages.map((one) => ({ ...one, text: one.text && label(one.text, one.routing_key, layers) })),
+    // The body of a sender's message has its key, which is also its group.
+    const labelled = (/** @type {import('../../picture/queues/types.js').Message[]} */ messages) =>
+      messages.map((one) =>
+        scene.jms
+          ? { ...one, group: undefined }
+          : { ...one, text: one.text && label(one.text, one.routing_key, layers) },
+      )
+    const queues = scene.queues.map((queue) => ({ ...queue, messages: labelled(queue.messages) }))
+    const consumers = scene.consumers.map((one) => ({
+      ...one,
+      messages: labelled(one.messages),
+      done: labelled(one.finished),
     }))
-    const consumers = scene.consumers.map((worker) => ({ ...worker, done: worker.finished }))
-    const hasWorkers = isFree || run.sight.script.commands.some((command) => command.do === 'worker')
+    const hasWorkers =
+      isFree || run.sight.script.commands.some((command) => ['worker', 'receiver'].includes(command.do))
     const parts = {
       ...free,
       producer: (/** @type {Publisher} */ publisher) => [counts(publisher, layers), free.producer?.(publisher)],
@@ -139,4 +155,5 @@ const outside = (why, numbers) =>
 const unread = ({ state, underWay }) => outside('unread', state === 'frozen' ? underWay : [])
 
 /** @param {QueueScene} scene */
-const gone = (scene) => Object.entries(scene.gone).map(([why, numbers]) => outside(why, numbers))
+const gone = ({ gone, jms }) =>
+  Object.entries(gone).map(([why, numbers]) => outside(jms && why === 'unrouted' ? 'unwanted' : why, numbers))

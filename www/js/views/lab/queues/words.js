@@ -2,11 +2,13 @@
 import { t } from '../../../i18n/index.js'
 import { exchangeName } from '../../picture/queues/cards.js'
 import { recordNames } from '../words.js'
+import { partsOf, queueWords } from './jms.js'
 
-const BAD = ['unrouted', 'discarded', 'finishedAgain', 'rejected', 'gaveBack', 'failed', 'vanished']
+const BAD = ['unrouted', 'unwanted', 'discarded', 'finishedAgain', 'rejected', 'gaveBack', 'failed', 'vanished']
 
 /** @param {import('../../../lab/types.js').Fact} fact */
-function nameOf({ step, queues, redelivered, isAgain, requeue }) {
+function nameOf({ step, queues, redelivered, isAgain, requeue, destination }) {
+  if (destination) return !partsOf(destination).isTopic ? 'enqueued' : queues.length ? 'copied' : 'unwanted'
   if (step === 'routed' && !queues.length) return 'unrouted'
   if (step === 'rejected' && requeue !== false) return requeue ? 'gaveBack' : 'failed'
   return redelivered ? 'redelivered' : isAgain ? 'finishedAgain' : step
@@ -19,11 +21,13 @@ export function stepWords(fact) {
     ...fact,
     messages: recordNames(fact.messages),
     exchange: exchangeName(fact.exchange),
-    queues: fact.queues?.join(', '),
+    queue: fact.queue && queueWords(fact.queue),
+    queues: fact.queues?.map(queueWords).join(', '),
+    topic: fact.key,
     reason: fact.reason && t(`labQueues.reason.${fact.reason}`),
   })
   return {
-    text: fact.key ? t('labQueues.withKey', { text, key: fact.key }) : text,
+    text: fact.key && !fact.destination ? t('labQueues.withKey', { text, key: fact.key }) : text,
     tone: BAD.includes(name) ? 'bad' : '',
   }
 }

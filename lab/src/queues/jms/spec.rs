@@ -1,0 +1,208 @@
+//! The fields of `sender` and `receiver`. `docs/LAB.md` explains each.
+
+use std::fmt;
+use std::ops::Deref;
+use std::rc::Rc;
+
+use serde::Deserialize;
+use serde_json::Value;
+use tabmq::selector::Selector;
+
+use super::subscriptions;
+use crate::command::{Count, Name, Pace};
+use crate::input::{Read, Whole, require, whole, yes};
+use crate::queues::spec::{CrashPoint, Number, OnFailure, PublisherSpec, WorkerSpec};
+
+const SELECTOR_MAX: usize = 200;
+/// Of a destination. The queue of a virtual topic has a long one.
+const NAME_MAX: usize = 48;
+/// Headers that STOMP or the server reads. A property of such a name would change the frame's meaning.
+const RESERVED: [&str; 11] = [
+    "ack",
+    "browser",
+    "destination",
+    "expires",
+    "persistent",
+    "priority",
+    "receipt",
+    "redelivered",
+    "subscription",
+    "timestamp",
+    "transaction",
+];
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SenderSpec {
+    pub client: Name,
+    pub destination: Destination,
+    #[serde(default)]
+    pub keys: Vec<Name>,
+    /// True if a message's key is also its `JMSXGroupID`.
+    #[serde(default)]
+    pub grouped: bool,
+    pub property: Option<Name>,
+    #[serde(default)]
+    pub values: Vec<PropertyValue>,
+    #[serde(default = "whole::<500, _, _>")]
+    pub every_ms: Pace,
+    pub count: Option<Count>,
+    #[serde(default = "yes")]
+    pub receipts: bool,
+    #[serde(default = "yes")]
+    pub persistent: bool,
+}
+
+impl SenderSpec {
+    /// Checks the fields that depend on each other.
+    pub fn check(&self) -> Read<()> {
+        let Some(name) = self.property.as_deref() else {
+            return require(self.values.is_empty(), "values", "need a `property`");
+        };
+        require(!self.values.is_empty(), "property", "needs `values`")?;
+        require(
+            !name.contains(['.', '-']),
+            "property",
+            "must have no dot or hyphen: a selector can't name it",
+        )?;
+        let is_own = ["key", "type"].contains(&name) || name.starts_with("JMS") || name.starts_with("AMQ_");
+        require(!is_own && !RESERVED.contains(&name), "property", format!("{name} has a meaning of its own"))
+    }
+
+    /// The property of the sender's message with this index.
+    pub fn property_of(&self, index: usize) -> Option<(&str, &str)> {
+        Some((self.property.as_deref()?, &self.values.get(index % self.values.len().max(1))?.0))
+    }
+
+    pub fn publisher(self: &Rc<Self>) -> PublisherSpec {
+        PublisherSpec {
+            client: self.client.clone(),
+            exchange: None,
+            keys: self.keys.clone(),
+            every_ms: self.every_ms,
+            count: self.count,
+            confirms: self.receipts,
+            persistent: self.persistent,
+            jms: Some(self.clone()),
+        }
+    }
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ReceiverSpec {
+    pub client: Name,
+    pub destination: Destination,
+    pub selector: Option<SelectorText>,
+    #[serde(default)]
+    pub durable: bool,
+    #[serde(default)]
+    pub prefetch: Whole<1, 5000>,
+    #[serde(default = "whole::<300, _, _>")]
+    pub work_ms: Pace,
+    #[serde(default)]
+    pub auto_ack: bool,
+    #[serde(default)]
+    pub fails_on: Vec<Number>,
+    pub crash_on: Option<Number>,
+    #[serde(default)]
+    pub crash_point: CrashPoint,
+}
+
+impl ReceiverSpec {
+    /// Checks the fields that depend on each other.
+    pub fn check(&self) -> Read<()> {
+        require(!self.durable || self.destination.is_topic, "durable", "is only for a topic")
+    }
+
+    pub fn worker(self: &Rc<Self>) -> WorkerSpec {
+        let Destination { is_topic, name } = &self.destination;
+        WorkerSpec {
+            client: self.client.clone(),
+            queue: if *is_topic { subscriptions::of_client(&self.client) } else { name.clone() },
+            prefetch: Whole(self.prefetch.0),
+            work_ms: self.work_ms,
+            auto_ack: self.auto_ack,
+            fails_on: self.fails_on.clone(),
+            fails_for_ms: None,
+            // A NACK never requeues.
+            on_failure: OnFailure::Reject,
+            crash_on: self.crash_on,
+            crash_point: self.crash_point,
+            jms: Some(self.clone()),
+        }
+    }
+}
+
+/// `/queue/NAME` or `/topic/NAME`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(try_from = "String")]
+pub struct Destination {
+    pub is_topic: bool,
+    pub name: Name,
+}
+
+impl TryFrom<String> for Destination {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let (is_topic, name) = match (text.strip_prefix("/queue/"), text.strip_prefix("/topic/")) {
+            (Some(name), _) => (false, name),
+            (_, Some(name)) => (true, name),
+            _ => return Err("must be /queue/NAME or /topic/NAME".to_owned()),
+        };
+        let name = Name::up_to(name, NAME_MAX).map_err(|what| format!("its name {what}"))?;
+        Ok(Self { is_topic, name })
+    }
+}
+
+impl fmt::Display for Destination {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "/{}/{}", if self.is_topic { "topic" } else { "queue" }, self.name)
+    }
+}
+
+/// A whole number or a name, as the text of a header.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "Value")]
+pub struct PropertyValue(String);
+
+impl TryFrom<Value> for PropertyValue {
+    type Error = String;
+
+    fn try_from(json: Value) -> Result<Self, String> {
+        match json {
+            Value::Number(number) if number.is_i64() => Ok(Self(number.to_string())),
+            Value::String(text) => Ok(Self(Name::try_from(text)?.to_string())),
+            _ => Err(format!("must be a whole number or a name, not {json}")),
+        }
+    }
+}
+
+/// A selector that the server's parser takes.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub struct SelectorText(String);
+
+impl TryFrom<String> for SelectorText {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        if text.chars().count() > SELECTOR_MAX {
+            return Err(format!("must have at most {SELECTOR_MAX} characters"));
+        }
+        match Selector::parse(&text) {
+            Ok(Some(_)) => Ok(Self(text)),
+            Ok(None) => Err("must be a condition such as `price > 100`".to_owned()),
+            Err(why) => Err(format!("is not a selector: {}", why.0)),
+        }
+    }
+}
+
+impl Deref for SelectorText {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}

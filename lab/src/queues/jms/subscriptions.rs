@@ -1,0 +1,64 @@
+//! A subscription to a topic is a queue, which the server names anew for each connection unless it is durable. The Lab
+//! calls it `subscription://CLIENT` throughout, so that its figures and its place in the picture stay.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use tabmq::queues::jms::{Address, CLIENT_ID, VHOST};
+use tabmq::queues::{self, Event, Queues};
+
+use crate::command::Name;
+
+/// The Lab's name of a receiver's subscription.
+pub fn of_client(client: &str) -> Name {
+    Name::of(&[Address::SUBSCRIPTION, client].concat())
+}
+
+/// What a figure calls a queue. A subscription goes by the name of its receiver.
+pub fn subject_of(queue: &str) -> &str {
+    queue.strip_prefix(Address::SUBSCRIPTION).unwrap_or(queue)
+}
+
+/// The Lab's names of the running server's subscriptions, also of those that have ended.
+#[derive(Clone, Default)]
+pub struct Subscriptions(BTreeMap<queues::Name, Name>);
+
+impl Subscriptions {
+    /// Gives an event's queues the Lab's names.
+    pub fn rename_in_event(&mut self, server: Option<&Queues>, event: &mut Event) {
+        use Event::*;
+        let names = match event {
+            Routed { queues, .. } => queues.as_mut_slice(),
+            Delivered { queue, .. }
+            | Acked { queue, .. }
+            | Requeued { queue, .. }
+            | DeadLettered { queue, .. }
+            | Dropped { queue, .. } => std::slice::from_mut(queue),
+        };
+        for name in names {
+            self.0.extend(server.and_then(|server| look_up(server, name)).map(|own| (name.clone(), own)));
+            if let Some(own) = self.0.get(name) {
+                *name = (&**own).into();
+            }
+        }
+    }
+}
+
+/// Gives the queues in the server's scene the Lab's names, wherever they are named.
+pub fn rename_in_scene(server: &Queues, part: &mut Value) {
+    match part {
+        Value::String(name) => {
+            if let Some(own) = look_up(server, name) {
+                *name = own.to_string();
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| rename_in_scene(server, item)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| rename_in_scene(server, field)),
+        _ => {}
+    }
+}
+
+fn look_up(server: &Queues, name: &str) -> Option<Name> {
+    name.strip_prefix(Address::SUBSCRIPTION)?;
+    server.queue(VHOST, name)?.spec.arguments.get(CLIENT_ID)?.as_str().map(of_client)
+}
