@@ -117,7 +117,7 @@ for (const lang of ['en', 'ko']) {
       }
       await says(page, '.lesson-settings, .lesson-comparison', /^[^{}]+$/)
       assert.deepEqual(
-        await page.locator('.lesson-settings h3').allTextContents(),
+        await page.locator('[id^=setting-]').allTextContents(),
         runs.map(({ label }) => label[lang]),
       )
       assert.equal(await overflows(page), false, id)
