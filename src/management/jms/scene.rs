@@ -50,6 +50,7 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
             "dead_letter_exchange": Json::Null,
             "dead_letter_routing_key": Json::Null,
             "subscription": Address::of_queue(queue.name).is_none().then(|| subscription_json(&queue.spec.arguments)),
+            "exclusive": queue.owner.is_some(),
             "enqueued": queue.counters.published,
             "dispatched": queue.counters.delivered,
             "dequeued": dequeued(queue),

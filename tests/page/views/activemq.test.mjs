@@ -248,3 +248,44 @@ testMore('Inspect: counts, browse, retry, send, purge, subscribers and schedules
   await submit(page)
   await becomes(async () => (await rows(page, 'subscribers')).length, 1)
 })
+
+testMore(
+  "another program's wildcards, virtual topics and temporary queues are drawn, but not its advisories",
+  async (t) => {
+    const page = await open(t, { view: 'activemq', query: 'demo=off' })
+    await says(page, SENTENCE, /There is no queue/)
+    await page.evaluate(
+      async ([library, sdk]) => {
+        const [{ Client }, { webSocketFactory }] = await Promise.all([import(library), import(sdk)])
+        const { cluster } = Reflect.get(globalThis, 'tabmq')
+        const client = new Client({
+          webSocketFactory: webSocketFactory(cluster),
+          connectHeaders: { 'client-id': 'shop' },
+        })
+        await new Promise((onConnect) => Object.assign(client, { onConnect }).activate())
+        for (const from of [
+          '/topic/ActiveMQ.Advisory.Queue',
+          '/topic/price.>',
+          '/temp-queue/answers',
+          '/queue/Consumer.A.VirtualTopic.Sales',
+        ])
+          client.subscribe(from, () => {})
+        for (const to of ['price.tea', 'price.cake', 'VirtualTopic.Sales'])
+          client.publish({ destination: `/topic/${to}`, body: '1' })
+      },
+      ['@stomp/stompjs', '/sdk/amqp.js'],
+    )
+    await becomes(
+      async () => (await texts(page, '.qp-exchange b')).sort(),
+      ['VirtualTopic.Sales', 'price.cake', 'price.tea'],
+    )
+    await running(page, 3)
+    await says(page, '.qp-producer', /shop/)
+    await picture(page, 'activemq-others.png')
+    assert.doesNotMatch(await page.textContent('main'), /Advisory/)
+    await choose(page, 'Consumer.A.VirtualTopic.Sales', 'delete')
+    await says(page, '.toast', /has a consumer of another program/)
+    await page.click('[data-entry=inspect]')
+    await becomes(() => rows(page, 'subscribers'), ['shop | not durable | shop | price.> | 0 | 2 | 2'])
+  },
+)

@@ -67,7 +67,7 @@ export default {
   'activemq.state.online': 'durable, online',
   'activemq.state.offline': 'durable, offline',
   'activemq.state.passing': 'not durable',
-  'activemq.private': 'This subscription is not durable, so only its own connection can read it.',
+  'activemq.private': 'It ends with its client, and only its own connection can read it.',
   'activemq.browseHint': 'Looking at them changes nothing.',
   'activemq.diedIn': 'from {name}',
   'activemq.body': '{kind}, {size}',

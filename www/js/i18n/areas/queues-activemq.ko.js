@@ -57,7 +57,7 @@ export default {
   'activemq.state.online': '지속, 온라인',
   'activemq.state.offline': '지속, 오프라인',
   'activemq.state.passing': '비지속',
-  'activemq.private': '지속 구독이 아니어서 이 구독을 만든 연결만 읽을 수 있습니다.',
+  'activemq.private': '이것을 만든 연결만 읽을 수 있고, 그 연결이 끝나면 함께 사라집니다.',
   'activemq.browseHint': '여기서 보기만 해서는 아무것도 바뀌지 않습니다.',
   'activemq.diedIn': '{name}에서 옴',
   'activemq.body': '{kind}, {size}',

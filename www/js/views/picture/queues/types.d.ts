@@ -50,6 +50,8 @@ export interface Queue {
   messages: Message[]
   /** JMS: set if the queue is a subscription to topics. */
   subscription?: Subscription | null
+  /** JMS: only the connection that it ends with can read it. */
+  exclusive?: boolean
   /** JMS: counts since the server started. */
   enqueued?: number
   dispatched?: number

@@ -65,15 +65,14 @@ export function partsOf(play) {
         ],
       ]),
     queue: (queue) => {
-      const { name, type, subscription } = queue
+      const { name, type, subscription, exclusive } = queue
       return menu(play, { kind: 'queue', name }, queueName(queue), [
         name === DEAD_LETTER_QUEUE && ['retry', t('queues.retry'), () => retry(name)],
         ...(subscription ? [] : uses({ kind: 'queue', name })),
         canResume(scene, queue) && ['resume', t('activemq.resume'), () => resume(play, queue)],
         ['inspect', t('nav.inspect'), () => navigate(path`#/destinations/${name}`)],
-        type !== 'stream' &&
-          subscription?.name !== null && ['purge', t('queues.purge'), () => purge(VHOST, name, queueName(queue))],
-        subscription?.name !== null && ['delete', t('topics.delete'), () => removeQueue(scene, queue)],
+        type !== 'stream' && !exclusive && ['purge', t('queues.purge'), () => purge(VHOST, name, queueName(queue))],
+        !exclusive && ['delete', t('topics.delete'), () => removeQueue(scene, queue)],
       ])
     },
     consumer: (drawn) => consumerButtons(play, drawn),

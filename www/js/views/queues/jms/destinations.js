@@ -54,8 +54,7 @@ class Destinations extends View {
     const scene = await server.api('GET', 'tabmq/jms/scene?messages=0')
     /** @type {(path: string) => Promise<Message[]>} */
     const get = (path) => server.api('GET', path)
-    // A subscription that is not durable can be read only by its own connection.
-    if (scene.queues.some(({ name, subscription }) => name === param && subscription?.name !== null))
+    if (scene.queues.some(({ name, exclusive }) => name === param && !exclusive))
       return { scene, page: await this.#pages.load(path`tabmq/jms/queues/${param}/messages`, get) }
     const jobs =
       !param && scene.scheduled
@@ -139,15 +138,14 @@ class Destinations extends View {
 
   /** @param {Scene} scene @param {Queue} queue @param {Page} page */
   #queue(scene, queue, page) {
-    const { name, type, ready, subscription } = queue
-    const isPassing = subscription?.name === null
+    const { name, type, ready, subscription, exclusive } = queue
     const hasDeadLetters = page.messages.some(({ died_in }) => died_in)
     /** @type {(action: string, text: string, look: string, change: () => unknown) => unknown} */
     const button = (action, text, look, change) =>
       html`<button type="button" class=${look} data-do=${action} @click=${this.#acts(change)}>${text}</button>`
     const remove = async () => (await removeQueue(scene, queue)) && navigate('#/destinations')
     const messages = () =>
-      isPassing
+      exclusive
         ? html`<p>${t('activemq.private')}</p>`
         : type === 'stream'
           ? html`<p>${t('queues.stream')} <a href=${path`#/queues/${name}`}>${name}</a></p>`
@@ -161,8 +159,8 @@ class Destinations extends View {
         <div class="row">
           ${hasDeadLetters ? button('retry', t('queues.retry'), 'primary', () => retry(name)) : ''}
           ${isPlainName(name) ? button('send', t('activemq.sendTitle'), '', () => askSend({ kind: 'queue', name })) : ''}
-          ${isPassing || type === 'stream' ? '' : button('purge', t('queues.purge'), '', () => purge(VHOST, name, queueName(queue)))}
-          ${isPassing ? '' : button('delete', t('topics.delete'), 'danger', remove)}
+          ${exclusive || type === 'stream' ? '' : button('purge', t('queues.purge'), '', () => purge(VHOST, name, queueName(queue)))}
+          ${exclusive ? '' : button('delete', t('topics.delete'), 'danger', remove)}
         </div>
       </div>
       <div class="layout queue-layout jms-queue">

@@ -74,7 +74,7 @@ export class JmsPlay extends Stage {
   }
 
   #exampleButton() {
-    if (hasExample(this.scene)) return ''
+    if (hasExample(this.scene) && this.#hasConsumers) return ''
     const open = () => attempt(t('queues.example'), () => this.#openExample())
     return html`<button
       type="button"
@@ -108,8 +108,11 @@ export class JmsPlay extends Stage {
     this.#mayCreateExample = false
     if (isFirstVisit) scene = await this.#openExample()
     this.producer = scene.connections.findLast(({ label }) => isProducer(label))?.id
-    if (hasExample(scene) && !this.#hasConsumers) addConsumers(scene)
-    this.#hasConsumers ||= hasExample(scene)
+    // A program's queue of that name must not lose its messages to the example.
+    if (app.isPlayground && hasExample(scene) && !this.#hasConsumers) {
+      this.#hasConsumers = true
+      addConsumers(scene)
+    }
     return { scene }
   }
 }

@@ -72,7 +72,8 @@ const countColumns = (...ids) =>
 export function queueTable(scene, rows, acts) {
   const consumers = groupBy(scene.consumers, ({ queue }) => queue)
   const actions = (/** @type {Queue} */ queue) => {
-    const { name, type } = queue
+    const { name, type, exclusive } = queue
+    if (exclusive) return ''
     return [
       isPlainName(name)
         ? button(
