@@ -6,10 +6,14 @@ use tabmq_queues::jms::{Address, AddressKind, Notice, SubscriberSpec, VHOST};
 use tabmq_queues::{ConnectionId, ExchangeSpec, Name, QueueSpec, Queues, SessionId};
 
 use crate::advisory::Advisory;
-use crate::client::control;
 use crate::limits::OBJECTS_MAX;
 use crate::producers::Producers;
 use crate::{Error, Exception};
+
+/// The session with which a connection sends.
+pub(crate) fn control(connection: ConnectionId) -> SessionId {
+    SessionId { connection, number: 0 }
+}
 
 #[derive(Debug, Clone)]
 struct Member {

@@ -52,6 +52,11 @@ impl Error {
         Exception::Jms.because(text)
     }
 
+    pub(crate) fn no_room() -> Self {
+        Exception::ResourceAllocation
+            .because("The messages were refused: a queue would exceed its length limit")
+    }
+
     pub(crate) fn too_many(what: &str, most: usize) -> Self {
         Exception::ResourceAllocation.because(format!("The limit of {most} {what} is reached"))
     }

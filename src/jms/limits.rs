@@ -10,6 +10,8 @@ pub const PROPERTY_BYTES_MAX: usize = 120 << 10;
 pub const NAME_BYTES_MAX: usize = 1024;
 /// The most parts of a composite destination.
 pub const PARTS_MAX: usize = 1000;
+/// The most bytes of all copies of a message for a composite destination.
+pub const COPIED_BYTES_MAX: usize = 64 << 20;
 /// The most consumers, temporary destinations or open transactions of a connection, each.
 pub const OBJECTS_MAX: usize = 10_000;
 /// A larger prefetch counts as this one.

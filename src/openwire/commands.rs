@@ -115,10 +115,7 @@ impl OpenWire {
             sending.producer.take_if(|_| !self.is_fault_tolerant);
             client.send(sending, transaction, context)
         });
-        // A reply to a requester that has gone must not keep its request from being committed.
-        if let (Err(error), Some(name), false) = (&result, transaction, wants_response)
-            && error.exception != Exception::DestinationDoesNotExist
-        {
+        if let (Err(error), Some(name), false) = (&result, transaction, wants_response) {
             client.fail_transaction(name, error);
         }
         result

@@ -256,6 +256,7 @@ impl Server {
                 }
             }
             let alarm = block(&self.journal, queues, self.alarm).filter(|block| block.is_alarm);
+            queues.block_repetitions(alarm.is_some());
             if std::mem::replace(&mut self.alarm, alarm) != alarm
                 && let Some(alarm) = alarm
             {

@@ -74,6 +74,8 @@ pub struct Harness {
     pub events: Vec<Event>,
     /// The responses to `Host::request` that were not taken.
     pub responses: BTreeMap<CallId, Option<Response>>,
+    /// For each socket that was opened with `Host::connect_to`: the bytes that were not taken, and whether it is closed.
+    pub received: BTreeMap<SocketId, (Vec<u8>, bool)>,
     peers: BTreeMap<SocketId, Peer>,
     admin: KafkaClient<Admin>,
     producer: KafkaClient<Producer>,
@@ -120,6 +122,7 @@ impl Harness {
             states: Vec::new(),
             events: Vec::new(),
             responses: BTreeMap::new(),
+            received: BTreeMap::new(),
             peers: BTreeMap::new(),
         }
     }
@@ -383,6 +386,12 @@ impl Harness {
     fn hear(&mut self) {
         while let Some(heard) = self.host.pop() {
             match heard {
+                Heard::Bytes(socket, bytes) if !self.peers.contains_key(&socket) => {
+                    self.received.entry(socket).or_default().0.extend(bytes);
+                }
+                Heard::Closed(socket) if !self.peers.contains_key(&socket) => {
+                    self.received.entry(socket).or_default().1 = true;
+                }
                 Heard::Bytes(socket, bytes) => {
                     let peer = self.peer(socket);
                     peer.client.receive(bytes);

@@ -1,7 +1,7 @@
 //! The queue server and its clients in the simulator's world.
 //!
 //! - `host` runs servers, each a `process`, and carries their sockets. `client` and `methods`: an AMQP client. `stomp`: a STOMP client.
-//!   `kafka`: Kafka's clients.
+//!   `openwire`: frames of that protocol. `kafka`: Kafka's clients.
 //! - `harness`: all of these for tests. `simulation`: seeded runs with faults and invariants.
 
 // Unit tests run natively only.
@@ -12,6 +12,7 @@ mod harness;
 mod host;
 mod kafka;
 pub mod methods;
+pub mod openwire;
 mod process;
 pub mod simulation;
 mod stomp;

@@ -61,7 +61,7 @@ fn a_refusal_says_what_is_wrong_and_where() {
     for (text, why) in [
         ("a == 1", "expected a value at character 4"),
         ("a != 1", "an unknown sign at character 3"),
-        ("a = \"x\"", "an unknown sign at character 5"),
+        ("a = \"x\"", "a string needs single quotes at character 5"),
         ("a = 'é' b", "expected an operator at character 9"),
         ("a = 'x", "a string without an end at character 5"),
         ("s > 'a'", "only numbers have an order at character 8"),

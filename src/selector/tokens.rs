@@ -58,7 +58,10 @@ fn next(text: &str) -> Result<(Token, usize), &'static str> {
         }
         _ => {
             let sign = SIGNS.into_iter().find(|sign| text.starts_with(sign));
-            sign.map(|sign| (Token::Symbol(sign), sign.len())).ok_or("an unknown sign")
+            sign.map(|sign| (Token::Symbol(sign), sign.len())).ok_or(match text.as_bytes()[0] {
+                b'"' => "a string needs single quotes",
+                _ => "an unknown sign",
+            })
         }
     }
 }

@@ -92,11 +92,18 @@ impl Stomp {
     }
 
     fn send(&mut self, frame: &Frame, client: &mut Client, context: &mut Context) -> Result<(), Error> {
-        let to = required(frame, "destination", "SEND received without a Destination specified!")?;
-        let transaction = transaction_of(frame, client)?;
-        let to = self.destinations.parse(&String::from_utf8_lossy(to), client, context)?;
-        let message = message::read(frame, &mut self.destinations, client, context)?;
-        client.send(Sending { to, message, bytes: frame.bytes, producer: None }, transaction, context)
+        let to = required(frame, "destination", "SEND received without a Destination specified!");
+        let sent = to.and_then(|to| {
+            let transaction = transaction_of(frame, client)?;
+            let to = self.destinations.parse(&String::from_utf8_lossy(to), client, context)?;
+            let message = message::read(frame, &mut self.destinations, client, context)?;
+            client.send(Sending { to, message, bytes: frame.bytes, producer: None }, transaction, context)
+        });
+        // The COMMIT may be on its way already.
+        if let (Err(error), Some(name)) = (&sent, frame.header("transaction")) {
+            client.fail_transaction(name, error);
+        }
+        sent
     }
 
     fn subscribe(&mut self, frame: &Frame, client: &mut Client, context: &mut Context) -> Result<(), Error> {

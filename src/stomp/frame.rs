@@ -63,7 +63,7 @@ impl Frame {
         let mut headers = Vec::<(Bytes, Bytes)>::new();
         for (count, line) in lines.enumerate() {
             if count == HEADERS_MAX {
-                return Err("The maximum number of headers was exceeded");
+                return Err("The maximum number of headers was exceeded: 1000");
             }
             let (name, value) = split_header(line);
             let value = if version == Version::V1_0 { value.trim_ascii() } else { value };
@@ -137,7 +137,7 @@ impl Splitter {
         };
         self.scanned = input.len();
         if end.unwrap_or(input.len()) - head > BODY_BYTES_MAX {
-            return Err("The maximum data length was exceeded");
+            return Err("The maximum data length was exceeded: 16 MiB");
         }
         Ok(end.map(|end| {
             *self = Self::default();
@@ -161,7 +161,7 @@ impl Splitter {
                 return Err("The maximum command length was exceeded");
             }
             if self.scanned > HEAD_BYTES_MAX {
-                return Err("The maximum header length was exceeded");
+                return Err("The maximum header length was exceeded: 256 KiB");
             }
         }
         Ok(None)
@@ -176,7 +176,7 @@ fn content_length(head: &[u8]) -> Result<Option<usize>, &'static str> {
     match std::str::from_utf8(value.trim_ascii()).ok().and_then(|digits| digits.parse::<i64>().ok()) {
         None => Err("Specified content-length is not a valid integer"),
         Some(..0) => Err("Specified content-length may not be negative"),
-        Some(length) if length > BODY_BYTES_MAX as i64 => Err("The maximum data length was exceeded"),
+        Some(length) if length > BODY_BYTES_MAX as i64 => Err("The maximum data length was exceeded: 16 MiB"),
         Some(length) => Ok(Some(length as usize)),
     }
 }

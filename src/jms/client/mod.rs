@@ -17,6 +17,7 @@ use tabmq_base::time::Instant;
 use tabmq_queues::jms::{Address, CLIENT_ID, VHOST};
 use tabmq_queues::{ConnectionId, Name, Output, Queues, SessionId, Table, Value};
 
+use crate::broker::control;
 use crate::limits::NAME_BYTES_MAX;
 use crate::{Broker, Error, Exception, JmsMessage};
 use answers::Answers;
@@ -103,11 +104,6 @@ pub struct Client {
     held_bytes: usize,
     answers: Answers,
     events: VecDeque<Event>,
-}
-
-/// The session with which a connection sends.
-pub(crate) fn control(connection: ConnectionId) -> SessionId {
-    SessionId { connection, number: 0 }
 }
 
 impl Client {

@@ -9,7 +9,7 @@ use tabmq_queues::jms::{Address, fields};
 
 use super::destinations::check_parts;
 use super::{Client, Context, control};
-use crate::limits::HELD_BYTES_MAX;
+use crate::limits::{COPIED_BYTES_MAX, HELD_BYTES_MAX};
 use crate::{Error, JmsMessage};
 
 const SCHEDULER_MANAGEMENT: &str = "ActiveMQ.Scheduler.Management";
@@ -46,7 +46,11 @@ impl Client {
         self.logged_in()?;
         let Sending { to, mut message, bytes, producer } = sending;
         check_parts(&to)?;
+        let bytes = bytes.saturating_mul(to.len());
         if to.len() > 1 {
+            if bytes > COPIED_BYTES_MAX {
+                return Err(Error::too_many("bytes in the copies of a composite send", COPIED_BYTES_MAX));
+            }
             message.original_destination = to.clone();
         }
         let message = message.into_message()?;
@@ -56,6 +60,9 @@ impl Client {
         let checked = Checked { to, message, producer };
         checked.check(context)?;
         let Some(name) = transaction else {
+            if checked.to.len() > 1 && !context.queues.has_room(checked.copies()) {
+                return Err(Error::no_room());
+            }
             context.queues.atomically(|queues| {
                 self.route(checked, &mut Context { queues, now: context.now, broker: context.broker })
             });
@@ -115,6 +122,10 @@ impl Client {
 }
 
 impl Checked {
+    pub(super) fn copies(&self) -> impl Iterator<Item = (&Address, &Message)> {
+        self.to.iter().map(|part| (part, &self.message))
+    }
+
     /// Makes the queues too.
     fn check(&self, context: &mut Context) -> Result<(), Error> {
         Ok(self.to.iter().try_for_each(|part| context.queues.check_send(part, &self.message))?)

@@ -121,12 +121,17 @@ impl Client {
 
     /// Makes a transaction's commit fail, because a part of it has failed without the program hearing of it.
     pub fn fail_transaction(&mut self, name: &[u8], error: &Error) {
-        self.transaction(name).map(|transaction| transaction.fail(error.clone())).ok();
+        // A reply to a requester that has gone must not keep its request from being committed.
+        if error.exception != Exception::DestinationDoesNotExist {
+            self.transaction(name).map(|transaction| transaction.fail(error.clone())).ok();
+        }
     }
 
     /// Applies a transaction, in one batch of the journal. One that has failed is rolled back.
     pub fn commit(&mut self, name: &[u8], context: &mut Context) -> Result<(), Error> {
-        if let Some(failure) = self.transaction(name)?.failure.clone() {
+        let Transaction { sends, failure, .. } = self.transaction(name)?;
+        let has_room = context.queues.has_room(sends.iter().flat_map(Checked::copies));
+        if let Some(failure) = failure.clone().or_else(|| (!has_room).then(|| Error::no_room().text)) {
             self.rollback(name, context)?;
             return Err(Exception::TransactionRolledBack
                 .because(format!("The transaction was rolled back: {failure}")));

@@ -26,7 +26,9 @@ pub fn list(call: &mut Call) -> Reply<Transfer> {
 /// Deletes all that waits under one `scheduledJobId`.
 pub fn delete(call: &mut Call, job: &str) -> Reply {
     allow(call)?;
-    let before = call.queues.scheduled().count();
-    call.queues.unschedule(Some(job.as_bytes()), ..);
-    if call.queues.scheduled().count() < before { Ok(Response::empty(204)) } else { Err(not_found()) }
+    if call.queues.unschedule(Some(job.as_bytes()), ..) > 0 {
+        Ok(Response::empty(204))
+    } else {
+        Err(not_found())
+    }
 }

@@ -135,7 +135,10 @@ impl<'a> Run<'a> {
         if self.plan.reloads {
             self.reload()?;
         }
-        self.phase(Phase::Drain, |run| progress::drained(&run.host, &run.workload.judge.ledger))?;
+        self.phase(Phase::Drain, |run| {
+            jms::drained(progress::settled(&run.host)?)?;
+            progress::drained(&run.host, &run.workload.judge.ledger)
+        })?;
         self.workload.judge.at_the_end(self.host.newest())?;
         self.jms.at_the_end()
     }

@@ -115,6 +115,7 @@ pub(crate) struct State {
     pub notices: Option<std::collections::VecDeque<Notice>>,
     /// The topics that were used, each with the number of its messages.
     pub topics: tabmq_base::sorted::SortedMap<Name, u64>,
+    pub are_repetitions_blocked: bool,
 }
 
 impl State {

@@ -54,8 +54,9 @@ impl Schedule {
             Err(_) => Err(refusal(format!("{name} must not be negative"))),
         };
         let cron = header(message, CRON).map(Value::to_string).filter(|text| !text.is_empty()).map(|text| {
-            Cron::parse(&text)
-                .ok_or_else(|| refusal(format!("{CRON} is no cron entry of five fields: '{text}'")))
+            Cron::parse(&text).ok_or_else(|| {
+                refusal(format!("{CRON} is no cron entry of five fields (0-59 0-23 1-31 1-12 0-6): '{text}'"))
+            })
         });
         let schedule = Self {
             delay: time(DELAY)?,

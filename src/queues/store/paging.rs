@@ -64,7 +64,9 @@ impl Store {
         let Some(content) = self.contents.get_mut(id.0).filter(|content| content.users > 0) else { return };
         let wanted = self.wanted.get_mut(&id).filter(|wanted| wanted.result.is_none());
         let count = record::pieces(content.bytes);
-        let is_ahead = count == 1 && content.message.is_none() && content.offset == offset;
+        // More would push out its own beginning, which is needed first, or what another reader is about to use.
+        let has_room = self.ahead_bytes < self.cache_bytes_max / 3;
+        let is_ahead = has_room && count == 1 && content.message.is_none() && content.offset == offset;
         if piece >= count || wanted.is_none() && !is_ahead {
             return;
         }
@@ -88,12 +90,14 @@ impl Store {
         if content.message.is_none() && message.is_some() {
             content.message = message;
             let memory = content.memory();
+            self.ahead_bytes += memory;
             self.cache(id, memory);
         }
     }
 
     /// All records in this range were given to `read`.
     pub fn read_range(&mut self, offsets: &Range<i64>) {
+        self.ahead_bytes = 0;
         // While a second copy is on its way, compaction may take the first before the server hears of the commit.
         let may_move = !self.journal.is_committed(self.rewritten);
         for (id, wanted) in &mut self.wanted {

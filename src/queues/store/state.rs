@@ -100,6 +100,8 @@ pub(crate) struct Store {
     /// The memory of committed contents.
     pub(super) cache_bytes: usize,
     pub(super) cache_count: usize,
+    /// The memory that the current fetch has read ahead.
+    pub(super) ahead_bytes: usize,
     /// The order in which committed contents leave memory. It also has some that were deleted.
     pub(super) cache_order: VecDeque<MessageId>,
     pub(super) wanted: BTreeMap<MessageId, Wanted>,

@@ -217,7 +217,8 @@ fn the_core_touches_no_clock_no_global_randomness_and_no_order_of_a_hash_map() {
             continue;
         }
         for (banned, instead) in BANNED {
-            if line.contains(banned) {
+            // `Operand::` is not `rand::`.
+            if line.match_indices(banned).any(|(at, _)| !line[..at].ends_with(char::is_lowercase)) {
                 wrong.push(format!("{place}: `{banned}`; use {instead}"));
             }
         }

@@ -91,7 +91,7 @@ export function printQueueUrls({ amqpUrl, stompUrl, stompWsUrl, openwireUrl, man
 }
 
 /** What to try with the queue server's ports, as whole lines. @param {import('./queue-ports.js').QueuePorts['urls']} urls */
-export function queueHint({ amqpUrl, stompUrl, managementUrl }) {
+export function queueHint({ amqpUrl, stompUrl, openwireUrl, managementUrl }) {
   const amqp = `Try it with amqp-tools, in another terminal:
     amqp-declare-queue -u ${amqpUrl} -d -q greetings.queue
     amqp-publish -u ${amqpUrl} -p -r greetings.queue -b hello
@@ -104,7 +104,8 @@ export function queueHint({ amqpUrl, stompUrl, managementUrl }) {
     > subscribe /queue/greetings
     > send /queue/greetings hello
 `
-  return (amqpUrl ? amqp : '') + (stompUrl ? stomp : '') + (managementUrl ? management : '')
+  const jms = `Try it in Java, with activemq-client:\n    new ActiveMQConnectionFactory("${openwireUrl}").createConnection()\n`
+  return [amqpUrl && amqp, stompUrl && stomp, openwireUrl && jms, managementUrl && management].filter(Boolean).join('')
 }
 
 /**

@@ -7,7 +7,7 @@ import { createServer } from 'node:http'
 import { WebSocketServer } from 'ws'
 import { TabmqListenError, inUrl } from '../base/index.js'
 import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../net/index.js'
-import { EVERYWHERE, admitsHost, admitsOrigin, nameIn } from './hosts.js'
+import { EVERYWHERE, admitsHost, admitsOrigin, nameIn, originOf } from './hosts.js'
 
 /** A page that has not answered for this time is gone, in ms. */
 const SILENCE_MS = 20000
@@ -46,7 +46,7 @@ export class Entrance {
   }) {
     this.#command = command
     this.#host = host
-    this.#origins = origins.map((origin) => origin.replace(/\/$/, ''))
+    this.#origins = origins.map(originOf)
     this.#onPage = onPage
     this.#onRefused = onRefused
     this.#answer = answer

@@ -36,6 +36,10 @@ export function admitsHost(header, own, origins) {
   return isLocalName(name) || (name !== '' && names.map(nameIn).includes(name))
 }
 
+/** A site's address as a browser writes it in the header Origin. @param {string} site */
+export const originOf = (site) =>
+  /^https?:/i.test(site) && URL.canParse(site) ? new URL(site).origin : site.replace(/\/$/, '')
+
 /** True for a page of this machine, or of a site that was named. @param {string} origin @param {string[]} origins */
 export const admitsOrigin = (origin, origins) =>
   origins.includes(origin) || (URL.canParse(origin) && LOOPBACK.includes(new URL(origin).hostname))

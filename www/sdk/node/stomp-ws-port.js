@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { Duplex } from 'node:stream'
 import { bind } from './bind.js'
 import { CONNECTIONS_MAX, LAST_LINGER_MS, TCP, join, nameOf } from './client-port.js'
-import { admitsHost, admitsOrigin } from './hosts.js'
+import { admitsHost, admitsOrigin, originOf } from './hosts.js'
 import { webSocketServer } from './platform.js'
 import { StompFrames } from './stomp-frames.js'
 
@@ -22,11 +22,12 @@ export class StompWsPort {
     response.end('tabmq: this port takes STOMP over WebSocket\n')
   })
   /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
+  #hasWarned = false
 
   /** @param {import('./client-port.js').Connect} connect @param {string[]} origins besides those of this machine */
   constructor(connect, origins) {
     this.#connect = connect
-    this.#origins = origins.map((origin) => origin.replace(/\/$/, ''))
+    this.#origins = origins.map(originOf)
     this.#http.maxConnections = CONNECTIONS_MAX
   }
 
@@ -45,6 +46,9 @@ export class StompWsPort {
       const objection = this.#objection(request, host)
       if (objection === null)
         return server.handleUpgrade(request, socket, head, (client) => this.#accept(client, request))
+      // A browser tells its page nothing of the reason. Once is enough, since a client tries again and again.
+      if (!this.#hasWarned) console.warn(`tabmq: a WebSocket for STOMP was refused: ${objection}`)
+      this.#hasWarned = true
       const refusal = `HTTP/1.1 403 Forbidden\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\ntabmq: ${objection}\n`
       socket.end(refusal, () => socket.destroy())
     })
@@ -65,7 +69,7 @@ export class StompWsPort {
     if (!admitsHost(headers.host ?? '', host, this.#origins)) return 'this host name is not admitted'
     // Programs that are no browsers have no origin.
     if (headers.origin === undefined || admitsOrigin(headers.origin, this.#origins)) return null
-    return "name this page's origin with --origin, or in the option origins"
+    return "name this page's origin, in the form https://example.com, with --origin or in the option origins"
   }
 
   /** @param {import('ws').WebSocket} client @param {import('node:http').IncomingMessage} request */

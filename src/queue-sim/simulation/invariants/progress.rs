@@ -6,7 +6,6 @@ use tabmq_queues::Queues;
 use tabmq_queues::jms::SCHEDULER;
 
 use crate::Host;
-use crate::simulation::jms;
 use crate::simulation::layout::{DELAYED, Kind};
 use crate::simulation::ledger::{Fate, Ledger, Number};
 
@@ -41,7 +40,6 @@ pub(in crate::simulation) fn at_rest(host: &Host) -> Result<(), String> {
 /// Each queue is empty, and each confirmed record of a Kafka topic was delivered.
 pub(in crate::simulation) fn drained(host: &Host, ledger: &Ledger) -> Result<(), String> {
     let queues = settled(host)?;
-    jms::drained(queues)?;
     let planned = &ledger.layout.queues;
     for queue in planned.iter().filter(|queue| queue.kind != Kind::Stream) {
         if let Some(view) = queues.queue("/", &queue.name).filter(|view| view.ready + view.unacked > 0) {

@@ -2,7 +2,10 @@
 #![cfg(not(target_arch = "wasm32"))]
 
 mod full_disk;
+mod jms;
+mod jms_bad_input;
 mod journal;
 mod sockets;
+mod stomp_peer;
 mod streams;
 mod support;

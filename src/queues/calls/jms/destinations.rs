@@ -2,7 +2,7 @@
 
 use tabmq_base::time::Instant;
 
-use crate::calls::checks::{check_length, exchange_named, refuse};
+use crate::calls::checks::{REPLY_TO, check_length, exchange_named, refuse};
 use crate::entry::QueueId;
 use crate::jms::{Address, AddressKind, Notice, SCHEDULER, VHOST};
 use crate::queue::{Queue, Role};
@@ -34,7 +34,13 @@ impl Queues {
         address.check()?;
         match address.kind {
             // AMQP's clients wait for replies in such queues, which are not to be made again.
-            AddressKind::Queue if address.name.starts_with("amq.") => {}
+            AddressKind::Queue if ["amq.gen-", REPLY_TO].iter().any(|it| address.name.starts_with(it)) => {}
+            AddressKind::Queue if address.name.starts_with("amq.") => {
+                return refuse(format!(
+                    "Invalid destination name: '{}' has the reserved prefix 'amq.'",
+                    address.name
+                ));
+            }
             AddressKind::Queue => self.open_queue(address),
             AddressKind::Topic if address.is_advisory() || address.is_pattern() => {}
             AddressKind::Topic => {

@@ -3,7 +3,8 @@
 use std::ops::RangeBounds;
 
 use bytes::Bytes;
-use tabmq_base::time::Instant;
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::{Duration, Instant};
 
 use crate::calls::checks::no_vhost;
 use crate::calls::publish::{Origin, Placed, check_body};
@@ -12,8 +13,12 @@ use crate::jms::schedule::Schedule;
 use crate::jms::{Address, AddressKind, VHOST, fields};
 use crate::mutation::{Mutation, mutated};
 use crate::queue::Role;
+use crate::settings::Overflow;
 use crate::vhost::Route;
 use crate::{DropReason, Error, Message, Queues, SessionId};
+
+/// A scheduled message that finds no room is due again after this time.
+const RETRY: Duration = Duration::from_secs(1);
 
 impl Queues {
     /// The checks of `send` alone, for a transaction. It makes the destination.
@@ -26,10 +31,34 @@ impl Queues {
         self.open_destination(to)
     }
 
+    /// False if a queue's length limit would refuse one of these sends, were they made together and none consumed meanwhile.
+    pub fn has_room<'a>(&self, sends: impl Iterator<Item = (&'a Address, &'a Message)>) -> bool {
+        let Some(vhost) = self.vhosts.get(VHOST) else { return true };
+        let mut added = SortedMap::<QueueId, (u64, u64)>::default();
+        let mut at_once = sends.filter(|(_, it)| !matches!(Schedule::asked_by(self.now, it), Ok(Some(_))));
+        at_once.all(|(to, message)| {
+            let message = addressed(message.clone(), to);
+            let route = vhost.route(&message.exchange, &message, true, false);
+            let queues = route.queues.iter().filter_map(|id| self.queues.get(id));
+            queues
+                .filter(|queue| queue.settings.overflow != Overflow::DropHead)
+                .filter(|queue| queue.selection.filter.as_ref().is_none_or(|it| it.admits(&message, None)))
+                .all(|queue| {
+                    let (count, bytes) = added.entry(queue.id).or_default();
+                    (*count, *bytes) = (*count + 1, *bytes + message.body.len() as u64);
+                    !queue.exceeds_limit(*count, *bytes)
+                })
+        })
+    }
+
+    /// While publishers are blocked, so are the schedules that repeat.
+    pub fn block_repetitions(&mut self, is_blocked: bool) {
+        self.jms.are_repetitions_blocked = is_blocked;
+    }
+
     /// Sends or schedules a message that has passed `check_send`. With a ticket, one `Output::Confirm` follows.
-    pub fn send(&mut self, session: SessionId, to: &Address, mut message: Message, ticket: Option<u64>) {
-        (message.exchange, message.routing_key) =
-            (to.exchange(), Bytes::copy_from_slice(to.key().as_bytes()));
+    pub fn send(&mut self, session: SessionId, to: &Address, message: Message, ticket: Option<u64>) {
+        let message = addressed(message, to);
         let origin = Origin { connection: Some(session.connection), ..Origin::jms() };
         let schedule = Schedule::asked_by(self.now, &message).ok().flatten();
         let placed = match schedule.and_then(|schedule| Some((schedule, self.open_scheduler().ok()?))) {
@@ -60,9 +89,9 @@ impl Queues {
         }
     }
 
-    /// Deletes the scheduled messages that are due in this time: all, or those of one job.
-    pub fn unschedule(&mut self, job: Option<&[u8]>, due: impl RangeBounds<Instant>) {
-        let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else { return };
+    /// Deletes the scheduled messages that are due in this time: all, or those of one job. Gives their number.
+    pub fn unschedule(&mut self, job: Option<&[u8]>, due: impl RangeBounds<Instant>) -> usize {
+        let Some(mut queue) = self.scheduler().and_then(|id| self.queues.remove(&id)) else { return 0 };
         let group = job.map(fields::group_named);
         let is_meant =
             |entry: &Entry| due.contains(&entry.deadline) && group.is_none_or(|it| it == entry.group);
@@ -80,8 +109,10 @@ impl Queues {
             entries.extend(is_meant(&leaving.entry).then_some(leaving.entry));
             !is_meant(&leaving.entry)
         });
+        let count = entries.len();
         self.drop_entries(&queue, entries.into_iter(), DropReason::Purged);
         self.queues.insert(queue.id, queue);
+        count
     }
 
     /// A JMS message id that no other message has.
@@ -110,6 +141,14 @@ impl Queues {
     /// Replaces a scheduled message that is due by its delivery and its next time, in one batch.
     pub(in crate::calls) fn fire(&mut self, scheduler: QueueId, entry: &Entry, job: &Message) {
         let firing = Schedule::fire(self.now, job, || self.new_jms_id());
+        let is_blocked = self.jms.are_repetitions_blocked && !firing.jobs.is_empty();
+        let is_refused = |message| !self.has_room([(&Address::of(message), message)].into_iter());
+        if (is_blocked || firing.delivery.as_ref().is_some_and(is_refused))
+            && let Some(queue) = self.queues.get_mut(&scheduler)
+        {
+            queue.add(Entry { deadline: self.now + RETRY, ..*entry });
+            return self.agenda.touch(queue);
+        }
         let origin = Origin { cause: Some(entry.message), ..Origin::jms() };
         self.store.journal.begin();
         // The queue may have been deleted meanwhile.
@@ -146,4 +185,8 @@ impl Queues {
             self.vhosts.get(VHOST).map(|it| it.route(&message.exchange, message, true, self.trace.is_on));
         self.place(&VHOST.into(), message, route.unwrap_or_default(), origin)
     }
+}
+
+fn addressed(message: Message, to: &Address) -> Message {
+    Message { exchange: to.exchange(), routing_key: Bytes::copy_from_slice(to.key().as_bytes()), ..message }
 }

@@ -61,7 +61,7 @@ fn a_newer_or_damaged_record_is_refused_and_none_panics() {
             Bytes::from([&bytes[..at], &[byte], &bytes[at + 1..]].concat())
         };
         let refusal = |key, value| load(offset, Record { key, value: Some(value) }).unwrap_err().0;
-        assert!(refusal(key.clone(), changed(&value, 0, 2)).contains("the format version 2"));
+        assert!(refusal(key.clone(), changed(&value, 0, 3)).contains("the format version 3"));
         assert!(refusal(changed(key, 0, 99), value.clone()).contains("the kind 99"));
         for at in 0..value.len().min(60) {
             assert!(refusal(key.clone(), value.slice(..at)).contains("damaged"));
