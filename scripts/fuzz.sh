@@ -6,7 +6,9 @@ set -euo pipefail
 cd "$ROOT"
 minutes=${1:-10}
 [ $# = 0 ] || shift
-if [ $# = 0 ]; then set -- amqp_connection amqp_frames batches frames import recovery requests; fi
+if [ $# = 0 ]; then
+  set -- amqp_connection amqp_frames batches frames import openwire_connection recovery requests selectors stomp_connection
+fi
 if ! cargo fuzz --version >/dev/null 2>&1; then
   echo "fuzz: installing cargo-fuzz (about 2 min)"
   cargo install --quiet --locked cargo-fuzz || { echo "SKIPPED: cargo-fuzz can't be installed here"; exit 0; }

@@ -77,6 +77,38 @@ fn the_queues_survive_any_bytes_of_an_amqp_connection() {
     drive("amqp_connection", bodies::amqp_connection::run, bodies::amqp_connection::seeds(), 3000);
 }
 
+#[test]
+fn the_queues_survive_any_bytes_of_stomp() {
+    for seed in bodies::stomp_connection::seeds() {
+        assert!(
+            bodies::stomp_connection::deliveries(&seed) > 1,
+            "the fuzzer begins with valid conversations"
+        );
+    }
+    drive("stomp_connection", bodies::stomp_connection::run, bodies::stomp_connection::seeds(), 3000);
+}
+
+#[test]
+fn the_queues_survive_any_bytes_of_openwire() {
+    for seed in bodies::openwire_connection::seeds() {
+        assert!(
+            bodies::openwire_connection::deliveries(&seed) > 1,
+            "the fuzzer begins with valid conversations"
+        );
+    }
+    drive(
+        "openwire_connection",
+        bodies::openwire_connection::run,
+        bodies::openwire_connection::seeds(),
+        3000,
+    );
+}
+
+#[test]
+fn selectors_are_read_or_refused() {
+    drive("selectors", bodies::selectors::run, bodies::selectors::seeds(), 6000);
+}
+
 /// Writes the seeds for `scripts/fuzz.sh`, which sets the folder.
 #[test]
 fn seeds_are_written() {
@@ -87,6 +119,9 @@ fn seeds_are_written() {
         ("batches", bodies::batches::seeds()),
         ("frames", bodies::frames::seeds()),
         ("import", bodies::import::seeds()),
+        ("openwire_connection", bodies::openwire_connection::seeds()),
+        ("selectors", bodies::selectors::seeds()),
+        ("stomp_connection", bodies::stomp_connection::seeds()),
         ("recovery", bodies::recovery::seeds()),
         ("requests", bodies::requests::seeds()),
     ] {
