@@ -18,6 +18,7 @@ const BENCHMARKS = {
   stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 75, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
+  activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
   failover: { what: 'from a killed leader to the next ack', seconds: 40 },
   partitions: { what: 'throughput, latency and opening with many partitions', seconds: 240 },

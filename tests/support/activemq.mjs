@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { freePorts } from './ports.mjs'
 import { fromRoot } from './root.mjs'
@@ -35,12 +35,12 @@ export async function jarsOf(profile) {
 }
 
 /**
- * Starts a program of tests/clients/activemq/java.
+ * Starts a program, by default of tests/clients/activemq/java.
  * @param {string} profile @param {string} file @param {string[]} args @param {string[]} flags
  */
 export async function java(profile, file, args, flags = BRIEFLY) {
   const jars = await jarsOf(profile)
-  let source = join(FOLDER, file)
+  let source = resolve(FOLDER, file)
   if (profile === 'client-5') {
     // This release has JMS under its older name.
     const text = (await readFile(source, 'utf8')).replaceAll('jakarta.jms', 'javax.jms')

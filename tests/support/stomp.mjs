@@ -16,7 +16,7 @@ export class Stomp {
   /** Those that were not taken. @type {Frame[]} */ frames = []
   heartbeats = 0
   isClosed = false
-  #rest = Buffer.alloc(0)
+  /** @type {Buffer} */ #rest = Buffer.alloc(0)
   #receipts = 0
 
   /** @param {string} url */
