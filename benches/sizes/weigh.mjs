@@ -16,7 +16,7 @@ export const gzipped = async (path) => gzipSync(await readFile(path), { level: 9
 /** @param {string} name of a file in the build */
 function partOf(name) {
   if (name === 'vendor/codemirror.js') return 'editor'
-  if (/^vendor\/.*amqp/.test(name)) return 'amqpClients'
+  if (/^vendor\/.*(amqp|stomp)/.test(name)) return 'amqpClients'
   if (name.startsWith('vendor/')) return 'libraries'
   if (name.startsWith('sdk/')) return 'package'
   if (name.startsWith('lab/')) return 'labWasm'

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::time::{Duration, Instant};
 use tabmq_selector::Selector;
 
 use crate::entry::Entry;
@@ -13,6 +14,10 @@ use crate::{ConsumerId, MessageId};
 const AGAIN_MAX: usize = 10_000;
 /// The most groups of a queue that have an owner. With more, the half that was used longest ago is free again.
 const GROUPS_MAX: usize = 100_000;
+/// A selector that has refused this many entries in a row gives way to other consumers: it waits `PAUSE` after each `PAUSE_EVERY` more.
+const LONG_SEARCH: u32 = 4096;
+const PAUSE_EVERY: u32 = 64;
+const PAUSE: Duration = Duration::from_millis(4);
 
 /// One consumer's place in its queue. It passes over each entry once.
 #[derive(Debug, Clone, Default)]
@@ -23,6 +28,9 @@ pub(crate) struct Search {
     again: SortedSet<(u8, u64)>,
     /// The first entry that it has passed over because another consumer owns the group.
     first_foreign: Option<u64>,
+    /// The entries that its selector has refused since it last found one, or came to the end.
+    pub refused: u32,
+    pub paused_until: Instant,
 }
 
 impl Search {
@@ -42,6 +50,18 @@ impl Search {
     pub fn pass(&mut self, level: u8, id: u64) {
         if !self.again.remove(&(level, id)) {
             self.from.insert(level, id + 1);
+        }
+    }
+
+    /// Passes over an entry that the selector refuses. `delivered_at`: the last delivery to any consumer.
+    pub fn pass_refused(&mut self, entry: &Entry, now: Instant, delivered_at: Instant) {
+        self.pass(entry.level, entry.message.0);
+        self.refused = self.refused.saturating_add(1);
+        if self.refused >= LONG_SEARCH
+            && self.refused.is_multiple_of(PAUSE_EVERY)
+            && now < delivered_at + 4 * PAUSE
+        {
+            self.paused_until = now + PAUSE;
         }
     }
 

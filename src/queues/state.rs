@@ -92,6 +92,8 @@ pub(crate) struct Agenda {
     pub deferred: VecDeque<QueueId>,
     /// The copies of such messages that were made since it last moved, and the entries that were passed over.
     pub routed_on: usize,
+    /// The time of the last delivery.
+    pub delivered_at: Instant,
     /// Sessions that may have an output.
     pub listed: VecDeque<SessionId>,
     /// Those that wait for a commit, a read or a topic.

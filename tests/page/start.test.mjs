@@ -1,6 +1,6 @@
 // Which cluster the page opens, and what it says when one can't be opened.
 import assert from 'node:assert/strict'
-import { gzipped, weigh } from '../../benches/sizes/weigh.mjs'
+import { weigh } from '../../benches/sizes/weigh.mjs'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
@@ -243,9 +243,7 @@ testMore(
     const { page, libraries, editor, lab, queues, ...rest } = await weigh(fromRoot('dist'))
     t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, queues ${queues}, package ${rest.package}`)
     assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
-    // As RabbitMQ's clients, it is loaded only with the views that use it.
-    const stomp = await gzipped(fromRoot('dist/vendor/stompjs.js'))
-    assert.ok(page + libraries - stomp < 330_000, `${page + libraries - stomp}`)
+    assert.ok(page + libraries < 330_000, `${page + libraries}`)
     assert.ok(lab > 20_000 && lab < 55_000, `${lab}`)
     assert.ok(queues > 20_000 && queues < 80_000, `${queues}`)
   },

@@ -36,12 +36,13 @@ impl Queues {
         }
     }
 
-    /// Goes on with the queues that `ROUTED_ON_MAX` has stopped. They take turns.
+    /// Goes on with the queues that `ROUTED_ON_MAX` or a selector's pause has stopped. They take turns.
     pub(super) fn run_deferred(&mut self) {
-        while self.agenda.routed_on < ROUTED_ON_MAX
-            && let Some(id) = self.agenda.deferred.pop_front()
-        {
-            if let Some(queue) = self.queues.get_mut(&id) {
+        for _ in 0..self.agenda.deferred.len() {
+            if self.agenda.routed_on < ROUTED_ON_MAX
+                && let Some(id) = self.agenda.deferred.pop_front()
+                && let Some(queue) = self.queues.get_mut(&id)
+            {
                 queue.is_deferred = false;
                 self.agenda.touch(queue);
                 self.run();
@@ -190,6 +191,7 @@ impl Queues {
         };
         let (message, redelivered) = (entry.message, entry.is_redelivered);
         queue.hold(entry);
+        self.agenda.delivered_at = self.now;
         for counters in [&mut queue.counters, &mut self.counters] {
             counters.delivered += 1;
             counters.redelivered += u64::from(redelivered);

@@ -57,10 +57,12 @@ test("the command opens ActiveMQ's ports, and closes their clients when it ends"
   const urls = await urlsOf(command)
   const client = await checkPorts(t, urls)
   assert.ok(command.printed.out.includes(`stomp -H 127.0.0.1 -P ${new URL(urls.stompUrl).port}\n`))
+  assert.ok(command.printed.out.includes(`ActiveMQConnectionFactory("${urls.openwireUrl}")`))
   assert.doesNotMatch(command.printed.out, /amqp/)
   command.child.kill('SIGINT')
   await client.closed()
-  assert.deepEqual([await command.closed, command.printed.err], [[0, null], ''])
+  assert.deepEqual(await command.closed, [0, null])
+  assert.match(command.printed.err, /^tabmq: a WebSocket for STOMP was refused: .*--origin.*\n$/)
 })
 
 testMore('wrong and occupied ports get one sentence, and so does a journal without a password', async (t) => {

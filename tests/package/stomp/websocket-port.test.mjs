@@ -46,7 +46,7 @@ const bodyOf = ({ text }) => /^MESSAGE\n.*?\n\n(.*)\0$/s.exec(text)?.[1]
 const counts = async (queues) => (await queues.api('GET', '/api/queues/%2F/orders')).body
 
 test('the WebSocket port serves STOMP', async (t) => {
-  const { cluster, url, queues } = await listening(t, { origins: ['https://shop.example/'] })
+  const { cluster, url, queues } = await listening(t, { origins: ['https://Shop.example:443/app'] })
 
   await t.test('to stompjs, on any path, also with frames that are split or binary', async (t) => {
     for (const config of [{}, { splitLargeFrames: true, maxWebSocketChunkSize: 16 }, { forceBinaryWSFrames: true }]) {

@@ -121,6 +121,22 @@ testMore(
   },
 )
 
+testMore('the sentence says why a message waits, and an error ends with its reason', async (t) => {
+  const page = await openExample(t)
+  await send(page, '/queue/cafe.orders', { properties: 'kind=soup', group: '' }, 'soup')
+  await says(page, SENTENCE, /no consumer’s selector matches kind=soup/)
+  await send(page, '/queue/cafe.orders', { properties: 'kind=food', group: 'Ann' }, 'toast')
+  await says(page, `${card('cook')} [data-groups]`, /group Ann/)
+  await send(page, '/queue/cafe.orders', { properties: 'kind=drink' }, 'tea')
+  await says(page, SENTENCE, /The group Ann belongs to cook/)
+  await page.click('[data-do=kill-server]')
+  await running(page, 0)
+  await page.click('main .primary')
+  await says(page, '[data-note=send]', /not running/)
+  await page.click('[data-do=start-server]')
+  await becomes(() => page.textContent('[data-note=send]'), '')
+})
+
 testMore('own destinations and consumers, a delay, and clear errors for bad input', async (t) => {
   const page = await open(t, { view: 'activemq', query: 'demo=off' })
   await page.click('[data-do=add-destination]')

@@ -27,7 +27,8 @@ fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_serv
         }
     };
     assert_eq!(found.body, "found");
-    assert!((10..1000).contains(&served), "{served} were served meanwhile");
+    // It has given way.
+    assert!((1000..10_000).contains(&served), "{served} were served meanwhile");
     // It does not begin again at the head for the next one.
     let (mut producer, sent_at) = (Stomp::connect(h), h.world.now());
     producer.send(h, "q", &[("kind", "rare")], "next");

@@ -122,6 +122,9 @@ impl Queues {
             return Found::Nothing;
         };
         let (search, selection, mut result) = (&mut state.search, &mut queue.selection, Found::Nothing);
+        if self.now < search.paused_until {
+            return Found::Later;
+        }
         for (level, entries) in queue.ready.by_level().rev() {
             let mut onward = None;
             loop {
@@ -155,17 +158,21 @@ impl Queues {
                         selection,
                         &mut self.agenda,
                     ) {
-                        Some(true) => return Found::Entry(entry),
-                        Some(false) => search.pass(level, entry.message.0),
+                        Some(true) => {
+                            search.refused = 0;
+                            return Found::Entry(entry);
+                        }
+                        Some(false) => search.pass_refused(&entry, self.now, self.agenda.delivered_at),
                         None => return Found::Waits,
                     }
                 }
                 self.agenda.routed_on += 1;
-                if self.agenda.routed_on >= ROUTED_ON_MAX {
+                if self.agenda.routed_on >= ROUTED_ON_MAX || self.now < search.paused_until {
                     return Found::Later;
                 }
             }
         }
+        search.refused = 0;
         result
     }
 

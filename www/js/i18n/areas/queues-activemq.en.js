@@ -42,6 +42,8 @@ export default {
   'activemq.say.sent.unwanted': 'No subscription of {name} takes “{text}”, so it is gone.',
   'activemq.say.sent.scheduled': '“{text}” was scheduled for {name}.',
   'activemq.say.waits': 'It waits for a free consumer whose selector and groups allow it.',
+  'activemq.say.owned': 'The group {group} belongs to {name}, so no other consumer may take it.',
+  'activemq.say.unmatched': 'It waits, since no consumer’s selector matches {properties}.',
   'activemq.say.kept': {
     one: '{names} keeps its copy for a subscriber who is offline.',
     other: '{names} keep their copies for subscribers who are offline.',

@@ -35,6 +35,8 @@ export default {
   'activemq.say.sent.unwanted': '{name}에는 “{text}”{을/를} 받는 구독이 없어서 메시지가 사라졌습니다.',
   'activemq.say.sent.scheduled': '“{text}”{을/를} {name}에 보내도록 예약했습니다.',
   'activemq.say.waits': '셀렉터와 그룹이 맞고 여유가 있는 컨슈머를 기다립니다.',
+  'activemq.say.owned': '{group} 그룹은 {name}의 것이라서 다른 컨슈머는 받을 수 없습니다.',
+  'activemq.say.unmatched': '{properties}에 맞는 셀렉터를 가진 컨슈머가 없어 기다립니다.',
   'activemq.say.kept': '{names}{은/는} 오프라인인 구독자를 위해 복사본을 보관합니다.',
   'activemq.say.dead': '메시지는 데드 레터가 되어 {name} 큐로 갔습니다.',
   'activemq.say.due': '예약한 때가 되어 {name}에 보냈습니다.',

@@ -6,7 +6,7 @@ import { confirm } from '../../kit/dialog.js'
 import { dropZone } from '../../kit/drop.js'
 import { copy } from '../../kit/parts.js'
 import { navigate } from '../../kit/router.js'
-import { VERSIONS, store, stored } from '../../kit/settings.js'
+import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { fetchLesson } from '../../lab/course.js'
 import { Mistake } from '../../lab/engine.js'
@@ -19,9 +19,6 @@ import { isEditable } from './lists.js'
 
 /** The lesson with which the first draft begins. */
 const EXAMPLE = 'decoupling'
-
-// A draft is a lesson, so the newest draft that may be read is the newest lesson.
-VERSIONS.draft = JMS_VERSION
 
 class Editor extends Part {
   static properties = { query: { attribute: false } }

@@ -2,6 +2,7 @@
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import { during } from '../../kit/toasts.js'
+import { server } from '../../queues/server.js'
 
 const UNSENT_MAX = 20
 
@@ -35,7 +36,8 @@ export class Outbox {
         await send(typed || placeholder)
       })
     } catch (error) {
-      this.error = () => `${t('play.notSent')} ${explain(error)}`
+      const wasDown = !server.isUp
+      this.error = () => (wasDown && server.isUp ? '' : `${t('play.notSent')} ${explain(error)}`)
       field.value ||= typed
     }
     this.#unsent--

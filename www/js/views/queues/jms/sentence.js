@@ -43,7 +43,20 @@ export class JmsSentence extends Sentence {
       () => html`${rich(`activemq.say.sent.${outcome}`, params())} ${this.#offline(queues)}`,
       [{ id: message }],
     )
-    if (outcome === 'queued') this.effect = () => t('activemq.say.waits')
+    if (outcome === 'queued') this.effect = () => this.#whyItWaits(name, message)
+  }
+
+  /** @param {string} queue @param {number} id */
+  #whyItWaits(queue, id) {
+    const { queues, consumers } = this.#play.drawn
+    const { group, properties } = queues.find(({ name }) => name === queue)?.messages.find((one) => one.id === id) ?? {}
+    const readers = consumers.filter((one) => one.queue === queue && (one.state ?? 'running') === 'running')
+    const owner = group && readers.find(({ groupNames }) => groupNames?.includes(group))
+    if (owner) return t('activemq.say.owned', { group, name: owner.label ?? owner.tag })
+    const isUnwanted = readers.length && readers.every((one) => one.selector && !one.unacked && one.active)
+    return isUnwanted && properties?.length
+      ? t('activemq.say.unmatched', { properties: properties.join(', ') })
+      : t('activemq.say.waits')
   }
 
   /** Names those of these subscriptions that keep messages for a subscriber who is offline now. @param {string[]} names */
