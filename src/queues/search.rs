@@ -18,6 +18,8 @@ const GROUPS_MAX: usize = 100_000;
 const LONG_SEARCH: u32 = 4096;
 const PAUSE_EVERY: u32 = 64;
 const PAUSE: Duration = Duration::from_millis(4);
+/// For so long after a delivery the others count as busy, since they may be waiting for a read of the journal.
+const BUSY: Duration = Duration::from_millis(250);
 
 /// One consumer's place in its queue. It passes over each entry once.
 #[derive(Debug, Clone, Default)]
@@ -59,7 +61,7 @@ impl Search {
         self.refused = self.refused.saturating_add(1);
         if self.refused >= LONG_SEARCH
             && self.refused.is_multiple_of(PAUSE_EVERY)
-            && now < delivered_at + 4 * PAUSE
+            && now < delivered_at + BUSY
         {
             self.paused_until = now + PAUSE;
         }
