@@ -28,8 +28,6 @@ pub enum Mutation {
     LoadBeforeFence,
     /// A write that has timed out counts as committed.
     TimeoutMeansCommitted,
-    /// A consumer does not look at a message that has come back behind its place.
-    ReturnedNotSearchedAgain,
     /// A consumer takes messages of another one's group.
     GroupsIgnored,
     /// A selector matches each message that is not in memory.

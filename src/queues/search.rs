@@ -76,7 +76,7 @@ impl Search {
 
     /// An entry is ready again.
     pub fn returned(&mut self, entry: &Entry) {
-        if entry.message.0 < self.from(entry.level) && !mutated(Mutation::ReturnedNotSearchedAgain) {
+        if entry.message.0 < self.from(entry.level) {
             self.again.insert((entry.level, entry.message.0));
         }
         if self.again.len() > AGAIN_MAX {

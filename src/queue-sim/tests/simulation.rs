@@ -7,7 +7,7 @@ use tabmq_queue_sim::simulation::{Plan, run, run_and_trace, shrink};
 use tabmq_queues::mutation::{Mutation, switch_on};
 
 /// Each known bug, and an invariant that must report it.
-const KNOWN_BUGS: [(Mutation, &str); 16] = [
+const KNOWN_BUGS: [(Mutation, &str); 15] = [
     (Mutation::ConfirmBeforeCommit, "confirmed_kept"),
     (Mutation::DeliverBeforeCommit, "confirmed_kept"),
     (Mutation::AckNotStored, "acks_are_final"),
@@ -20,7 +20,6 @@ const KNOWN_BUGS: [(Mutation, &str); 16] = [
     (Mutation::JournalAcksOne, "confirmed_kept"),
     (Mutation::LoadBeforeFence, "fenced_confirms_nothing"),
     (Mutation::TimeoutMeansCommitted, "confirmed_kept"),
-    (Mutation::ReturnedNotSearchedAgain, "progress"),
     (Mutation::GroupsIgnored, "groups_hold"),
     (Mutation::UnreadMessageSelected, "selectors_hold"),
     (Mutation::ScheduleKeptAfterFiring, "content_intact"),

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use js_sys::{ArrayBuffer, Date, Function, Uint8Array};
 use tabmq::client::{ClientInput, ConnId, NetOutput};
-use tabmq::queue_server::{Input, Options, Output, Server, SocketId};
+use tabmq::queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
 use tabmq::queue_sim::{AmqpClient, Login, Received};
 use tabmq::time::Instant;
 use wasm_bindgen::closure::Closure;
@@ -46,7 +46,7 @@ impl QueueServer {
             server: Server::new(now(), Options { bootstrap, seed: now().0, cache_bytes: 1 << 20 }),
             connect,
             brokers: BTreeMap::new(),
-            inputs: Rc::new(RefCell::new(vec![Input::Accepted(SOCKET, "test".into())])),
+            inputs: Rc::new(RefCell::new(vec![Input::Accepted(SOCKET, "test".into(), ProtocolKind::Amqp)])),
         }
     }
 

@@ -179,3 +179,17 @@ fn a_schedule_that_repeats_for_ever_stops_at_the_limit_of_memory_and_goes_on_bel
     assert_eq!(h.api("DELETE", "/api/queues/%2F/q/contents", "").0, 204);
     h.run_until("it goes on", |h| ready(h, "q") > 0);
 }
+
+#[test]
+fn a_message_that_comes_back_reaches_a_selector_that_has_looked_beyond_it() {
+    let h = &mut Harness::new(10, 1);
+    let (mut producer, mut first) = (Stomp::connect(h), Stomp::reading(h, "q", &[("selector", "n = 1")]));
+    producer.send(h, "q", &[("n", "1")], "held");
+    first.next(h);
+    let mut second = Stomp::reading(h, "q", &[("selector", "n <> 2")]);
+    producer.send(h, "q", &[("n", "2")], "refused");
+    producer.send(h, "q", &[("n", "3")], "later");
+    assert_eq!(second.take(h), "later");
+    first.disconnect(h);
+    assert_eq!(second.take(h), "held");
+}
