@@ -172,8 +172,9 @@ impl Journal {
         let tail = Tail::new(self.fence.clone(), *has_fenced, end);
         let (paging, mut trim) = (Paging::default(), Trim::default());
         trim.schedule(now);
-        self.phase =
-            Phase::Open(Box::new(Open { partition, tail, paging, trim, stall: None, lacks_space: false }));
+        // Until the fence is committed the predecessor may write, whatever the brokers answer meanwhile.
+        let stall = (!*has_fenced).then_some(Stall::DiskFull);
+        self.phase = Phase::Open(Box::new(Open { partition, tail, paging, trim, stall, lacks_space: false }));
         Ok(Some(queues))
     }
 

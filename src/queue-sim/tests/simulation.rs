@@ -27,10 +27,13 @@ const KNOWN_BUGS: [(Mutation, &str); 15] = [
 /// Each known bug shows within so many seeds.
 const SEEDS_MAX: u64 = 600;
 
+/// A server loads on a full disk, which is free again before its fence is committed.
+const LATE_FENCE_SEED: u64 = 19_779;
+
 #[test]
 fn the_first_seeds_keep_all_invariants() {
     let mut reached = BTreeSet::new();
-    for seed in 1..=30 {
+    for seed in (1..=30).chain([LATE_FENCE_SEED]) {
         let plan = Plan::draw(seed);
         let outcome = run(&plan);
         if outcome.violation.is_some() {
