@@ -19,12 +19,13 @@ fn field(name: &str) -> Operand<'static> {
 
 pub fn run(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
-    for prefix in ["", CONVERTING] {
+    // `--` begins a comment only if a line break follows, so the negation below must see the same ones.
+    for (prefix, text) in [("", text.to_string()), (CONVERTING, format!("{text}\n"))] {
         let Ok(Some(selector)) = Selector::parse(&format!("{prefix}{text}")) else { continue };
         let mut steps = 0;
         let matches = selector.matches(&|name| field(name), &mut steps);
         assert!(steps < 2 * STEPS_MAX);
-        if let Ok(Some(negation)) = Selector::parse(&format!("{prefix}NOT ({text}\n)")) {
+        if let Ok(Some(negation)) = Selector::parse(&format!("{prefix}NOT ({text})")) {
             assert!(!(matches && negation.matches(&|name| field(name), &mut 0)));
         }
     }
