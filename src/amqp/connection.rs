@@ -7,6 +7,7 @@
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_queues::jms::SelectorBudget;
 use tabmq_queues::{Client, ConnectionId, Output, Queues};
 
 use crate::channel::{self, Context};
@@ -52,6 +53,8 @@ enum Stall {
     Busy,
     /// The client does not read its replies.
     Unread,
+    /// Its `SelectorBudget` is spent.
+    Budget,
 }
 
 /// What `set_blocked` was told, and what the client knows of it.
@@ -73,6 +76,7 @@ pub struct Connection {
     understands_cancel: bool,
     splitter: Splitter,
     stalled: Option<(Frame, Stall)>,
+    budget: SelectorBudget,
     blocking: Blocking,
     channels: Channels,
     outbox: Outbox,
@@ -97,6 +101,7 @@ impl Connection {
             understands_cancel: false,
             splitter: Splitter::default(),
             stalled: None,
+            budget: SelectorBudget::default(),
             blocking: Blocking::default(),
             channels: Channels::new(id),
             outbox: Outbox::new(),
@@ -177,7 +182,7 @@ impl Connection {
     /// Sends heartbeats, ends what has timed out, and reads on after `take_bytes` has made room.
     pub fn tick(&mut self, now: Instant, queues: &mut Queues) {
         self.now = now;
-        let is_reading = !matches!(self.stalled, Some((_, Stall::Blocked | Stall::Busy)))
+        let is_reading = !matches!(self.stalled, Some((_, Stall::Blocked | Stall::Busy | Stall::Budget)))
             && !matches!(self.state, State::Draining { .. });
         let (received, written) = (self.received_bytes, self.outbox.written());
         let due =
@@ -198,7 +203,8 @@ impl Connection {
             return Some(self.now);
         }
         let sample = self.heartbeat.as_ref().map(|heartbeat| heartbeat.next_sample);
-        earliest(earliest(self.timeout, sample), self.channels.deadline())
+        let renewal = matches!(self.stalled, Some((_, Stall::Budget))).then(|| self.budget.renewed_at());
+        earliest(earliest(self.timeout, sample), earliest(self.channels.deadline(), renewal))
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -264,7 +270,12 @@ impl Connection {
                 Ok(None) => return,
                 Ok(Some(frame)) => match self.stall_for(&frame) {
                     Some(stall) => return self.stall(frame, stall),
-                    None => self.handle(frame, queues),
+                    None => {
+                        let steps = queues.filter_steps();
+                        let result = self.handle(frame, queues);
+                        self.budget.charge(self.now, queues.filter_steps() - steps);
+                        result
+                    }
                 },
                 Err(error) => {
                     self.close_timeout = self.close_timeout.min(REFUSAL_DELAY);
@@ -297,6 +308,8 @@ impl Connection {
         let channel = self.channels.get(frame.channel);
         if self.has_unread_replies() {
             Some(Stall::Unread)
+        } else if self.budget.is_spent(self.now) {
+            Some(Stall::Budget)
         } else if self.blocking.reason.is_some() && channel?.is_publishing(frame) {
             Some(Stall::Blocked)
         } else {

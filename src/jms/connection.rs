@@ -4,7 +4,8 @@ use std::fmt::Debug;
 
 use bytes::Bytes;
 use dyn_clone::DynClone;
-use tabmq_base::time::{Duration, Instant, earliest};
+use tabmq_base::time::{Duration, Instant};
+use tabmq_queues::jms::SelectorBudget;
 use tabmq_queues::{ConnectionId, Output};
 
 use crate::limits::{PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
@@ -41,6 +42,8 @@ enum Stall {
     Server,
     /// The client does not read its answers.
     Client,
+    /// Its `SelectorBudget` is spent.
+    Budget,
 }
 
 /// One client's connection: bytes in; bytes and calls on the queues out.
@@ -50,6 +53,7 @@ pub struct Connection {
     link: Link,
     client: Client,
     stall: Option<Stall>,
+    budget: SelectorBudget,
     /// The bytes of answers in the output.
     answer_bytes: usize,
     /// The received bytes that `take_read` has not reported.
@@ -62,7 +66,16 @@ impl Connection {
     /// `name`: `127.0.0.1:50000 -> 127.0.0.1:61613`.
     pub fn new(now: Instant, id: ConnectionId, name: String, wire: Box<dyn Wire>) -> Self {
         let (link, client) = (Link::new(now), Client::new(id, name));
-        Self { wire, link, client, stall: None, answer_bytes: 0, unreported: 0, now }
+        Self {
+            wire,
+            link,
+            client,
+            stall: None,
+            budget: SelectorBudget::default(),
+            answer_bytes: 0,
+            unreported: 0,
+            now,
+        }
     }
 
     /// Received bytes, in chunks of any size.
@@ -95,7 +108,7 @@ impl Connection {
     pub fn tick(&mut self, context: &mut Context) {
         let now = context.now;
         // A client can't be heard while the server does not read.
-        if self.stall == Some(Stall::Server) {
+        if matches!(self.stall, Some(Stall::Server | Stall::Budget)) {
             self.link.heard_at = now;
         }
         if self.link.ends_at().is_some_and(|at| at <= now) {
@@ -125,7 +138,11 @@ impl Connection {
         if self.stall == Some(Stall::Client) && self.answer_bytes < UNSENT_ANSWER_BYTES_MAX {
             return Some(self.now);
         }
-        earliest(earliest(self.link.ends_at(), self.link.beat_at()), self.client.deadline())
+        let renewal = (self.stall == Some(Stall::Budget)).then(|| self.budget.renewed_at());
+        [self.link.ends_at(), self.link.beat_at(), self.client.deadline(), renewal]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Moves the deadlines back after the process was paused.
@@ -155,7 +172,7 @@ impl Connection {
     }
 
     fn resume(&mut self, context: &mut Context) {
-        if self.stall == Some(Stall::Server) {
+        if matches!(self.stall, Some(Stall::Server | Stall::Budget)) {
             self.link.heard_at = context.now;
         }
         if self.stall.is_some() { self.read(context) } else { self.write_events(context.now) }
@@ -174,8 +191,12 @@ impl Connection {
             if self.client.pending_answers() >= PENDING_ANSWERS_MAX {
                 break Some(Stall::Server);
             }
+            if self.budget.is_spent(context.now) {
+                break Some(Stall::Budget);
+            }
+            let steps = context.queues.filter_steps();
             match self.wire.read(&mut self.link, &mut self.client, context) {
-                Progress::Handled => {}
+                Progress::Handled => self.budget.charge(context.now, context.queues.filter_steps() - steps),
                 Progress::Incomplete => break None,
                 Progress::Blocked => break Some(Stall::Server),
             }

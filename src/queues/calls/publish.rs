@@ -211,13 +211,14 @@ impl Queues {
         mut route: Route,
         origin: Origin,
     ) -> Placed {
-        let id = MessageId(self.next_id());
+        let (id, mut steps) = (MessageId(self.next_id()), 0);
         route.queues.retain(|queue| {
             self.queues.get(queue).and_then(|queue| queue.selection.filter.as_ref()).is_none_or(|filter| {
                 let sender = origin.connection.and_then(|id| self.connections.get(&id));
-                filter.admits(message, sender.map(|connection| &connection.client.properties))
+                filter.admits(message, sender.map(|connection| &connection.client.properties), &mut steps)
             })
         });
+        self.jms.filter_steps += steps as u64;
         self.trace_route(vhost, id, message, &route, origin);
         let is_persistent = origin.is_record || message.properties.is_persistent();
         let (mut users, mut is_stored) = (0, false);

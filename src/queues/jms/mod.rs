@@ -4,6 +4,7 @@
 //! subscription to a topic is a queue that is bound to that exchange, with the arguments `SELECTOR` and `NO_LOCAL`.
 
 mod address;
+mod budget;
 mod cron;
 pub mod fields;
 pub(crate) mod schedule;
@@ -14,6 +15,7 @@ use bytes::Bytes;
 use tabmq_selector::Selector;
 
 pub use address::{Address, AddressKind};
+pub use budget::SelectorBudget;
 
 use crate::{Error, ErrorKind, Message, Name, Table, Value};
 
@@ -94,11 +96,11 @@ impl Filter {
         Ok((selector.is_some() || no_local.is_some()).then(|| Box::new(Self { selector, no_local })))
     }
 
-    /// `sender`: the properties of the publisher's connection.
-    pub fn admits(&self, message: &Message, sender: Option<&Table>) -> bool {
+    /// `sender`: the properties of the publisher's connection. The work is added to `steps`.
+    pub fn admits(&self, message: &Message, sender: Option<&Table>, steps: &mut usize) -> bool {
         let is_local =
             self.no_local.is_some() && sender.and_then(|it| it.get(CLIENT_ID)) == self.no_local.as_ref();
-        !is_local && self.selector.as_ref().is_none_or(|it| fields::is_selected(it, message, 0, &mut 0))
+        !is_local && self.selector.as_ref().is_none_or(|it| fields::is_selected(it, message, 0, steps))
     }
 }
 
@@ -116,6 +118,8 @@ pub(crate) struct State {
     /// The topics that were used, each with the number of its messages.
     pub topics: tabmq_base::sorted::SortedMap<Name, u64>,
     pub are_repetitions_blocked: bool,
+    /// See `Queues::filter_steps`.
+    pub filter_steps: u64,
 }
 
 impl State {

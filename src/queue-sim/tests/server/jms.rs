@@ -2,6 +2,7 @@
 
 use tabmq_base::time::Duration;
 use tabmq_queue_sim::{Harness, methods};
+use tabmq_queues::{Table, Value};
 
 use crate::stomp_peer::{Stomp, ready};
 
@@ -192,4 +193,30 @@ fn a_message_that_comes_back_reaches_a_selector_that_has_looked_beyond_it() {
     assert_eq!(second.take(h), "later");
     first.disconnect(h);
     assert_eq!(second.take(h), "held");
+}
+
+#[test]
+fn a_sender_whose_messages_keep_a_topics_selector_busy_gives_way_to_others() {
+    const SENT: usize = 50;
+    let (selector, text) = (format!("p LIKE '%{}b'", "a".repeat(400)), "a".repeat(2000));
+    for is_amqp in [false, true] {
+        let h = &mut Harness::new(11, 1);
+        let mut costly = Stomp::reading(h, "/topic/t", &[("selector", &selector)]);
+        let (mut other, mut stomp, amqp) =
+            (Stomp::reading(h, "/topic/u", &[]), Stomp::connect(h), h.connect());
+        for text in std::iter::repeat_n(text.clone(), SENT).chain([format!("{text}b")]) {
+            if is_amqp {
+                let mut message = methods::message("amq.topic", "t", "last");
+                message.properties.headers = Some(Table::from_iter([("p", Value::text(text))]));
+                h.publish(amqp, &message);
+            } else {
+                stomp.send(h, "/topic/t", &[("p", &text)], "last");
+            }
+        }
+        other.send(h, "/topic/u", &[], "served");
+        assert_eq!(other.take(h), "served");
+        let steps_meanwhile = h.host.queues().unwrap().filter_steps();
+        assert_eq!(costly.take(h), "last");
+        assert!(steps_meanwhile < h.host.queues().unwrap().filter_steps() / 4, "AMQP: {is_amqp}");
+    }
 }

@@ -21,6 +21,11 @@ use crate::{DropReason, Error, Message, Queues, SessionId};
 const RETRY: Duration = Duration::from_secs(1);
 
 impl Queues {
+    /// All steps that the selectors of topics have taken so far.
+    pub fn filter_steps(&self) -> u64 {
+        self.jms.filter_steps
+    }
+
     /// The checks of `send` alone, for a transaction. It makes the destination.
     pub fn check_send(&mut self, to: &Address, message: &Message) -> Result<(), Error> {
         self.vhost(VHOST).ok_or_else(|| no_vhost(VHOST))?;
@@ -42,7 +47,9 @@ impl Queues {
             let queues = route.queues.iter().filter_map(|id| self.queues.get(id));
             queues
                 .filter(|queue| queue.settings.overflow != Overflow::DropHead)
-                .filter(|queue| queue.selection.filter.as_ref().is_none_or(|it| it.admits(&message, None)))
+                .filter(|queue| {
+                    queue.selection.filter.as_ref().is_none_or(|it| it.admits(&message, None, &mut 0))
+                })
                 .all(|queue| {
                     let (count, bytes) = added.entry(queue.id).or_default();
                     (*count, *bytes) = (*count + 1, *bytes + message.body.len() as u64);
