@@ -6,9 +6,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connectKafka } from '../../dist/sdk/node.js'
+import { certificate } from './certificates.mjs'
 import { defer, freePorts, fromRoot } from './node.mjs'
 
 export const SCRIPT = fromRoot('scripts/kafka-tools.sh')
+const SECURITY = 'org.apache.kafka.common.security'
 
 /**
  * Resolves with the address of the first broker, or with null if Kafka is not to be had here.
@@ -32,6 +34,43 @@ export async function startKafka(t, { brokers = 1, configs = [], features = [], 
     ),
   )
   return address
+}
+
+/**
+ * Runs one broker whose users log in with PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Resolves with the addresses of its
+ * listeners (PLAINTEXT, SASL_PLAINTEXT and SASL_SSL) and its certificate, or with null if Kafka is not to be had here.
+ * @param {import('node:test').TestContext} t
+ * @param {{ users: Record<string, string>, configs?: string[] }} options users: passwords by name, in ASCII without
+ *   commas, quotes and backslashes
+ */
+export async function startKafkaWithLogins(t, { users, configs = [] }) {
+  const port = await freePorts(4)
+  const [open, controller, sasl, saslTls] = [0, 1, 2, 3].map((at) => `127.0.0.1:${port + at}`)
+  const tls = await certificate(t)
+  const listeners = `CLIENTS://${open},SASL_PLAINTEXT://${sasl},SASL_SSL://${saslTls}`
+  const logins = Object.entries(users)
+  const passwords = logins.map(([name, password]) => `user_${name}="${password}"`).join(' ')
+  const scrams = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
+  const isRunning = await startBroker(t, port, undefined, [
+    `listeners=${listeners},CONTROLLER://${controller}`,
+    `advertised.listeners=${listeners}`,
+    'listener.security.protocol.map=CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL',
+    `sasl.enabled.mechanisms=PLAIN,${scrams}`,
+    ...['listener.name.sasl_plaintext', 'listener.name.sasl_ssl'].flatMap((listener) => [
+      `${listener}.plain.sasl.jaas.config=${SECURITY}.plain.PlainLoginModule required ${passwords};`,
+      ...scrams.map(
+        (scram) => `${listener}.${scram.toLowerCase()}.sasl.jaas.config=${SECURITY}.scram.ScramLoginModule required;`,
+      ),
+    ]),
+    ...scrams.flatMap((scram) =>
+      logins.map(([name, password]) => `--add-scram=${scram}=[name=${name},password=${password}]`),
+    ),
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.key=${tls.key.replaceAll('\n', '\\n')}`,
+    `ssl.keystore.certificate.chain=${tls.cert.replaceAll('\n', '\\n')}`,
+    ...configs,
+  ])
+  return isRunning ? { open, sasl, saslTls, tls } : null
 }
 
 /** @param {import('node:test').TestContext} t @param {number} port @param {string | undefined} version @param {string[]} configs */
