@@ -15,6 +15,7 @@ export function queueLink(cluster, feed, ownership) {
   return {
     version: 2,
     tab,
+    worker,
     closed: cluster.closed,
     receive: undefined,
     post: (message, port) => ownership.toQueues(message, port),
