@@ -22,6 +22,7 @@ const SDK_LAYERS = [
   'events',
   'broker',
   'net',
+  'sasl',
   'kafka',
   'files',
   'outbox',

@@ -1,14 +1,16 @@
 // `npx tabmq pipe`: pages reach a Kafka cluster. For each connection that a client in a page wants (remote/pipe.js),
-// this process opens a TCP connection, and passes the bytes on unread.
+// this process opens a TCP connection, and passes the bytes on.
 import { connectKafka } from '../index.js'
 import { PORT_MAX, addressOf, placeAt } from '../base/index.js'
 import { AHEAD_BYTES, Tunnel, VERSION } from '../net/index.js'
+import { loggingIn, mechanismOf } from '../sasl/index.js'
 import { FOR_PAGES, endWhenAsked, portOf, read, refuse } from './arguments.js'
+import { watchBrokerNames } from './broker-names.js'
 import { Entrance } from './entrance.js'
 import { isLoopback } from './hosts.js'
+import { saslOf } from './login-flags.js'
 import { site } from './site.js'
-import { splice } from './splice.js'
-import { socketTo } from './tcp.js'
+import { portOver, socketTo } from './tcp.js'
 
 const HELP = `Lets pages reach a Kafka cluster.
 
@@ -16,6 +18,10 @@ const HELP = `Lets pages reach a Kafka cluster.
 
     --to ADDRESSES     brokers of the cluster; one is enough, because it names the others
     --tls              connects to the brokers with TLS
+    --user NAME[:PASSWORD]
+                       logs in for the pages, which then need no password. Without PASSWORD, it is read from the
+                       environment variable TABMQ_PASSWORD
+    --mechanism NAME   of that login: plain, scram-sha-256 (default) or scram-sha-512
     --ui               serves a page on the cluster: its topics, records, groups and brokers
     --host ADDRESS     the address at which pages find this command (default 127.0.0.1, which only this machine reaches)
     --page-port P      the port for that (default: a free one)
@@ -27,6 +33,8 @@ const HELP = `Lets pages reach a Kafka cluster.
 const OPTIONS = /** @type {const} */ ({
   to: { type: 'string' },
   tls: { type: 'boolean' },
+  user: { type: 'string' },
+  mechanism: { type: 'string' },
   ui: { type: 'boolean' },
   ...FOR_PAGES,
 })
@@ -47,10 +55,16 @@ export async function run(args) {
   if (!servers.every(placeAt))
     refuse('--to: must be the address of a broker, such as localhost:9092. See npx tabmq pipe --help', 2)
   const pagePort = portOf(values['page-port'] ?? '0', 'page-port', 'npx tabmq pipe')
+  const sasl = saslOf(values.user, values.mechanism)
   endWhenAsked()
   const reach = new Reach(servers)
-  await reach.open(tls).catch((error) => refuse(`${error.message} (--to)`, 1))
-  const pipes = new Pipes(reach, { servers, tls })
+  await reach.open(tls, sasl).catch((error) => {
+    if (!error.mechanisms) refuse(`${error.message} (${isLoginRefusal(error) ? '--user' : '--to'})`, 1)
+    const wants = `the cluster wants a login (${error.mechanisms.join(', ')})`
+    if (values.ui) refuse(`--ui: ${wants}. Add --user`, 1)
+    console.error(`tabmq: warning: ${wants}. Without --user, each page must pass sasl to connectKafka`)
+  })
+  const pipes = new Pipes(reach, { servers, tls }, sasl && mechanismOf(sasl))
   const entrance = new Entrance({
     command: 'pipe',
     host,
@@ -65,14 +79,17 @@ export async function run(args) {
       `tabmq: warning: with --host ${host}, whoever gets the address below can read and change the Kafka cluster`,
     )
   if (values.ui) console.log(`the page is at ${entrance.pageUrl('pipe')}`)
-  console.log(`the cluster has these brokers: ${reach.named.join(', ')}
-ready. Pages reach it with this address:
+  if (reach.canAsk) console.log(`the cluster has these brokers: ${reach.named.join(', ')}`)
+  console.log(`ready. Pages reach it with this address:
 
     ${entrance.url}
 
 In a page: const kafka = await connectKafka({ url: '${entrance.url}' })
 Ctrl-C ends the command.`)
 }
+
+/** By name, because this bundle has its own copy of the class. @param {Error} error */
+const isLoginRefusal = (error) => error.name === 'KafkaJSSASLAuthenticationError'
 
 /** Which addresses pages may reach: those of --to, and those of the brokers that the cluster names. */
 class Reach {
@@ -86,9 +103,14 @@ class Reach {
     this.#servers = servers
   }
 
-  /** @param {boolean} tls */
-  async open(tls) {
-    this.#admin = (await connectKafka({ clientId: 'tabmq-pipe', brokers: this.#servers, ssl: tls })).admin()
+  /** False if the cluster wants a login that the command lacks. Then `named` comes from the responses to pages. */
+  get canAsk() {
+    return this.#admin !== undefined
+  }
+
+  /** @param {boolean} tls @param {import('../index.js').SaslOptions | undefined} sasl */
+  async open(tls, sasl) {
+    this.#admin = (await connectKafka({ clientId: 'tabmq-pipe', brokers: this.#servers, ssl: tls, sasl })).admin()
     await this.#ask()
   }
 
@@ -100,7 +122,7 @@ class Reach {
   /** Asks the cluster if the address is unknown: it may be that of a new broker. @param {string} address */
   async has(address) {
     const isKnown = () => this.#servers.includes(address) || this.named.includes(address)
-    if (isKnown()) return true
+    if (isKnown() || !this.canAsk) return isKnown()
     this.#asking ??= this.#ask().finally(() => setTimeout(() => (this.#asking = null), ANSWER_MS))
     await this.#asking
     return isKnown()
@@ -111,11 +133,16 @@ class Reach {
 class Pipes {
   #reach
   #cluster
+  #mechanism
   #count = 0
   /** Addresses that can't be reached, and were reported. @type {Set<string>} */ #troubles = new Set()
 
-  /** @param {Reach} reach @param {{ servers: string[], tls: boolean }} cluster */
-  constructor(reach, cluster) {
+  /**
+   * @param {Reach} reach @param {{ servers: string[], tls: boolean }} cluster
+   * @param {import('../sasl/mechanisms.js').Mechanism | undefined} mechanism of the command's login
+   */
+  constructor(reach, cluster, mechanism) {
+    this.#mechanism = mechanism
     this.#reach = reach
     this.#cluster = cluster
   }
@@ -124,13 +151,15 @@ class Pipes {
   serve(socket) {
     let last = 0
     const tunnel = new Tunnel(/** @type {any} */ (socket), (message) => {
-      const { type, id, host, port } = message
+      const { type, id, host, port, hasLogin } = message
       const isPlace = typeof host === 'string' && Number.isInteger(port) && port > 0 && port <= PORT_MAX
       const isRight = type === 'connect' && Number.isInteger(id) && id > last && isPlace
       if (!isRight) throw new Error(type)
       last = id
       const line = tunnel.line(id)
-      this.#connect(line, host, port, (reason) => tunnel.say({ type: 'told', id, reason }))
+      this.#connect(line, { host, port, hasLogin }, (reason, isLoginRefused) =>
+        tunnel.say({ type: 'told', id, reason, isLoginRefused }),
+      )
     })
     socket.on('close', () => tunnel.ended())
     // The brokers of --to may be down by now.
@@ -143,10 +172,11 @@ class Pipes {
 
   /**
    * Connects a page's client to a broker.
-   * @param {import('../net/tunnel.js').Line} line @param {string} host @param {number} port
-   * @param {(reason: string | null) => void} tell the page, as in `Route`
+   * @param {import('../net/tunnel.js').Line} line
+   * @param {{ host: string, port: number, hasLogin?: boolean }} wanted hasLogin: the page logs in by itself
+   * @param {(reason: string | null, isLoginRefused?: true) => void} tell the page, as in `Route`
    */
-  async #connect(line, host, port, tell) {
+  async #connect(line, { host, port, hasLogin }, tell) {
     const address = addressOf(host, port)
     let isClosed = false
     line.onmessage = ({ data }) => (isClosed ||= data === null)
@@ -166,12 +196,28 @@ class Pipes {
       tell(reason)
     })
     socket.on('close', () => this.#count--)
-    splice(socket, line, { reports: true })
-    const { onmessage } = line
-    line.onmessage = (event) => {
-      onmessage?.(event)
-      // Pages of tabmq never send so much before the broker has taken it.
-      if (socket.writableLength > AHEAD_BYTES) socket.destroy()
+    let broker = portOver(socket, { reports: true })
+    if (this.#mechanism && !hasLogin)
+      broker = loggingIn(broker, this.#mechanism, ({ message }) => {
+        this.#report(address, message)
+        tell(message, true)
+      })
+    const names = this.#reach.canAsk ? null : watchBrokerNames((addresses) => (this.#reach.named = addresses))
+    /** The page's bytes that the broker has not taken yet. */
+    let ahead = 0
+    broker.onmessage = ({ data }) => {
+      if (typeof data === 'number') ahead -= data
+      else if (data) names?.received(new Uint8Array(data))
+      line.postMessage(data)
+    }
+    line.onmessage = ({ data }) => {
+      if (data?.byteLength) {
+        ahead += data.byteLength
+        // Pages of tabmq never send so much before the broker has taken it.
+        if (ahead > AHEAD_BYTES) return void socket.destroy()
+        names?.sent(new Uint8Array(data))
+      }
+      broker.postMessage(data)
     }
     line.postMessage(AHEAD_BYTES)
   }

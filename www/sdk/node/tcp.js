@@ -3,6 +3,7 @@ import { connect, isIP } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { TabmqOptionError, addressOf } from '../base/index.js'
 import { clientPort } from '../net/index.js'
+import { loggingIn, mechanismOf } from '../sasl/index.js'
 import { splice } from './splice.js'
 
 /**
@@ -36,25 +37,37 @@ export function socketTo(host, port, { servers, tls }, told) {
 const reasonOf = (error) => error.message || error.errors?.[0]?.message || error.code
 
 /**
- * How the clients of this process reach brokers.
- * @param {string[] | undefined} servers @param {Tls} tls @returns {import('../remote/remote-kafka.js').Route}
+ * A client's port for a socket.
+ * @param {import('node:net').Socket} socket @param {{ reports: boolean }} how as in `splice`
  */
-export function tcp(servers, tls) {
+export function portOver(socket, how) {
+  const client = clientPort((data) => end.onmessage?.({ data }))
+  /** @type {import('./splice.js').PortLike} */
+  const end = {
+    onmessage: null,
+    postMessage: (data) => client.onmessage?.(/** @type {any} */ ({ data })),
+    close() {},
+  }
+  splice(socket, end, how)
+  return client
+}
+
+/**
+ * How the clients of this process reach brokers.
+ * @param {string[] | undefined} servers @param {Tls} tls
+ * @param {import('../index.js').SaslOptions} [sasl] a refusal of it is reported as the reason why the broker can't be reached
+ * @returns {import('../remote/remote-kafka.js').Route}
+ */
+export function tcp(servers, tls, sasl) {
   if (!servers) throw new TabmqOptionError('brokers', "is required, such as ['localhost:9092']")
+  const mechanism = sasl && mechanismOf(sasl)
   return {
     connect(host, port, told) {
       const socket = socketTo(host, port, { servers, tls }, told)
       // Clients keep the process alive while they wait: see stayAlive in platform.js.
       socket.unref()
-      const client = clientPort((data) => end.onmessage?.({ data }))
-      /** @type {import('./splice.js').PortLike} */
-      const end = {
-        onmessage: null,
-        postMessage: (data) => client.onmessage?.(/** @type {any} */ ({ data })),
-        close() {},
-      }
-      splice(socket, end, { reports: false })
-      return client
+      const broker = portOver(socket, { reports: false })
+      return mechanism ? loggingIn(broker, mechanism, ({ message }) => told(message)) : broker
     },
     close() {},
   }

@@ -1,10 +1,12 @@
 // What happens on the first connections to a cluster. If it can't be used, that tells a slow link from a broker that wants
 // TLS or a password, and from a server that is no broker.
 import { clientPort } from '../net/index.js'
+import { loggingIn } from '../sasl/index.js'
 
 /** The first byte of a TLS alert. That of a response is the highest byte of its length: 0. */
 const TLS_ALERT = 21
 const USE_TLS = 'set ssl: true, or start npx tabmq pipe with --tls'
+export const USE_SASL = 'set sasl, or start npx tabmq pipe with --user'
 
 export class FirstContact {
   /** The first byte of the last connection that has got any. @type {number | undefined} */ #firstByte
@@ -15,27 +17,41 @@ export class FirstContact {
     return this.#firstByte === 0 && !this.#wasClosed
   }
 
-  /** Returns a port to use in the place of this one. @param {MessagePort} port */
-  watch(port) {
+  /**
+   * Returns a port to use in the place of this one.
+   * @param {MessagePort} port @param {() => void} hungUp is called if a broker answers, and then closes the connection
+   */
+  watch(port, hungUp) {
     const watched = clientPort((data) => port.postMessage(data))
     watched.close = () => port.close()
     let isFirst = true
     port.onmessage = (event) => {
       if (event.data === null) this.#wasClosed = true
       else if (isFirst) this.#firstByte = new Uint8Array(event.data)[0]
+      if (event.data === null && !isFirst && this.#firstByte === 0) hungUp()
       isFirst = false
       watched.onmessage?.(event)
     }
     return watched
   }
 
-  /** Why the servers were of no use. @param {string} servers their addresses @param {boolean} usesTls */
-  reason(servers, usesTls) {
+  /** Why the servers were of no use. @param {string} servers their addresses @param {boolean} usesTls @param {boolean} logsIn */
+  reason(servers, usesTls, logsIn) {
     if (this.#firstByte === TLS_ALERT) return `${servers} wants TLS: ${USE_TLS}`
     if (this.#firstByte) return `what answers at ${servers} is no Kafka broker`
     if (!this.#wasClosed) return `no Kafka broker answers in time at ${servers}. For a slow link, raise requestTimeout`
     if (this.#firstByte === 0)
-      return `${servers} hangs up after its first answer. It may want a password (SASL), which tabmq does not support`
+      return `${servers} hangs up after its first answer${logsIn ? '' : `. It may want a password: ${USE_SASL}`}`
     return `${servers} hangs up without an answer${usesTls ? '' : `. If it wants TLS, ${USE_TLS}`}`
   }
+}
+
+/**
+ * Asks a broker for a mechanism that does not exist. One that wants a login then names its own. Returns a function that
+ * closes the connection.
+ * @param {MessagePort} port @param {(mechanisms: string[]) => void} offers
+ */
+export function askMechanisms(port, offers) {
+  const asking = loggingIn(port, { name: '', logIn: async () => {} }, (_, offered) => offered && offers(offered))
+  return () => asking.postMessage(null)
 }

@@ -1,6 +1,6 @@
 // A page reaches a Kafka cluster through `npx tabmq pipe`. The command opens a TCP connection (node/pipe.js) for each
 // connection that a client of this page wants, and all of them share one WebSocket.
-import { KafkaJSConnectionError, coded } from '../base/index.js'
+import { KafkaJSConnectionError, KafkaJSSASLAuthenticationError, coded } from '../base/index.js'
 import { clientPort, dial } from '../net/index.js'
 
 /** The pause before another attempt to reach the command, in ms. */
@@ -10,12 +10,18 @@ const RETRY_MS = 1000
 
 export class Pipe {
   #url
+  #login
   /** Null while there is no WebSocket. The next connection opens one. @type {Promise<Dialed> | null} */ #dialed = null
   /** By connection. @type {Map<number, (reason: string | null) => void>} */ #told = new Map()
   #isClosed = false
 
-  /** @param {string} url that the command has printed */
-  constructor(url) {
+  /**
+   * @param {string} url that the command has printed
+   * @param {{ isOwn: boolean, refused: (error: Error) => void }} login isOwn: the page logs in, so the command must not;
+   *   refused: is called if a broker refuses the command's login
+   */
+  constructor(url, login) {
+    this.#login = login
     this.#url = url
   }
 
@@ -29,7 +35,8 @@ export class Pipe {
     const dialed = (this.#dialed ??= dial(
       'pipe',
       this.#url,
-      ({ id, reason }) => this.#told.get(id)?.(reason),
+      ({ id, reason, isLoginRefused }) =>
+        isLoginRefused ? this.#login.refused(new KafkaJSSASLAuthenticationError(reason)) : this.#told.get(id)?.(reason),
       () => {
         this.#dialed = null
         this.#told.clear()
@@ -86,7 +93,7 @@ export class Pipe {
         if (data === null) this.#told.delete(id)
         hear(data)
       }
-      tunnel.say({ type: 'connect', id, host, port })
+      tunnel.say({ type: 'connect', id, host, port, hasLogin: this.#login.isOwn })
     }
     open().catch((error) => {
       told(error.message)

@@ -11,9 +11,10 @@ import {
   placeAt,
 } from '../base/index.js'
 import { asking, closingForMany, openModule, tcp } from '../platform/index.js'
+import { loggingIn, mechanismOf } from '../sasl/index.js'
 import { BatchReader, Handlers, Kafka, lend } from '../kafka/index.js'
 import { exportTopic, importTopic } from '../files/index.js'
-import { FirstContact } from './connection-probe.js'
+import { FirstContact, USE_SASL, askMechanisms } from './connection-probe.js'
 import { Pipe } from './pipe.js'
 
 /** The time in which a broker must answer for the first time, in ms, unless `requestTimeout` is set higher. */
@@ -32,14 +33,22 @@ const ANSWER_WAIT_MS = 10000
  *   of its Lab. They may all be down, so none has to answer.
  */
 export async function connectKafka(given) {
-  const { brokers, url, ssl = false, wasmUrl, signal, route: own, ...options } = given ?? {}
+  const { brokers, url, ssl = false, sasl, wasmUrl, signal, route: own, ...options } = given ?? {}
   signal?.throwIfAborted()
   if (url !== undefined) {
     if (brokers !== undefined) throw new TabmqOptionError('brokers', 'is of no use with url: npx tabmq pipe knows them')
     if (ssl) throw new TabmqOptionError('ssl', 'is of no use with url: start npx tabmq pipe with --tls')
   } else if (brokers !== undefined) checkBrokers(brokers)
-  const route = own ?? (url === undefined ? tcp(brokers, ssl) : new Pipe(String(url)))
+  const mechanism = sasl ? mechanismOf(sasl) : undefined
   const closing = closingForMany()
+  /** Another attempt would be refused, too, so all clients end with this error. @param {Error} error */
+  const refused = (error) => {
+    closing.abort(error)
+    route.close()
+  }
+  /** @type {Route} */
+  const route =
+    own ?? (url === undefined ? tcp(brokers, ssl) : new Pipe(String(url), { isOwn: Boolean(sasl), refused }))
   const close = () =>
     Handlers.close(closing.signal, () => {
       closing.abort(new KafkaJSNonRetriableError('The connection to the cluster was closed'))
@@ -52,6 +61,7 @@ export async function connectKafka(given) {
       const { kafka, end } = await reach(route, servers, closing.signal, options, {
         mustAnswer: !own,
         usesTls: Boolean(ssl),
+        logIn: mechanism && ((port) => loggingIn(port, mechanism, refused)),
       })
       return Object.assign(kafka, clusterCalls(end, module, options), {
         close,
@@ -74,23 +84,26 @@ function checkBrokers(brokers) {
 /**
  * Resolves with the clients' factory when a broker has answered.
  * @param {Route} route @param {string[]} servers @param {AbortSignal} closed @param {any} options
- * @param {{ mustAnswer: boolean, usesTls: boolean }} how
+ * @param {{ mustAnswer: boolean, usesTls: boolean, logIn?: (port: MessagePort) => MessagePort }} how
  */
-async function reach(route, servers, closed, options, { mustAnswer, usesTls }) {
+async function reach(route, servers, closed, options, { mustAnswer, usesTls, logIn }) {
   /** Why addresses can't be reached, as logged. @type {Map<string, string>} */ const troubles = new Map()
   let isReached = false
   const givingUp = new AbortController()
   const trouble = () => [...troubles].map(([address, reason]) => `${address}: ${reason}`).join('; ')
+  /** @type {ClusterEnd['connect']} */
+  const connect = (host, port) =>
+    route.connect(host, port, (reason) => {
+      const address = addressOf(host, port)
+      if (reason === null) return void troubles.delete(address)
+      if (isReached && !troubles.has(address)) kafka.logger().warn(`${address} can't be reached: ${reason}`)
+      troubles.set(address, reason)
+      if (servers.every((server) => troubles.has(server))) givingUp.abort(new KafkaJSConnectionError(trouble()))
+    })
+  const loggedIn = logIn ?? ((port) => port)
   /** @type {ClusterEnd} */
   const end = {
-    connect: (host, port) =>
-      route.connect(host, port, (reason) => {
-        const address = addressOf(host, port)
-        if (reason === null) return void troubles.delete(address)
-        if (isReached && !troubles.has(address)) kafka.logger().warn(`${address} can't be reached: ${reason}`)
-        troubles.set(address, reason)
-        if (servers.every((server) => troubles.has(server))) givingUp.abort(new KafkaJSConnectionError(trouble()))
-      }),
+    connect: (host, port) => loggedIn(connect(host, port)),
     bootstrapServers: () => servers,
     closed,
     onRebalance: () => () => {},
@@ -99,9 +112,20 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls }) {
   const kafka = new Kafka(end, options)
   if (!mustAnswer) return { kafka, end }
   const contact = new FirstContact()
+  /** @type {(() => void) | undefined} */ let stopAsking
+  /** @type {string[] | undefined} */ let mechanisms
+  /** A broker that wants a login hangs up on a client without one. @param {[string, number]} place */
+  const askForLogin = (...place) => {
+    if (logIn) return
+    stopAsking ??= askMechanisms(connect(...place), (offered) => {
+      mechanisms = offered
+      givingUp.abort(new KafkaJSConnectionError(`${addressOf(...place)} wants a login (${offered.join(', ')})`))
+    })
+  }
+  /** @type {ClusterEnd} */
   const watched = {
     ...end,
-    connect: (/** @type {[string, number]} */ ...place) => contact.watch(end.connect(...place)),
+    connect: (...place) => loggedIn(contact.watch(connect(...place), () => askForLogin(...place))),
   }
   const firstWait = Math.max(ANSWER_WAIT_MS, options.requestTimeout ?? 0)
   const admin = new Kafka(watched, options).admin({ timeout: Math.min(3 * firstWait, DAY_MS), signal: givingUp.signal })
@@ -111,11 +135,18 @@ async function reach(route, servers, closed, options, { mustAnswer, usesTls }) {
     await admin.describeCluster()
   } catch (error) {
     if (!(error instanceof KafkaJSRequestTimeoutError || error instanceof KafkaJSConnectionError)) throw error
-    const why = trouble() || contact.reason(servers.join(', '), usesTls)
-    throw new KafkaJSConnectionError(coded('clusterAway', "The cluster can't be reached: {cause}", { cause: why }), {
-      cause: error,
-    })
+    const why = mechanisms
+      ? `${error.message}: ${USE_SASL}`
+      : trouble() || contact.reason(servers.join(', '), usesTls, Boolean(logIn))
+    const said = coded('clusterAway', "The cluster can't be reached: {cause}", { cause: why })
+    throw Object.assign(
+      new KafkaJSConnectionError(said, { cause: error, retriable: !mechanisms }),
+      mechanisms && { mechanisms },
+    )
   } finally {
+    stopAsking?.()
+    // The admin's connections may still be hung up on.
+    stopAsking = () => {}
     clearTimeout(timer)
     admin.disconnect().catch(() => {})
   }

@@ -1,7 +1,10 @@
 // The runs of a consumer or share consumer, one at a time, and its restart after a crash.
-import { TabmqStorageDeletedError, messageOf } from '../../base/index.js'
+import { KafkaJSSASLAuthenticationError, TabmqStorageDeletedError, messageOf } from '../../base/index.js'
 import { isRecoverable } from '../common/index.js'
 import { EVENTS } from './events.js'
+
+/** The reasons for a cluster's end that the app has not asked for. */
+const FAULTS = [TabmqStorageDeletedError, KafkaJSSASLAuthenticationError]
 
 /**
  * @template Run @template Options
@@ -95,7 +98,7 @@ export class Runs {
     if (this.current !== run) return
     const { groupId, retry, closed, log, events } = this.#parts
     // The app's own `cluster.close()` is no fault.
-    const isExpected = closed.aborted && !(closed.reason instanceof TabmqStorageDeletedError)
+    const isExpected = closed.aborted && !FAULTS.some((fault) => closed.reason instanceof fault)
     log[isExpected ? 'info' : 'error'](`Crash: ${error.name}: ${error.message}`, {
       groupId,
       retryCount: error.retryCount,
