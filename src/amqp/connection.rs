@@ -8,7 +8,7 @@
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_queues::jms::SelectorBudget;
-use tabmq_queues::{Client, ConnectionId, Output, Queues};
+use tabmq_queues::{Client, ConnectionId, Output, PortUsers, Queues};
 
 use crate::channel::{self, Context};
 use crate::channels::Channels;
@@ -72,6 +72,8 @@ pub struct Connection {
     state: State,
     /// Filled during the handshake, and then given to the queues.
     client: Client,
+    /// Those of its port, until the login.
+    port_users: Option<PortUsers>,
     understands_blocked: bool,
     understands_cancel: bool,
     splitter: Splitter,
@@ -97,6 +99,7 @@ impl Connection {
             id,
             state: State::Header,
             client: Client { name, protocol: Some("AMQP 0-9-1"), is_checked: true, ..Client::default() },
+            port_users: None,
             understands_blocked: false,
             understands_cancel: false,
             splitter: Splitter::default(),
@@ -112,6 +115,11 @@ impl Connection {
             received_bytes: 0,
             reported_bytes: 0,
         }
+    }
+
+    /// Lets these users log in too, and not guest with the password guest. Call it before `receive`.
+    pub fn set_port_users(&mut self, users: PortUsers) {
+        self.port_users = Some(users);
     }
 
     /// Received bytes, in chunks of any size. They are handled at once, unless the connection is blocked or has too many replies.
@@ -390,11 +398,12 @@ impl Connection {
 
     fn log_in(&mut self, mechanism: &[u8], response: Bytes, queues: &mut Queues) -> Result<(), Exception> {
         let has = |capability| handshake::has_capability(&self.client.properties, capability);
-        match handshake::log_in(mechanism, response, queues) {
-            Ok(user) => {
+        match handshake::log_in(mechanism, response, self.port_users.take().as_ref(), queues) {
+            Ok((user, rights)) => {
                 self.understands_blocked = has("connection.blocked");
                 self.understands_cancel = has("consumer_cancel_notify");
                 self.client.user = user;
+                self.client.is_checked = rights == handshake::Rights::ByPermissions;
                 self.outbox.method(0, &handshake::TUNE);
                 self.state = State::Tuning;
             }

@@ -1,7 +1,7 @@
 //! The steps of the handshake that need no state: what the server offers, the login, and the negotiated limits.
 
 use bytes::Bytes;
-use tabmq_queues::{Name, Queues, Table, Value, codec};
+use tabmq_queues::{Name, PortUsers, Queues, Table, Value, codec};
 
 use crate::exception::{Code, Exception};
 use crate::frame::PROTOCOL_HEADER;
@@ -62,8 +62,22 @@ pub fn has_capability(properties: &Table, name: &str) -> bool {
     matches!(properties.get("capabilities"), Some(Value::Table(all)) if all.get(name) == Some(&Value::Bool(true)))
 }
 
+/// What a user may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rights {
+    /// A user of the port.
+    All,
+    /// A user of the journal.
+    ByPermissions,
+}
+
 /// The user who has logged in. A wrong user or password is `ACCESS_REFUSED`.
-pub fn log_in(mechanism: &[u8], response: Bytes, queues: &Queues) -> Result<Name, Exception> {
+pub fn log_in(
+    mechanism: &[u8],
+    response: Bytes,
+    port: Option<&PortUsers>,
+    queues: &Queues,
+) -> Result<(Name, Rights), Exception> {
     let mechanism = String::from_utf8_lossy(mechanism);
     let login = match &*mechanism {
         "PLAIN" => read_plain(&response),
@@ -73,9 +87,15 @@ pub fn log_in(mechanism: &[u8], response: Bytes, queues: &Queues) -> Result<Name
         _ => return Err(Code::COMMAND_INVALID.because("unknown authentication mechanism")),
     };
     let (user, password) = login.ok_or_else(|| Code::SYNTAX_ERROR.because("invalid response"))?;
-    match std::str::from_utf8(&user) {
-        Ok(user) if queues.authenticate(user, &password) => Ok(user.into()),
-        _ => Err(Code::ACCESS_REFUSED.because(format!(
+    let rights_of = |user: &str| match port.map(|port| port.check(user, &password)) {
+        Some(Some(is_right)) => is_right.then_some(Rights::All),
+        // Everybody knows this login.
+        Some(None) if user == "guest" && password == "guest" => None,
+        _ => queues.authenticate(user, &password).then_some(Rights::ByPermissions),
+    };
+    match std::str::from_utf8(&user).ok().and_then(|user| Some((user, rights_of(user)?))) {
+        Some((user, rights)) => Ok((user.into(), rights)),
+        None => Err(Code::ACCESS_REFUSED.because(format!(
             "Login was refused using authentication mechanism {mechanism}. For details see the broker logfile."
         ))),
     }

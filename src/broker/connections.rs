@@ -29,7 +29,7 @@ use tabmq_protocol::{
 };
 
 use super::api_versions;
-use super::endpoints::{Ports, readdress};
+use super::endpoints::Endpoints;
 
 /// While a client has more bytes of responses than this still to take, its next request waits. Kafka's
 /// `socket.send.buffer.bytes`.
@@ -181,7 +181,7 @@ pub struct Connections {
     inbound: SortedMap<Conn, Inbound>,
     outbound: SortedMap<(BrokerId, Lane), Outbound>,
     /// For clients that come through TCP.
-    ports: Ports,
+    endpoints: Endpoints,
     /// Inbound connections that may have a request to serve.
     ready: VecDeque<Conn>,
     /// `Place::number` of the next request.
@@ -203,7 +203,7 @@ impl Connections {
             frame_bytes_max,
             inbound: SortedMap::new(),
             outbound: SortedMap::new(),
-            ports: Ports::new(),
+            endpoints: Endpoints::default(),
             ready: VecDeque::new(),
             next_number: 0,
             next_correlation_id: 0,
@@ -239,7 +239,12 @@ impl Connections {
 
     /// Sets the TCP port of each broker.
     pub fn set_ports(&mut self, ports: Vec<(BrokerId, u16)>) {
-        self.ports = ports.into_iter().collect();
+        self.endpoints.ports = ports.into_iter().collect();
+    }
+
+    /// Sets the advertised host of each broker that has one.
+    pub fn set_hosts(&mut self, hosts: Vec<(BrokerId, String)>) {
+        self.endpoints.hosts = hosts.into_iter().map(|(id, host)| (id, host.into())).collect();
     }
 
     /// The address of a connection's client, as passed to `opened`.
@@ -443,7 +448,7 @@ impl Connections {
             match waiting.reply {
                 Some(Reply::Response(mut response)) => {
                     if let Some(host) = &inbound.reached {
-                        readdress(&mut response, host, &self.ports);
+                        self.endpoints.readdress(&mut response, host);
                     }
                     match encode_response(waiting.version, waiting.correlation_id, response) {
                         Ok(bytes) => {

@@ -59,6 +59,9 @@ impl Broker {
     }
 
     fn serve_client(&mut self, asked: Asked, body: Request) {
+        if let Some(reply) = self.fault_for(&asked, &body) {
+            return self.fx.replies.push_back((asked.token, reply));
+        }
         if let Err(message) = repeats::check(&body) {
             return self
                 .fx

@@ -17,6 +17,7 @@ mod describe;
 mod describe_topic_partitions;
 mod dispatch;
 mod endpoints;
+mod faults;
 mod forward;
 mod lifecycle;
 mod markers;
@@ -36,6 +37,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 pub use connections::{Conn, SEND_BUFFER_BYTES};
+pub use faults::{Fault, FaultSource};
 pub use metrics::{Gauges, Meters, MetricsReport, RequestStats};
 
 use tabmq_base::coded::Coded;
@@ -59,6 +61,7 @@ use additions::Additions;
 use connections::{ConnOutput, Connections, Place, is_poll};
 use control::ControlPlane;
 use coordinators::Coordinators;
+use faults::Faults;
 use forward::Forwarder;
 use lifecycle::{CLEAN_SHUTDOWN_KEY, Lifecycle};
 use markers::Markers;
@@ -102,6 +105,8 @@ pub enum Input {
     },
     /// The TCP port of each broker.
     Ports(Vec<(BrokerId, u16)>),
+    /// The advertised host of each broker that has one. It takes the place of the address in `Reached`.
+    Hosts(Vec<(BrokerId, String)>),
     /// A connection was closed by its other end, or lost.
     Closed(Conn),
     /// A storage operation ended, successfully or not.
@@ -210,6 +215,7 @@ pub struct Broker {
     shares: Shares,
     metrics: Metrics,
     quotas: Quotas,
+    faults: Faults,
     /// The controller that the other parts of this broker were last informed of.
     known_controller: Option<BrokerId>,
     /// Topics that a client's Metadata request named, and that are being created.
@@ -266,6 +272,7 @@ impl Broker {
             shares: Shares::default(),
             metrics: Metrics::default(),
             quotas: Quotas::default(),
+            faults: Faults::default(),
             known_controller: None,
             creating: SortedSet::new(),
             stopped: false,
@@ -307,6 +314,7 @@ impl Broker {
             Input::Opened { conn, host } => self.connections.opened(conn, host),
             Input::Reached { conn, host } => self.connections.reached(conn, host),
             Input::Ports(ports) => self.connections.set_ports(ports),
+            Input::Hosts(hosts) => self.connections.set_hosts(hosts),
             Input::Closed(conn) => {
                 let unanswered = self.connections.closed(conn);
                 if let Some(conn) = shares::client_conn(conn) {
@@ -368,6 +376,11 @@ impl Broker {
         self.connections.is_behind(conn)
     }
 
+    /// Sets the message with which records are refused while the storage is full (`Input::StorageFull`).
+    pub fn set_storage_full_message(&mut self, message: String) {
+        self.replicas.set_storage_full_message(message);
+    }
+
     /// True while a client has a quota for the time that its requests take. See `Input::Worked`.
     pub fn counts_time(&self) -> bool {
         quotas::counts_time(&self.image)
@@ -424,6 +437,7 @@ impl Broker {
         for (broker, id) in self.connections.expire(now) {
             self.peer_answered(now, broker, id, Err(PeerError::TimedOut));
         }
+        self.fx.replies.extend(std::iter::from_fn(|| self.faults.pop_due(now)));
         self.quorum.tick(&mut Turn { now, fx: &mut self.fx });
         self.replicas.tick(&mut Turn { now, fx: &mut self.fx });
         self.coordinators.tick(&mut Turn { now, fx: &mut self.fx });
@@ -530,7 +544,8 @@ impl Broker {
     }
 
     /// Passes a reply to the sender of the request.
-    fn answer(&mut self, now: Instant, token: ReplyToken, mut reply: Reply) {
+    fn answer(&mut self, now: Instant, token: ReplyToken, reply: Reply) {
+        let Some(mut reply) = self.faults.pass(now, token, reply) else { return };
         self.metrics.answered(now, token);
         if let Some(Origin::Conn(place)) = self.origins.get(&token).cloned() {
             self.throttle(now, place, &mut reply);
@@ -604,6 +619,7 @@ impl Broker {
             self.additions.next_deadline(),
             self.markers.next_deadline(),
             self.shares.next_deadline(),
+            self.faults.next_deadline(),
         ]
         .into_iter()
         .fold(None, earliest)

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use dyn_clone::DynClone;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_queues::jms::SelectorBudget;
-use tabmq_queues::{ConnectionId, Output};
+use tabmq_queues::{ConnectionId, Output, PortUsers};
 
 use crate::limits::{PENDING_ANSWERS_MAX, UNREAD_BYTES_MAX, UNSENT_ANSWER_BYTES_MAX};
 use crate::link::Phase;
@@ -76,6 +76,11 @@ impl Connection {
             unreported: 0,
             now,
         }
+    }
+
+    /// Lets only these users log in. Call it before `receive`.
+    pub fn set_port_users(&mut self, users: PortUsers) {
+        self.client.port_users = Some(users);
     }
 
     /// Received bytes, in chunks of any size.

@@ -38,11 +38,16 @@ impl OpenWire {
         context: &mut Context,
     ) -> Handled {
         match kind {
+            types::CONNECTION_INFO => self.connect(from, reply, client, context),
+            types::SHUTDOWN_INFO => {
+                reply.closes = true;
+                Ok(Ok(()))
+            }
+            _ if client.lacks_password() => Ok(reply.deny(Error::new("User is not authenticated."))),
             types::MESSAGE..=types::BLOB_MESSAGE => {
                 Ok(self.send(message::read(from, kind)?, wants_response, reply, client, context))
             }
             types::MESSAGE_ACK => self.acknowledge(from, client, context),
-            types::CONNECTION_INFO => self.connect(from, client, context),
             types::CONSUMER_INFO => self.subscribe(from, client, context),
             types::PRODUCER_INFO => self.add_producer(from, client, context),
             types::REMOVE_INFO => self.remove(from, client, context).map(Ok),
@@ -73,10 +78,6 @@ impl OpenWire {
                 self.consumers.get(&id).inspect(|number| client.pull(**number, until, context));
                 Ok(Ok(()))
             }
-            types::SHUTDOWN_INFO => {
-                reply.closes = true;
-                Ok(Ok(()))
-            }
             types::SESSION_INFO
             | types::CONTROL_COMMAND
             | types::FLUSH_COMMAND
@@ -86,13 +87,22 @@ impl OpenWire {
         }
     }
 
-    fn connect(&mut self, from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
+    fn connect(
+        &mut self,
+        from: &mut Reader,
+        reply: &mut Reply,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Handled {
         let (id, client_id) =
             (Id::read(from, types::CONNECTION_ID)?.detached(), from.text()?.unwrap_or_default());
-        from.skip("s")?;
-        let user = from.text()?.unwrap_or_default();
+        let (password, user) = (from.text()?.unwrap_or_default(), from.text()?);
         from.skip("abbb")?;
         self.is_fault_tolerant = from.bool()?;
+        if let Err(error) = client.authenticate(user.as_deref(), password.as_bytes()) {
+            return Ok(reply.deny(error));
+        }
+        let user = user.unwrap_or_default();
         Ok(client
             .connect(Login { protocol: "OpenWire", client_id, user, token: Some(id.connection) }, context))
     }

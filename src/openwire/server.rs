@@ -23,6 +23,16 @@ pub(crate) struct Reply {
     /// A producer with a window, and the bytes that it may send again.
     pub window: Option<(Id, usize)>,
     pub closes: bool,
+    /// True if the error is a refused login.
+    is_denied: bool,
+}
+
+impl Reply {
+    /// Refuses a client without a valid login, and ends its connection.
+    pub fn deny(&mut self, error: Error) -> Result<(), Error> {
+        (self.is_denied, self.closes) = (true, true);
+        Err(error)
+    }
 }
 
 /// The state of one connection.
@@ -134,7 +144,8 @@ impl OpenWire {
     fn write_reply(&self, reply: Reply, result: Result<(), Error>, link: &mut Link) {
         let to = &mut link.output;
         let throw = |to: &mut Writer, Error { exception, text }: &Error| {
-            to.byte(true).string(Some(exception.class().as_bytes())).string(Some(text.as_bytes()));
+            let class = if reply.is_denied { "java.lang.SecurityException" } else { exception.class() };
+            to.byte(true).string(Some(class.as_bytes())).string(Some(text.as_bytes()));
         };
         match (reply.command, &result) {
             (Some(id), Ok(())) => Writer::frame(to, types::RESPONSE, |to| _ = to.zeros("ib").int(id)),

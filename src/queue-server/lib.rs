@@ -27,3 +27,4 @@ pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BY
 pub use protocol::ProtocolKind;
 pub use server::Server;
 pub use sockets::CONNECTIONS_MAX;
+pub use tabmq_queues::PortUsers;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::{Context, Wire};
-use tabmq_queues::{ConnectionId, Output};
+use tabmq_queues::{ConnectionId, Output, PortUsers};
 
 /// What a client speaks. The host says so, since only AMQP asks for a password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,6 +41,14 @@ impl Protocol {
             ProtocolKind::OpenWire => Box::<tabmq_openwire::OpenWire>::default(),
         };
         Self::Jms(Box::new(tabmq_jms::Connection::new(now, id, name, wire)))
+    }
+
+    /// Sets who may log in.
+    pub fn set_port_users(&mut self, users: PortUsers) {
+        match self {
+            Self::Amqp(amqp) => amqp.set_port_users(users),
+            Self::Jms(jms) => jms.set_port_users(users),
+        }
     }
 
     /// Takes bytes of the client.

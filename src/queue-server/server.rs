@@ -9,7 +9,7 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
-use tabmq_queues::{ConnectionId, Queues};
+use tabmq_queues::{ConnectionId, PortUsers, Queues};
 
 use crate::brokers::{Brokers, Owner, WIRE, renumbered};
 use crate::host::{Input, Options, Output, SocketId, State};
@@ -131,6 +131,12 @@ impl Server {
                 self.close_sockets();
             }
         }
+    }
+
+    /// Tells the users of the port that a client came through, after `Input::Accepted` and before the client's bytes. STOMP and
+    /// OpenWire then let only these log in. AMQP also lets in the users of the journal, but not guest with the password guest.
+    pub fn set_port_users(&mut self, socket: SocketId, users: PortUsers) {
+        self.sockets.set_port_users(socket, users);
     }
 
     /// Ends a turn: the records of all inputs since the last one share batches. Then the host polls until `Wait`.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_jms::{Broker, Context};
-use tabmq_queues::{ConnectionId, Queues};
+use tabmq_queues::{ConnectionId, PortUsers, Queues};
 
 use crate::host::{Output, SocketId, WINDOW_BYTES};
 use crate::protocol::{Block, Protocol, ProtocolKind};
@@ -36,6 +36,7 @@ struct Waiting {
     id: SocketId,
     name: String,
     kind: ProtocolKind,
+    users: Option<PortUsers>,
     received: Vec<Bytes>,
 }
 
@@ -65,16 +66,29 @@ impl Sockets {
         let has_room = self.connections.len() < CONNECTIONS_MAX;
         if has_room {
             self.connections.insert(id, connection);
-            self.waiting.insert(connection, Waiting { id, name, kind, received: Vec::new() });
+            self.waiting.insert(connection, Waiting { id, name, kind, users: None, received: Vec::new() });
         }
         has_room
+    }
+
+    /// Sets who may log in on a socket.
+    pub fn set_port_users(&mut self, id: SocketId, users: PortUsers) {
+        let Some(connection) = self.connections.get(&id) else { return };
+        if let Some(waiting) = self.waiting.get_mut(connection) {
+            waiting.users = Some(users);
+        } else if let Some(socket) = self.open.get_mut(connection) {
+            socket.protocol.set_port_users(users);
+        }
     }
 
     /// Begins to serve the oldest waiting socket. Returns it with the bytes that it has received.
     pub fn start(&mut self, now: Instant) -> Option<(SocketId, Vec<Bytes>)> {
         let connection = *self.waiting.keys().next()?;
-        let Waiting { id, name, kind, received } = self.waiting.remove(&connection)?;
-        let protocol = Protocol::new(now, connection, name, kind);
+        let Waiting { id, name, kind, users, received } = self.waiting.remove(&connection)?;
+        let mut protocol = Protocol::new(now, connection, name, kind);
+        if let Some(users) = users {
+            protocol.set_port_users(users);
+        }
         let socket = Socket {
             id,
             protocol,

@@ -12,7 +12,7 @@ use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 use tabmq_client::{CallId, ClientInput, ConnId, NetOutput};
 use tabmq_management::Request;
-use tabmq_queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
+use tabmq_queue_server::{Input, Options, Output, PortUsers, ProtocolKind, Server, SocketId};
 
 pub use sink::Sink;
 
@@ -77,6 +77,13 @@ impl QueueServer {
             _ => ProtocolKind::Amqp,
         };
         self.take(now, Input::Accepted(SocketId(socket), name, kind));
+    }
+
+    /// The users of the port that a client came through, before its bytes.
+    #[wasm_bindgen(js_name = setPortUsers)]
+    pub fn set_port_users(&mut self, socket: u32, names: Vec<String>, passwords: Vec<String>) {
+        let users = PortUsers::new(names.into_iter().zip(passwords).collect());
+        self.server.set_port_users(SocketId(socket), users);
     }
 
     /// Bytes of a client.

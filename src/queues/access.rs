@@ -40,6 +40,31 @@ impl User {
     }
 }
 
+/// The users that a host has given to one of its ports. They have all rights, and are not in the journal.
+#[derive(Clone, Default)]
+pub struct PortUsers(Vec<(String, String)>);
+
+impl PortUsers {
+    /// Users with these names and passwords.
+    pub fn new(passwords: Vec<(String, String)>) -> Self {
+        Self(passwords)
+    }
+
+    /// `None` if there is no such user; otherwise whether this is the user's password.
+    pub fn check(&self, user: &str, password: &[u8]) -> Option<bool> {
+        let (_, own) = self.0.iter().find(|(name, _)| name == user)?;
+        // As hashes, so that the time tells nothing of the password.
+        Some(Hashing::Sha256.hash(&[], own.as_bytes()) == Hashing::Sha256.hash(&[], password))
+    }
+}
+
+/// Without the passwords.
+impl std::fmt::Debug for PortUsers {
+    fn fmt(&self, to: &mut std::fmt::Formatter) -> std::fmt::Result {
+        to.write_str("PortUsers")
+    }
+}
+
 impl Hashing {
     fn hash(self, salt: &[u8], password: &[u8]) -> Vec<u8> {
         let salted = [salt, password].concat();

@@ -37,7 +37,7 @@ mod value;
 mod vhost;
 mod view;
 
-pub use access::{Permission, User};
+pub use access::{Permission, PortUsers, User};
 pub use error::{Error, ErrorKind};
 pub use event::{DeathReason, DropReason, Event};
 pub use ids::*;

@@ -7,6 +7,9 @@ use tabmq_effects::Turn;
 use super::cleaning::is_worth;
 use super::replicas::{Chore, Replicas};
 
+/// Settings made for Kafka ask for more, which a broker's memory should not have to give.
+const KEYS_BYTES_MAX: i64 = 64 << 20;
+
 /// Begins the most urgent cleaning, unless one is under way.
 pub(super) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     replicas.chores.set(Chore::Clean, turn.now + replicas.config.log_cleaner_backoff());
@@ -23,7 +26,7 @@ pub(super) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
         })
         .max_by_key(|(permille, id, _)| (*permille, *id));
     let Some((_, log, dirt)) = dirtiest else { return };
-    let budget = replicas.config.log_cleaner_dedupe_buffer_size().unsigned_abs() as usize;
+    let budget = replicas.config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize;
     let Some(partition) = replicas.partitions.get_mut(&log) else { return };
     partition.cleaning.begin(turn.now, &mut partition.log, partition.high_watermark, budget, dirt);
     partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx);

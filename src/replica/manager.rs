@@ -110,6 +110,11 @@ impl ReplicaManager {
         self.replicas.storage_full = full;
     }
 
+    /// Sets the message with which records are refused while the storage is full.
+    pub fn set_storage_full_message(&mut self, message: String) {
+        self.replicas.storage_full_message = Some(message);
+    }
+
     /// This broker's configs changed.
     pub fn set_config(&mut self, config: &BrokerConfig) {
         self.replicas.config = config.clone();

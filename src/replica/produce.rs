@@ -158,7 +158,8 @@ pub(super) fn append(
     }
     let partition = replicas.partitions.get_mut(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
     if replicas.storage_full && partition.gives_way() {
-        return Err(ErrorCode::KafkaStorageError.into());
+        let message = replicas.storage_full_message.clone();
+        return Err(Refusal { message, ..ErrorCode::KafkaStorageError.into() });
     }
     let info = partition.append_as_leader(turn.now, records, acks_all).map_err(refusal)?;
     if let Some(base) = info.rolled {

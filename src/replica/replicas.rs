@@ -109,6 +109,8 @@ pub(super) struct Replicas {
     pub(super) suspended: bool,
     /// The storage refuses clients' records because it is full.
     pub(super) storage_full: bool,
+    /// The message with which a full storage refuses records.
+    pub(super) storage_full_message: Option<String>,
     /// Set when other brokers must take over this broker's leaderships.
     pub(super) steps_aside: bool,
 }
@@ -131,6 +133,7 @@ impl Replicas {
             markers_written: Vec::new(),
             suspended: false,
             storage_full: false,
+            storage_full_message: None,
             steps_aside: false,
         }
     }

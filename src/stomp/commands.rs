@@ -73,6 +73,8 @@ impl Stomp {
             heartbeats.split_once(',').and_then(|(sends, wants)| interval(sends).zip(interval(wants)));
         let (sends, wants) =
             intervals.ok_or_else(|| Error::new(format!("Invalid heart-beat header:{heartbeats}")))?;
+        let passcode = frame.text("passcode").unwrap_or_default();
+        client.authenticate(frame.text("login").as_deref(), passcode.as_bytes())?;
         let given_id = frame.text("client-id").filter(|id| !id.is_empty());
         let client_id = given_id.unwrap_or_else(|| context.queues.new_jms_id());
         let login = Login {

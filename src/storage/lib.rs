@@ -1,14 +1,16 @@
 //! The interface of a broker's storage. The core only describes operations (`log::io`), and a host executes them in a
-//! `Storage`: in memory (`memory`), in memory with faults (`sim::storage`), or in IndexedDB (`web::indexed_db`). A new
-//! storage needs no change of the core, but has to pass `conformance`.
+//! `Storage`: in memory (`memory`, `bounded`), in memory with faults (`sim::storage`), in files (`folder`), or in IndexedDB
+//! (`web::indexed_db`). A new storage needs no change of the core, but has to pass `conformance`.
 
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+pub mod bounded;
 mod bundle;
 pub mod change;
 pub mod conformance;
 pub mod database;
+pub mod folder;
 pub mod journal;
 pub mod memory;
 pub mod scheduler;

@@ -1,5 +1,7 @@
 //! A storage in memory. It starts empty, and its contents are lost with it.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 
 use super::change::{Change, NONE};
@@ -62,6 +64,17 @@ impl MemoryStorage {
     pub(crate) fn below(&self, log: LogId, end: Offset) -> Option<Chunk> {
         let chunks = &self.logs.get(&log)?.chunks;
         chunks[..count_below(chunks, end)].last().cloned()
+    }
+
+    /// The chunks with a base in a range.
+    pub(crate) fn within(&self, log: LogId, bases: &Range<Offset>) -> &[Chunk] {
+        let Some(StoredLog { chunks, .. }) = self.logs.get(&log) else { return &[] };
+        chunks.get(count_below(chunks, bases.start)..count_below(chunks, bases.end)).unwrap_or_default()
+    }
+
+    pub(crate) fn has_row(&self, log: LogId, base: Offset) -> bool {
+        let row = self.logs.get(&log).and_then(|log| log.rows.get(count_below(&log.rows, base)));
+        row.is_some_and(|row| row.base == base)
     }
 
     pub(crate) fn has_log(&self, log: LogId) -> bool {

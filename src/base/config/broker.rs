@@ -176,6 +176,11 @@ impl BrokerConfig {
         config
     }
 
+    /// True if there is a broker config of this name.
+    pub fn has(name: &str) -> bool {
+        row(name).is_some()
+    }
+
     /// Sets a static config by Kafka's name, before the broker starts.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         let row = row(name).ok_or_else(|| ConfigError::Unknown { scope: "", name: name.to_owned() })?;

@@ -140,8 +140,8 @@ pub(super) const BROKER: &[Row] = &[
     Row::new("log.cleaner.backoff.ms", long_from(1), "15000",
         "The time between two checks for logs to compact, in ms.").lab("2000").dynamic(),
     // Kafka: 128 MiB, for a table of hashes of the keys. This one holds the keys themselves.
-    Row::new("log.cleaner.dedupe.buffer.size", Kind::Long { min: 65_536, max: 67_108_864 }, "8388608",
-        "Maximum memory for the keys of one compaction, in bytes.").dynamic(),
+    Row::new("log.cleaner.dedupe.buffer.size", long_from(65_536), "8388608",
+        "Maximum memory for the keys of one compaction, in bytes. At most 64 MiB are used.").dynamic(),
     Row::new("log.cleaner.delete.retention.ms", long_from(0), DAY_MS,
         "The default of a topic's delete.retention.ms.").dynamic(),
     Row::new("log.cleaner.enable", Kind::Bool, "true",

@@ -8,7 +8,7 @@ use crate::time::Duration;
 use crate::types::Compression;
 
 /// The largest batch whatever `max.message.bytes` says, in bytes: several copies of it are in memory at the same time.
-pub const BATCH_BYTES_MAX: usize = 100 * 1024 * 1024;
+pub const BATCH_BYTES_MAX: usize = 101 * 1024 * 1024;
 
 /// The values that the broker's code reads, with their types.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -70,7 +70,7 @@ pub(super) const TOPIC: &[Row] = &[
         "Maximum size of a batch after decompression; it has no effect here, where a fixed limit protects the \
          tab's memory.").from(&[("max.decompressed.message.bytes", 1)]),
     Row::new("max.message.bytes", int_from(0), "1048588",
-        "Maximum size of a batch, in bytes; no batch may have more than 100 MiB.").from(&[("message.max.bytes", 1)]),
+        "Maximum size of a batch, in bytes; no batch may have more than 101 MiB.").from(&[("message.max.bytes", 1)]),
     Row::new("message.timestamp.after.max.ms", long_from(0), "3600000",
         "How far a record's timestamp may be ahead of the broker's clock, in ms.")
         .from(&[("log.message.timestamp.after.max.ms", 1)]),

@@ -123,6 +123,11 @@ impl Producer {
                     if error == ErrorCode::UnknownTopicOrPartition {
                         self.net.is_missing(&place.0);
                     }
+                    if error == ErrorCode::KafkaStorageError
+                        && let Some(front) = self.queues.get_mut(&place).and_then(|q| q.batches.front_mut())
+                    {
+                        front.storage_fault = answer.error_message.as_ref().map(|it| it.as_str().to_owned());
+                    }
                     self.net.refresh(now);
                     self.retry(now, &place, Attempt::Failed(error));
                 }
@@ -275,7 +280,10 @@ impl Producer {
                 self.reset |= batch.producer.is_some();
                 batch.unknown |= in_flight;
                 let error = match batch.last_error.or(self.net.partition_error(&place.0, place.1)) {
-                    Some(error) => ClientError::protocol(error, None),
+                    Some(error) => {
+                        let is_storage = error == ErrorCode::KafkaStorageError;
+                        ClientError::protocol(error, batch.storage_fault.as_deref().filter(|_| is_storage))
+                    }
                     None if batch.unknown => ClientError::of(
                         FailureKind::Timeout,
                         coded!("unacked", "Not acked in time; it may be in the log."),

@@ -187,6 +187,8 @@ struct Batch {
     /// True if brokers no longer accept its sequence number.
     refused: bool,
     last_error: Option<ErrorCode>,
+    /// The broker's words for its last KAFKA_STORAGE_ERROR: the code does not say what is full or broken.
+    storage_fault: Option<String>,
 }
 
 #[derive(Debug, Clone, Default)]

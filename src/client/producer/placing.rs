@@ -195,6 +195,7 @@ impl Producer {
                 unknown: false,
                 refused: false,
                 last_error: None,
+                storage_fault: None,
             });
         }
         let Some(batch) = queue.batches.back_mut() else { return };

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::Instant;
 use tabmq_queues::jms::{Address, CLIENT_ID, VHOST};
-use tabmq_queues::{ConnectionId, Name, Output, Queues, SessionId, Table, Value};
+use tabmq_queues::{ConnectionId, Name, Output, PortUsers, Queues, SessionId, Table, Value};
 
 use crate::broker::control;
 use crate::limits::NAME_BYTES_MAX;
@@ -41,7 +41,7 @@ pub struct Context<'a> {
     pub queues: &'a mut Queues,
 }
 
-/// Who a client is. Any user is let in, as by ActiveMQ's default.
+/// Who a client is.
 #[derive(Debug, Clone, Default)]
 pub struct Login {
     /// As the management API lists it.
@@ -94,6 +94,8 @@ pub struct Client {
     /// `None` until the login, and after `close`.
     client_id: Option<Name>,
     has_logged_in: bool,
+    /// Those of its port, until one of them has given the right password.
+    pub(crate) port_users: Option<PortUsers>,
     consumers: SortedMap<ConsumerNumber, Consumer>,
     last_consumer: ConsumerNumber,
     last_sequence: u64,
@@ -113,6 +115,7 @@ impl Client {
             name,
             client_id: None,
             has_logged_in: false,
+            port_users: None,
             consumers: SortedMap::new(),
             last_consumer: 0,
             last_sequence: 0,
@@ -122,6 +125,22 @@ impl Client {
             answers: Answers::default(),
             events: VecDeque::new(),
         }
+    }
+
+    /// Checks a password, before `connect`. If the port has no users, anybody is let in, as by ActiveMQ's default.
+    pub fn authenticate(&mut self, user: Option<&str>, password: &[u8]) -> Result<(), Error> {
+        let is_known = |users: &PortUsers| user.and_then(|user| users.check(user, password)) == Some(true);
+        if !self.port_users.as_ref().is_none_or(is_known) {
+            let user: String = user.unwrap_or("null").chars().take(NAME_BYTES_MAX).collect();
+            return Err(Error::new(format!("User name [{user}] or password is invalid.")));
+        }
+        self.port_users = None;
+        Ok(())
+    }
+
+    /// True while the port waits for the password of one of its users.
+    pub fn lacks_password(&self) -> bool {
+        self.port_users.is_some()
     }
 
     /// Logs in, once.

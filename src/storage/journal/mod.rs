@@ -11,7 +11,7 @@
 //!
 //! A *round* moves all logs that are unmoved when it begins, some in each step. Its last step deletes the earlier entries.
 
-mod entry;
+pub(crate) mod entry;
 mod merging;
 mod reading;
 

@@ -9,6 +9,7 @@ use std::pin::Pin;
 use wasm_bindgen_futures::spawn_local;
 
 use tabmq_base::coded;
+use tabmq_base::coded::Coded;
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::types::{PartitionIndex, TopicName};
 use tabmq_broker::Input;
@@ -212,8 +213,12 @@ impl Inner {
         let full = self.store.is_full();
         if !self.fenced.get() && self.io.told_full.replace(full) != full {
             let event = if full { ClusterEvent::StorageFull } else { ClusterEvent::StorageHasRoom };
-            self.page.push_event(clock::now(), event, None);
+            let why = self.store.why_full().filter(|_| full);
+            self.page.push_event(clock::now(), event, why.as_deref().map(Coded::other));
             self.schedule_events();
+            if let Some(why) = why {
+                self.broker.borrow_mut().set_storage_full_message(why);
+            }
             self.give(Input::StorageFull(full));
             if full {
                 self.look_for_room_soon();

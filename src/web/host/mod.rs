@@ -4,6 +4,8 @@
 
 mod clients;
 mod config;
+mod config_names;
+mod faults;
 mod io;
 mod page;
 mod sleep;
@@ -26,7 +28,7 @@ use tabmq_base::types::BrokerId;
 use tabmq_broker::{Broker, Conn, Input, Output};
 use tabmq_effects::Lane;
 
-use super::args::{FromJs, field};
+use super::args::FromJs;
 use super::clock;
 use super::indexed_db::Reserve;
 use super::timer::Timer;
@@ -91,10 +93,10 @@ impl BrokerHost {
     ) -> Result<BrokerHost, JsValue> {
         report_panics(post.clone());
         let broker_config = BrokerConfig::from_js(&config)?;
-        let database: Option<String> = field(&config, "database")?;
-        let opened = Store::open(database.as_deref(), field(&config, "ownerEpoch")?, reserve).await;
+        let opened = Store::of_config(&config, reserve).await;
         let (store, opened) = opened.map_err(|reason| crate::client::coded_error(&reason))?;
-        let broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
+        let mut broker = Broker::new(broker_config, opened, clock::seed(), clock::now());
+        broker.set_fault_source(faults::SOURCE);
         let inner = Rc::new_cyclic(|this| Inner {
             broker: RefCell::new(broker),
             store,
@@ -172,6 +174,14 @@ impl BrokerHost {
     pub fn advertise(&self, ports: &JsValue) -> Result<(), JsValue> {
         let ports: Vec<(i32, u16)> = FromJs::from_js(ports)?;
         self.inner.give(Input::Ports(ports.into_iter().map(|(id, port)| (BrokerId(id), port)).collect()));
+        Ok(())
+    }
+
+    /// Sets the advertised host of each broker that has one: a list of `[id, host]`.
+    #[wasm_bindgen(js_name = advertiseHosts)]
+    pub fn advertise_hosts(&self, hosts: &JsValue) -> Result<(), JsValue> {
+        let hosts: Vec<(i32, String)> = FromJs::from_js(hosts)?;
+        self.inner.give(Input::Hosts(hosts.into_iter().map(|(id, host)| (BrokerId(id), host)).collect()));
         Ok(())
     }
 

@@ -1,4 +1,6 @@
-//! A broker's storage: its database, or this worker's memory.
+//! A broker's storage: its database, its folder, or this worker's memory.
+
+mod files;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -11,39 +13,49 @@ use tabmq_base::coded;
 use tabmq_base::coded::Coded;
 use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
-use tabmq_storage::memory::MemoryStorage;
+use tabmq_storage::bounded::BoundedMemory;
+use tabmq_storage::folder::Folder;
 use tabmq_storage::{Inventory, Storage, open_logs};
 
+use crate::args::field;
 use crate::clock;
 use crate::indexed_db::{IndexedDb, Reserve};
+use files::BrokerFiles;
+
+/// The default of `memoryBytes`. A wasm has 4 GiB, of which requests and the broker's state need a part.
+const MEMORY_BYTES: f64 = 3.0 * 1024.0 * 1024.0 * 1024.0;
 
 thread_local! {
     /// What brokers without a database store. It outlives them, as a disk does: the next broker of this worker opens it.
-    static MEMORY: Rc<RefCell<MemoryStorage>> = Rc::default();
+    static MEMORY: Rc<RefCell<BoundedMemory>> = Rc::default();
 }
 
 pub enum Store {
-    Memory(Rc<RefCell<MemoryStorage>>),
+    Memory(Rc<RefCell<BoundedMemory>>),
+    Folder(Box<RefCell<Folder>>),
     IndexedDb(Box<IndexedDb>),
 }
 
 impl Store {
-    pub async fn open(
-        database: Option<&str>,
-        owner_epoch: Option<f64>,
-        reserve: Option<Reserve>,
-    ) -> Result<(Store, Opened), Coded> {
-        let store = match database {
-            None => Store::Memory(MEMORY.with(Rc::clone)),
-            Some(name) => {
-                let db = match owner_epoch {
-                    Some(epoch) => IndexedDb::open_as_owner(name, epoch, reserve).await,
-                    None => IndexedDb::open(name).await,
-                };
-                Store::IndexedDb(Box::new(db.map_err(|error| {
-                    coded!("storageNotOpened", "storage can't be opened").because(error.coded())
-                })?))
-            }
+    /// Opens the `database` or the `files` of a broker's config, or else the memory, up to `memoryBytes`.
+    pub async fn of_config(config: &JsValue, reserve: Option<Reserve>) -> Result<(Store, Opened), Coded> {
+        let not_opened =
+            |error: IoError| coded!("storageNotOpened", "storage can't be opened").because(error.coded());
+        let number = |name| field::<f64>(config, name).ok();
+        let files = Reflect::get(config, &"files".into()).unwrap_or_default();
+        let store = if let Ok(name) = field::<String>(config, "database") {
+            let db = match number("ownerEpoch") {
+                Some(epoch) => IndexedDb::open_as_owner(&name, epoch, reserve).await,
+                None => IndexedDb::open(&name).await,
+            };
+            Store::IndexedDb(Box::new(db.map_err(not_opened)?))
+        } else if files.is_object() {
+            let folder = Folder::open(Box::new(files.unchecked_into::<BrokerFiles>()));
+            Store::Folder(Box::new(folder.map_err(not_opened)?.into()))
+        } else {
+            let memory = MEMORY.with(Rc::clone);
+            memory.borrow_mut().bytes_max = number("memoryBytes").unwrap_or(MEMORY_BYTES) as u64;
+            Store::Memory(memory)
         };
         let opened = open_logs(&store, clock::now()).await;
         Ok((
@@ -60,16 +72,41 @@ impl Store {
     }
 
     pub fn is_full(&self) -> bool {
-        matches!(self, Store::IndexedDb(db) if db.is_full())
+        match self {
+            Store::Memory(memory) => memory.borrow().is_full(),
+            Store::Folder(folder) => folder.borrow().is_full(),
+            Store::IndexedDb(db) => db.is_full(),
+        }
+    }
+
+    /// What is full, and the remedy. `None` for a browser's quota, for which the page has its own words.
+    pub fn why_full(&self) -> Option<String> {
+        match self {
+            Store::Memory(memory) => Some(format!(
+                "The broker's memory is full: it keeps at most {} MiB of records (memoryBytes). Delete topics or records, or store them on the disk (dataDir in Node).",
+                memory.borrow().bytes_max >> 20
+            )),
+            Store::Folder(_) => Some(
+                "The disk of the broker's data folder is full. Delete topics, records or other files."
+                    .to_owned(),
+            ),
+            Store::IndexedDb(_) => None,
+        }
     }
 
     pub fn expects_room(&self) -> bool {
-        matches!(self, Store::IndexedDb(db) if db.expects_room())
+        match self {
+            Store::IndexedDb(db) => db.expects_room(),
+            // Looking costs next to nothing.
+            _ => self.is_full(),
+        }
     }
 
     pub async fn look_for_room(&self) {
-        if let Store::IndexedDb(db) = self {
-            db.look_for_room().await;
+        match self {
+            Store::Memory(memory) => memory.borrow_mut().look_for_room(),
+            Store::Folder(folder) => folder.borrow_mut().look_for_room(),
+            Store::IndexedDb(db) => db.look_for_room().await,
         }
     }
 
@@ -82,6 +119,7 @@ impl Storage for Store {
     async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
         match self {
             Store::Memory(memory) => memory.execute(ops).await,
+            Store::Folder(folder) => folder.borrow_mut().execute(ops),
             Store::IndexedDb(db) => db.execute(ops).await,
         }
     }
@@ -89,6 +127,7 @@ impl Storage for Store {
     async fn inventory(&self) -> Result<Inventory, IoError> {
         match self {
             Store::Memory(memory) => memory.inventory().await,
+            Store::Folder(folder) => folder.inventory().await,
             Store::IndexedDb(db) => db.inventory().await,
         }
     }

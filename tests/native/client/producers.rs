@@ -138,7 +138,7 @@ fn a_send_fails_with_the_brokers_error_by_its_deadline() {
     let large = record("a", &"x".repeat(3_000_000));
     let answer = rig.answer(&producer, send(vec![large]), ms(3000));
     assert_eq!(protocol_error(answer), ErrorCode::MessageTooLarge);
-    let larger = record("a", &"x".repeat(100 << 20));
+    let larger = record("a", &"x".repeat(101 << 20));
     let answer = rig.answer(&producer, send(vec![larger]), ms(3000));
     assert_eq!(protocol_error(answer), ErrorCode::MessageTooLarge);
     // The producer still works.

@@ -179,7 +179,7 @@ fn a_batch_that_its_topic_allows_is_replicated_and_read_after_a_failover() {
 }
 
 #[test]
-fn no_batch_has_more_than_100_mib() {
+fn no_batch_has_more_than_101_mib() {
     let mut configs = support::configs(1);
     configs[0].set("message.max.bytes", "2147483647").unwrap();
     configs[0].set("socket.request.max.bytes", "2147483647").unwrap();
@@ -189,8 +189,8 @@ fn no_batch_has_more_than_100_mib() {
     let sized = |bytes: usize| batch(Compression::None, None, &[bytes - 74]);
     let too_large = refused(
         MessageTooLarge,
-        "The record batch has 104857601 bytes; the limit for any batch is 104857600.",
+        "The record batch has 105906177 bytes; the limit for any batch is 105906176.",
     );
-    assert_eq!(produce_one(&mut bench, "t", sized(100 * MIB + 1)), too_large);
-    assert_eq!(produce_one(&mut bench, "t", sized(100 * MIB)), Ok(()));
+    assert_eq!(produce_one(&mut bench, "t", sized(101 * MIB + 1)), too_large);
+    assert_eq!(produce_one(&mut bench, "t", sized(101 * MIB)), Ok(()));
 }

@@ -1,0 +1,46 @@
+//! What a folder needs of a file system.
+
+use tabmq_log::io::IoError;
+
+/// A file of a broker's folder. The host gives it its name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FileId(pub u32);
+
+impl FileId {
+    /// The index.
+    pub const INDEX: FileId = FileId(0);
+    /// An index that is being written, and then replaces the other.
+    pub const NEXT_INDEX: FileId = FileId(1);
+    /// The space that is set aside (`space`).
+    pub const RESERVE: FileId = FileId(2);
+    /// This file and all above it have chunks.
+    pub const FIRST_DATA: FileId = FileId(3);
+}
+
+/// The files of one folder. A full disk is `IoError::QuotaExceeded`. What a call has done outlives the process; it
+/// outlives a power cut only after `sync`.
+pub trait Files {
+    /// Each file with its size in bytes.
+    fn list(&mut self) -> Result<Vec<(FileId, u64)>, IoError>;
+
+    /// Fills `into` with the bytes from position `at`. What the file lacks stays as it is, also if there is no file.
+    fn read(&mut self, file: FileId, at: u64, into: &mut [u8]) -> Result<(), IoError>;
+
+    /// Writes at a position, and creates the file if needed. After an error, a part may be written.
+    fn write(&mut self, file: FileId, at: u64, bytes: &[u8]) -> Result<(), IoError>;
+
+    /// Shortens a file to `size` bytes.
+    fn truncate(&mut self, file: FileId, size: u64) -> Result<(), IoError>;
+
+    /// Deletes a file, if it exists.
+    fn remove(&mut self, file: FileId) -> Result<(), IoError>;
+
+    /// Replaces `to` by `from` in one step.
+    fn rename(&mut self, from: FileId, to: FileId) -> Result<(), IoError>;
+
+    /// Waits until the contents of a file, and the names of all files, are on the disk.
+    fn sync(&mut self, file: FileId) -> Result<(), IoError>;
+
+    /// The bytes that the disk has free, as far as it tells.
+    fn free_bytes(&mut self) -> u64;
+}

@@ -1,0 +1,179 @@
+//! The index says what a folder contains: the extents and segment rows of each log, and the small values. Its file is a
+//! series of entries, each of which commits one operation:
+//!
+//! ```text
+//! 4   size of the body
+//! 4   CRC-32C of the body
+//! 4   CRC-32C of both
+//!     the body. Either:
+//!       1   0
+//!           changes of logs, as in `journal/entry.rs`, with extents for chunks
+//!     or:
+//!       1   1
+//!       4   size of the key
+//!           the key and then the small value
+//! ```
+//!
+//! Numbers are big-endian. The version of the cluster's folder guards the format. A broken entry at the end is a torn
+//! write, and is dropped. One before a whole entry is damage: the index does not open, and nothing is changed.
+
+use bytes::{Buf, BufMut, Bytes};
+
+use super::files::{FileId, Files};
+use crate::SyncStorage;
+use crate::change::Change;
+use crate::journal::entry;
+use crate::memory::MemoryStorage;
+use tabmq_log::io::{IoError, IoOp};
+use tabmq_protocol::checksum::crc32c;
+
+const HEAD_BYTES: usize = 12;
+const CHANGES: u8 = 0;
+const SMALL_VALUE: u8 = 1;
+/// The file is written anew when it has this many bytes more than twice its contents.
+const SLACK_BYTES: u64 = if cfg!(test) { 512 } else { 1024 * 1024 };
+
+#[derive(Default)]
+pub struct Index {
+    pub contents: MemoryStorage,
+    size: u64,
+    compact_at: u64,
+}
+
+impl Index {
+    /// The index of an empty folder.
+    pub fn create(files: &mut dyn Files) -> Result<Index, IoError> {
+        let mut index = Index::default();
+        index.compact(files)?;
+        Ok(index)
+    }
+
+    /// Reads a file of `size` bytes.
+    pub fn open(files: &mut dyn Files, size: u64) -> Result<Index, IoError> {
+        let (mut index, mut bytes) = (Index::default(), vec![0; size as usize]);
+        files.read(FileId::INDEX, 0, &mut bytes)?;
+        let mut at = 0;
+        while let Some(body) = body_of(&bytes[at..]) {
+            index.apply(body);
+            at += HEAD_BYTES + body.len();
+        }
+        // The first entry came by a rename, and so is never torn.
+        if at == 0 || (at..bytes.len()).any(|later| body_of(&bytes[later..]).is_some()) {
+            return Err(IoError::Other(format!(
+                "its index is damaged at byte {at}; the files stay as they are"
+            )));
+        }
+        if at < bytes.len() {
+            files.truncate(FileId::INDEX, at as u64)?;
+        }
+        index.size = at as u64;
+        index.compact_at = 2 * index.contents.size_bytes() as u64 + SLACK_BYTES;
+        Ok(index)
+    }
+
+    pub fn commit(&mut self, files: &mut dyn Files, changes: &[Change]) -> Result<(), IoError> {
+        let mut entry = Vec::new();
+        put_changes(&mut entry, changes);
+        self.add(files, &entry)
+    }
+
+    pub fn commit_small_value(
+        &mut self,
+        files: &mut dyn Files,
+        key: &str,
+        value: &[u8],
+    ) -> Result<(), IoError> {
+        let mut entry = Vec::new();
+        put_small_value(&mut entry, key, value);
+        self.add(files, &entry)
+    }
+
+    /// Writes the file anew if most of it is outdated. After a failure the old one goes on.
+    pub fn tidy(&mut self, files: &mut dyn Files) {
+        if self.size > self.compact_at && self.compact(files).is_err() {
+            let _ = files.remove(FileId::NEXT_INDEX);
+            self.compact_at = self.size + SLACK_BYTES;
+        }
+    }
+
+    fn add(&mut self, files: &mut dyn Files, entry: &[u8]) -> Result<(), IoError> {
+        if let Err(error) = files.write(FileId::INDEX, self.size, entry) {
+            // If the part stays, the next entry overwrites it.
+            let _ = files.truncate(FileId::INDEX, self.size);
+            return Err(error);
+        }
+        self.size += entry.len() as u64;
+        self.apply(&entry[HEAD_BYTES..]);
+        Ok(())
+    }
+
+    /// Copies what it keeps, so that no entry stays in memory.
+    fn apply(&mut self, mut body: &[u8]) {
+        if body.get_u8() == SMALL_VALUE {
+            let key_bytes = body.get_u32() as usize;
+            let (key, value) = body.split_at(key_bytes);
+            let (key, value) = (String::from_utf8_lossy(key).into_owned(), Bytes::copy_from_slice(value));
+            self.contents.execute(IoOp::WriteMeta { key, value, flush: false });
+            return;
+        }
+        for mut change in entry::decode(&Bytes::copy_from_slice(body)) {
+            for chunk in &mut change.chunks {
+                chunk.bytes = Bytes::copy_from_slice(&chunk.bytes);
+            }
+            for row in &mut change.rows {
+                row.bytes = Bytes::copy_from_slice(&row.bytes);
+            }
+            self.contents.apply(change);
+        }
+    }
+
+    fn compact(&mut self, files: &mut dyn Files) -> Result<(), IoError> {
+        let mut bytes = Vec::new();
+        for log in self.contents.log_ids() {
+            put_changes(&mut bytes, &[self.contents.contents(log)]);
+        }
+        for (key, value) in &self.contents.inventory().meta {
+            put_small_value(&mut bytes, key, value);
+        }
+        // So that there is a first entry, and that a cut end costs nothing of the contents.
+        put_changes(&mut bytes, &[]);
+        put_changes(&mut bytes, &[]);
+        files.remove(FileId::NEXT_INDEX)?;
+        files.write(FileId::NEXT_INDEX, 0, &bytes)?;
+        files.sync(FileId::NEXT_INDEX)?;
+        files.rename(FileId::NEXT_INDEX, FileId::INDEX)?;
+        self.size = bytes.len() as u64;
+        self.compact_at = 2 * self.size + SLACK_BYTES;
+        Ok(())
+    }
+}
+
+fn put_changes(to: &mut Vec<u8>, changes: &[Change]) {
+    put_entry(to, &[&[CHANGES], &entry::encode(changes)]);
+}
+
+fn put_small_value(to: &mut Vec<u8>, key: &str, value: &[u8]) {
+    put_entry(to, &[&[SMALL_VALUE], &(key.len() as u32).to_be_bytes(), key.as_bytes(), value]);
+}
+
+fn put_entry(to: &mut Vec<u8>, parts: &[&[u8]]) {
+    let start = to.len();
+    to.put_slice(&[0; HEAD_BYTES]);
+    for part in parts {
+        to.put_slice(part);
+    }
+    let (head, body) = to[start..].split_at_mut(HEAD_BYTES);
+    let mut sums = &mut head[..8];
+    sums.put_u32(body.len() as u32);
+    sums.put_u32(crc32c(body));
+    let sum = crc32c(&head[..8]);
+    head[8..].copy_from_slice(&sum.to_be_bytes());
+}
+
+/// The body of the entry with which `bytes` begin, if it is whole.
+fn body_of(bytes: &[u8]) -> Option<&[u8]> {
+    let (mut head, rest) = bytes.split_at_checked(HEAD_BYTES)?;
+    let (size, sum) = (head.get_u32() as usize, head.get_u32());
+    let is_head = size > 0 && head.get_u32() == crc32c(&bytes[..8]);
+    rest.get(..size).filter(|body| is_head && crc32c(body) == sum)
+}

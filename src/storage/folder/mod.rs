@@ -1,0 +1,386 @@
+//! A storage in a folder of files. The host provides the files (`Files`), and makes sure that nobody else uses them.
+//!
+//! Chunks lie in data files (`extent`): one for each segment of a log, or more if it is large. An operation first adds its
+//! chunks to the ends of data files, and then one entry to the index (`index`), which commits it. So a process may end at
+//! any byte. A data file is deleted when the index no longer names it. Memory holds only the index.
+//!
+//! A power cut may leave data files shorter than the index says. Opening then cuts their logs at the last whole chunk.
+//! Nothing that was stored is deleted before what replaces it is on the disk.
+
+mod extent;
+mod files;
+mod index;
+mod reserve;
+#[cfg(test)]
+mod tests;
+
+use std::cell::RefCell;
+use std::ops::Range;
+
+use bytes::Bytes;
+
+use crate::change::{ALL, Change, size_of};
+use crate::space::{Remedy, Space};
+use crate::{Inventory, Storage, SyncStorage};
+use extent::{Extent, HEAD_BYTES};
+pub use files::{FileId, Files};
+use index::Index;
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LogId, Offset};
+use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult};
+
+/// The largest extent of several chunks. An extent is read whole, and takes some 50 bytes of memory.
+const EXTENT_BYTES_MAX: u32 = if cfg!(test) { 64 } else { 512 * 1024 };
+/// A data file of this size gets no more chunks.
+const FILE_BYTES_MAX: u32 = if cfg!(test) { 200 } else { 32 * 1024 * 1024 };
+/// The broker's last small value. It confirms all writes before it, so they must be on the disk.
+const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
+
+/// See the file's head. In a `RefCell` it is a `Storage`.
+pub struct Folder {
+    files: Box<dyn Files>,
+    index: Index,
+    /// The data files that the index names.
+    data: SortedMap<FileId, DataFile>,
+    next_file: FileId,
+    poisoned: SortedSet<LogId>,
+    space: Space,
+    /// The size of the chunks with which the disk was last found full.
+    refused_bytes: u64,
+    /// Data files that the index no longer names.
+    unused: Vec<FileId>,
+}
+
+struct DataFile {
+    log: LogId,
+    size: u32,
+    is_synced: bool,
+}
+
+/// Bytes for the end of a data file.
+struct Addition {
+    file: FileId,
+    at: u32,
+    bytes: Vec<u8>,
+}
+
+impl Folder {
+    /// Opens a folder, which may be empty, and removes what unfinished operations have left.
+    pub fn open(mut files: Box<dyn Files>) -> Result<Folder, IoError> {
+        let mut sizes = SortedMap::new();
+        for (file, size) in files.list()? {
+            sizes.insert(file, size);
+        }
+        let last = sizes.keys().next_back().copied().filter(|last| *last >= FileId::FIRST_DATA);
+        let index = match sizes.get(&FileId::INDEX) {
+            Some(size) => Index::open(&mut *files, *size)?,
+            None if last.is_none() => Index::create(&mut *files)?,
+            None => {
+                return Err(IoError::Other("its index is missing; the files stay as they are".to_owned()));
+            }
+        };
+        let reserved = sizes.get(&FileId::RESERVE).copied().unwrap_or(0);
+        let mut folder = Folder {
+            space: reserve::found(&mut *files, reserved),
+            files,
+            index,
+            data: SortedMap::new(),
+            next_file: last.map_or(FileId::FIRST_DATA, |last| FileId(last.0 + 1)),
+            poisoned: SortedSet::new(),
+            refused_bytes: 0,
+            unused: Vec::new(),
+        };
+        for log in folder.index.contents.log_ids() {
+            folder.recover(log, &sizes)?;
+        }
+        for file in sizes.keys() {
+            if *file == FileId::NEXT_INDEX || (*file >= FileId::FIRST_DATA && !folder.data.contains_key(file))
+            {
+                folder.unused.push(*file);
+            }
+        }
+        folder.remove_unused();
+        Ok(folder)
+    }
+
+    /// True while clients' records are refused.
+    pub fn is_full(&self) -> bool {
+        self.space.is_full()
+    }
+
+    /// Takes records again if the reserve fits, and there is room beside it.
+    pub fn look_for_room(&mut self) {
+        if self.is_full() {
+            self.space = reserve::restored(&mut *self.files, self.space, self.refused_bytes);
+        }
+    }
+
+    /// Executes operations in order. Those that flush share the wait for the disk.
+    pub fn execute(&mut self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
+        let (mut results, mut flushed, mut logs) = (Vec::new(), Vec::new(), SortedSet::new());
+        for (io, op) in ops {
+            let result = match &op {
+                IoOp::Read { log, from, bytes_max } => self.read(*log, *from, *bytes_max).map(IoResult::Read),
+                _ => self.write(&op).map(|()| IoResult::Done),
+            };
+            if op.flushes() && result.is_ok() {
+                flushed.push((results.len(), op.log()));
+                logs.extend(op.log());
+            }
+            results.push((io, result.unwrap_or_else(IoResult::Failed)));
+        }
+        if !flushed.is_empty()
+            && let Err(error) = self.sync(Some(&logs))
+        {
+            // It is not certain what the disk has. Each log truncates what it was not told to be stored.
+            for (at, log) in flushed {
+                results[at].1 = IoResult::Failed(error.clone());
+                self.poisoned.extend(log);
+            }
+        }
+        self.remove_unused();
+        self.index.tidy(&mut *self.files);
+        results
+    }
+
+    /// Notes the files of a log, and cuts the end that they lack.
+    fn recover(&mut self, log: LogId, sizes: &SortedMap<FileId, u64>) -> Result<(), IoError> {
+        let size_of = |file: FileId| sizes.get(&file).copied().unwrap_or(0) as u32;
+        let extents = self.index.contents.chunks(log);
+        for Extent { file, .. } in extents.iter().map(Extent::of) {
+            self.data.insert(file, DataFile { log, size: size_of(file), is_synced: false });
+            self.next_file = self.next_file.max(FileId(file.0 + 1));
+        }
+        let mut cut = None;
+        for extent in extents.iter().rev().map(Extent::of) {
+            let size = size_of(extent.file);
+            if extent.end <= size {
+                break;
+            }
+            cut = Some(extent);
+        }
+        let Some(extent) = cut else { return Ok(()) };
+        let mut whole = extent.read(&mut *self.files)?;
+        whole.retain(|placed| placed.end <= size_of(extent.file) && !placed.is_damaged);
+        let kept = extent.part(&whole);
+        // The row of a segment that begins with the first lost chunk stays: the log ends there.
+        let rows_from = kept.map_or(extent.first, |kept| kept.last).plus(1);
+        let mut change = Change::deletion(log, extent.first..ALL.end, rows_from..ALL.end);
+        change.chunks.extend(kept.map(Extent::to_chunk));
+        self.with_reserve(&mut |folder| folder.commit(std::slice::from_ref(&change)), None)
+    }
+
+    fn read(&mut self, log: LogId, from: Offset, bytes_max: usize) -> Result<Vec<Chunk>, IoError> {
+        let (mut found, mut size, mut at) = (Vec::new(), 0, from);
+        loop {
+            // The extent that has `at`, and the next.
+            let near = self.index.contents.read(log, at, 0);
+            let Some(extent) = near.first().map(Extent::of) else { return Ok(found) };
+            let chunks = extent.read(&mut *self.files)?;
+            let first = chunks.partition_point(|placed| placed.chunk.base <= from).saturating_sub(1);
+            let is_alone = chunks.len() == 1;
+            for placed in &chunks[first..] {
+                let Chunk { base, bytes } = &placed.chunk;
+                // A slice would keep the whole extent in memory.
+                let bytes = if is_alone { bytes.clone() } else { Bytes::copy_from_slice(bytes) };
+                size += bytes.len();
+                found.push(Chunk { base: *base, bytes });
+                if size >= bytes_max && found.len() >= 2 {
+                    return Ok(found);
+                }
+            }
+            let Some(next) = near.get(1) else { return Ok(found) };
+            at = next.base;
+        }
+    }
+
+    fn write(&mut self, op: &IoOp) -> Result<(), IoError> {
+        let result = match op {
+            IoOp::Append { log, .. } if self.poisoned.contains(log) => Err(IoError::Poisoned),
+            _ => self.with_reserve(&mut |folder| folder.write_once(op), Some(op)),
+        };
+        match (op.log(), &result) {
+            (Some(log), Err(_)) => drop(self.poisoned.insert(log)),
+            (Some(log), Ok(())) if matches!(op, IoOp::Truncate { .. } | IoOp::DeleteLog { .. }) => {
+                self.poisoned.remove(&log);
+            }
+            _ => {}
+        }
+        result
+    }
+
+    /// Repeats a write that the disk refuses, as long as `op` may use more of the reserve.
+    fn with_reserve(
+        &mut self,
+        write: &mut dyn FnMut(&mut Folder) -> Result<(), IoError>,
+        op: Option<&IoOp>,
+    ) -> Result<(), IoError> {
+        while op.is_none_or(|op| self.space.takes(op)) {
+            match write(self) {
+                Err(IoError::QuotaExceeded) => {}
+                result => return result,
+            }
+            match (self.space.refused(), op) {
+                (Remedy::LeaveOut, Some(IoOp::Append { chunks, .. })) => {
+                    self.refused_bytes = size_of(chunks) as u64;
+                }
+                (Remedy::LeaveOut, _) => self.refused_bytes = 0,
+                (Remedy::Release(_), _) => reserve::shrink(&mut *self.files, self.space),
+                (Remedy::Nothing, _) => break,
+            }
+        }
+        Err(IoError::QuotaExceeded)
+    }
+
+    fn write_once(&mut self, op: &IoOp) -> Result<(), IoError> {
+        if let IoOp::WriteMeta { key, value, .. } = op {
+            if key == CLEAN_SHUTDOWN_KEY {
+                self.sync(None)?;
+            }
+            return self.index.commit_small_value(&mut *self.files, key, value);
+        }
+        let (mut changes, mut additions) = (Vec::new(), Vec::new());
+        Change::each_of(op.clone(), &mut |change| changes.push(change));
+        // Only the last change of an operation has chunks.
+        let Some(change) = changes.last_mut() else { return Ok(()) };
+        let (log, replaces) = (change.log, change.deletes());
+        self.place(change, &mut additions)?;
+        let result = self.add(&additions, replaces).and_then(|()| self.commit(&changes));
+        for Addition { file, at, bytes } in additions {
+            if result.is_ok() {
+                self.data.insert(file, DataFile { log, size: at + bytes.len() as u32, is_synced: false });
+            } else {
+                // If the bytes stay, the index does not name them.
+                let _ = if at == 0 { self.files.remove(file) } else { self.files.truncate(file, at.into()) };
+            }
+        }
+        result
+    }
+
+    fn add(&mut self, additions: &[Addition], syncs: bool) -> Result<(), IoError> {
+        for Addition { file, at, bytes } in additions {
+            self.files.write(*file, (*at).into(), bytes)?;
+            if syncs {
+                self.files.sync(*file)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Turns a change of chunks into one of extents, and into the bytes that have to be written before it.
+    fn place(&mut self, change: &mut Change, additions: &mut Vec<Addition>) -> Result<(), IoError> {
+        let (log, chunks) = (change.log, std::mem::take(&mut change.chunks));
+        let mut gone = change.chunks_gone.clone();
+        if let (Some(first), Some(last)) = (chunks.first(), chunks.last()) {
+            // A chunk replaces one with its base.
+            let put = first.base..last.base.plus(1);
+            gone = if gone.is_empty() { put } else { gone.start.min(put.start)..gone.end.max(put.end) };
+        }
+        if gone.is_empty() {
+            return Ok(());
+        }
+        let mut open = self.part_within(log, gone.start, ALL.start..gone.start)?;
+        let after = self.part_within(log, gone.end, gone.end..ALL.end)?;
+        for chunk in &chunks {
+            let size = HEAD_BYTES + chunk.bytes.len() as u32;
+            // A file for each segment, so that retention frees the disk.
+            let begins_segment = self.index.contents.has_row(log, chunk.base)
+                || change.rows.iter().any(|row| row.base == chunk.base);
+            let previous = open.filter(|open| {
+                let is_last = !additions.is_empty()
+                    || self.data.get(&open.file).is_some_and(|file| file.size == open.end);
+                is_last && !begins_segment && open.end < FILE_BYTES_MAX
+            });
+            let (file, start) =
+                previous.map_or((self.next_file, 0), |previous| (previous.file, previous.end));
+            if previous.is_none() {
+                self.next_file.0 += 1;
+            }
+            let mut extent = Extent { first: chunk.base, last: chunk.base, file, start, end: start + size };
+            match previous.filter(|previous| extent.end - previous.start <= EXTENT_BYTES_MAX) {
+                Some(previous) => (extent.first, extent.start) = (previous.first, previous.start),
+                None => change.chunks.extend(open.map(Extent::to_chunk)),
+            }
+            open = Some(extent);
+            if additions.last().is_none_or(|last| last.file != file) {
+                additions.push(Addition { file, at: start, bytes: Vec::new() });
+            }
+            if let Some(Addition { bytes, .. }) = additions.last_mut() {
+                bytes.reserve(size as usize);
+                extent::put_head(bytes, chunk);
+                bytes.extend_from_slice(&chunk.bytes);
+            }
+        }
+        change.chunks.extend(open.map(Extent::to_chunk));
+        change.chunks.extend(after.map(Extent::to_chunk));
+        // A plain append deletes nothing, and its entry is shorter.
+        if self.index.contents.below(log, gone.end).is_some_and(|last| last.base >= gone.start) {
+            change.chunks_gone = gone;
+        }
+        Ok(())
+    }
+
+    /// Of the last extent that begins below `end`, the part whose chunks have a base in `bases`.
+    fn part_within(
+        &mut self,
+        log: LogId,
+        end: Offset,
+        bases: Range<Offset>,
+    ) -> Result<Option<Extent>, IoError> {
+        let extent = self.index.contents.below(log, end).as_ref().map(Extent::of);
+        let Some(extent) = extent.filter(|extent| extent.last >= bases.start) else { return Ok(None) };
+        if bases.contains(&extent.first) && bases.contains(&extent.last) {
+            return Ok(Some(extent));
+        }
+        let mut chunks = extent.read(&mut *self.files)?;
+        chunks.retain(|placed| bases.contains(&placed.chunk.base));
+        Ok(extent.part(&chunks))
+    }
+
+    /// Commits changes of one log's extents, and finds the data files that it no longer needs.
+    fn commit(&mut self, changes: &[Change]) -> Result<(), IoError> {
+        let Some(deletion) = changes.last().filter(|last| !last.chunks_gone.is_empty()) else {
+            return self.index.commit(&mut *self.files, changes);
+        };
+        let files_of = |index: &Index| -> SortedSet<FileId> {
+            index.contents.chunks(deletion.log).iter().map(|extent| Extent::of(extent).file).collect()
+        };
+        let before = files_of(&self.index);
+        self.index.commit(&mut *self.files, changes)?;
+        let after = files_of(&self.index);
+        for file in before.iter().filter(|file| !after.contains(file)) {
+            self.data.remove(file);
+            self.unused.push(*file);
+        }
+        Ok(())
+    }
+
+    /// Waits until the disk has the index and the data files of these logs, or of all.
+    fn sync(&mut self, logs: Option<&SortedSet<LogId>>) -> Result<(), IoError> {
+        for (id, file) in &mut self.data {
+            if !file.is_synced && logs.is_none_or(|logs| logs.contains(&file.log)) {
+                self.files.sync(*id)?;
+                file.is_synced = true;
+            }
+        }
+        self.files.sync(FileId::INDEX)
+    }
+
+    /// What can't be removed now is tried again after the next operation.
+    fn remove_unused(&mut self) {
+        // Or a power cut could bring back an index that names the files.
+        if !self.unused.is_empty() && self.files.sync(FileId::INDEX).is_ok() {
+            self.unused.retain(|file| self.files.remove(*file).is_err());
+        }
+    }
+}
+
+impl Storage for RefCell<Folder> {
+    async fn execute(&self, ops: Vec<(IoId, IoOp)>) -> Vec<(IoId, IoResult)> {
+        self.borrow_mut().execute(ops)
+    }
+
+    async fn inventory(&self) -> Result<Inventory, IoError> {
+        Ok(self.borrow_mut().index.contents.inventory())
+    }
+}

@@ -1,0 +1,50 @@
+//! The reserve of a folder (`space`): a file that is shortened when the disk is full.
+
+use super::files::{FileId, Files};
+use crate::space::{PARTS, Space};
+use tabmq_base::rng::Rng;
+use tabmq_log::io::IoError;
+
+pub const PART_BYTES: u64 = if cfg!(test) { 1024 } else { 1024 * 1024 };
+
+/// The state of a folder that opens with a reserve of `size` bytes. A new one sets its reserve aside.
+pub fn found(files: &mut dyn Files, size: u64) -> Space {
+    match size / PART_BYTES {
+        0 => restored(files, Space::AllSpent, 0),
+        1 => restored(files, Space::HalfSpent, 0),
+        _ => Space::Open,
+    }
+}
+
+/// Sets the whole reserve aside, if one more part and `wanted_bytes` are free beside it.
+pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space {
+    let (from, to) = (size_in(space), (PARTS as u64 + 1) * PART_BYTES);
+    // Asked first, because a write that fails takes for a moment what other brokers have released for themselves.
+    let fits = files.free_bytes() >= to - from + wanted_bytes && fill(files, from, to).is_ok();
+    let space = if fits { Space::Open } else { space };
+    shrink(files, space);
+    space
+}
+
+/// Releases what this state does not keep.
+pub fn shrink(files: &mut dyn Files, space: Space) {
+    // If it fails, so does the write that needs the space.
+    let _ = files.truncate(FileId::RESERVE, size_in(space));
+}
+
+fn size_in(space: Space) -> u64 {
+    match space {
+        Space::Open | Space::Full => PARTS as u64 * PART_BYTES,
+        Space::HalfSpent => PART_BYTES,
+        Space::AllSpent => 0,
+    }
+}
+
+/// With noise, which a file system can't compress.
+fn fill(files: &mut dyn Files, from: u64, to: u64) -> Result<(), IoError> {
+    let (mut rng, mut noise) = (Rng::new(from), vec![0; (to - from) as usize]);
+    for word in noise.chunks_exact_mut(8) {
+        word.copy_from_slice(&rng.next_u64().to_le_bytes());
+    }
+    files.write(FileId::RESERVE, from, &noise)
+}
