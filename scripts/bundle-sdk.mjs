@@ -46,8 +46,10 @@ const replacing = (texts) => ({
 /**
  * Begins the wasm's glue for Node. A client's timers must not keep the process alive: stayAlive in node/platform.js does,
  * while a call is pending. A look at `Response` or `Request` would load all of fetch, which takes 50 ms.
+ * @param {string} timers the module that has them, in quotes
  */
-const GLUE = `const setTimeout = (...timer) => globalThis.setTimeout(...timer).unref()
+const glue = (timers) => `import { setTimeout as realTimeout } from ${timers}
+const setTimeout = (...timer) => realTimeout(...timer).unref()
 const [Response, Request] = []
 `
 
@@ -67,16 +69,34 @@ const forNode = (/** @type {string} */ format) => ({
     }))
     onResolve({ filter: /^\.\/ui\.js$/ }, () => ({ path: './ui.js', external: true }))
     onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/masks.js') }))
+    // A thread's script is a text, beside which there is no file: it contains ws.
     onResolve({ filter: /^ws$/ }, ({ importer }) =>
-      importer.endsWith('node/ws.js') ? undefined : { path: './ws.cjs', external: true },
+      importer.endsWith('node/ws.js') || format === 'iife' ? undefined : { path: './ws.cjs', external: true },
     )
     onLoad({ filter: /\/(tabmq|queues)\.js$/ }, async ({ path }) =>
-      dirname(path) === out ? { contents: GLUE + (await readFile(path, 'utf8')) } : undefined,
+      dirname(path) === out ? { contents: glue(`'node:timers'`) + (await readFile(path, 'utf8')) } : undefined,
     )
     const amqp = format === 'cjs' ? './amqp.node.cjs' : './amqp.node.js'
     onResolve({ filter: /^tabmq\/amqp$/ }, () => ({ path: amqp, external: true }))
   },
 })
+
+const GLOBALS = join(sources, 'node/globals.js')
+const CONTEXT_CLASSES = /instanceof (ArrayBuffer|Date|Error|Map|Promise|RegExp|Set|Uint8Array|URL)\b/g
+
+/** For the bundles that a test runner loads: they use node/globals.js. */
+const forTestRunners = {
+  name: 'for-test-runners',
+  setup(/** @type {import('esbuild').PluginBuild} */ { initialOptions, onLoad, onResolve }) {
+    initialOptions.inject = [GLOBALS]
+    onResolve({ filter: /^node:timers$/ }, ({ importer }) => (importer === GLOBALS ? undefined : { path: GLOBALS }))
+    onLoad({ filter: /\.js$/ }, async ({ path }) => {
+      if (path === GLOBALS || (dirname(path) !== out && !path.startsWith(sources))) return undefined
+      const text = (dirname(path) === out ? glue(JSON.stringify(GLOBALS)) : '') + (await readFile(path, 'utf8'))
+      return { contents: text.replace(CONTEXT_CLASSES, 'instanceof ofAnyContext.$1') }
+    })
+  },
+}
 
 /**
  * A browser's bundle imports amqp.js by a name that bundlers neither follow nor warn about. esbuild would drop these
@@ -117,7 +137,9 @@ async function bundle(name, { format, texts = {}, source = name, node = false, e
     legalComments: 'none',
     logLevel: 'warning',
     platform: node ? 'node' : 'browser',
-    plugins: node ? [forNode(format), replaced] : [forBrowser, replaced],
+    plugins: node
+      ? [replaced, ...(format === 'iife' ? [] : [forTestRunners]), forNode(format)]
+      : [forBrowser, replaced],
     // The workers use no URL, but are bundled from folders that have some.
     logOverride: { 'empty-import-meta': 'silent' },
     write: false,
@@ -156,6 +178,13 @@ const NO_FILES = ['wasmFile', 'workerFile', 'hubFile']
 /** A wasm file as `inline.js` has it. @param {string} name */
 const packed = async (name) => gzipSync(await readFile(join(out, name)), { level: 9 }).toString('base64')
 
+/** The script of a thread that serves ports, for the bundle that starts it. @param {string} name */
+const portsThread = async (name) => ({
+  'ports-embedded.js': exporting({
+    portsText: await bundle(`${name}-thread.js`, { format: 'iife', source: `node/${name}-worker.js`, node: true }),
+  }),
+})
+
 /** tabmq/amqp loads its wasm and starts its worker with the same code as the package, but has other files. */
 async function bundleAmqp() {
   const files = {
@@ -176,7 +205,11 @@ async function bundleAmqp() {
   const inline = { ...having(script, await packed('queues_bg.wasm')), 'file-urls.js': NO_FILES }
   await bundle('amqp.inline.js', { format: 'esm', source: 'amqp.js', texts: inline })
   const thread = await bundle('amqp-thread.js', { format: 'iife', source: 'node/amqp-worker.js', node: true })
-  const inNode = { source: 'node/amqp.js', texts: having(thread), node: true }
+  const inNode = {
+    source: 'node/amqp.js',
+    texts: { ...having(thread), ...(await portsThread('queue-ports')) },
+    node: true,
+  }
   await bundle('amqp.node.js', { format: 'esm', ...inNode })
   await bundle('amqp.node.cjs', { format: 'cjs', ...inNode })
 }
@@ -190,7 +223,11 @@ await bundle('index.js', {
 })
 const threadText = await bundle('thread.js', { format: 'iife', source: 'node/worker.js', node: true })
 const withoutWasm = exporting({ workerText: threadText }) + 'export const wasmText = undefined, hubText = undefined\n'
-const nodeParts = { source: 'index.js', texts: { 'embedded.js': withoutWasm }, node: true }
+const nodeParts = {
+  source: 'index.js',
+  texts: { 'embedded.js': withoutWasm, ...(await portsThread('gates')) },
+  node: true,
+}
 await bundle('node.js', { format: 'esm', ...nodeParts })
 await bundle('node.cjs', { format: 'cjs', ...nodeParts })
 await bundle('cli.js', { format: 'esm', source: 'node/command.js', node: true })

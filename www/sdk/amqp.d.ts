@@ -40,6 +40,8 @@ export interface JournalOptions extends QueuesOptions {
   journal: string | string[]
   /** True, or options of node:tls that are no functions, such as `ca`, `cert` and `key`. */
   ssl?: boolean | object
+  /** The login, as for `connectKafka`. */
+  sasl?: import('./index.js').SaslOptions
 }
 
 /** The lists of RabbitMQ's definitions.json. */

@@ -409,8 +409,11 @@ export interface ClusterEventFacts {
     /** `reason` as a code with values. */
     coded: Coded
   }
-  /** The browser's quota is reached: this broker refuses records of clients until there is room. */
-  storageFull: {}
+  /** The browser's quota, the disk or the memory is full: this broker refuses records of clients until there is room. */
+  storageFull: {
+    /** In Node: what is full, and what helps. */
+    coded?: Coded
+  }
   /** This broker's storage has room again. */
   storageHasRoom: {}
   /** This broker closed a connection because of an invalid request. */

@@ -48,8 +48,20 @@ export interface ClusterOptions {
    * is down: `{ 'default.replication.factor': 3 }` gives it three.
    *
    * They are stored with the cluster. An existing cluster keeps those that are not named here; `null` removes one.
+   *
+   * Node also takes the variables of Kafka's images, such as KAFKA_NUM_PARTITIONS, and with one warning the configs of
+   * Kafka that have no effect here.
    */
   config?: Record<string, string | number | boolean | null>
+  /**
+   * Topics that are there from the start, and again after `reset`: 'NAME', 'NAME:PARTITIONS' or
+   * 'NAME:PARTITIONS:REPLICAS', or as for `admin.createTopics`. One that exists stays as it is.
+   */
+  topics?: (string | TopicSpec)[]
+  /** Node only: keeps the data in this folder, which one process can have open. See STORAGE.md. */
+  dataDir?: string
+  /** For a cluster in memory: a broker that stores so many bytes refuses records. From 1 MiB to 3 GiB. */
+  memoryBytes?: number
   /**
    * For a program that opens the clusters of other programs: a profile and configs that count only if the cluster has
    * no stored settings, because it is new or its release stored none. With `store: false` they count until it is closed,
@@ -117,6 +129,26 @@ export interface Broker {
   memoryBytes: number
 }
 
+/** What happens to the next requests of clients. It has exactly one of `error`, `delayMs` and `loseResponse`. */
+export interface Fault {
+  /** The name of a Kafka API, such as 'Produce'. */
+  api: string
+  /** Only requests that name this topic. For Produce, Fetch, ListOffsets, Metadata, OffsetCommit and CreateTopics. */
+  topic?: string
+  /** Only requests of this client. */
+  clientId?: string
+  /** Only requests to this broker. */
+  broker?: number
+  /** How many requests, over all brokers: 1 (default) to 1,000,000. */
+  count?: number | 'always'
+  /** The request is not carried out, and all that it names gets this error, such as 'NOT_ENOUGH_REPLICAS'. */
+  error?: string
+  /** The request is carried out, and its response comes this much later. */
+  delayMs?: number
+  /** The request is carried out, and the connection closes in place of the response. */
+  loseResponse?: boolean
+}
+
 export interface ListenOptions {
   /** The port of broker 1; broker 2 gets the next one, and so on. Default 0: any free ports. */
   port?: number
@@ -126,13 +158,22 @@ export interface ListenOptions {
    */
   host?: string
   /**
+   * The address that clients are told in place of a broker's own: 'HOST', 'HOST:PORT' (further brokers get the next
+   * ports), or a list with one for each broker. Default: from the config `advertised.listeners`.
+   */
+  advertise?: string | string[]
+  /** The password of each user. All ports then ask for a login: see LOGINS.md. */
+  users?: Record<string, string>
+  /** A certificate and its key, in PEM. All ports then speak TLS. */
+  tls?: { cert: string | Uint8Array; key: string | Uint8Array }
+  /**
    * A port for RabbitMQ's clients, on `host`; 0: a free one. This starts the queue server of 'tabmq/amqp', which has the
    * user guest with the password guest. Default: no such port, or a free one with `definitions`.
    */
   amqpPort?: number
   /** A port for RabbitMQ's management API, always on 127.0.0.1; 0: a free one. Default: no such port. */
   managementPort?: number
-  /** Ports for ActiveMQ's clients, on `host`; 0: a free one. They ask for no password. Default: no such ports. */
+  /** Ports for ActiveMQ's clients, on `host`; 0: a free one. Without `users` they let anybody in. Default: no such ports. */
   stompPort?: number
   /** STOMP over WebSocket. */
   stompWsPort?: number
@@ -264,6 +305,12 @@ export interface Cluster extends AsyncDisposable {
    */
   decommission(id: number, options?: WaitOptions): Promise<void>
   setLink(from: number, to: number, faults?: LinkFaults): void
+  /** Node only: lets the next requests of clients fail, wait, or lose their response. A request gets the oldest that fits. */
+  injectFault(fault: Fault): void
+  /** The injected faults that are not used up, each with the `count` that is left. */
+  pendingFaults(): Fault[]
+  /** Removes them. */
+  clearFaults(): void
   /** The first listener also gets earlier discrete events, at most 1000, such as those from opening the cluster. */
   on(name: 'event', listener: (event: ClusterEvent) => void): () => void
   bootstrapServers(): string[]
@@ -318,8 +365,9 @@ export interface Cluster extends AsyncDisposable {
    * removed, and may join again: disconnect your consumers first. Rejects with KafkaJSDeleteGroupsError if a share
    * group still has members; no topic is deleted then.
    *
-   * Also deletes the configs of groups, resumes paused brokers, and aborts open transactions, which fences their
-   * producers. Stopped brokers and faults of links stay: mend cut links first, or the call times out.
+   * Also deletes dynamic configs, quotas and injected faults, mends links, resumes paused brokers, and aborts open
+   * transactions, which fences their producers. The `topics` of the start are there again, empty. Stopped brokers stay
+   * down.
    *
    * Also deletes all queues and exchanges of tabmq/amqp, and closes their connections. Resolves when the queue server
    * runs again, also a killed one, with the definitions that were given to `openQueues`.
@@ -399,7 +447,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Creates the topics and groups of a snapshot. Everything is checked first, and after an error nothing of it is left.
    * Rejects with TabmqSnapshotError if the file is wrong, if one of its topics exists, or if one of its groups has
-   * members. To replace what there is, call `reset` first.
+   * members. To replace what there is, call `reset` first. It replaces those `topics` of the start that had no record.
    *
    * A snapshot with queues closes their connections, and resolves when the queue server runs again. It is refused if a
    * queue has messages, or if the cluster has queues and no queue server runs. The cluster's own definitions stay.
@@ -545,7 +593,17 @@ export interface RestoreSummary {
   renumbered: string[]
 }
 
+export interface SaslOptions {
+  mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512'
+  username: string
+  password: string
+  /** With `plain`: the user in whose name to act. Kafka takes only `username`. */
+  authorizationIdentity?: string
+}
+
 export interface ConnectOptions extends KafkaOptions {
+  /** The login, for a cluster that wants one. With `url`, it replaces the login of `npx tabmq pipe`. */
+  sasl?: SaslOptions
   /** Node only: addresses of brokers, such as `['localhost:9092']`. One is enough, because it names the others. */
   brokers?: string[]
   /** Node only: true for TLS, or the options of `node:tls`, such as `{ ca, cert, key }`. Default false. */
@@ -568,8 +626,8 @@ export interface RemoteKafka
 }
 /**
  * Connects to a Kafka cluster outside this program. The clients are the same as those of `cluster.kafka()`. Node
- * connects over TCP; a page needs `npx tabmq pipe`: see CONNECT.md. Clusters that want a user name and a password
- * (SASL) are not supported.
+ * connects over TCP; a page needs `npx tabmq pipe`: see CONNECT.md. Rejects with
+ * KafkaJSSASLAuthenticationError if the login is refused.
  *
  * Resolves when a broker has answered. Rejects with KafkaJSConnectionError if none begins to within 10 s, or within
  * `requestTimeout` if that is set higher; `message` says why. Kafka must have version 3.0 or newer.
@@ -1676,9 +1734,14 @@ export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
   readonly retryCount: number
   readonly retryTime: number
 }
-export class KafkaJSConnectionError extends KafkaJSError {}
+export class KafkaJSConnectionError extends KafkaJSError {
+  /** If the cluster wants a login and `sasl` is missing: the mechanisms that it offers. */
+  readonly mechanisms?: string[]
+}
 export class KafkaJSRequestTimeoutError extends KafkaJSError {}
 export class KafkaJSTimeout extends KafkaJSNonRetriableError {}
+/** A broker has refused the login, or has failed to prove that it knows the password. */
+export class KafkaJSSASLAuthenticationError extends KafkaJSNonRetriableError {}
 /**
  * Throw it in a handler for a record that will never succeed. A share consumer rejects the record, and an outbox makes
  * it a dead letter. A consumer does not retry it: see its option `onFailure`.

@@ -12,6 +12,7 @@ export {
   KafkaJSNumberOfRetriesExceeded,
   KafkaJSProtocolError,
   KafkaJSRequestTimeoutError,
+  KafkaJSSASLAuthenticationError,
   KafkaJSTimeout,
   RejectError,
   TabmqClusterInUseError,

@@ -17,8 +17,10 @@ export type ToBroker =
    * address, and the address at which it has `reached` the broker.
    */
   | { type: 'connectClient'; host: string; reached?: string | undefined }
-  /** The TCP port of each broker, by id, for clients that came through TCP. */
-  | { type: 'advertise'; ports: [number, number][] }
+  /** With a port that brings further connections: see node/acceptors.js. */
+  | { type: 'addAcceptor' }
+  /** The TCP port of each broker, and the host of those that advertise one, by id, for clients that came through TCP. */
+  | { type: 'advertise'; ports: [number, number][]; hosts?: [number, string][] }
   /** Closes the connections of a tab or worker that has ended. */
   | { type: 'disconnectHost'; host: string }
   | { type: 'setLink'; broker: number; cut: boolean; delayMs: number; lossRatio: number }
@@ -28,6 +30,13 @@ export type ToBroker =
   | { type: 'shutDown' }
   /** Ends the broker at once. The response is `ended`, when its storage is closed. */
   | { type: 'end' }
+
+/** From another thread to a broker's acceptor: a connection, as in `connectClient`. */
+export interface ToAcceptor {
+  end: MessagePort
+  host: string
+  reached?: string
+}
 
 /** From a broker's worker to the owner's page. */
 export type FromBroker =

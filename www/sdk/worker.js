@@ -1,8 +1,8 @@
 // A broker's worker: loads the module the page compiled, opens the broker, announces it, and from then on passes
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
-import init, { BrokerHost, onGarbage } from './tabmq.js'
+import init, { BrokerHost, onGarbage, useFaultOrders } from './tabmq.js'
 import { MESSAGES_VERSION, because, countGarbage, otherScript } from './base/index.js'
-import { Reserve, answerPulse, headroom, standStill } from './broker/index.js'
+import { Reserve, answerPulse, faultOrders, headroom, standStill } from './broker/index.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
   self.postMessage(message)
@@ -19,6 +19,7 @@ self.onmessage = async ({ data: message, ports }) => {
       try {
         if (data.version !== MESSAGES_VERSION) throw new Error(otherScript('worker.js').text)
         const wasm = await init({ module_or_path: data.module })
+        if (data.config.faults) useFaultOrders(faultOrders(data.config.faults, data.config.nodeId))
         const { database } = data.config
         if (database) onGarbage(countGarbage)
         else grow = headroom(wasm)
@@ -39,8 +40,12 @@ self.onmessage = async ({ data: message, ports }) => {
     case 'connectClient':
       host.connectClient(ports[0], data.host, data.reached)
       break
+    case 'addAcceptor':
+      acceptFrom(ports[0])
+      break
     case 'advertise':
       host.advertise(data.ports)
+      if (data.hosts?.length) host.advertiseHosts(data.hosts)
       break
     case 'disconnectHost':
       host.disconnectHost(data.host)
@@ -58,7 +63,17 @@ self.onmessage = async ({ data: message, ports }) => {
     case 'end':
       host.end()
       host.free()
+      host = undefined
       break
+  }
+}
+
+/** @param {MessagePort} acceptor */
+function acceptFrom(acceptor) {
+  // This worker may run the broker again, with other acceptors.
+  const own = host
+  acceptor.onmessage = (/** @type {MessageEvent<import('./messages.js').ToAcceptor | null>} */ { data }) => {
+    if (data && host === own) host.connectClient(data.end, data.host, data.reached)
   }
 }
 

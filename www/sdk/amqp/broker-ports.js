@@ -1,5 +1,6 @@
 // The queue server's connections to brokers, in its worker: a MessagePort to a broker's worker, or a TCP socket. The
-// host only passes a port to its broker, and reports when that broker has ended.
+// host only passes a port to its broker, and reports when that broker has ended. With the broker's acceptor, the
+// worker passes the port itself.
 import { addressOf, countGarbage } from '../base/index.js'
 import { tcp } from '../platform/index.js'
 
@@ -10,6 +11,11 @@ export class BrokerPorts {
   received = 0
   /** By connection. @type {Map<number, MessagePort>} */ #ports = new Map()
   /** Why TCP addresses can't be reached. @type {Map<string, string>} */ #troubles = new Map()
+  /**
+   * By the broker's host name, with the connections made through it. No `port`: the broker is down.
+   * @type {Map<string, { port: MessagePort | undefined, from: string | undefined, conns: Set<number> }>}
+   */
+  #acceptors = new Map()
   #servers
   #route
   #take
@@ -23,7 +29,7 @@ export class BrokerPorts {
    */
   constructor(journal, take, post, unreachable) {
     this.#servers = journal.servers
-    this.#route = journal.tcp && tcp(journal.servers, journal.tcp.ssl)
+    this.#route = journal.tcp && tcp(journal.servers, journal.tcp.ssl, journal.tcp.sasl)
     this.#take = take
     this.#post = post
     this.#unreachable = unreachable
@@ -31,6 +37,8 @@ export class BrokerPorts {
 
   /** @param {number} conn @param {string} host @param {number} port */
   connect(conn, host, port) {
+    const acceptor = this.#acceptors.get(host)
+    if (acceptor && !acceptor.port) return this.#take((server, now) => server.brokerClosed(now, conn))
     const told = (/** @type {string | null} */ reason) => this.#told(addressOf(host, port), reason)
     const end = this.#route?.connect(host, port, told) ?? this.#channel(conn, host, port)
     this.#ports.set(conn, end)
@@ -49,8 +57,23 @@ export class BrokerPorts {
   /** @param {number} conn @param {string} host @param {number} port */
   #channel(conn, host, port) {
     const { port1, port2 } = new MessageChannel()
-    this.#post({ type: 'connectBroker', conn, host, port, end: port2 }, [port2])
+    const acceptor = this.#acceptors.get(host)
+    if (acceptor) {
+      acceptor.conns.add(conn)
+      acceptor.port?.postMessage({ end: port2, host: acceptor.from }, [port2])
+    } else this.#post({ type: 'connectBroker', conn, host, port, end: port2 }, [port2])
     return port1
+  }
+
+  /**
+   * A broker starts, or is down: the connections to its last run are over.
+   * @param {{ broker: string, from: string | undefined }} message @param {MessagePort | undefined} port
+   */
+  useAcceptor({ broker, from }, port) {
+    const last = this.#acceptors.get(broker)
+    this.#acceptors.set(broker, { port, from, conns: new Set() })
+    last?.port?.close()
+    for (const conn of last?.conns ?? []) this.closed(conn)
   }
 
   /** @param {string} address @param {string | null} reason null if it is connected */
@@ -72,6 +95,7 @@ export class BrokerPorts {
     const port = this.#ports.get(conn)
     if (!port) return false
     this.#ports.delete(conn)
+    for (const { conns } of this.#acceptors.values()) conns.delete(conn)
     port.onmessage = null
     port.postMessage(null)
     port.close()

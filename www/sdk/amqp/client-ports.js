@@ -1,5 +1,6 @@
 // The connections of clients, in the queue server's worker. Each is a MessagePort that carries, both ways: an
-// ArrayBuffer of bytes; a number, for so many more bytes that were read; and `null`, which closes it.
+// ArrayBuffer of bytes; a number, for so many more bytes that were read; and `null`, which closes it. A port with
+// users first posts them, as a list of [name, password].
 import { countGarbage } from '../base/index.js'
 
 /** The server reports after it has read so many bytes. */
@@ -43,7 +44,10 @@ export class ClientPorts {
       this.#take((server, now) => server.written(now, socket, bytes))
     } else if (data instanceof ArrayBuffer && (client.ahead += data.byteLength) <= AHEAD_BYTES_MAX)
       this.#take((server, now) => server.bytes(now, socket, new Uint8Array(data)))
-    else this.#drop(socket)
+    else if (Array.isArray(data)) {
+      const [names, passwords] = [0, 1].map((at) => data.map((user) => String(user?.[at])))
+      this.#take((server) => server.setPortUsers(socket, names, passwords))
+    } else this.#drop(socket)
   }
 
   /** @param {number} socket @param {Uint8Array} bytes a view of the wasm's memory */

@@ -33,6 +33,10 @@ export class Driver {
   #traceAhead = 0
   #drops = new DropLog()
   #isRemote
+  /** @type {MessagePort | undefined} */ #acceptor
+  /** Takes the response, by request. @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
+  #requests = new Map()
+  #lastRequest = 0
   /** Why the server stays `loading`. @type {string | undefined} */ #obstacle
 
   /**
@@ -61,13 +65,15 @@ export class Driver {
         this.#clients.accept(port, message)
         if (this.#isEnded) this.#clients.hangUp()
         break
+      case 'addAcceptor':
+        return this.#acceptFrom(port, message.tab)
+      case 'useAcceptor':
+        return this.#brokers.useAcceptor(message, port)
       case 'hangUp':
+        if (message.tab === undefined) this.#closeAcceptor()
         return this.#clients.hangUp(message.tab)
-      case 'request': {
-        const { id, method, path, body, login } = message
-        const words = login ? [login.user, login.password] : []
-        return this.#take((server, at) => server.request(at, id, method, path, body, words))
-      }
+      case 'request':
+        return this.#request(message, (response) => this.#post({ type: 'response', id: message.id, response }))
       case 'trace':
         return this.#take((server, at) => server.trace(at, message.isOn))
       case 'traced':
@@ -87,6 +93,33 @@ export class Driver {
     }
   }
 
+  /** @param {MessagePort} acceptor @param {string} tab */
+  #acceptFrom(acceptor, tab) {
+    this.#closeAcceptor()
+    this.#acceptor = acceptor
+    acceptor.onmessage = (/** @type {MessageEvent<import('./messages.js').ToAcceptor>} */ { data }) => {
+      if (data.type === 'accept') this.heard({ ...data, tab }, data.end)
+      else this.#request(data, (response) => acceptor.postMessage({ id: data.id, response }))
+    }
+  }
+
+  #closeAcceptor() {
+    if (!this.#acceptor) return
+    this.#acceptor.onmessage = null
+    this.#acceptor.close()
+  }
+
+  /**
+   * @param {import('./messages.js').ApiRequest} request
+   * @param {(response: import('./messages.js').ApiResponse) => void} respond
+   */
+  #request({ method, path, body, login }, respond) {
+    const id = (this.#lastRequest = (this.#lastRequest + 1) >>> 0)
+    this.#requests.set(id, respond)
+    const words = login ? [login.user, login.password] : []
+    this.#take((server, at) => server.request(at, id, method, path, body, words))
+  }
+
   /** See src/queue-web/sink.rs. */
   #sink() {
     const [brokers, clients] = [this.#brokers, this.#clients]
@@ -98,7 +131,10 @@ export class Driver {
       read: clients.read.bind(clients),
       close: clients.close.bind(clients),
       /** @param {number} id @param {number} status @param {string} body */
-      respond: (id, status, body) => this.#post({ type: 'response', id, response: { status, body } }),
+      respond: (id, status, body) => {
+        this.#requests.get(id)?.({ status, body })
+        this.#requests.delete(id)
+      },
       state: (/** @type {string} */ json) => this.#changed(JSON.parse(json)),
       events: (/** @type {string} */ events) => {
         this.#drops.take(events)

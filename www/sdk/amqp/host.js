@@ -28,8 +28,14 @@ export class Host {
   constructor(link, settings) {
     this.#link = link
     this.#supervisor = new Supervisor(link, settings, {
-      changed: () => this.#tellAll({ type: 'state', ...this.#supervisor.change }),
-      started: () => this.#switchTrace(),
+      changed: () => {
+        this.#setAccess()
+        this.#tellAll({ type: 'state', ...this.#supervisor.change })
+      },
+      started: () => {
+        this.#setAccess()
+        this.#switchTrace()
+      },
       trace: (events) => {
         for (const [to, { traces }] of this.#tabs) if (traces) link.post({ to, type: 'trace', events })
       },
@@ -101,6 +107,8 @@ export class Host {
     this.#tabs.clear()
     const stopping = this.#supervisor.stop({ state: 'closed', reason: undefined }, { cleanly })
     this.#admit()
+    this.#link.access = this.#absent
+    this.#link.accessChanged?.()
     await stopping
     return !this.#isEndAbrupt
   }
@@ -120,7 +128,15 @@ export class Host {
   #admit() {
     const waiting = this.#waiting ?? []
     this.#waiting = null
+    this.#setAccess()
     for (const work of waiting) work()
+  }
+
+  #setAccess() {
+    // The link may have another host by now.
+    if (this.#isEnded) return
+    this.#link.access = this.#waiting ? undefined : (this.#supervisor.server ?? this.#absent)
+    this.#link.accessChanged?.()
   }
 
   /** @param {HoldMode} mode @returns {Promise<HoldResult>} */
@@ -129,6 +145,7 @@ export class Host {
     if (mode === 'pause') return server?.pause(true).then(() => ({})) ?? {}
     if (mode === 'replace' && !(server && (await isEmpty(server)))) return {}
     this.#waiting ??= []
+    this.#setAccess()
     if (mode === 'replace' && server) {
       // A client may have published since the first look.
       server.post({ type: 'hangUp' })

@@ -2,5 +2,7 @@
 // in bundles of its own (amqp.js, amqp-worker.js), so that a user of Kafka alone loads none of it.
 export { Driver } from './driver.js'
 export { linkOf, openOnCluster, openOnJournal } from './open.js'
-export { QUEUES_VERSION } from './protocol.js'
+export { checkRequest } from './options.js'
+export { QUEUES_VERSION, unavailable } from './protocol.js'
+export { refuse } from './server-worker.js'
 export { stompSockets } from './stomp.js'

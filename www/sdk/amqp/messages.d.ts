@@ -76,7 +76,7 @@ export type Incoming = FromRouter | FromHost | (ToHost & { from: string })
 /** Where the journal is. With `tcp`, in a Kafka cluster that the worker reaches by itself. */
 export interface Journal {
   servers: string[]
-  tcp?: { ssl: import('../node/tcp.js').Tls }
+  tcp?: { ssl: import('../node/tcp.js').Tls; sasl?: import('../index.js').SaslOptions }
 }
 
 /** What the queues need of a cluster's tab (tabs/queue-link.js), or of a process with only a journal. */
@@ -84,6 +84,8 @@ export interface Link {
   version: number
   /** This tab's name in messages. */
   tab: string
+  /** The host that brokers know the server's worker by. */
+  worker?: string
   closed: AbortSignal
   /** Gets the messages for this tab. */
   receive: ((message: Incoming, port?: MessagePort) => void) | undefined
@@ -102,6 +104,13 @@ export interface Link {
   trusted?: typeof import('../platform/workers.js').trusted
   /** The queues, from the first call of `openQueues` until they are closed. */
   queues?: import('./queues.js').Queues | undefined
+  /**
+   * In the host's tab: the server that takes clients, or the response while there is none. Undefined while clients wait for
+   * the first start, a reset or a restore.
+   */
+  access?: import('./server-worker.js').ServerWorker | ApiResponse | undefined
+  /** Is called after `access` was set. */
+  accessChanged?: (() => void) | undefined
   /** The exports of 'tabmq/amqp', if the program has imported it. */
   module?: typeof import('../amqp.js')
 }
@@ -111,7 +120,11 @@ export type ToWorker =
   | { type: 'open'; version: number; module: WebAssembly.Module; journal: Journal; cacheBytes: number }
   /** With the server's end of a client's connection. */
   | { type: 'accept'; tab: string; name: string; protocol: Protocol }
-  /** Closes the connections of a tab, or of all tabs. */
+  /** With a port that brings further connections and requests, of the tab `tab`: see `ToAcceptor`. */
+  | { type: 'addAcceptor'; tab: string }
+  /** With the acceptor of the broker with this host name (node/acceptors.js); without a port if the broker is down. */
+  | { type: 'useAcceptor'; broker: string; from: string | undefined }
+  /** Closes the connections of a tab, or those of all tabs and the acceptor. */
   | { type: 'hangUp'; tab?: string }
   | ({ type: 'request'; id: number } & ApiRequest)
   | { type: 'trace'; isOn: boolean }
@@ -123,6 +136,11 @@ export type ToWorker =
   | { type: 'shutDown' }
   /** Ends the server at once. */
   | { type: 'end' }
+
+/** From the thread that serves the ports to the server's acceptor. A request is answered with `{ id, response }`. */
+export type ToAcceptor =
+  | { type: 'accept'; name: string; protocol: Protocol; end: MessagePort }
+  | ({ type: 'request'; id: number } & ApiRequest)
 
 /** Why a server has ended. `unreachable`: no broker of a real Kafka cluster accepts a connection. */
 export interface Ending {

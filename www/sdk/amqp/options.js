@@ -1,5 +1,6 @@
 // The options of `openQueues`, and the arguments of the management API.
 import { DAY_MS, TabmqOptionError, abortSignal, anything, by, check, placeAt, text, whole } from '../base/index.js'
+import { mechanismOf } from '../sasl/index.js'
 
 /** The most characters of a request's body, and of definitions. */
 const BODY_LENGTH_MAX = 32 << 20
@@ -46,8 +47,10 @@ export function checkOptions(given) {
 
 /** @param {unknown} given @returns {{ journal: import('./messages.js').Journal, options: Options }} */
 export function checkJournalOptions(given) {
-  const { journal: addresses, ssl: tls, ...rest } = check(given, { journal, ssl, ...COMMON })
-  return { journal: { servers: serversOf(addresses), tcp: { ssl: tls } }, options: checkOptions(rest) }
+  const { journal: addresses, ssl: tls, sasl, ...rest } = check(given, { journal, ssl, sasl: anything, ...COMMON })
+  // The worker would find a wrong option too late.
+  if (sasl) mechanismOf(sasl)
+  return { journal: { servers: serversOf(addresses), tcp: { ssl: tls, sasl } }, options: checkOptions(rest) }
 }
 
 /** @param {unknown} given @returns {import('./messages.js').ApiRequest} */

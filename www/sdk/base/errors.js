@@ -80,6 +80,8 @@ export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
 export class KafkaJSConnectionError extends KafkaJSError {}
 export class KafkaJSRequestTimeoutError extends KafkaJSError {}
 export class KafkaJSTimeout extends KafkaJSNonRetriableError {}
+/** A broker has refused the login, or has failed to prove that it knows the password. */
+export class KafkaJSSASLAuthenticationError extends KafkaJSNonRetriableError {}
 
 /** An option is unknown or out of range; `option` names it. */
 export class TabmqOptionError extends KafkaJSNonRetriableError {
@@ -243,6 +245,7 @@ export function typed(failure) {
       return rest.length ? new TabmqOptionError(option, rest.join(': ')) : new KafkaJSNonRetriableError(said)
     }
     case 'closed':
+      if (/^SASL \S+ authentication failed/.test(message)) return new KafkaJSSASLAuthenticationError(message)
       // Without a code of its own, the message says why the cluster has ended.
       return new KafkaJSNonRetriableError(
         codedOf(said).code === 'other' ? coded('ended', '{cause}', { cause: said }) : said,
@@ -279,6 +282,7 @@ const CLASSES = {
   KafkaJSNumberOfRetriesExceeded,
   KafkaJSConnectionError,
   KafkaJSRequestTimeoutError,
+  KafkaJSSASLAuthenticationError,
   KafkaJSTimeout,
   RejectError,
   TabmqOptionError,

@@ -20,6 +20,7 @@ export {
   KafkaJSNumberOfRetriesExceeded,
   KafkaJSProtocolError,
   KafkaJSRequestTimeoutError,
+  KafkaJSSASLAuthenticationError,
   KafkaJSTimeout,
   RejectError,
   TabmqClusterInUseError,

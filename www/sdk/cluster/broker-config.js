@@ -3,9 +3,9 @@ import { HOST_PREFIX, PORT } from './connections.js'
 
 /**
  * @param {number} id @param {import('./catalog.js').Catalog} catalog @param {import('./settings.js').Settings} settings
- * @param {number | null} ownerEpoch
+ * @param {number | null} ownerEpoch @param {number} [memoryBytes]
  */
-export function brokerConfig(id, catalog, { profile, config }, ownerEpoch) {
+export function brokerConfig(id, catalog, { profile, config }, ownerEpoch, memoryBytes) {
   const brokers = catalog.brokers.length
   const replication = String(Math.min(3, brokers))
   const inSync = String(Math.min(2, brokers))
@@ -18,7 +18,12 @@ export function brokerConfig(id, catalog, { profile, config }, ownerEpoch) {
     profile,
     ownerEpoch,
     database: catalog.database(id),
+    folder: catalog.lease(id),
+    memoryBytes,
+    brokers,
     config: {
+      // 102 MiB: room for the largest batch, so that message.max.bytes is the only limit of a record.
+      'socket.request.max.bytes': '106954752',
       // As in the server.properties that comes with Kafka: without the delay, a new group gets its first records
       // three seconds earlier.
       'group.initial.rebalance.delay.ms': '0',

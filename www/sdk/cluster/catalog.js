@@ -27,20 +27,26 @@ const VERSION = 2
 export class Catalog {
   #name
   #epoch
+  #folder
   /** @type {Stored} */ #stored
 
   /**
    * @param {string} name @param {number | null} epoch the number of the ownership that writes; null for a cluster in
-   *   memory
+   *   memory or in a folder
+   * @param {import('../node/folder/data-folder.js').DataFolder} [folder] in Node
    */
-  constructor(name, epoch) {
+  constructor(name, epoch, folder) {
+    this.#folder = folder
     this.#name = name
     this.#epoch = epoch
   }
 
   /** Reads the catalog. A new cluster gets the requested number of brokers. @param {number | undefined} asked */
   async open(asked) {
-    const catalog = this.#epoch === null ? null : ((await read(this.#name)) ?? (await rebuilt(this.#name)))
+    const catalog =
+      this.#epoch === null
+        ? current(this.#name, this.#folder?.catalog)
+        : ((await read(this.#name)) ?? (await rebuilt(this.#name)))
     if (!catalog) return this.#save(newCluster(Array.from({ length: asked ?? 1 }, (_, index) => index + 1)))
     checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
     this.#stored = catalog
@@ -99,6 +105,11 @@ export class Catalog {
     return this.#epoch === null ? null : databaseOf(this.#name, id)
   }
 
+  /** What a broker that starts needs to use its folder, if it has one. @param {number} id */
+  lease(id) {
+    return this.#folder?.lease(id)
+  }
+
   /** Adds a broker. Returns its id, which no broker had before. */
   async add() {
     const { brokers, next } = this.#stored
@@ -125,6 +136,7 @@ export class Catalog {
     if (this.#stored.gone.length === 0) return
     for (const id of this.#stored.gone)
       if (this.#epoch !== null) await deleted(databaseOf(this.#name, id), `broker ${id}, which has left,`)
+      else this.#folder?.deleteBroker(id)
     await this.#save({ ...this.#stored, gone: [] })
   }
 
@@ -135,6 +147,7 @@ export class Catalog {
       const write = () => writeCatalog(`tabmq/${this.#name}`, JSON.stringify(catalog), epoch)
       await withReserve(this.#name, write).catch(storageRefused)
     }
+    this.#folder?.save(catalog)
     this.#stored = catalog
   }
 }
@@ -150,7 +163,11 @@ export async function nextEpoch(name) {
 
 /** The stored catalog in the current version; null if there is none. @param {string} name @returns {Promise<Stored | null>} */
 async function read(name) {
-  const text = await withReserve(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused)
+  return current(name, await withReserve(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
+}
+
+/** @param {string} name @param {string | null | undefined} text as stored @returns {Stored | null} */
+function current(name, text) {
   if (!text) return null
   const catalog = parsed(text)
   if (catalog?.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)

@@ -1,7 +1,7 @@
 // The brokers of a cluster, in the tab that owns it: opens them from the catalog, and carries out the calls on them.
-import { keepsWhatWorkersLeave } from '../tabmq.js'
+import { isBrokerConfig, keepsWhatWorkersLeave } from '../tabmq.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
-import { within } from '../platform/index.js'
+import { newFaults, sortConfigs, within } from '../platform/index.js'
 import { thaw } from '../broker/index.js'
 import { Kafka } from '../kafka/index.js'
 import { brokerConfig } from './broker-config.js'
@@ -27,6 +27,9 @@ export class Cluster {
   #feed
   #dataDeleted
   #host
+  #faults = newFaults()
+  /** All that were given, also those without an effect on the brokers. @type {import('./settings.js').Asked['config']} */
+  #config = {}
   /** Aborted with the reason when the brokers are ended. It ends all waits. */
   #closing = new AbortController()
   /**
@@ -46,7 +49,7 @@ export class Cluster {
   constructor({ options, module, feed, epoch, host, fenced, dataDeleted, loadQueues }) {
     this.#options = options
     this.#feed = feed
-    this.#catalog = new Catalog(options.name, epoch)
+    this.#catalog = new Catalog(options.name, epoch, options.folder)
     this.#dataDeleted = dataDeleted
     this.#host = host
     this.name = options.name
@@ -59,12 +62,15 @@ export class Cluster {
       pulse: this.pulse,
       isInMemory: epoch === null,
       closed: this.#closing.signal,
-      configOf: (id) => brokerConfig(id, this.#catalog, this.#settings, epoch),
+      configOf: (id) => ({
+        ...brokerConfig(id, this.#catalog, this.#settings, epoch, options.memoryBytes),
+        faults: this.#faults?.buffer,
+      }),
       isVoter: (id) => this.#catalog.voters.includes(id),
       fenced,
       dataDeleted,
     })
-    this.#listener = new ExternalListener(this.#workers, feed, this.#closing.signal, loadQueues)
+    this.#listener = new ExternalListener(this.#workers, feed, this.#closing.signal, loadQueues, () => this.#config)
   }
 
   /**
@@ -72,9 +78,14 @@ export class Cluster {
    * not answer start later: the browser may block a broker's storage for as long as a tab that used it is frozen.
    */
   async open() {
+    const { forBrokers: config, all } = sortConfigs(this.#options.config)
+    this.#config = all
+    const unknown = Object.keys(config).filter((name) => config[name] !== null && !isBrokerConfig(name))
+    if (unknown.length > 0)
+      throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
     await this.#catalog.open(this.#options.brokers)
     this.#catalog.watch(this.#dataDeleted, this.#closing.signal)
-    const { settings, store } = settle(this.#catalog.settings, this.#options)
+    const { settings, store } = settle(this.#catalog.settings, { ...this.#options, config })
     this.#settings = settings
     await within(
       READY_WAIT_MS,
@@ -299,6 +310,16 @@ export class Cluster {
     const { cut, delayMs, lossRatio } = checkLink(faults)
     this.#workers.links.set(from, to, { cut, delayMs, lossRatio })
     this.#feed.emit({ type: 'linkChanged', broker: from, to, cut, delayMs, lossRatio })
+  }
+
+  /** Returns to the users of the start. */
+  resetUsers() {
+    return this.#listener.reset()
+  }
+
+  /** Null in a browser. */
+  faults() {
+    return this.#faults
   }
 
   reach() {

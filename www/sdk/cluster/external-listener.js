@@ -17,12 +17,15 @@ export class ExternalListener {
   #feed
   #closed
   #loadQueues
+  #config
 
   /**
    * @param {import('./workers.js').Workers} workers @param {import('../events/feed.js').Feed} feed
    * @param {AbortSignal} closed @param {LoadQueues} loadQueues
+   * @param {import('../net/listeners.js').Door['config']} config
    */
-  constructor(workers, feed, closed, loadQueues) {
+  constructor(workers, feed, closed, loadQueues, config = () => ({})) {
+    this.#config = config
     this.#loadQueues = loadQueues
     this.#workers = workers
     this.#feed = feed
@@ -32,6 +35,11 @@ export class ExternalListener {
   /** Resolves when the ports of the brokers that have started are open. */
   async settled() {
     await (await this.#listening)?.settled()
+  }
+
+  /** Gives the ports the users that `listen` has named. */
+  async reset() {
+    await (await this.#listening?.catch(() => null))?.reset()
   }
 
   /** @param {unknown} options */
@@ -66,7 +74,9 @@ export class ExternalListener {
       isSilent: (id) => this.#workers.isSilent(id),
       watch: (listener) => this.#feed.watch(listener),
       accept: (id, from, reached) => this.#workers.connect(HOST_PREFIX + id, PORT, { from, reached }),
-      advertise: (ports) => this.#workers.advertise(ports),
+      addAcceptor: (id, port) => this.#workers.addAcceptor(id, port),
+      advertise: (ports, hosts) => this.#workers.advertise(ports, hosts),
+      config: this.#config,
       closed: this.#closed,
       loadQueues: this.#loadQueues,
     }

@@ -1,6 +1,7 @@
 // The options of `createCluster`.
-import { anything, by, check, flag, whole } from '../base/index.js'
+import { TabmqOptionError, anything, by, check, flag, text, whole } from '../base/index.js'
 import { configTexts, settle } from './settings.js'
+import { startTopics } from './start-topics.js'
 
 /** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
 
@@ -21,7 +22,8 @@ const config = {
  *   defaults: Rule<object | undefined>,
  *   storage: Rule<'indexeddb' | 'memory'>, config: Rule<Record<string, unknown>>, tabs: Rule<'shared' | 'exclusive'>,
  *   wait: Rule<boolean>, takeOver: Rule<boolean>, wasmUrl: Rule<string | URL | undefined>, workerUrl: Rule<string | URL | undefined>,
- *   hubUrl: Rule<string | URL | undefined> }}
+ *   hubUrl: Rule<string | URL | undefined>, dataDir: Rule<string | undefined>, topics: Rule<unknown>,
+ *   memoryBytes: Rule<number | undefined> }}
  */
 const CLUSTER = {
   name: {
@@ -40,13 +42,22 @@ const CLUSTER = {
   wasmUrl: url,
   workerUrl: url,
   hubUrl: url,
+  dataDir: { check: (v) => v === undefined || text.check(v), want: 'the path of a folder' },
+  topics: anything,
+  memoryBytes: whole(1 << 20, 3 * 2 ** 30),
 }
 
 /** @typedef {ReturnType<typeof checkOptions>} ClusterOptions a cluster's, checked; `config` as text */
 /** @param {any} given @param {Rule<'indexeddb' | 'memory'>} storage the platform's */
 export function checkOptions(given, storage) {
   const options = check(given, { ...CLUSTER, storage })
-  return { ...options, config: configTexts(options.config), defaults: checkDefaults(options.defaults) }
+  if (options.dataDir && storage.default === 'indexeddb')
+    throw new TabmqOptionError('dataDir', 'is for Node: a browser stores in IndexedDB')
+  if (options.dataDir && given.storage) throw new TabmqOptionError('dataDir', "can't be used with storage: 'memory'")
+  if (options.memoryBytes && (options.dataDir || options.storage !== 'memory'))
+    throw new TabmqOptionError('memoryBytes', 'is for a cluster in memory')
+  const topics = startTopics(options.topics ?? [])
+  return { ...options, topics, config: configTexts(options.config), defaults: checkDefaults(options.defaults) }
 }
 
 /** @param {object | undefined} given @returns {import('./settings.js').Asked['defaults']} */

@@ -1,14 +1,17 @@
 // Empties a running cluster within milliseconds, for tests that share one. The clients stay open for the next time.
-import { ConfigResourceTypes, JOURNAL_TOPIC, KafkaJSTimeout, coded } from '../base/index.js'
+import { ConfigResourceTypes, ConfigSource, JOURNAL_TOPIC, KafkaJSTimeout, coded } from '../base/index.js'
 import { sleep } from '../platform/index.js'
-import { Admin, Kafka, askUntil, ownConfigs } from '../kafka/index.js'
+import { Admin, Kafka, askUntil } from '../kafka/index.js'
 import { HOST_PREFIX, PORT } from './connections.js'
+import { removeQuotas } from './quotas.js'
 
 /** The time in which the members of a group must be gone, in ms. */
 const WAIT_MS = 10000
 const PAUSE_MS = 1
 /** The most calls at the same time. Each answer costs the admin client a look at all calls that wait. */
 const CALLS_MAX = 50
+/** Kafka's number for subscriptions to clients' metrics, among resources and among the sources of a config. */
+const [CLIENT_METRICS, CLIENT_METRICS_CONFIG] = [16, 7]
 
 export class Reset {
   #end
@@ -66,6 +69,7 @@ export class Reset {
       forEach(idsOf(false), (id) => this.#deleteGroup(id)),
       this.#deleteTopics(topics),
       this.#deleteConfigs(),
+      this.#untilEach('removed the quotas', (id) => removeQuotas(() => this.#end.connect(HOST_PREFIX + id, PORT))),
     ])
     // A broker that was paused is fenced until its next heartbeat.
     await this.#untilEach('seen all running brokers', async (id) => {
@@ -125,18 +129,30 @@ export class Reset {
     )
   }
 
-  /** As in Kafka, the configs of a group stay when the group is deleted. */
+  /** Deletes the dynamic configs. As in Kafka, those of a group stay when the group is deleted. */
   async #deleteConfigs() {
-    const type = ConfigResourceTypes.GROUP
-    await this.#untilEach('deleted the configs of groups', async (id) => {
+    const { BROKER, GROUP } = ConfigResourceTypes
+    await this.#untilEach('deleted the dynamic configs', async (id) => {
+      const admin = this.#adminOf(id)
+      /** @param {number} type @param {number} source */
+      const listed = async (type, source) =>
+        (await admin.listConfigResources({ type })).map((name) => ({ type, name, source }))
+      const resources = [
+        { type: BROKER, name: '', source: ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG },
+        { type: BROKER, name: String(id), source: ConfigSource.DYNAMIC_BROKER_CONFIG },
+        ...(
+          await Promise.all([listed(GROUP, ConfigSource.GROUP_CONFIG), listed(CLIENT_METRICS, CLIENT_METRICS_CONFIG)])
+        ).flat(),
+      ]
       let isClean = true
-      for (const name of await this.#adminOf(id).listConfigResources({ type })) {
-        const own = Object.keys(await ownConfigs(this.#adminOf(id), type, name))
-        if (own.length === 0) continue
+      await forEach(resources, async ({ type, name, source }) => {
+        const [found] = (await admin.describeConfigs({ resources: [{ type, name }], includeSynonyms: false })).resources
+        const own = found.configEntries.filter(({ configSource }) => configSource === source)
+        if (own.length === 0) return
         isClean = false
-        const configEntries = own.map((config) => ({ name: config, value: null }))
+        const configEntries = own.map(({ configName }) => ({ name: configName, value: null }))
         await this.#admin.alterConfigs({ resources: [{ type, name, configEntries }] })
-      }
+      })
       return isClean
     })
   }

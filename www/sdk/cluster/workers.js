@@ -53,7 +53,8 @@ export class Workers {
   /** @type {Map<number, number>} Each worker's wasm memory, in bytes. */
   #memory
   #connections = new Connections()
-  /** The TCP port of each broker, if the cluster listens. @type {[number, number][]} */ #ports = []
+  /** The brokers' addresses, if the cluster listens. @type {import('../messages.js').ToBroker | undefined} */ #advertised
+  /** Acceptors that wait for their broker's start. @type {Map<number, MessagePort[]>} */ #acceptors = new Map()
   #url
   #module
   #feed
@@ -191,7 +192,8 @@ export class Workers {
       const config = this.#configOf(id)
       worker.postMessage({ type: 'open', version: MESSAGES_VERSION, module: this.#module, config, pulse: this.#pulse })
     })
-    if (this.#ports.length > 0) worker.postMessage({ type: 'advertise', ports: this.#ports })
+    if (this.#advertised) worker.postMessage(this.#advertised)
+    for (const port of this.#acceptors.get(id)?.splice(0) ?? []) worker.postMessage({ type: 'addAcceptor' }, [port])
     for (const [other, peer] of this.#workers) {
       if (other === id) continue
       const { port1, port2 } = new MessageChannel()
@@ -291,10 +293,17 @@ export class Workers {
     )
   }
 
-  /** Tells all brokers the TCP port of each broker. @param {[number, number][]} ports */
-  advertise(ports) {
-    this.#ports = ports
-    for (const worker of this.#workers.values()) worker.postMessage({ type: 'advertise', ports })
+  /** Tells all brokers the address of each broker. @type {import('../net/listeners.js').Door['advertise']} */
+  advertise(ports, hosts) {
+    this.#advertised = { type: 'advertise', ports, hosts }
+    for (const worker of this.#workers.values()) worker.postMessage(this.#advertised)
+  }
+
+  /** @type {import('../net/listeners.js').Door['addAcceptor']} */
+  addAcceptor(id, port) {
+    const worker = this.#workers.get(id)
+    if (worker) worker.postMessage({ type: 'addAcceptor' }, [port])
+    else this.#acceptors.set(id, [...(this.#acceptors.get(id) ?? []), port])
   }
 
   /**

@@ -40,13 +40,19 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
 /**
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array} file @param {unknown} given
  * @param {import('./snapshot.js').HoldQueues} holdQueues
+ * @param {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
  */
-export function restore(cluster, file, given, holdQueues) {
+export function restore(cluster, file, given, holdQueues, startTopics) {
   if (!(file instanceof Uint8Array)) throw new TabmqOptionError('file', 'must be a Uint8Array')
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
     const { manifest, files } = read(await unzipped(file, signal))
     const existing = new Set(await admin.listTopics())
-    const taken = manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic))
+    const both = new Set(manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
+    const replaced = await unwritten(
+      admin,
+      startTopics.filter(({ topic }) => both.has(topic)),
+    )
+    const taken = [...both].filter((name) => !replaced.some(({ topic }) => topic === name))
     if (taken.length) throw new TabmqSnapshotError('topicsExist', { names: taken })
     const busy = manifest.groups
       .map(({ group }) => group)
@@ -74,6 +80,7 @@ export function restore(cluster, file, given, holdQueues) {
     const write = async () => {
       const restoring = new Restoring(cluster, admin, signal)
       try {
+        await restoring.makeRoom(replaced)
         for (const [index, topic] of topics.entries()) {
           tell('writing', topic.topic, count + index, 2 * count)
           await restoring.topic(topic)
@@ -92,6 +99,12 @@ export function restore(cluster, file, given, holdQueues) {
       return write()
     })
   })
+}
+
+/** The topics that never had a record. @param {Admin} admin @param {import('../index.js').TopicSpec[]} topics */
+async function unwritten(admin, topics) {
+  const offsets = await Promise.all(topics.map(({ topic }) => admin.fetchTopicOffsets(topic)))
+  return topics.filter((_, at) => offsets[at].every(({ high }) => high === '0'))
 }
 
 /**
@@ -129,6 +142,14 @@ class Restoring {
     this.#cluster = cluster
     this.#admin = admin
     this.#signal = signal
+  }
+
+  /** Deletes empty topics. @param {import('../index.js').TopicSpec[]} topics */
+  async makeRoom(topics) {
+    for (const spec of topics) {
+      await this.#admin.deleteTopics({ topics: [spec.topic] })
+      this.#changes.push([spec.topic, () => this.#admin.createTopics({ topics: [spec] })])
+    }
   }
 
   /** @param {Topic} entry */

@@ -1,5 +1,5 @@
 // TCP for Kafka clients outside this process: each broker has a port of its own, its gate. In Node the gates are this
-// process's own (node/gate.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
+// process's own (node/gates.js); a page has the gates of `npx tabmq attach` (cluster/attach.js).
 //
 // A port is open while its broker runs. When the broker crashes or stops, the port closes with all its connections, as
 // that of a process which ends, and it opens again with the broker. A broker that was killed silently keeps both.
@@ -15,8 +15,12 @@ const PORT_WAIT_MS = 2000
  * @property {(id: number) => boolean} isSilent true for a broker that was killed silently
  * @property {(listener: (event: any) => void) => () => void} watch
  * @property {(id: number, client: string, reached: string) => MessagePort} accept as `connect` of Gate
- * @property {(ports: [number, number][]) => void} advertise tells the brokers the port of each broker
+ * @property {(id: number, port: MessagePort) => void} addAcceptor gives a broker its end of an acceptor
+ *   (node/acceptors.js), now or when it starts
+ * @property {(ports: [number, number][], hosts: [number, string][]) => void} advertise tells the brokers the port of
+ *   each broker, and the host of those that advertise one
  * @property {AbortSignal} closed
+ * @property {() => Record<string, unknown>} config the brokers' configs, as the user has given them
  * @property {import('../cluster/external-listener.js').LoadQueues} loadQueues
  */
 
@@ -28,22 +32,28 @@ const PORT_WAIT_MS = 2000
 
 /** @typedef {(client: string, reached: string) => MessagePort} Connect as in Gate */
 
+/** What a broker tells clients in place of its own host and port. @typedef {{ host?: string, port?: number }} Advertised */
+
 export class Listening {
   #door
   /** The port of broker 1; 0 for free ports. */ #first
   #host
   #newGate
+  #advertisedOf
   #end = () => {}
   /** By broker. @type {Map<number, BrokerGate>} */ #gates = new Map()
   /** Ports that are being opened, by broker. @type {Map<number, Promise<void>>} */ #opening = new Map()
 
   /** Of the queue server's ports. @type {import('../node/queue-ports.js').QueuePorts['urls']} */ urls = {}
+  /** Undoes what clients have changed at the ports, for `cluster.reset`. */ reset = async () => {}
 
   /**
    * @param {Door} door @param {number} first @param {string} host
    * @param {(id: number, connect: Connect) => BrokerGate} newGate makes the gate of broker `id`
+   * @param {(id: number) => Advertised} [advertisedOf]
    */
-  constructor(door, first, host, newGate) {
+  constructor(door, first, host, newGate, advertisedOf = () => ({})) {
+    this.#advertisedOf = advertisedOf
     this.#door = door
     this.#first = first
     this.#host = host
@@ -138,9 +148,16 @@ export class Listening {
   }
 
   #advertise() {
-    this.#door.advertise([...this.#gates].map(([id, { port }]) => [id, port]))
+    /** @type {[number, number][]} */ const ports = []
+    /** @type {[number, string][]} */ const hosts = []
+    for (const [id, gate] of this.#gates) {
+      const { host, port = gate.port } = this.#advertisedOf(id)
+      ports.push([id, port])
+      if (host) hosts.push([id, host])
+    }
+    this.#door.advertise(ports, hosts)
   }
 }
 
 /** @param {string} state */
-const isDown = (state) => state === 'crashed' || state === 'stopped'
+export const isDown = (state) => state === 'crashed' || state === 'stopped'

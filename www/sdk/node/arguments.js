@@ -1,6 +1,7 @@
 // The options of `npx tabmq` and its commands.
 import { parseArgs } from 'node:util'
 import { PORT_MAX } from '../base/index.js'
+import { watchNpx } from './npx.js'
 import { PORT_NAMES } from './queue-ports.js'
 
 /** The options of the commands that wait for pages. */
@@ -26,12 +27,6 @@ export function refuse(sentence, code) {
   process.exit(code)
 }
 
-/**
- * npx starts a command in a shell, and passes signals to that shell only. So the command looks this often for the
- * shell, in ms.
- */
-const LOOK_MS = 500
-
 /** The time that a command gets to close its connections, in ms. */
 const CLOSE_WAIT_MS = 5000
 
@@ -50,9 +45,7 @@ export function endWhenAsked(close) {
     process.exit()
   }
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, end)
-  if (process.env.npm_command !== 'exec') return
-  const shell = process.ppid
-  setInterval(() => process.ppid === shell || end(), LOOK_MS).unref()
+  watchNpx(end)
 }
 
 /** An option that must be a number; functions of the package check the rest. @param {string} text */

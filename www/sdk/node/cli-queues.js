@@ -7,6 +7,7 @@ import { jsonText } from './json-text.js'
 
 /** @typedef {import('../amqp.js').Queues} Queues */
 /** @typedef {{ path: string, text: string }} Definitions a file, and its JSON */
+/** @typedef {{ journal: string, ssl?: boolean, sasl?: import('../index.js').SaslOptions }} OnJournal */
 
 /** The time in which the Kafka cluster of `--journal` must answer and the journal must be loaded, in ms. */
 const LOAD_WAIT_MS = 600000
@@ -24,10 +25,10 @@ export function readDefinitions(path) {
 
 /**
  * Starts the queue server, and loads the definitions. The process ends if they are wrong, and when the server fails.
- * @param {import('../index.js').Cluster | { journal: string }} on @param {Definitions | undefined} definitions
+ * @param {import('../index.js').Cluster | OnJournal} on @param {Definitions | undefined} definitions
  */
 export async function startQueues(on, definitions) {
-  const queues = await ('journal' in on ? onJournal(on.journal) : (await importAmqp()).openQueues(on))
+  const queues = await ('journal' in on ? onJournal(on) : (await importAmqp()).openQueues(on))
   queues.on('state', ({ state, reason }) => {
     if (state === 'blocked')
       console.error(`tabmq: publishers are blocked, because the journal takes no writes: ${reason}`)
@@ -39,17 +40,17 @@ export async function startQueues(on, definitions) {
   return queues
 }
 
-/** @param {string} journal */
-async function onJournal(journal) {
+/** @param {OnJournal} on */
+async function onJournal({ journal, ...access }) {
   const { connectKafka } = await import('../index.js')
   // The queue server would go on trying a wrong address.
   const brokers = journal.split(',').map((address) => address.trim())
-  const admin = (await connectKafka({ clientId: 'tabmq-journal', brokers })).admin()
+  const admin = (await connectKafka({ clientId: 'tabmq-journal', brokers, ...access })).admin()
   await admin.describeCluster()
   await admin.disconnect()
   const notice = setTimeout(() => console.error(`tabmq: loading the journal from ${journal}`), NOTICE_MS)
   const { openQueues } = await importAmqp()
-  return openQueues({ journal: brokers, timeout: LOAD_WAIT_MS }).finally(() => clearTimeout(notice))
+  return openQueues({ journal: brokers, timeout: LOAD_WAIT_MS, ...access }).finally(() => clearTimeout(notice))
 }
 
 /** @param {Queues} queues @param {Definitions} definitions */

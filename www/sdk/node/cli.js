@@ -1,6 +1,6 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
-import { TabmqFileError, TabmqOptionError, TabmqSnapshotError, createCluster } from '../index.js'
+import { TabmqFileError, TabmqSnapshotError, createCluster } from '../index.js'
 import { placeAt } from '../base/index.js'
 import {
   FOR_PAGES,
@@ -8,6 +8,7 @@ import {
   endWhenAsked,
   flagOf,
   number,
+  portOf,
   printQueueUrls,
   queueHint,
   queuePortsOf,
@@ -15,10 +16,14 @@ import {
   refuse,
 } from './arguments.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './cli-queues.js'
+import { configOf, contentsOf, securityOf } from './cli-settings.js'
+import { openControlPort } from './control-port.js'
+import { controlRoutes } from './control-routes.js'
 import { isLoopback } from './hosts.js'
+import { saslOf } from './login-flags.js'
 import { openQueuePorts } from './queue-ports.js'
 
-const HELP = `A Kafka-compatible cluster on this machine. Its data is in memory, and ends with it.
+const HELP = `A Kafka-compatible cluster on this machine. Without --data-dir its data is in memory, and ends with it.
 
     npx tabmq [options]
 
@@ -28,12 +33,25 @@ const HELP = `A Kafka-compatible cluster on this machine. Its data is in memory,
     --profile NAME     kafka (default): Kafka's defaults; lab: short timeouts
     --config K=V       a config of all brokers, with Kafka's name; can be repeated. A new topic has one replica, unless you
                        set default.replication.factor=3
+    --config-file FILE the same from a server.properties, or from the KAFKA_... lines of a compose file
+    --topic NAME[:PARTITIONS[:REPLICAS]]
+                       a topic that is there from the start, such as orders:3; can be repeated
+    --data-dir DIR     keeps the data in this folder
+    --memory-bytes N   without --data-dir, a broker refuses records when it stores so many bytes
+    --advertise HOST[:PORT]
+                       the address that clients are given, for those in a container or behind a proxy; once, or once for
+                       each broker
+    --user NAME:PASSWORD
+                       all ports ask for a login, Kafka's with SASL PLAIN or SCRAM; can be repeated
+    --tls-cert FILE    all ports speak TLS, with this certificate (PEM)
+    --tls-key FILE     and this key
+    --control-port P   an HTTP API for tests: reset, snapshots, crashes and errors on demand; only this machine reaches it
     --ui               serves a page on the cluster: its topics, records, groups and brokers
     --load FILE        begins with the topics and groups of a snapshot, or of a cluster that the page has exported
     --version          prints the version
     --help             prints this
 
-For RabbitMQ's clients, as guest with the password guest:
+For RabbitMQ's clients, as guest with the password guest unless there is --user:
 
     --amqp-port P      the port for AMQP 0-9-1, such as 5672
     --management-port P
@@ -41,8 +59,13 @@ For RabbitMQ's clients, as guest with the password guest:
     --definitions FILE begins with the exchanges, queues, bindings, users and policies of RabbitMQ's definitions.json
     --journal ADDRESS  starts no brokers, and stores the queues in the Kafka cluster at HOST:PORT[,HOST:PORT]
                        (with these two, --amqp-port is 5672 by default)
+    --journal-tls      connects to that cluster with TLS
+    --journal-user NAME[:PASSWORD]
+                       logs in there. Without PASSWORD, it is read from the environment variable TABMQ_JOURNAL_PASSWORD
+    --journal-mechanism NAME
+                       of that login: plain, scram-sha-256 (default) or scram-sha-512
 
-For ActiveMQ's clients, on the same queues and without a password:
+For ActiveMQ's clients, on the same queues, and without a password unless there is --user:
 
     --stomp-port P     the port for STOMP 1.0 to 1.2, such as 61613
     --stomp-ws-port P  the port for STOMP over WebSocket, such as 61614
@@ -62,18 +85,45 @@ const OPTIONS = /** @type {const} */ ({
   host: { type: 'string' },
   profile: { type: 'string' },
   config: { type: 'string', multiple: true },
+  'config-file': { type: 'string' },
+  topic: { type: 'string', multiple: true },
+  'data-dir': { type: 'string' },
+  'memory-bytes': { type: 'string' },
+  advertise: { type: 'string', multiple: true },
+  user: { type: 'string', multiple: true },
+  'tls-cert': { type: 'string' },
+  'tls-key': { type: 'string' },
+  'control-port': { type: 'string' },
   ui: { type: 'boolean' },
   load: { type: 'string' },
   ...FOR_QUEUES,
   origin: FOR_PAGES.origin,
   definitions: { type: 'string' },
   journal: { type: 'string' },
+  'journal-tls': { type: 'boolean' },
+  'journal-user': { type: 'string' },
+  'journal-mechanism': { type: 'string' },
   version: { type: 'boolean', short: 'v' },
   help: { type: 'boolean', short: 'h' },
 })
 
 /** The options that mean nothing with --journal. */
-const FOR_BROKERS = ['brokers', 'port', 'profile', 'config', 'ui', 'load']
+const FOR_BROKERS = [
+  'brokers',
+  'port',
+  'profile',
+  'config',
+  'config-file',
+  'topic',
+  'data-dir',
+  'memory-bytes',
+  'advertise',
+  'control-port',
+  'ui',
+  'load',
+]
+/** The flags whose names are not those of the package's options. @type {Record<string, string>} */
+const FLAGS = { topics: '--topic', users: '--user', tls: '--tls-cert and --tls-key' }
 const AMQP_PORT = 5672
 /** For ports that are opened only to see whether they are free. @type {import('../net/queue-tunnel.js').QueueServer} */
 const NO_SERVER = {
@@ -104,21 +154,13 @@ if (version) {
   console.log(JSON.parse(readFileSync(new URL('./package.json', import.meta.url), 'utf8')).version)
   process.exit()
 }
-const configs = config.map((pair) => {
-  const [, name, value] = /^([^=]+)=(.*)$/s.exec(pair) ?? refuse(`--config needs NAME=VALUE, not '${pair}'`, 2)
-  return [name, value]
-})
+const configs = configOf(values['config-file'], config)
+const security = securityOf(values)
+const controlPort =
+  'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
 
 /** The file to load, read before anything starts. */
-const snapshot = load === undefined ? null : contentsOf(load)
-/** @param {string} path */
-function contentsOf(path) {
-  try {
-    return readFileSync(path)
-  } catch (error) {
-    refuse(`--load: ${error.message}`, 2)
-  }
-}
+const snapshot = load === undefined ? null : contentsOf('--load', load, Infinity)
 
 const definitions = values.definitions === undefined ? undefined : readDefinitions(values.definitions)
 const queuePorts = queuePortsOf(values, 'npx tabmq')
@@ -130,40 +172,67 @@ endWhenAsked(() => closeQueues?.())
 try {
   await (journal === undefined ? runCluster() : runOnJournal(journal))
 } catch (error) {
-  if (error instanceof TabmqOptionError) refuse(`--${error.message}. See npx tabmq --help`, 2)
+  if (error.name === 'TabmqOptionError')
+    refuse(
+      `${error.message.replace(/^\w+/, (/** @type {string} */ name) => FLAGS[name] ?? flagOf(name))}. See npx tabmq --help`,
+      2,
+    )
   if (error instanceof TabmqSnapshotError || error instanceof TabmqFileError)
     refuse(`--load: ${load}: ${error.message}`, 2)
   // A broker's own words about its configs.
-  const [, config] = /: (Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
+  const [, config] = /(?:^|: )(Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
   if (config) refuse(`--config: ${config}`, 2)
   refuse(error.name === 'TabmqListenError' ? `${error.message} (${flagOf(error.option)})` : error.message, 1)
 }
 
 async function runCluster() {
+  const needless = Object.keys(values).find((option) => option.startsWith('journal-'))
+  if (needless) refuse(`--${needless}: needs --journal`, 2)
   const cluster = await createCluster({
     brokers: number(brokers),
     profile: /** @type {any} */ (profile),
-    config: Object.fromEntries(configs),
+    config: configs,
+    topics: values.topic,
+    dataDir: values['data-dir'],
+    memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
   const loaded = snapshot && (await cluster.restore(snapshot))
-  const addresses = await cluster.listen({ port: number(port), host })
+  const hasListeners = [/^listeners$|^KAFKA_(CFG_)?LISTENERS$/, /^advertised\.listeners$|_ADVERTISED_LISTENERS$/].every(
+    (pattern) => Object.keys(configs).some((name) => pattern.test(name)),
+  )
+  const advertise = values.advertise?.flatMap((list) => list.split(','))
+  const addresses = await cluster.listen({
+    // A compose file's listeners say which port its clients use.
+    port: 'port' in values || !hasListeners ? number(port) : undefined,
+    host,
+    advertise: advertise?.length === 1 ? advertise[0] : advertise,
+    ...security,
+  })
   const hasQueues = Object.values(queuePorts).some((given) => given !== undefined)
   const urls = hasQueues ? await serveQueues(await startQueues(cluster, definitions)) : {}
   cluster.on('event', (event) => {
     if (event.type === 'workerState' && event.facts.state === 'crashed')
       console.error(`tabmq: broker ${event.broker} has crashed: ${event.facts.reason}`)
+    if (event.type === 'storageFull') console.error(`tabmq: broker ${event.broker}: ${event.coded?.text}`)
   })
+  const controlUrl =
+    controlPort === null
+      ? null
+      : await openControlPort(controlRoutes(cluster, { addresses, urls, snapshot }), {
+          port: controlPort,
+          ...security,
+        }).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))
   addresses.forEach((address, at) => console.log(`broker ${at + 1} is at ${address}`))
   printQueueUrls(urls)
+  if (controlUrl) console.log(`the control port is at ${controlUrl}`)
   if (loaded)
     console.log(`loaded ${load} (topics: ${loaded.topics}, records: ${loaded.records}, groups: ${loaded.groups})`)
   if (ui) console.log(`the page is at ${await cluster.ui()}`)
-  console.log(`ready
-
-${queueHint(urls)}Try it with kcat, in another terminal:
+  const kcat = `Try it with kcat, in another terminal:
     echo hello | kcat -b ${addresses[0]} -P -t greetings
     kcat -b ${addresses[0]} -C -t greetings -e
-Ctrl-C ends the cluster.`)
+`
+  console.log(`ready\n\n${hint(queueHint(urls) + kcat)}Ctrl-C ends the cluster.`)
 }
 
 /** @param {string} journal */
@@ -173,24 +242,33 @@ async function runOnJournal(journal) {
   if (!journal.split(',').every((address) => placeAt(address.trim())))
     refuse('--journal: must be the address of a Kafka broker, such as localhost:9092. See npx tabmq --help', 2)
   const withoutLogin = ['stomp-port', 'stomp-ws-port', 'openwire-port'].find((option) => option in values)
-  if (withoutLogin && !isLoopback(host))
+  if (withoutLogin && !security.users && !isLoopback(host))
     refuse(`--${withoutLogin}: asks for no password, so with --journal it can't be opened on ${host}`, 2)
   // Before the server starts, which fences the one that has the journal: a second start by mistake must not end the first.
-  const probe = await openQueuePorts(NO_SERVER, { host, ...queuePorts })
+  const probe = await openQueuePorts(NO_SERVER, { host, ...security, ...queuePorts })
   await probe.close()
-  const queues = await startQueues({ journal }, definitions).catch((error) => refuse(`${error.message} (--journal)`, 1))
-  await refuseOpenGuest(queues, host)
+  const sasl = saslOf(values['journal-user'], values['journal-mechanism'], 'journal-')
+  const queues = await startQueues({ journal, ssl: values['journal-tls'], sasl }, definitions).catch((error) =>
+    refuse(`${error.message} (--journal)`, 1),
+  )
+  if (!security.users) await refuseOpenGuest(queues, host)
   const urls = await serveQueues(queues)
   printQueueUrls(urls)
   console.log(`the journal is the topic __queues at ${journal}
 ready
 
-${queueHint(urls)}Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
+${hint(queueHint(urls))}Ctrl-C ends the queue server. Its durable queues stay in the journal.`)
+}
+
+/** The commands to try have neither a login nor TLS. @param {string} commands */
+function hint(commands) {
+  const needs = [security.tls && 'TLS', security.users && 'a login'].filter(Boolean)
+  return needs.length > 0 ? `Clients need ${needs.join(' and ')}: see LOGINS.md in the package.\n` : commands
 }
 
 /** Opens the ports, and resolves with their URLs. @param {import('../amqp.js').Queues} queues */
 async function serveQueues(queues) {
-  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...queuePorts })
+  const ports = await openQueuePorts(queues, { host, origins: values.origin, ...security, ...queuePorts })
   closeQueues = () => queues.close().finally(ports.close)
   return ports.urls
 }

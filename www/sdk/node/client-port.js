@@ -3,7 +3,6 @@
 // Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server learns
 // which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client does.
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { addressOf } from '../base/index.js'
 import { bind, plain } from './bind.js'
 
@@ -24,11 +23,12 @@ export const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP
 
 export class ClientPort {
   #connect
-  #server = createServer(TCP, (socket) => this.#accept(socket))
+  #server
   /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
 
-  /** @param {Connect} connect */
-  constructor(connect) {
+  /** @param {Connect} connect @param {import('./security/index.js').Security} security */
+  constructor(connect, security) {
+    this.#server = security.createServer(TCP, (socket) => this.#accept(socket))
     this.#connect = connect
     this.#server.maxConnections = CONNECTIONS_MAX
   }

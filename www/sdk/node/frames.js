@@ -1,8 +1,8 @@
 // Kafka's frames: each request is its length (4 bytes, big-endian) and as many bytes. Nothing else of a request is looked
 // at here.
 
-/** Kafka's default of socket.request.max.bytes. */
-const FRAME_BYTES_MAX = 100 * 1024 * 1024
+/** The default of socket.request.max.bytes: a record of 100 MiB fits. */
+const FRAME_BYTES_MAX = 102 * 1024 * 1024
 
 /**
  * Follows the frames of one connection, in chunks of any size. Returns false once a length is impossible: then the client

@@ -1,8 +1,8 @@
 // A broker's TCP port, and the connections to it.
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { TabmqListenError } from '../base/index.js'
 import { plain } from './bind.js'
+import { Security } from './security/index.js'
 import { splice } from './splice.js'
 
 /** The pause before another attempt to open a port that is in use, in ms. */
@@ -12,6 +12,7 @@ export class Gate {
   #host
   #connect
   #accepts
+  #security
   /** Null while the port is closed. @type {import('node:net').Server | null} */ #server = null
   /** @type {Set<import('node:net').Socket>} */ #sockets = new Set()
   /** The port, also while it is closed. */
@@ -23,8 +24,10 @@ export class Gate {
    *   broker. client: its address; reached: the address at which it has reached this port. Throws if the broker is not
    *   running
    * @param {() => (chunk: Uint8Array) => boolean} [accepts] makes the `accepts` of a connection: see splice.js
+   * @param {Security} [security] one for all gates of a cluster
    */
-  constructor(host, connect, accepts) {
+  constructor(host, connect, accepts, security = new Security()) {
+    this.#security = security
     this.#host = host
     this.#connect = connect
     this.#accepts = accepts
@@ -39,7 +42,7 @@ export class Gate {
    * @param {number} port
    */
   async open(port, patience = 0) {
-    const server = createServer({ noDelay: true }, (socket) => this.#accept(socket))
+    const server = this.#security.createServer({ noDelay: true }, (socket) => this.#accept(socket))
     this.#server = server
     // Failures to accept a connection, for want of file handles. The client tries again.
     server.on('error', () => {})
@@ -67,6 +70,11 @@ export class Gate {
   shut() {
     this.#server?.close()
     this.#server = null
+    this.hangUp()
+  }
+
+  /** Closes all connections. */
+  hangUp() {
     for (const socket of this.#sockets) socket.destroy()
   }
 
@@ -81,6 +89,6 @@ export class Gate {
     }
     this.#sockets.add(socket)
     socket.on('close', () => this.#sockets.delete(socket))
-    splice(socket, broker, { reports: true, accepts: this.#accepts?.() })
+    splice(socket, this.#security.admit(broker), { reports: true, accepts: this.#accepts?.() })
   }
 }

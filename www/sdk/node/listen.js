@@ -1,14 +1,17 @@
-// `cluster.listen` in Node: the ports are this process's own.
+// `cluster.listen` in Node: the ports are this process's own, and threads of their own serve them.
 import { PORT_MAX, anything, by, check, flattened, restored, text, whole } from '../base/index.js'
 import { Listening } from '../net/index.js'
-import { Gate } from './gate.js'
+import { advertiseRule, advertising } from './advertised.js'
+import { Gates } from './gates.js'
+import { SECURITY_OPTIONS, checkSecurity } from './security/index.js'
 
 /** @type {import('../base/options.js').Rule<string[]>} */
 const texts = { check: (v) => Array.isArray(v) && v.every(text.check), want: 'a list of texts' }
 
 const OPTIONS = {
-  port: by(whole(0, PORT_MAX), 0),
+  port: whole(0, PORT_MAX),
   host: by(text, '127.0.0.1'),
+  advertise: advertiseRule,
   amqpPort: whole(0, PORT_MAX),
   managementPort: whole(0, PORT_MAX),
   stompPort: whole(0, PORT_MAX),
@@ -16,20 +19,35 @@ const OPTIONS = {
   openwirePort: whole(0, PORT_MAX),
   origins: by(texts, []),
   definitions: anything,
+  ...SECURITY_OPTIONS,
 }
 
 /** Opens all ports, or none. @param {import('../net/listeners.js').Door} door @param {any} given */
 export async function listen(door, given) {
-  const { port, host, origins, ...forQueues } = check(given, OPTIONS)
+  const { port: asked, host, advertise, origins, users, tls, ...forQueues } = check(given, OPTIONS)
+  const secured = checkSecurity({ users, tls })
+  const lastId = Math.max(...door.brokers().map(({ id }) => id))
+  const { port, advertisedOf } = advertising({ advertise, port: asked }, door.config(), lastId)
   const hasQueues = Object.values(forQueues).some((option) => option !== undefined)
-  const queuePorts = hasQueues ? await listenForQueues(door, { host, origins, ...forQueues }) : null
-  const listening = new Listening(door, port, host, (_id, connect) => new Gate(host, connect))
+  // Its thread starts while the queue server does.
+  const gates = new Gates(host, secured)
+  const listening = new Listening(door, port, host, (id) => gates.gateOf(id), advertisedOf)
+  let queuePorts
   try {
+    // The checked texts, since a user's object may be one that can't be sent to a thread.
+    const security = { users: secured.users && Object.fromEntries(secured.users), tls: secured.tls }
+    if (hasQueues) queuePorts = await listenForQueues(door, { host, origins: [...origins], ...security, ...forQueues })
     await listening.open()
+    await gates.serve(door)
+    door.closed.throwIfAborted()
   } catch (error) {
+    listening.end()
+    gates.end()
     await queuePorts?.close()
     throw error
   }
+  listening.reset = () => gates.reset()
+  door.closed.addEventListener('abort', () => gates.end())
   if (queuePorts) {
     listening.urls = queuePorts.urls
     door.closed.addEventListener('abort', queuePorts.close)
@@ -43,11 +61,11 @@ export async function listen(door, given) {
  */
 async function listenForQueues(door, { definitions, ...options }) {
   const { module, tab } = await door.loadQueues()
-  const { openQueuePorts } = /** @type {typeof import('./amqp.js')} */ (/** @type {unknown} */ (module))
-  const queues = await module.openQueues(tab, { definitions: /** @type {string} */ (definitions) })
+  const { openQueuePortsInThread } = /** @type {typeof import('./amqp.js')} */ (/** @type {unknown} */ (module))
+  await module.openQueues(tab, { definitions: /** @type {string} */ (definitions) })
   if (definitions !== undefined) options.amqpPort ??= 0
   // tabmq/amqp has copies of the error classes. A program checks for the classes of this bundle.
-  return openQueuePorts(queues, options).catch((error) => {
+  return openQueuePortsInThread(tab, door, options).catch((error) => {
     throw restored(flattened(error))
   })
 }

@@ -2,7 +2,6 @@
 // Everybody knows the password of guest, and any site can make a browser send requests to this machine. So the port is
 // on loopback, a request must name this machine as its host, and it must not come from another origin's page.
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import { bind } from './bind.js'
 import { isLocalName, nameIn } from './hosts.js'
 import { jsonText } from './json-text.js'
@@ -23,7 +22,7 @@ const TIMEOUTS = {
 /** A connection that neither sends nor takes a byte for this time is closed, in ms. */
 const SILENCE_MS = 120000
 
-const POINTER = `This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview, as guest with the password guest.
+const POINTER = `This is the RabbitMQ-compatible management API of tabmq. Begin with /api/overview. Unless you have set users, log in as guest with the password guest.
 For a page with the queues, start tabmq with --ui, or call cluster.ui().
 `
 
@@ -31,7 +30,23 @@ For a page with the queues, start tabmq with --ui, or call cluster.ui().
 
 export class ManagementPort {
   #request
-  #server = createServer(TIMEOUTS, async (request, response) => {
+  #server
+  #scheme
+
+  /**
+   * @param {import('../net/queue-tunnel.js').QueueServer['request']} request rejects if no server answers
+   * @param {import('./security/index.js').Security} security
+   */
+  constructor(request, security) {
+    this.#request = request
+    this.#scheme = security.scheme('http')
+    this.#server = security.createHttpServer(TIMEOUTS, (request, response) => this.#serve(request, response))
+    this.#server.maxConnections = CONNECTIONS_MAX
+    this.#server.timeout = SILENCE_MS
+  }
+
+  /** @param {import('node:http').IncomingMessage} request @param {import('node:http').ServerResponse} response */
+  async #serve(request, response) {
     const { status, body, headers } = await this.#answer(request).catch((error) =>
       refusal(503, 'service_unavailable', error.message),
     )
@@ -44,13 +59,6 @@ export class ManagementPort {
       ...headers,
     })
     response.end(body)
-  })
-
-  /** @param {import('../net/queue-tunnel.js').QueueServer['request']} request rejects if no server answers */
-  constructor(request) {
-    this.#request = request
-    this.#server.maxConnections = CONNECTIONS_MAX
-    this.#server.timeout = SILENCE_MS
   }
 
   /** Resolves with the port's number. @param {number} port 0 for a free one */
@@ -70,7 +78,7 @@ export class ManagementPort {
     const { host = '', origin, authorization = '' } = headers
     if (!isLocalName(nameIn(host)))
       return refusal(403, 'forbidden', 'This host name is not admitted. Use 127.0.0.1 or localhost.')
-    if (origin !== undefined && origin !== `http://${host}`)
+    if (origin !== undefined && origin !== `${this.#scheme}://${host}`)
       return refusal(403, 'forbidden', "Pages can't use this port. In a page, call api() of openQueues().")
     if (/^\/(api\/?)?(\?|$)/.test(url))
       return { status: 200, body: POINTER, headers: { 'content-type': 'text/plain; charset=utf-8' } }

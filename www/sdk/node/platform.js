@@ -8,6 +8,7 @@ import { TabmqStartError, flattened, restored } from '../base/index.js'
 import { WASM_NAME, wasmFile, workerText } from '../platform/index.js'
 import { onmessage } from './ports.js'
 
+export { openFolder } from './folder/data-folder.js'
 export { listen } from './listen.js'
 export { hangUp } from './ports.js'
 export { tcp } from './tcp.js'

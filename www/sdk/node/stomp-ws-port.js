@@ -1,7 +1,6 @@
 // The port for STOMP over WebSocket. Any site can try to open a WebSocket to this machine, so Host and Origin are checked.
 import { isUtf8 } from 'node:buffer'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import { Duplex } from 'node:stream'
 import { bind } from './bind.js'
 import { CONNECTIONS_MAX, LAST_LINGER_MS, TCP, join, nameOf } from './client-port.js'
@@ -17,15 +16,19 @@ const MESSAGE_BYTES_MAX = 32 << 20
 export class StompWsPort {
   #connect
   #origins
-  #http = createServer(TCP, (_, response) => {
-    response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
-    response.end('tabmq: this port takes STOMP over WebSocket\n')
-  })
+  #http
   /** @type {Set<import('node:stream').Duplex>} */ #sockets = new Set()
   #hasWarned = false
 
-  /** @param {import('./client-port.js').Connect} connect @param {string[]} origins besides those of this machine */
-  constructor(connect, origins) {
+  /**
+   * @param {import('./client-port.js').Connect} connect @param {string[]} origins besides those of this machine
+   * @param {import('./security/index.js').Security} security
+   */
+  constructor(connect, origins, security) {
+    this.#http = security.createHttpServer(TCP, (_, response) => {
+      response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
+      response.end('tabmq: this port takes STOMP over WebSocket\n')
+    })
     this.#connect = connect
     this.#origins = origins.map(originOf)
     this.#http.maxConnections = CONNECTIONS_MAX

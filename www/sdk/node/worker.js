@@ -1,3 +1,22 @@
 // The script of a broker's thread in Node.
-import './thread.js'
+import { beforeMessage } from './thread.js'
 import '../worker.js'
+import { totalmem } from 'node:os'
+import { BrokerFiles } from './folder/broker-files.js'
+
+/** A broker's wasm has 4 GiB, of which requests and its state need a part. */
+const MEMORY_BYTES_MAX = 3 * 2 ** 30
+/** The share of the machine's or container's memory that the records of all brokers may take. */
+const MEMORY_SHARE = 0.6
+
+/** @type {BrokerFiles | undefined} */ let files
+
+// Adds Node's storages to the config, before worker.js gets it.
+beforeMessage((data) => {
+  if (data.type !== 'open') return
+  const { config } = data
+  files?.close()
+  config.files = files = config.folder && new BrokerFiles(config.folder)
+  const machineBytes = Math.min(totalmem(), process.constrainedMemory?.() || Infinity)
+  config.memoryBytes ??= Math.min(MEMORY_BYTES_MAX, (MEMORY_SHARE * machineBytes) / config.brokers)
+})

@@ -142,7 +142,10 @@ export class Upstream {
   async start() {
     const { signal } = this.#options
     signal?.throwIfAborted()
-    signal?.addEventListener('abort', () => this.stop(), { signal: this.#stopping.signal })
+    const stop = () => this.stop()
+    signal?.addEventListener('abort', stop)
+    // The signal may be an emulated DOM's, whose option `signal` takes no other.
+    this.#stopping.signal.addEventListener('abort', () => signal?.removeEventListener('abort', stop))
     try {
       await asking(() => this.#start(), signal)
       return this

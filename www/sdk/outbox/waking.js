@@ -8,17 +8,14 @@ export const isOffline = () => globalThis.navigator?.onLine === false
  * @param {() => void} wake @returns {() => void} removes the listeners
  */
 export function onWake(wake) {
-  const ending = new AbortController()
-  const { signal } = ending
-  globalThis.addEventListener?.('online', wake, { signal })
-  globalThis.document?.addEventListener(
-    'visibilitychange',
-    () => {
-      if (document.visibilityState === 'visible') wake()
-    },
-    { signal },
-  )
-  return () => ending.abort()
+  const onVisible = () => document.visibilityState === 'visible' && wake()
+  // Not with the option `signal`: an emulated DOM takes only its own signals.
+  globalThis.addEventListener?.('online', wake)
+  globalThis.document?.addEventListener('visibilitychange', onVisible)
+  return () => {
+    globalThis.removeEventListener?.('online', wake)
+    globalThis.document?.removeEventListener('visibilitychange', onVisible)
+  }
 }
 
 /**

@@ -112,6 +112,15 @@ export async function listen(_door, _options) {
   throw new KafkaJSNonRetriableError('A page cannot listen on a TCP port: listen works in Node only')
 }
 
+/** The configs for the brokers. Node also takes those of a compose file. @param {Record<string, string | null>} config */
+export const sortConfigs = (config) => ({ forBrokers: config, all: config })
+
+/** The brokers share the faults' memory, which a page does not have. @returns {import('../node/faults.js').Faults | null} */
+export const newFaults = () => null
+
+/** Opens a data folder, in Node. @type {typeof import('../node/folder/data-folder.js').openFolder | undefined} */
+export const openFolder = undefined
+
 /** Serves the page of tabmq, in Node. @type {typeof import('../node/ui.js').serveUi} */
 export async function serveUi() {
   throw new KafkaJSNonRetriableError('A page cannot serve another one: ui works in Node only')
@@ -119,9 +128,10 @@ export async function serveUi() {
 
 /**
  * How clients reach brokers over TCP, in Node.
- * @param {any} _brokers @param {any} _tls @returns {import('../remote/remote-kafka.js').Route}
+ * @param {any} _brokers @param {any} _tls @param {import('../index.js').SaslOptions} [_sasl]
+ * @returns {import('../remote/remote-kafka.js').Route}
  */
-export function tcp(_brokers, _tls) {
+export function tcp(_brokers, _tls, _sasl) {
   throw new TabmqOptionError(
     'url',
     'is required in a page, which has no TCP: run npx tabmq pipe --to HOST:PORT, and pass the address that it prints',

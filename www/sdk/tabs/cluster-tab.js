@@ -18,7 +18,7 @@ import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
 import { exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
 import { Upstream } from '../outbox/index.js'
-import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions } from '../cluster/index.js'
+import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions, createStartTopics } from '../cluster/index.js'
 import { workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
 import { queueLink } from './queue-link.js'
@@ -33,11 +33,14 @@ export async function createCluster(given = {}) {
   const ownership = new Ownership(options, feed)
   try {
     await asking(() => ownership.open(), signal)
+    const isStored = options.storage === 'indexeddb' || options.dataDir !== undefined
+    const cluster = new ClusterTab(options.name, feed, ownership, isStored, options.topics)
+    await createStartTopics(cluster, options.topics, signal)
+    return cluster
   } catch (error) {
     ownership.close()
     throw error
   }
-  return new ClusterTab(options.name, feed, ownership, options.storage === 'indexeddb')
 }
 
 /** Joins a cluster that runs in Node. @param {string | URL} url the address from `ui` */
@@ -75,9 +78,14 @@ export class ClusterTab {
   #lent = 0
   #isStored
   #queueLink
+  #startTopics
 
-  /** @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership */
-  constructor(name, feed, ownership, isStored = false) {
+  /**
+   * @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership
+   * @param {import('../index.js').TopicSpec[]} [startTopics]
+   */
+  constructor(name, feed, ownership, isStored = false, startTopics = []) {
+    this.#startTopics = startTopics
     this.#isStored = isStored
     this.#feed = feed
     this.#ownership = ownership
@@ -188,6 +196,27 @@ export class ClusterTab {
     const done = this.#ownership.command('setLink', brokerOf(from, 'from'), brokerOf(to, 'to'), checked)
     // If another tab runs the brokers and has just ended, the fault is lost without an error.
     Promise.resolve(done).catch(() => {})
+  }
+
+  /** Null unless the brokers run in this process of Node. @returns {import('../node/faults.js').Faults | null} */
+  get #faults() {
+    this.closed.throwIfAborted()
+    return this.#ownership instanceof Ownership && this.role === 'owner' ? this.#ownership.command('faults') : null
+  }
+
+  /** Lets the next requests of clients fail, wait, or lose their response. @type {Api['injectFault']} */
+  injectFault(fault) {
+    if (!this.#faults) throw new KafkaJSNonRetriableError('injectFault works in Node only, where the brokers run')
+    this.#faults.add(fault, [...this.model.brokers.keys()])
+  }
+
+  /** @type {Api['pendingFaults']} */
+  pendingFaults() {
+    return this.#faults?.list() ?? []
+  }
+
+  clearFaults() {
+    this.#faults?.clear()
   }
 
   /** Calls `listener` with each event; returns a function that removes it. @type {Api['on']} */
@@ -301,7 +330,8 @@ export class ClusterTab {
    */
   async storage() {
     const full = this.brokers().some(({ storageFull }) => storageFull)
-    return { ...(await storageEstimate()), full }
+    const folder = this.#ownership instanceof Ownership ? this.#ownership.folder : undefined
+    return { ...(await (folder?.estimate() ?? storageEstimate())), full }
   }
 
   /**
@@ -351,14 +381,23 @@ export class ClusterTab {
 
   /** Creates what a snapshot contains. @type {Api['restore']} */
   async restore(file, options = {}) {
-    return restore(this, file, options, this.#holdQueues)
+    return restore(this, file, options, this.#holdQueues, this.#startTopics)
   }
 
-  /** Deletes all topics, groups and queues. @type {Api['reset']} */
+  /** Makes the cluster as it was at its start. @type {Api['reset']} */
   async reset(options = {}) {
     this.closed.throwIfAborted()
     const reset = (this.#reset ??= new Reset(this.#clientEnd, this.model, (id) => this.resume(id), this.#holdQueues))
-    return changing(options, () => reset.run())
+    return changing(options, async () => {
+      this.clearFaults()
+      for (const [link, { cut, delayMs, lossRatio }] of [...this.model.links]) {
+        const [from, to] = link.split('>').map(Number)
+        if (cut || delayMs || lossRatio) this.setLink(from, to)
+      }
+      if (this.#faults) await this.#ownership.command('resetUsers')
+      await reset.run()
+      await createStartTopics(this, this.#startTopics)
+    })
   }
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */

@@ -26,7 +26,7 @@ import {
   because,
   coded,
 } from '../base/index.js'
-import { checkPlatform, closedHere, closingForMany, openModule, within } from '../platform/index.js'
+import { checkPlatform, closedHere, closingForMany, openFolder, openModule, within } from '../platform/index.js'
 import {
   Cluster,
   READY_WAIT_MS,
@@ -125,11 +125,17 @@ export class Ownership {
     return this.#module
   }
 
+  /** @returns {import('../node/folder/data-folder.js').DataFolder | undefined} */
+  get folder() {
+    return this.#options.folder
+  }
+
   /** Becomes the owner, or joins the owner. */
   async open() {
-    const { storage, tabs, takeOver, wasmUrl } = this.#options
+    const { storage, tabs, takeOver, wasmUrl, dataDir, wait } = this.#options
     await checkPlatform(storage)
     this.#module = await openModule(wasmUrl)
+    if (dataDir) this.#options.folder = await openFolder?.(dataDir, this.closed, wait)
     if (storage === 'memory') return this.#own(null)
     this.#presence = new Presence(this.#name, (message) => this.#heard(message))
     this.#host = hostOf(this.#presence.id)
@@ -587,7 +593,7 @@ export class Ownership {
   /**
    * Lets the owner carry out one of joined-cluster.js's COMMANDS. Throws if no tab is the owner.
    * @param {'kill' | 'stop' | 'start' | 'addBroker' | 'decommission' | 'setLink' | 'listen' | 'attach' |
-   *   'pause' | 'resume' | 'detach' | 'holdQueues'} name
+   *   'pause' | 'resume' | 'detach' | 'holdQueues' | 'faults' | 'resetUsers'} name
    * @param {...any} args
    */
   command(name, ...args) {
@@ -663,7 +669,10 @@ export class Ownership {
 
   /** Closes the cluster in all tabs, and deletes its data. */
   async destroy() {
-    if (this.#options.storage === 'memory') return this.close()
+    if (this.#options.storage === 'memory') {
+      this.close()
+      return this.folder?.destroy()
+    }
     if (this.#joined) {
       // The owner ends the link when it is done, which may come before the result.
       await this.#joined.call('destroy', []).catch((error) => {

@@ -1,0 +1,183 @@
+// The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each broker.
+// docs/STORAGE.md describes it.
+import fs from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
+import { newLease, revoke } from './lease.js'
+import { LOCK_NAME, tryLock } from './lock.js'
+import { syncFolder } from './sync.js'
+
+/** It guards all formats in the folder. */
+const VERSION = 1
+const FILE = 'tabmq.json'
+const NEXT_FILE = 'tabmq.json.next'
+const BROKER_NAME = /^broker-\d+$/
+/** What an empty folder may have. */
+const HARMLESS = [NEXT_FILE, 'lost+found', '.DS_Store', '.gitignore', '.gitkeep']
+/** A process that was just killed, or another contender, may have the lock for a moment. */
+const [LOCK_TRIES, LOCK_PAUSE_MS] = [10, 60]
+
+/**
+ * Locks a data folder until `closed` is aborted, and creates it if needed.
+ * @param {string} given its path @param {AbortSignal} closed @param {boolean} waits for a holder, however long
+ */
+export async function openFolder(given, closed, waits) {
+  const path = resolve(given)
+  try {
+    fs.mkdirSync(path, { recursive: true })
+    // Before the lock, so that a folder that is refused stays untouched.
+    readCatalog(path)
+    const release = await lock(path, closed, waits)
+    try {
+      closed.throwIfAborted()
+      return new DataFolder(path, closed, release)
+    } catch (error) {
+      release()
+      throw error
+    }
+  } catch (error) {
+    throw error.syscall ? unusable(path, error) : error
+  }
+}
+
+export class DataFolder {
+  #path
+  #closed
+  /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
+
+  /** @param {string} path @param {AbortSignal} closed @param {() => void} release */
+  constructor(path, closed, release) {
+    this.#path = path
+    this.#closed = closed
+    /** The catalog at the opening, as JSON; null for a new cluster. */
+    this.catalog = readCatalog(path)
+    closed.addEventListener('abort', () => {
+      this.#leases.forEach(revoke)
+      release()
+    })
+  }
+
+  /** Replaces the catalog in one step. @param {object} catalog */
+  save(catalog) {
+    this.#closed.throwIfAborted()
+    const next = join(this.#path, NEXT_FILE)
+    try {
+      const file = fs.openSync(next, 'w')
+      try {
+        fs.writeFileSync(file, `${JSON.stringify({ format: 'tabmq', version: VERSION, catalog }, null, 2)}\n`)
+        fs.fsyncSync(file)
+      } finally {
+        fs.closeSync(file)
+      }
+      fs.renameSync(next, join(this.#path, FILE))
+      syncFolder(this.#path)
+    } catch (error) {
+      throw unusable(this.#path, error)
+    }
+  }
+
+  /** Takes a broker's folder from its last thread, for the next. @param {number} id */
+  lease(id) {
+    this.#revoke(id)
+    const lease = newLease(this.#pathOf(id))
+    if (this.#closed.aborted) revoke(lease)
+    this.#leases.set(id, lease)
+    return lease
+  }
+
+  /** @param {number} id */
+  deleteBroker(id) {
+    this.#closed.throwIfAborted()
+    this.#revoke(id)
+    fs.rmSync(this.#pathOf(id), { recursive: true, force: true })
+  }
+
+  /** As `navigator.storage.estimate`: the bytes of the brokers' files, and those with what the disk has free. */
+  async estimate() {
+    let usage = 0
+    for (const broker of brokersIn(this.#path))
+      for (const name of await fs.promises.readdir(broker))
+        usage += (await fs.promises.stat(join(broker, name)).catch(() => ({ size: 0 }))).size
+    const { bavail, bsize } = await fs.promises.statfs(this.#path)
+    return { usage, quota: usage + bavail * bsize, persisted: true }
+  }
+
+  /** Deletes the cluster's files, once it is closed. The folder stays, and so do other files in it. */
+  async destroy() {
+    if (!fs.existsSync(this.#path)) return
+    const release = await lock(this.#path, undefined, false)
+    try {
+      // The catalog is the last, so that a folder that is half deleted is still a cluster's.
+      for (const path of [...brokersIn(this.#path), join(this.#path, NEXT_FILE), join(this.#path, FILE)])
+        fs.rmSync(path, { recursive: true, force: true })
+    } finally {
+      release()
+    }
+  }
+
+  /** @param {number} id */
+  #pathOf(id) {
+    return join(this.#path, `broker-${id}`)
+  }
+
+  /** @param {number} id */
+  #revoke(id) {
+    const lease = this.#leases.get(id)
+    if (lease) revoke(lease)
+    this.#leases.delete(id)
+  }
+}
+
+/** @param {string} path */
+const brokersIn = (path) => fs.readdirSync(path).flatMap((name) => (BROKER_NAME.test(name) ? join(path, name) : []))
+
+/** @param {string} path @param {AbortSignal | undefined} closed @param {boolean} waits */
+async function lock(path, closed, waits) {
+  for (let tries = 1; ; tries++) {
+    const attempt = await tryLock(path)
+    if ('release' in attempt) return attempt.release
+    if (tries >= LOCK_TRIES && !waits) throw inUse(path, attempt.holder)
+    await sleep(LOCK_PAUSE_MS * (0.5 + Math.random()))
+    closed?.throwIfAborted()
+  }
+}
+
+/** The catalog as JSON; null for an empty folder. Throws unless this version can use the folder. @param {string} path */
+function readCatalog(path) {
+  const names = fs.readdirSync(path)
+  /** @param {string} why */
+  const refused = (why) => new TabmqStartError(`The data folder ${path} ${why}. It stays as it is.`)
+  if (!names.includes(FILE)) {
+    const other = names.find((name) => !HARMLESS.includes(name) && !LOCK_NAME.test(name))
+    if (other) throw refused(`is neither empty nor a cluster's: it has ${other}, but no ${FILE}`)
+    return null
+  }
+  const stored = parsed(fs.readFileSync(join(path, FILE), 'utf8'))
+  if (stored?.format === 'tabmq' && stored.version > VERSION)
+    throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
+  if (stored?.format !== 'tabmq' || stored.version !== VERSION || !stored.catalog)
+    throw refused(`has a ${FILE} that is damaged, or not a cluster's`)
+  return JSON.stringify(stored.catalog)
+}
+
+/** @param {string} text */
+function parsed(text) {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
+  }
+}
+
+/** @param {string} path @param {string} holder */
+function inUse(path, holder) {
+  const message = `The data folder ${path} is in use by ${holder}. Close its cluster, or choose another folder.`
+  // The class's own sentence speaks of tabs.
+  const error = new TabmqClusterInUseError(path)
+  return Object.assign(error, { message, coded: undefined, stack: error.stack?.replace(error.message, () => message) })
+}
+
+/** @param {string} path @param {Error} cause */
+const unusable = (path, cause) =>
+  new TabmqStartError(`The data folder ${path} can't be used: ${cause.message}`, { cause })

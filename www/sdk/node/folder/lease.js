@@ -1,0 +1,29 @@
+// A broker's thread may use its files until the cluster revokes its lease. A thread ends some time after `terminate`, and
+// must not write into a folder that somebody else has opened meanwhile. Both sides share one number.
+
+const [IDLE, IN_USE, REVOKED] = [0, 1, 2]
+/** The longest wait for a thread's call of the file system, in ms. A thread that has ended in one never returns. */
+const REVOKE_WAIT_MS = 10000
+
+/** @typedef {{ path: string, state: Int32Array }} Lease */
+
+/** @param {string} path of a broker's folder @returns {Lease} */
+export const newLease = (path) => ({ path, state: new Int32Array(new SharedArrayBuffer(4)) })
+
+/** Returns when the thread's last call has ended. @param {Lease} lease */
+export function revoke({ state }) {
+  if (Atomics.exchange(state, 0, REVOKED) === IN_USE) Atomics.wait(state, 0, REVOKED, REVOKE_WAIT_MS)
+}
+
+/** In the broker's thread. @template T @param {Lease} lease @param {() => T} work */
+export function underLease({ state }, work) {
+  if (Atomics.compareExchange(state, 0, IDLE, IN_USE) !== IDLE) throw new Error('the data folder is closed')
+  try {
+    return work()
+  } finally {
+    if (Atomics.compareExchange(state, 0, IN_USE, IDLE) === REVOKED) {
+      Atomics.add(state, 0, 1)
+      Atomics.notify(state, 0)
+    }
+  }
+}

@@ -1,0 +1,115 @@
+// The lock of a data folder. Node has no flock, and a process id says nothing in another container or after a reboot. So
+// the holder listens on a socket in the folder, which refuses connections as soon as its process has ended.
+//
+// Each contender first listens on a socket of its own, and then tries all others. Of two that overlap, at least the later
+// one finds the other.
+import { createHash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, rmdirSync, symlinkSync, unlinkSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+export const LOCK_NAME = /^lock-(\d+)-[\da-f]{8}$/
+/** The longest path of a folder whose sockets have addresses of at most 103 bytes, as macOS demands. */
+const PATH_BYTES_MAX = 80
+
+/** @typedef {{ release: () => void } | { holder: string }} Attempt `holder`: such as "process 123" */
+
+/** The locks of this process, which are released when it exits. @type {Set<() => void>} */
+const held = new Set()
+const releaseAll = () => held.forEach((release) => release())
+
+/** @param {string} folder @returns {Promise<Attempt>} */
+export async function tryLock(folder) {
+  const name = `tabmq-${createHash('sha256').update(realpathSync.native(folder)).digest('hex').slice(0, 16)}`
+  if (process.platform === 'win32') return lockByPipe(`\\\\.\\pipe\\${name}`)
+  try {
+    return await lockIn(folder)
+  } catch (error) {
+    // The file system has no sockets. Then the lock holds among those who share the folder for temporary files.
+    if (error.syscall !== 'listen' || !['ENOTSUP', 'EOPNOTSUPP', 'EPERM', 'EINVAL'].includes(error.code)) throw error
+    mkdirSync(join(tmpdir(), name), { recursive: true })
+    return lockIn(join(tmpdir(), name))
+  }
+}
+
+/** @param {string} pipe @returns {Promise<Attempt>} */
+async function lockByPipe(pipe) {
+  try {
+    const server = await listening(pipe)
+    return { release: () => void server.close() }
+  } catch (error) {
+    if (error.code === 'EADDRINUSE') return { holder: 'another cluster' }
+    throw error
+  }
+}
+
+/** @param {string} folder @returns {Promise<Attempt>} */
+async function lockIn(folder) {
+  const own = `lock-${process.pid}-${randomBytes(4).toString('hex')}`
+  return withShortPath(folder, async (short) => {
+    const server = await listening(join(short, own))
+    const release = () => {
+      held.delete(release)
+      if (held.size === 0) process.off('exit', releaseAll)
+      server.close()
+      rmSync(join(folder, own), { force: true })
+    }
+    if (held.add(release).size === 1) process.on('exit', releaseAll)
+    try {
+      const holder = await otherHolder(short, own)
+      if (!holder) return { release }
+      release()
+      return { holder }
+    } catch (error) {
+      release()
+      throw error
+    }
+  })
+}
+
+/** Removes the locks of ended processes. @param {string} folder @param {string} own */
+async function otherHolder(folder, own) {
+  const names = readdirSync(folder).filter((name) => LOCK_NAME.test(name))
+  for (const name of names.filter((name) => name !== own)) {
+    if (await isAlive(join(folder, name))) return `process ${LOCK_NAME.exec(name)?.[1]}`
+    rmSync(join(folder, name), { force: true })
+  }
+  // A contender has found this lock just before it listened, and has removed it.
+  return names.includes(own) ? undefined : 'another process'
+}
+
+/** @param {string} path */
+async function listening(path) {
+  const server = createServer((socket) => socket.destroy()).unref()
+  await once(server.listen({ path, exclusive: true, writableAll: true }), 'listening')
+  return server
+}
+
+/** Also true if the holder is frozen, or if that can't be told. @param {string} path */
+async function isAlive(path) {
+  const socket = connect(path)
+  try {
+    await once(socket, 'connect')
+    return true
+  } catch (error) {
+    return !['ECONNREFUSED', 'ENOENT', 'ENOTSOCK'].includes(error.code)
+  } finally {
+    socket.destroy()
+  }
+}
+
+/** @template T @param {string} folder @param {(short: string) => Promise<T>} work */
+async function withShortPath(folder, work) {
+  if (Buffer.byteLength(folder) <= PATH_BYTES_MAX) return work(folder)
+  const parent = mkdtempSync(join(Buffer.byteLength(tmpdir()) <= PATH_BYTES_MAX - 15 ? tmpdir() : '/tmp', 'tabmq-'))
+  const link = join(parent, 'd')
+  symlinkSync(folder, link)
+  try {
+    return await work(link)
+  } finally {
+    unlinkSync(link)
+    rmdirSync(parent)
+  }
+}

@@ -1,0 +1,32 @@
+// Notices that npx has ended. It starts a command in a shell, passes signals to that shell only, and SIGKILL to nobody.
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+
+/** The time between two looks, in ms. */
+const LOOK_MS = 500
+
+/** The name and the parent of a process; null if the system does not tell. @param {number} pid */
+function describe(pid) {
+  try {
+    if (process.platform === 'linux') {
+      const [, name, parent] = /\((.*)\) \S (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? []
+      return { name, parent }
+    }
+    const line = execFileSync('ps', ['-o', 'ppid=,comm=', '-p', String(pid)], { encoding: 'utf8', stdio: 'pipe' })
+    const [, parent, name] = /(\d+) +(.*)/.exec(line) ?? []
+    return { name, parent }
+  } catch {
+    return null
+  }
+}
+
+/** Calls `end` when the npx that has started this process is gone. @param {() => void} end */
+export function watchNpx(end) {
+  if (process.env.npm_command !== 'exec') return
+  const parent = process.ppid
+  const first = describe(parent)
+  // Some shells replace themselves by the command. Then the parent is npx, whose own parent may end.
+  const isShell = /(^|\/)[a-z]{0,2}sh$/.test(first?.name ?? '')
+  const isOrphan = () => isShell && (describe(parent) ?? first)?.parent !== first?.parent
+  setInterval(() => (process.ppid !== parent || isOrphan()) && end(), LOOK_MS).unref()
+}

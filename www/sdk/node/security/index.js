@@ -1,0 +1,3 @@
+// Logins and TLS for the ports of a cluster (docs/LOGINS.md).
+export { SECURITY_OPTIONS, checkSecurity } from './options.js'
+export { Security } from './security.js'

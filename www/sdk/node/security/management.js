@@ -1,0 +1,23 @@
+// The users of the option `users` in the management API.
+
+/** @typedef {import('../../net/queue-tunnel.js').QueueServer['request']} Serve */
+
+const NOT_AUTHORIZED = { status: 401, body: JSON.stringify({ error: 'not_authorized', reason: 'Not_Authorized' }) }
+
+/**
+ * Makes these users administrators, and refuses guest with the password guest. The queue server checks any other login.
+ * @param {Serve} serve @param {import('./users.js').Users} users @returns {Serve}
+ */
+export const withUsers =
+  (serve, users) =>
+  async ({ login, ...request }) => {
+    if (!login) return NOT_AUTHORIZED
+    const isRight = users.check(login.user, login.password)
+    if (isRight === false) return NOT_AUTHORIZED
+    if (isRight === undefined)
+      return login.user === 'guest' && login.password === 'guest' ? NOT_AUTHORIZED : serve({ ...request, login })
+    // The server takes a request without a login for one of its own program, which has all rights and no name.
+    const answer = await serve(request)
+    if (answer.status !== 200 || !/^\/api\/whoami\/?(\?|$)/.test(request.path)) return answer
+    return { status: 200, body: JSON.stringify({ ...JSON.parse(answer.body), name: login.user }) }
+  }

@@ -1,0 +1,63 @@
+// The certificate and the users of one cluster's ports.
+import { Admission } from './admission.js'
+import { withUsers } from './management.js'
+import { httpServer, socketServer } from './servers.js'
+import { Users } from './users.js'
+
+/** The scheme of a URL with TLS, by that without. */
+const TLS_SCHEMES = { amqp: 'amqps', stomp: 'stomp+ssl', ws: 'wss', tcp: 'ssl', http: 'https' }
+
+/** @typedef {import('../splice.js').PortLike} PortLike */
+
+export class Security {
+  #tls
+  #passwords
+  #users
+
+  /** @param {import('./options.js').SecurityOptions} [options] */
+  constructor({ tls, users } = {}) {
+    this.#tls = tls
+    this.#passwords = users
+    this.#users = new Users(users ?? [])
+  }
+
+  get hasUsers() {
+    return this.#passwords !== undefined
+  }
+
+  /** @param {Parameters<typeof socketServer>[1]} options @param {Parameters<typeof socketServer>[2]} accept */
+  createServer(options, accept) {
+    return socketServer(this.#tls, options, accept)
+  }
+
+  /** @param {Parameters<typeof httpServer>[1]} options @param {Parameters<typeof httpServer>[2]} serve */
+  createHttpServer(options, serve) {
+    return httpServer(this.#tls, options, serve)
+  }
+
+  /** The scheme of a port's URL. @param {string} plain the scheme without TLS */
+  scheme(plain) {
+    return this.#tls ? TLS_SCHEMES[/** @type {keyof typeof TLS_SCHEMES} */ (plain)] : plain
+  }
+
+  /** What the socket of a Kafka client is spliced to. @param {PortLike} broker @returns {PortLike} */
+  admit(broker) {
+    return new Admission(broker, this.#users, this.hasUsers)
+  }
+
+  /** Tells the queue server who may log in on a new connection. @template {PortLike} T @param {T} port */
+  announceUsers(port) {
+    if (this.#passwords) port.postMessage(this.#passwords)
+    return port
+  }
+
+  /** @param {import('./management.js').Serve} serve serves a request of the management API */
+  guardApi(serve) {
+    return this.hasUsers ? withUsers(serve, this.#users) : serve
+  }
+
+  /** Returns to the users of the start. */
+  reset() {
+    this.#users.reset()
+  }
+}

@@ -1,0 +1,54 @@
+// Servers for TCP and HTTP, with TLS if there is a certificate.
+import { createServer } from 'node:net'
+import { builtin } from './builtin.js'
+
+/** The time in which a client must finish the handshake of TLS, in ms. */
+const HANDSHAKE_MS = 10000
+
+/** @typedef {import('./options.js').SecurityOptions['tls']} Pair */
+
+/**
+ * @param {Pair} pair @param {import('node:net').ServerOpts} options
+ * @param {(socket: import('node:net').Socket) => void} accept is called after the handshake
+ * @returns {import('node:net').Server}
+ */
+export const socketServer = (pair, options, accept) =>
+  pair ? endingHandshakes(builtin('tls').createServer(withTls(pair, options), accept)) : createServer(options, accept)
+
+/**
+ * @param {Pair} pair @param {import('node:http').ServerOptions} options @param {import('node:http').RequestListener} serve
+ * @returns {import('node:http').Server}
+ */
+export const httpServer = (pair, options, serve) =>
+  pair
+    ? endingHandshakes(builtin('https').createServer(withTls(pair, options), serve))
+    : builtin('http').createServer(options, serve)
+
+/** @template {object} T @param {NonNullable<Pair>} pair @param {T} options */
+const withTls = (pair, options) => ({ ...options, ...pair, handshakeTimeout: HANDSHAKE_MS })
+
+/**
+ * Makes `close` end the connections that are still in their handshake, which the server's user does not know.
+ * @template {import('node:tls').Server} T @param {T} server
+ */
+function endingHandshakes(server) {
+  /** @type {Map<string, import('node:net').Socket>} */ const pending = new Map()
+  // The socket of TLS is another object than that of TCP. Only their addresses are the same.
+  const keyOf = (/** @type {import('node:net').Socket} */ socket) =>
+    `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`
+  server.on('connection', (/** @type {import('node:net').Socket} */ socket) => {
+    const key = keyOf(socket)
+    pending.set(key, socket)
+    socket.on('close', () => pending.get(key) === socket && pending.delete(key))
+  })
+  server.on('secureConnection', (socket) => pending.delete(keyOf(socket)))
+  // Node only reports a handshake that takes too long.
+  server.on('tlsClientError', (_, socket) => socket.destroy())
+  const close = server.close.bind(server)
+  server.close = (done) => {
+    for (const socket of pending.values()) socket.destroy()
+    close(done)
+    return server
+  }
+  return server
+}
