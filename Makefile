@@ -28,7 +28,7 @@ test-more:      ## all other tests: the release build, Firefox, WebKit, Java's a
 	@scripts/test.sh more
 
 compare: build  ## real clients with tabmq, and with Apache Kafka, RabbitMQ and ActiveMQ (minutes; needs Java, Go, Python and micromamba)
-	@node --test --test-concurrency=1 --test-reporter=spec $(patsubst %,tests/clients/%/compare.mjs,kafka/beside-kafka rabbitmq rabbitmq/journal rabbitmq/suites activemq)
+	@node --test --test-concurrency=1 --test-reporter=spec $(patsubst %,tests/clients/%/compare.mjs,kafka/beside-kafka kafka/logins rabbitmq rabbitmq/journal rabbitmq/suites activemq)
 
 sim:            ## simulate one cluster and print what happened: make sim SEED=17; or a run of the Lab: make sim RUN=run.json
 ifdef RUN

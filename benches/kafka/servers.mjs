@@ -16,15 +16,16 @@ const running = new Set()
  * Starts a program, and returns a function that gives what it has printed so far. That throws once the program has ended.
  * @param {string} program @param {string[]} args @param {Record<string, string>} [env]
  */
-function start(program, args, env) {
+export function start(program, args, env) {
   const child = spawn(program, args, { env: { ...process.env, ...env } })
   let printed = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (printed += text))
   running.add(child.on('exit', () => running.delete(child)))
-  return () => {
+  const output = () => {
     if (!running.has(child)) throw new Error(`${program} has ended.\n${printed.slice(-2000)}`)
     return printed
   }
+  return Object.assign(output, { pid: child.pid })
 }
 
 /** Ends all programs. Apache Kafka is killed, because its last broker would wait for a quorum. */
@@ -43,7 +44,7 @@ export async function startTabmq(args, address) {
 }
 
 /** Ports that were free a moment ago. @param {number} count */
-async function freePorts(count) {
+export async function freePorts(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
   const ports = servers.map((server) => /** @type {import('node:net').AddressInfo} */ (server.address()).port)

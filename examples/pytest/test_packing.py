@@ -24,3 +24,16 @@ def test_an_order_that_was_not_packed_before_a_crash_is_shown_to_another_person(
         packing.stdin.flush()
         assert packing.stdout.readline() == "a pear\n"
         packing.kill()
+
+
+def test_an_order_is_stored_once_although_brokers_refuse_it_and_lose_a_response(brokers, control):
+    control("POST /faults", api="Produce", topic="orders", error="NOT_ENOUGH_REPLICAS", count=2)
+    control("POST /faults", api="Produce", topic="orders", loseResponse=True)
+    producer = Producer({"bootstrap.servers": brokers, "enable.idempotence": True})
+    offsets = []
+    for order in ["two apples", "a pear"]:
+        producer.produce("orders", order, on_delivery=lambda error, message: offsets.append(error or message.offset()))
+        producer.flush()
+
+    assert control("GET /faults") == []
+    assert offsets[1] == 1

@@ -46,7 +46,7 @@ for (const { name, installs, runs, passed } of [
   { name: 'vitest', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
   { name: 'jest', installs: [NPM], runs: 'npm test', passed: /Tests: +1 passed/ },
   { name: 'nestjs', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
-  { name: 'pytest', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
+  { name: 'pytest', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /2 passed/ },
   { name: 'vitest-amqplib', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },
   { name: 'pytest-pika', installs: [NPM, 'python3 -m venv venv', PIP], runs: 'pytest', passed: /1 passed/ },
 ])

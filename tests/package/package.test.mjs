@@ -31,12 +31,14 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   assert.match(stdout, /^# pass 3\n# fail 0$/m, stdout)
   assert.match((await run('npx', ['--no', 'tabmq', '--version'], here)).stdout, /^\d+\.\d+\.\d+\n$/)
 
-  const npx = spawn('npx', ['--no', 'tabmq', '--', '--port', '0'], here)
-  let printed = ''
-  npx.stdout.on('data', (text) => (printed += text))
-  const port = await until('the cluster is ready', () => /^broker 1 is at .*:(\d+)$[^]*^ready$/m.exec(printed)?.[1])
-  npx.kill()
-  await until('the cluster has ended with npx', () => isRefused(Number(port)))
+  for (const signal of /** @type {const} */ (['SIGTERM', 'SIGKILL'])) {
+    const npx = spawn('npx', ['--no', 'tabmq', '--', '--port', '0'], here)
+    let printed = ''
+    npx.stdout.on('data', (text) => (printed += text))
+    const port = await until('the cluster is ready', () => /^broker 1 is at .*:(\d+)$[^]*^ready$/m.exec(printed)?.[1])
+    npx.kill(signal)
+    await until(`the cluster has ended with npx, by ${signal}`, () => isRefused(Number(port)))
+  }
 
   const required =
     "require('tabmq').createCluster().then((cluster) => cluster.close()).then(() => console.log('closed'))"

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { inspect } from 'node:util'
 import WebSocket from 'ws'
+import { openQueues } from '../../dist/sdk/amqp.node.js'
 import { KafkaJSSASLAuthenticationError, connectKafka, logLevel, mirror } from '../../dist/sdk/node.js'
 import { COMMAND, defer, open, sendTo, until } from './node.mjs'
 import { serving } from './proxy.mjs'
@@ -23,19 +24,22 @@ export async function reach(t, options) {
 }
 
 /**
- * Runs `npx tabmq pipe` until it is ready or has ended.
- * @param {TestContext} t @param {string[]} flags @param {Record<string, string>} [env]
+ * Runs `npx tabmq`. Resolves when it has printed an address, or has ended.
+ * @param {TestContext} t @param {string[]} flags @param {Record<string, string>} env @param {RegExp} address
  */
-export async function pipe(t, flags, env = {}) {
-  const child = spawn(process.execPath, [COMMAND, 'pipe', ...flags], { env: { ...process.env, ...env } })
+async function started(t, flags, env, address) {
+  const child = spawn(process.execPath, [COMMAND, ...flags], { env: { ...process.env, ...env } })
   defer(t, () => child.kill('SIGKILL'))
   const command = { printed: '', url: '', code: -1 }
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (command.printed += text))
   void once(child, 'close').then(([code]) => (command.code = code))
-  const url = () => /^ {4}(ws:\S+)$/m.exec(command.printed)?.[1]
+  const url = () => address.exec(command.printed)?.[1]
   await until('the command is ready or has ended', () => url() || command.code >= 0)
   return Object.assign(command, { url: url() })
 }
+
+/** @param {TestContext} t @param {string[]} flags @param {Record<string, string>} [env] */
+export const pipe = (t, flags, env = {}) => started(t, ['pipe', ...flags], env, /^ {4}(ws:\S+)$/m)
 
 /** The first values of a topic. @param {import('../../dist/sdk/node.js').Kafka} kafka @param {string} topic @param {number} count */
 async function valuesOf(kafka, topic, count) {
@@ -106,6 +110,35 @@ export async function checkLogins(t, { sasl: address, saslTls, tls }) {
     await sendTo(own.kafka().producer(), 'copied', 'x')
     await mirror({ from: own, to: kafka, topics: ['copied'] })
     assert.deepEqual(await valuesOf(kafka, 'copied', 1), ['x'])
+  })
+
+  await t.test('a queue server keeps its journal in the cluster', async (t) => {
+    const sasl = /** @type {const} */ ({ mechanism: 'scram-sha-512', ...ALICE })
+    const options = { journal: saslTls, ssl: { ca: tls.cert }, sasl }
+    await assert.rejects(openQueues({ ...options, sasl: { ...sasl, password: WRONG } }), /authentication failed/)
+    const queues = await openQueues({
+      ...options,
+      definitions: { queues: [{ name: 'orders', vhost: '/', durable: true }] },
+    })
+    await queues.kill()
+    const flags = [
+      '--journal',
+      saslTls,
+      '--journal-tls',
+      '--journal-user',
+      'alice',
+      '--amqp-port',
+      '0',
+      '--management-port',
+      '0',
+    ]
+    const env = { TABMQ_JOURNAL_PASSWORD: ALICE.password, NODE_EXTRA_CA_CERTS: tls.certFile }
+    const { url, printed } = await started(t, flags, env, /the management API is at (\S+)/)
+    assert.ok(url && !printed.includes(ALICE.password), printed)
+    const response = await fetch(`${url}/api/queues/%2F/orders`, {
+      headers: { authorization: `Basic ${btoa('guest:guest')}` },
+    })
+    assert.equal(response.status, 200)
   })
 
   await t.test('npx tabmq pipe logs in for its pages, unless they do so themselves', async (t) => {

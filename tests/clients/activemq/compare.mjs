@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { startActiveMq } from '../../support/activemq.mjs'
+import { BRIEFLY, java, startActiveMq } from '../../support/activemq.mjs'
 import { defer } from '../../support/node.mjs'
+import { Stomp } from '../../support/stomp.mjs'
 import { APPLICATIONS } from './applications.mjs'
 import { expected } from './differences.mjs'
+import { PRINTED, USERS } from './logins.mjs'
 import { format, recorded, recordingOf, runJms, runStomp } from './program.mjs'
 import { startTabmq } from './tabmq.mjs'
 
@@ -26,4 +28,14 @@ test('ActiveMQ gives the applications what applications.test.mjs expects of tabm
   defer(t, activemq.close)
   for (const { name, skip, check } of APPLICATIONS)
     await t.test(name, { skip, timeout: 300_000 }, (t) => check(t, activemq))
+})
+
+test('ActiveMQ refuses logins as the tests expect of tabmq', async (t) => {
+  const activemq = await startActiveMq([...BRIEFLY, `-Dlogin=app:${USERS.app}`])
+  defer(t, activemq.close)
+  assert.equal(await (await java('client', 'Logins.java', [activemq.openwireUrl])).output(), PRINTED)
+  const stomp = new Stomp(activemq.stompUrl)
+  stomp.write('CONNECT', { login: 'app', passcode: 'wrong' })
+  await stomp.closed()
+  assert.equal(stomp.frames[0].headers.message, 'User name [app] or password is invalid.')
 })

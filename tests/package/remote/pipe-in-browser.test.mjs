@@ -1,7 +1,8 @@
 // `npx tabmq pipe`: a page uses a Kafka cluster outside the browser.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { gateway, kafkajs, tabmq } from '../../support/node.mjs'
+import { ALICE, MECHANISMS, USERS } from '../../support/logins.mjs'
+import { gateway, kafkajs, open, tabmq } from '../../support/node.mjs'
 import { defer, openChromium, startSite, until } from '../../support/browser.mjs'
 
 /** Starts a cluster outside the browser, and a pipe to it. @param {import('node:test').TestContext} t */
@@ -45,6 +46,32 @@ test('a page writes and reads in a group, and when it is reloaded, the next memb
   }
   const [{ high }] = await admin.fetchTopicOffsets('orders')
   assert.equal(high, '3')
+})
+
+test('a page logs in with each mechanism, and is refused with a wrong password', async (t) => {
+  const site = await startSite(t)
+  const [address] = await (await open(t, { brokers: 1, config: {} })).listen({ users: USERS })
+  const { url } = await gateway(t, 'pipe', '--to', address)
+  const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
+  const results = await page.evaluate(
+    async ({ url, mechanisms, login }) => {
+      const { connectKafka } = await import('/sdk/index.js')
+      const results = []
+      for (const mechanism of mechanisms) {
+        const kafka = await connectKafka({ url, sasl: { mechanism, ...login } })
+        const [{ baseOffset }] = await kafka.producer().send({ topic: 'orders', messages: [{ value: mechanism }] })
+        await kafka.close()
+        const wrong = connectKafka({ url, sasl: { mechanism, ...login, password: 'wrong' } })
+        results.push(`${baseOffset} ${await wrong.catch((error) => error.name)}`)
+      }
+      return results
+    },
+    { url: url(), mechanisms: MECHANISMS, login: ALICE },
+  )
+  assert.deepEqual(
+    results,
+    [0, 1, 2].map((offset) => `${offset} KafkaJSSASLAuthenticationError`),
+  )
 })
 
 test('connectKafka in a page names the option that is missing, and the command that does not run', async (t) => {

@@ -1,7 +1,11 @@
 // Runs ActiveMQ Classic with its defaults and its scheduler, without syncing its disk: Broker.java STOMP_PORT OPENWIRE_PORT FOLDER
+// With -Dlogin=NAME:PASSWORD only that user can log in.
 
 import java.io.File;
+import java.util.Collections;
+import org.apache.activemq.broker.BrokerPlugin;
 import org.apache.activemq.broker.BrokerService;
+import org.apache.activemq.security.SimpleAuthenticationPlugin;
 import org.apache.activemq.store.kahadb.KahaDBPersistenceAdapter;
 
 public class Broker {
@@ -14,6 +18,13 @@ public class Broker {
         broker.setPersistenceAdapter(store);
         broker.setUseJmx(false);
         broker.setSchedulerSupport(true);
+        if (System.getProperty("login") != null) {
+            var login = System.getProperty("login").split(":");
+            var plugin = new SimpleAuthenticationPlugin();
+            plugin.setUserPasswords(Collections.singletonMap(login[0], login[1]));
+            plugin.setUserGroups(Collections.emptyMap());
+            broker.setPlugins(new BrokerPlugin[] {plugin});
+        }
         broker.addConnector("stomp://127.0.0.1:" + args[0]);
         broker.addConnector("tcp://127.0.0.1:" + args[1]);
         broker.start();

@@ -1,0 +1,110 @@
+// The same kafkajs with Apache Kafka and with `tabmq --data-dir`: speed, time until ready, and memory.
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Kafka, logLevel } from 'kafkajs'
+import { column, median, ratio, spread, until, whole } from '../harness/figures.js'
+import { Skip, job, progress, report, rounds, scratchFolder, sized } from '../harness/job.mjs'
+import { fromRoot, shell } from '../harness/tools.mjs'
+import { freePorts, start, stopAll } from '../kafka/servers.mjs'
+import { writeAndRead } from '../kafka/workload.js'
+
+const [BATCHES, WARM_UP] = [sized(1000, 25), sized(600, 1)]
+const KAFKA_TOOLS = fromRoot('scripts/kafka-tools.sh')
+
+/** @typedef {{ address: string, pid: number | undefined, ready: number }} Server `ready`: in ms */
+
+export function prepare() {
+  // Downloads the jars.
+  if (shell('scripts/kafka-tools.sh --version') === 'SKIPPED')
+    throw new Skip('Apache Kafka needs a JDK 17 or later and Maven: install them.')
+}
+
+export async function measure() {
+  /** Apache Kafka and tabmq, in each round. @type {Server[][]} */
+  const starts = []
+  for (const round of rounds(3)) {
+    progress(`start ${round}`)
+    await stopAll()
+    starts.push([await startApacheKafka(), await startTabmq()])
+  }
+  const servers = starts[starts.length - 1]
+  progress('warming up')
+  for (const server of servers) await run(server, 'warm-up', WARM_UP)
+  const results = []
+  for (const round of rounds(5)) {
+    progress(`round ${round}`)
+    results.push([await run(servers[0], `speed-${round}`, BATCHES), await run(servers[1], `speed-${round}`, BATCHES)])
+  }
+  await stopAll()
+  await report(
+    'folder',
+    ['', 'Apache Kafka', 'tabmq', 'of Kafka'],
+    [
+      row('write, records/s', results, 'write'),
+      row('read, records/s', results, 'read'),
+      row('ready, ms', starts, 'ready'),
+      row('memory, MiB', results, 'memory'),
+    ],
+  )
+}
+
+/** @template {string} K @param {string} name @param {Record<K, number>[][]} pairs @param {K} field */
+function row(name, pairs, field) {
+  const values = pairs.map((pair) => column(pair, field))
+  const medians = [0, 1].map((at) => whole(median(values.map((pair) => pair[at]))))
+  const ratios = values.map(([kafka, own]) => own / kafka)
+  return [name, ...medians, spread(ratios, ratio)]
+}
+
+/** @param {Server} server @param {string} topic @param {number} batches */
+async function run({ address, pid }, topic, batches) {
+  const retry = { initialRetryTime: 50, maxRetryTime: 300, retries: 100 }
+  const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry })
+  const rates = await writeAndRead(kafka, (bytes) => Buffer.from(bytes), { topic, replicas: 1, batches })
+  return { ...rates, memory: Number(execFileSync('ps', ['-o', 'rss=', '-p', `${pid}`])) / 1024 }
+}
+
+async function startTabmq() {
+  const [[port], folder] = [await freePorts(1), await scratchFolder()]
+  const args = [join(job.dist, 'sdk/cli.js'), '--brokers', '1', '--port', `${port}`, '--data-dir', folder]
+  return timedStart(`127.0.0.1:${port}`, () => start(process.execPath, args))
+}
+
+/** Not with Broker.java, whose compiling and formatting would count as Kafka's start. */
+async function startApacheKafka() {
+  const [address, controller] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
+  const folder = await scratchFolder()
+  const file = join(folder, 'server.properties')
+  const configs = [
+    'process.roles=broker,controller',
+    'node.id=1',
+    `controller.quorum.voters=1@${controller}`,
+    `listeners=PLAINTEXT://${address},CONTROLLER://${controller}`,
+    'controller.listener.names=CONTROLLER',
+    `log.dirs=${folder}/data`,
+    'offsets.topic.replication.factor=1',
+    'group.initial.rebalance.delay.ms=0',
+  ]
+  writeFileSync(file, configs.join('\n'))
+  const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', 'rodWbDbpQa2UPgQwXTuyXw', '--config', file]
+  execFileSync(KAFKA_TOOLS, format, { stdio: 'pipe' })
+  const env = { JAVA_FLAGS: '-Xms1g -Xmx1g -XX:+UseG1GC' }
+  return timedStart(address, () => start(KAFKA_TOOLS, ['kafka.Kafka', file], env))
+}
+
+/** @param {string} address @param {() => ReturnType<typeof start>} launch @returns {Promise<Server>} */
+async function timedStart(address, launch) {
+  const kafka = new Kafka({ brokers: [address], logLevel: logLevel.NOTHING, retry: { retries: 0 } })
+  const begun = performance.now()
+  const printed = launch()
+  await until(async () => {
+    printed()
+    const admin = kafka.admin()
+    const described = admin.connect().then(() => admin.describeCluster())
+    const { brokers } = await described.catch(() => ({ brokers: [] }))
+    await admin.disconnect()
+    return brokers.length > 0
+  })
+  return { address, pid: printed.pid, ready: performance.now() - begun }
+}

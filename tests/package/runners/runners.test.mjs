@@ -1,0 +1,60 @@
+// The packed package in test runners, without settings: with an emulated DOM, and with fake timers from before or after its import.
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { promisify } from 'node:util'
+import { defer, fromRoot } from '../../support/node.mjs'
+import { testMore } from '../../support/tiers.mjs'
+import story from './story.cjs'
+
+const RUNNERS = ['jest@30', 'jest-environment-jsdom@30', 'vitest@4', 'jsdom@26', 'happy-dom@20']
+const ALL_FAKED =
+  "['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'Date', 'performance']"
+
+const FILES = {
+  'node.jest.js': ['node', ''],
+  'dom.jest.js': ['jsdom', ''],
+  'early.jest.js': ['jsdom', 'jest.useFakeTimers()'],
+  'dom.test.mjs': ['jsdom', ''],
+  'happy.test.mjs': ['happy-dom', ''],
+  'early.test.mjs': ['node', `vi.useFakeTimers({ toFake: ${ALL_FAKED} })`],
+}
+
+const forJest = ([environment, first]) => `/** @jest-environment ${environment} */
+${first}
+const [tabmq, amqp, story] = [require('tabmq'), require('tabmq/amqp'), require('./story.cjs')]
+globalThis.TextEncoder ??= require('node:util').TextEncoder
+test('the story', () => story(tabmq, amqp, () => jest.useFakeTimers()), 60000)`
+
+const forVitest = ([environment, first]) => `// @vitest-environment ${environment}
+import { test, vi } from 'vitest'
+import story from './story.cjs'
+${first}
+const [tabmq, amqp] = [await import('tabmq'), await import('tabmq/amqp')]
+test('the story', () => story(tabmq, amqp, () => vi.useFakeTimers()), 60000)`
+
+test('node:test with fake timers', async (t) => {
+  const [tabmq, amqp] = [await import('../../../dist/sdk/node.js'), await import('../../../dist/sdk/amqp.node.js')]
+  await story(tabmq, amqp, () => t.mock.timers.enable())
+})
+
+testMore('Jest and Vitest', async (t) => {
+  const cwd = await mkdtemp(join(tmpdir(), 'tabmq-runners-'))
+  defer(t, () => rm(cwd, { recursive: true, maxRetries: 10 }))
+  async function run(command, ...words) {
+    const options = { cwd, timeout: 200_000, env: { ...process.env, NO_COLOR: '1' } }
+    const { stdout, stderr, code } = await promisify(execFile)(command, words, options).catch((error) => error)
+    assert.equal(code, undefined, stdout + stderr)
+    return stdout + stderr
+  }
+  await writeFile(join(cwd, 'package.json'), '{ "jest": { "testMatch": ["**/*.jest.js"] } }')
+  await copyFile(fromRoot('tests/package/runners/story.cjs'), join(cwd, 'story.cjs'))
+  for (const [name, how] of Object.entries(FILES))
+    await writeFile(join(cwd, name), (name.includes('jest') ? forJest : forVitest)([how[0], how[1]]))
+  await run('npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', fromRoot('dist/tabmq.tgz'), ...RUNNERS)
+  assert.match(await run('npx', '--no', '--', 'jest', '--runInBand'), /Tests: +3 passed/)
+  assert.match(await run('npx', '--no', '--', 'vitest', 'run'), /Tests +3 passed/)
+})
