@@ -130,7 +130,7 @@ fn a_compaction_decompresses_one_heavy_batch_in_each_step() {
 }
 
 #[test]
-fn a_topics_codec_expands_a_request_to_at_most_200_mib() {
+fn a_topics_codec_expands_a_request_to_at_most_202_mib() {
     let mut bench = cluster(1);
     let plain = |max| [("compression.type", "uncompressed"), ("max.message.bytes", max)];
     assert_eq!(
@@ -143,7 +143,7 @@ fn a_topics_codec_expands_a_request_to_at_most_200_mib() {
     let responses = produce(&mut bench, "large", vec![(0, heavy()); 12]);
     let too_large = refused(
         MessageTooLarge,
-        "In their topics' codecs the request's batches have more than 209715200 bytes.",
+        "In their topics' codecs the request's batches have more than 211812352 bytes.",
     );
     assert_eq!(outcome(responses[11].error_code, &responses[11].error_message), too_large);
     assert_eq!(log_end(&bench, "large"), 11);

@@ -7,9 +7,11 @@ import { connect } from 'node:net'
 
 const { brokers, amqpUrl, managementUrl, stompUrl, stompWsUrl, openwireUrl } = JSON.parse(process.argv[2])
 const CONNECT = 'CONNECT\naccept-version:1.2\nhost:/\n\n\0'
+/** OpenWire's first frame: its size, its type, the magic, version 12, and no options. */
+const WIRE_FORMAT_INFO = '\0\0\0\x0e\x01ActiveMQ\0\0\0\x0c\0'
 
-/** The first bytes that a port sends. @param {string} url @param {string} [request] */
-async function firstBytes(url, request = '') {
+/** The first bytes that a port sends. @param {string} url @param {string} request */
+async function firstBytes(url, request) {
   const { hostname, port } = new URL(url)
   const socket = connect(Number(port), hostname)
   socket.write(request)
@@ -45,5 +47,5 @@ if (stompWsUrl) {
   socket.send(CONNECT)
   got.stompWs = String(await once(socket, 'message').then(([frame]) => frame)).split('\n')[0]
 }
-if (openwireUrl) got.openwire = (await firstBytes(openwireUrl)).slice(5, 13)
+if (openwireUrl) got.openwire = (await firstBytes(openwireUrl, WIRE_FORMAT_INFO)).slice(5, 13)
 process.stdout.write(JSON.stringify(got), () => process.exit())

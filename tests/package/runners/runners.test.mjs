@@ -4,10 +4,9 @@ import { execFile } from 'node:child_process'
 import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { defer, fromRoot } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import story from './story.cjs'
 
 const RUNNERS = ['jest@30', 'jest-environment-jsdom@30', 'vitest@4', 'jsdom@26', 'happy-dom@20']
