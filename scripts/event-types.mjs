@@ -43,6 +43,8 @@ export async function generate(source) {
   for (const { name, fields } of events)
     if (withCodes.includes(`Self::${name} `))
       fields.push({ name: 'coded', type: 'Coded', doc: ['`reason` as a code with values.'], fields: [] })
+  const full = { name: 'coded', type: 'Option<Coded>', doc: ['In Node: what is full, and what helps.'], fields: [] }
+  events.find(({ name }) => name === 'StorageFull')?.fields.push(full)
   const types = await readFile(TYPES, 'utf8')
   const [from, to] = [types.indexOf(GENERATED), types.indexOf(END)]
   if (from < 0 || to < from) throw new Error(`${TYPES} must have the lines "${GENERATED}" and "${END}"`)

@@ -377,7 +377,7 @@ pub enum ClusterEvent {
         /// The storage's error message.
         reason: String,
     },
-    /// The browser's quota is reached: this broker refuses records of clients until there is room.
+    /// The browser's quota, the disk or the memory is full: this broker refuses records of clients until there is room.
     StorageFull,
     /// This broker's storage has room again.
     StorageHasRoom,

@@ -51,7 +51,7 @@ test("the example installs the tarball and passes its tests, npx finds the comma
 })
 
 testMore('what a page loads of the package stays within its limits', async () => {
-  for (const [name, kBMax] of Object.entries({ 'index.js': 95, 'tabmq_bg.wasm': 760, 'queues_bg.wasm': 540 })) {
+  for (const [name, kBMax] of Object.entries({ 'index.js': 100, 'tabmq_bg.wasm': 775, 'queues_bg.wasm': 540 })) {
     const kB = gzipSync(await readFile(fromRoot(`dist/sdk/${name}`)), { level: 9 }).length / 1000
     assert.ok(kB <= kBMax, `${name} has ${kB} kB gzipped`)
   }

@@ -37,5 +37,5 @@ test('a record that message.max.bytes allows is read back, and a larger one is r
     break
   }
   await assert.rejects(send(22 * MIB), { type: 'MESSAGE_TOO_LARGE', message: /23068746 bytes.* 22020096/ })
-  await assert.rejects(send(100 * MIB), { type: 'MESSAGE_TOO_LARGE', message: /104857636 bytes.* 104792064/ })
+  await assert.rejects(send(101 * MIB), { type: 'MESSAGE_TOO_LARGE', message: /105906212 bytes.* 105840640/ })
 })
