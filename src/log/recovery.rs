@@ -148,6 +148,11 @@ impl LogOpening {
         }
     }
 
+    /// True if the scan has found a fault, at which opening would truncate the log.
+    pub fn has_fault(&self) -> bool {
+        self.scanned.as_deref().is_some_and(|(_, cut)| cut.is_some())
+    }
+
     /// The rows and the chunks that were not scanned.
     pub fn into_stored(self) -> RecoveredLog {
         RecoveredLog { rows: self.rows, tail: self.chunks }

@@ -5,6 +5,7 @@
 //! any byte. A data file is deleted when the index no longer names it. Memory holds only the index.
 //!
 //! A power cut may leave data files shorter than the index says. Opening then cuts their logs at the last whole chunk.
+//! The metadata log is never among them, so there a short file is damage.
 //! Nothing that was stored is deleted before what replaces it is on the disk.
 
 mod extent;
@@ -26,7 +27,7 @@ use extent::{Extent, HEAD_BYTES};
 pub use files::{FileId, Files};
 use index::Index;
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::types::{LogId, Offset};
+use tabmq_base::types::{LogId, Offset, TopicId};
 use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult};
 
 /// The largest extent of several chunks. An extent is read whole, and takes some 50 bytes of memory.
@@ -49,6 +50,17 @@ pub struct Folder {
     refused_bytes: u64,
     /// Data files that the index no longer names.
     unused: Vec<FileId>,
+    cuts: Vec<Cut>,
+}
+
+/// The end of a log that was dropped when the folder was opened, because its files lack it.
+pub struct Cut {
+    /// The first of these files.
+    pub file: FileId,
+    /// The base of the last chunk that is left, or else of the first that is lost.
+    pub near: Offset,
+    /// The bytes that were dropped.
+    pub bytes: u64,
 }
 
 struct DataFile {
@@ -65,8 +77,9 @@ struct Addition {
 }
 
 impl Folder {
-    /// Opens a folder, which may be empty, and removes what unfinished operations have left.
-    pub fn open(mut files: Box<dyn Files>) -> Result<Folder, IoError> {
+    /// Opens a folder, which may be empty, and removes what unfinished operations have left. The only voter of a quorum
+    /// refuses a metadata log that is not whole: it would forget topics, and then delete their records.
+    pub fn open(mut files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
         let mut sizes = SortedMap::new();
         for (file, size) in files.list()? {
             sizes.insert(file, size);
@@ -79,6 +92,18 @@ impl Folder {
                 return Err(IoError::Other("its index is missing; the files stay as they are".to_owned()));
             }
         };
+        for log in [LogId::METADATA, LogId::SNAPSHOTS].into_iter().filter(|_| is_only_voter) {
+            let is_short =
+                |extent: &Extent| sizes.get(&extent.file).is_none_or(|size| *size < extent.end.into());
+            if let Some(Extent { file, .. }) =
+                index.contents.chunks(log).iter().map(Extent::of).find(is_short)
+            {
+                return Err(IoError::Other(format!(
+                    "its file number {}, of the metadata log, is missing or too short; the files stay as they are",
+                    file.0
+                )));
+            }
+        }
         let reserved = sizes.get(&FileId::RESERVE).copied().unwrap_or(0);
         let mut folder = Folder {
             space: reserve::found(&mut *files, reserved),
@@ -89,6 +114,7 @@ impl Folder {
             poisoned: SortedSet::new(),
             refused_bytes: 0,
             unused: Vec::new(),
+            cuts: Vec::new(),
         };
         for log in folder.index.contents.log_ids() {
             folder.recover(log, &sizes)?;
@@ -101,6 +127,11 @@ impl Folder {
         }
         folder.remove_unused();
         Ok(folder)
+    }
+
+    /// What the opening has dropped.
+    pub fn take_cuts(&mut self) -> Vec<Cut> {
+        std::mem::take(&mut self.cuts)
     }
 
     /// True while clients' records are refused.
@@ -151,18 +182,20 @@ impl Folder {
             self.data.insert(file, DataFile { log, size: size_of(file), is_synced: false });
             self.next_file = self.next_file.max(FileId(file.0 + 1));
         }
-        let mut cut = None;
+        let (mut cut, mut bytes) = (None, 0);
         for extent in extents.iter().rev().map(Extent::of) {
             let size = size_of(extent.file);
             if extent.end <= size {
                 break;
             }
             cut = Some(extent);
+            bytes += u64::from(extent.end - size.max(extent.start));
         }
         let Some(extent) = cut else { return Ok(()) };
         let mut whole = extent.read(&mut *self.files)?;
         whole.retain(|placed| placed.end <= size_of(extent.file) && !placed.is_damaged);
         let kept = extent.part(&whole);
+        self.cuts.push(Cut { file: extent.file, near: kept.map_or(extent.first, |kept| kept.last), bytes });
         // The row of a segment that begins with the first lost chunk stays: the log ends there.
         let rows_from = kept.map_or(extent.first, |kept| kept.last).plus(1);
         let mut change = Change::deletion(log, extent.first..ALL.end, rows_from..ALL.end);
@@ -245,7 +278,9 @@ impl Folder {
         let Some(change) = changes.last_mut() else { return Ok(()) };
         let (log, replaces) = (change.log, change.deletes());
         self.place(change, &mut additions)?;
-        let result = self.add(&additions, replaces).and_then(|()| self.commit(&changes));
+        let result = self
+            .add(&additions, replaces || log.topic_id == TopicId::METADATA)
+            .and_then(|()| self.commit(&changes));
         for Addition { file, at, bytes } in additions {
             if result.is_ok() {
                 self.data.insert(file, DataFile { log, size: at + bytes.len() as u32, is_synced: false });

@@ -42,7 +42,7 @@ impl Shared {
     }
 
     fn open(&self) -> Folder {
-        Folder::open(Box::new(self.clone())).unwrap()
+        Folder::open(Box::new(self.clone()), true).unwrap()
     }
 
     fn data_bytes(&self) -> usize {
@@ -314,7 +314,7 @@ fn a_damaged_or_missing_index_is_refused_and_nothing_is_changed() {
             None => drop(files.remove(&FileId::INDEX)),
         }
         let damaged = Shared::with(files.clone());
-        assert!(Folder::open(Box::new(damaged.clone())).is_err(), "byte {byte:?}");
+        assert!(Folder::open(Box::new(damaged.clone()), true).is_err(), "byte {byte:?}");
         assert_eq!(damaged.0.borrow().files, files);
     }
 }

@@ -196,15 +196,28 @@ impl Inner {
         }
     }
 
-    /// Reports the damaged entries of the journal. No log can: the entries do not say any more whose records they had.
+    /// Reports the damage that the storage has found, and no log can: entries of the journal that do not say any more
+    /// whose records they had, and the ends that a folder's files lack.
     pub(super) fn tell_damage(&self) {
-        let Store::IndexedDb(db) = &self.store else { return };
-        for (end, size) in db.take_damaged_entries() {
-            let why = coded!("journalEntry", "an entry of the journal is unreadable");
-            let (topic, partition) = (TopicName::from("(journal)"), PartitionIndex(0));
-            let (bytes_cut, reason) = (size as u64, why.text.clone());
+        let tell = |topic: &str, end, bytes_cut, why: Coded| {
+            let (topic, partition, reason) = (TopicName::from(topic), PartitionIndex(0), why.text.clone());
             let event = ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
             self.page.push_event(clock::now(), event, Some(why));
+        };
+        match &self.store {
+            Store::IndexedDb(db) => {
+                for (end, size) in db.take_damaged_entries() {
+                    let why = coded!("journalEntry", "an entry of the journal is unreadable");
+                    tell("(journal)", end, size as u64, why);
+                }
+            }
+            Store::Folder(folder) => {
+                for cut in folder.borrow_mut().take_cuts() {
+                    let why = format!("its file number {} is missing or too short", cut.file.0);
+                    tell("(folder)", cut.near, cut.bytes, Coded::other(&why));
+                }
+            }
+            Store::Memory(_) => {}
         }
     }
 

@@ -11,6 +11,7 @@ use wasm_bindgen_futures::JsFuture;
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
+use tabmq_base::types::LogId;
 use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::bounded::BoundedMemory;
@@ -43,6 +44,8 @@ impl Store {
             |error: IoError| coded!("storageNotOpened", "storage can't be opened").because(error.coded());
         let number = |name| field::<f64>(config, name).ok();
         let files = Reflect::get(config, &"files".into()).unwrap_or_default();
+        let is_only_voter =
+            field::<Vec<i32>>(config, "voters").ok() == field(config, "nodeId").ok().map(|id| vec![id]);
         let store = if let Ok(name) = field::<String>(config, "database") {
             let db = match number("ownerEpoch") {
                 Some(epoch) => IndexedDb::open_as_owner(&name, epoch, reserve).await,
@@ -50,19 +53,23 @@ impl Store {
             };
             Store::IndexedDb(Box::new(db.map_err(not_opened)?))
         } else if files.is_object() {
-            let folder = Folder::open(Box::new(files.unchecked_into::<BrokerFiles>()));
+            let folder = Folder::open(Box::new(files.unchecked_into::<BrokerFiles>()), is_only_voter);
             Store::Folder(Box::new(folder.map_err(not_opened)?.into()))
         } else {
             let memory = MEMORY.with(Rc::clone);
             memory.borrow_mut().bytes_max = number("memoryBytes").unwrap_or(MEMORY_BYTES) as u64;
             Store::Memory(memory)
         };
-        let opened = open_logs(&store, clock::now()).await;
-        Ok((
-            store,
-            opened
-                .map_err(|error| coded!("storageNotRead", "storage can't be read").because(error.coded()))?,
-        ))
+        let opened = open_logs(&store, clock::now())
+            .await
+            .map_err(|error| coded!("storageNotRead", "storage can't be read").because(error.coded()))?;
+        // For the reason that `Folder::open` gives.
+        let has_fault = opened.logs.get(&LogId::METADATA).is_some_and(|log| log.has_fault());
+        if has_fault && is_only_voter && matches!(store, Store::Folder(_)) {
+            let why = "its metadata log is damaged; the files stay as they are";
+            return Err(not_opened(IoError::Other(why.to_owned())));
+        }
+        Ok((store, opened))
     }
 
     pub fn close(&self) {

@@ -136,6 +136,7 @@ export class Ownership {
     await checkPlatform(storage)
     this.#module = await openModule(wasmUrl)
     if (dataDir) this.#options.folder = await openFolder?.(dataDir, this.closed, wait)
+    if (this.#options.folder) this.#feed.watch(this.#options.folder.listener)
     if (storage === 'memory') return this.#own(null)
     this.#presence = new Presence(this.#name, (message) => this.#heard(message))
     this.#host = hostOf(this.#presence.id)

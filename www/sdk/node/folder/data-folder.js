@@ -2,8 +2,8 @@
 // docs/STORAGE.md describes it.
 import fs from 'node:fs'
 import { join, resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
+import { warnOfDamage } from './damage.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
@@ -42,6 +42,8 @@ export async function openFolder(given, closed, waits) {
 }
 
 export class DataFolder {
+  /** For the events of the cluster. */
+  listener = warnOfDamage
   #path
   #closed
   /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
@@ -138,7 +140,7 @@ async function lock(path, closed, waits) {
     const attempt = await tryLock(path)
     if ('release' in attempt) return attempt.release
     if (tries >= LOCK_TRIES && !waits) throw inUse(path, attempt.holder)
-    await sleep(LOCK_PAUSE_MS * (0.5 + Math.random()))
+    await new Promise((resolve) => setTimeout(resolve, LOCK_PAUSE_MS * (0.5 + Math.random())))
     closed?.throwIfAborted()
   }
 }
