@@ -9,7 +9,14 @@ import { defer, fromRoot } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import story from './story.cjs'
 
-const RUNNERS = ['jest@30', 'jest-environment-jsdom@30', 'vitest@4', 'jsdom@26', 'happy-dom@20']
+const RUNNERS = [
+  'jest@30',
+  'jest-environment-jsdom@30',
+  'vitest@4',
+  'jsdom@26',
+  'happy-dom@20',
+  '@sinonjs/fake-timers@15',
+]
 const ALL_FAKED =
   "['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'Date', 'performance']"
 
@@ -40,7 +47,17 @@ test('node:test with fake timers', async (t) => {
   await story(tabmq, amqp, () => t.mock.timers.enable())
 })
 
-testMore('Jest and Vitest', async (t) => {
+test('node:test with fake timers from before the import', async () => {
+  const program = `
+    require('node:test').mock.timers.enable()
+    const [tabmq, amqp] = [require('./dist/sdk/node.cjs'), require('./dist/sdk/amqp.node.cjs')]
+    require('./tests/package/runners/story.cjs')(tabmq, amqp, () => {}).then(() => console.log('done'))`
+  const words = ['--input-type=commonjs', '-e', program]
+  const { stdout } = await promisify(execFile)(process.execPath, words, { cwd: fromRoot(''), timeout: 60_000 })
+  assert.equal(stdout, 'done\n')
+})
+
+testMore("Jest, Vitest and Sinon's timers", async (t) => {
   const cwd = await mkdtemp(join(tmpdir(), 'tabmq-runners-'))
   defer(t, () => rm(cwd, { recursive: true, maxRetries: 10 }))
   async function run(command, ...words) {
@@ -56,4 +73,7 @@ testMore('Jest and Vitest', async (t) => {
   await run('npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', fromRoot('dist/tabmq.tgz'), ...RUNNERS)
   assert.match(await run('npx', '--no', '--', 'jest', '--runInBand'), /Tests: +3 passed/)
   assert.match(await run('npx', '--no', '--', 'vitest', 'run'), /Tests +3 passed/)
+  const withSinon = `require('@sinonjs/fake-timers').install({ toNotFake: ['nextTick'] })
+    require('./story.cjs')(require('tabmq'), require('tabmq/amqp'), () => {}).then(() => require('node:fs').writeSync(1, 'done'))`
+  assert.equal(await run(process.execPath, '-e', withSinon), 'done')
 })

@@ -2,11 +2,12 @@
 // bundles for Node use these in place of the globals of the same names (scripts/bundle-sdk.mjs).
 import { Buffer } from 'node:buffer'
 import { performance as realPerformance } from 'node:perf_hooks'
-import timers from 'node:timers'
+import nodeTimers from 'node:timers'
 import { URL } from 'node:url'
 import util from 'node:util'
 import { runInThisContext } from 'node:vm'
 import { MessageChannel, MessagePort } from 'node:worker_threads'
+import { realTimers } from './real-timers.js'
 
 /** In Jest, the global object outside the test's context. @type {typeof globalThis} */
 const outer = runInThisContext('globalThis')
@@ -21,6 +22,7 @@ function real(owner, name) {
   return found.clock?.[`_${name}`] ?? found
 }
 
+const timers = realTimers(nodeTimers)
 export const setTimeout = real(timers, 'setTimeout')
 export const clearTimeout = real(timers, 'clearTimeout')
 export const setInterval = real(timers, 'setInterval')
@@ -28,10 +30,14 @@ export const clearInterval = real(timers, 'clearInterval')
 export const setImmediate = real(timers, 'setImmediate')
 export const queueMicrotask = real(outer, 'queueMicrotask')
 const nextTick = real(outer.process, 'nextTick')
-const now = real(outer, 'Date').now
+/** The fake of node:test does not keep the real one. */
+const now =
+  'isMock' in outer.Date ? () => Math.floor(performance.timeOrigin + performance.now()) : real(outer, 'Date').now
 export { nextTick as 'process.nextTick', now as 'Date.now' }
 
-export const performance = { timeOrigin: realPerformance.timeOrigin, now: realPerformance.now.bind(realPerformance) }
+/** Sinon puts its own `now` on the object. @type {() => number} */
+const sinceOrigin = Object.getPrototypeOf(realPerformance).now ?? realPerformance.now
+export const performance = { timeOrigin: realPerformance.timeOrigin, now: sinceOrigin.bind(realPerformance) }
 export const { TextEncoder, TextDecoder } = util
 export const { structuredClone, atob, btoa } = outer
 export { webcrypto as crypto } from 'node:crypto'

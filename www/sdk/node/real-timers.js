@@ -1,0 +1,37 @@
+// The timers of `node:timers`, also where fake ones have replaced them before the package is loaded.
+import { Socket } from 'node:net'
+
+/** @typedef {Pick<typeof import('node:timers'), 'setTimeout' | 'setInterval' | 'clearTimeout' | 'clearInterval' | 'setImmediate'>} Timers */
+/** @typedef {new (run: Function, ms: number, args: unknown[], repeats: boolean, isRefed: boolean) => NodeJS.Timeout} TimeoutClass */
+
+/** Node's class of timers. A socket's timeout is one, which no fake reaches. @returns {TimeoutClass | undefined} */
+function timeoutClass() {
+  if ('bun' in process.versions || 'deno' in process.versions) return undefined
+  const socket = new Socket().setTimeout(1)
+  const values = Object.getOwnPropertySymbols(socket).map((key) => Reflect.get(socket, key))
+  const timer = values.find((value) => value?.constructor?.name === 'Timeout')
+  timer?.close()
+  return timer?.constructor
+}
+
+/** @param {Timers} timers as they are now @returns {Timers} */
+export function realTimers(timers) {
+  const Timeout = timeoutClass()
+  const probe = timers.setTimeout(() => {}, 1)
+  timers.clearTimeout(probe)
+  if (!Timeout || probe instanceof Timeout) return timers
+  const starter =
+    (/** @type {boolean} */ repeats) =>
+    (/** @type {Function} */ run, ms = 1, /** @type {unknown[]} */ ...args) =>
+      // `refresh` puts it into Node's lists.
+      new Timeout(run, ms, args, repeats, true).refresh()
+  const clear = (/** @type {NodeJS.Timeout | undefined} */ timer) => void timer?.close?.()
+  const made = {
+    setTimeout: starter(false),
+    setInterval: starter(true),
+    clearTimeout: clear,
+    clearInterval: clear,
+    setImmediate: (/** @type {Function} */ run, /** @type {unknown[]} */ ...args) => starter(false)(run, 1, ...args),
+  }
+  return /** @type {Timers} */ (/** @type {unknown} */ (made))
+}
