@@ -69,6 +69,8 @@ const forNode = (/** @type {string} */ format) => ({
     }))
     onResolve({ filter: /^\.\/ui\.js$/ }, () => ({ path: './ui.js', external: true }))
     onResolve({ filter: /^bufferutil$/ }, () => ({ path: join(sources, 'node/masks.js') }))
+    // Its build for Node has `require`, which a module lacks.
+    onResolve({ filter: /^yaml$/ }, () => ({ path: join(sources, '../../node_modules/yaml/browser/index.js') }))
     // A thread's script is a text, beside which there is no file: it contains ws.
     onResolve({ filter: /^ws$/ }, ({ importer }) =>
       importer.endsWith('node/ws.js') || format === 'iife' ? undefined : { path: './ws.cjs', external: true },

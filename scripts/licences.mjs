@@ -9,7 +9,16 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('../', import.meta.url))
 const out = process.argv[2]
 /** The npm packages that bundle-sdk.mjs puts into the package. */
-const PACKAGE = ['fflate', 'ws', 'properties-file', '@ungap/structured-clone', 'buffer', 'events', 'readable-stream']
+const PACKAGE = [
+  'fflate',
+  'ws',
+  'properties-file',
+  'yaml',
+  '@ungap/structured-clone',
+  'buffer',
+  'events',
+  'readable-stream',
+]
 /** The npm packages that copy-libraries.sh copies or bundles. The others in node_modules are tools. */
 const PAGE = [
   'lit',

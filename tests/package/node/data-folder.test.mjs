@@ -118,6 +118,59 @@ test('a torn last write costs only its own record, in the index as in a data fil
   }
 })
 
+test('a damaged metadata log of the only voter is refused, and no topic is deleted', async (t) => {
+  const dataDir = scratch(t)
+  const first = await open(t, { dataDir, ...ONE })
+  await sendTo(first.kafka().producer(), 'orders', 'kept')
+  await first.close()
+  const [name, whole] = contentsOf(dataDir).find(([name, bytes]) => name.endsWith('.log') && bytes.includes('orders'))
+  const flipped = (at) => whole.map((byte, index) => (index === at ? byte ^ 1 : byte))
+  for (const bytes of [flipped(3), flipped(200), flipped(whole.length - 20), whole.subarray(0, -1), null]) {
+    if (bytes) fs.writeFileSync(join(dataDir, name), bytes)
+    else fs.rmSync(join(dataDir, name))
+    const before = contentsOf(dataDir)
+    await assert.rejects(createCluster({ dataDir }), {
+      name: 'TabmqStartError',
+      message: /metadata log.* stay as they/,
+    })
+    assert.deepEqual(contentsOf(dataDir), before)
+  }
+  fs.writeFileSync(join(dataDir, name), whole)
+  assert.deepEqual(await textsOf(await open(t, { dataDir, ...ONE }), 'orders'), ['kept'])
+})
+
+test('records that a damaged or missing file has cost get a warning', async (t) => {
+  const [dataDir, warn] = [scratch(t), t.mock.method(console, 'warn', () => {})]
+  let cluster = await open(t, { dataDir, ...ONE })
+  for (const { damage, words } of [
+    {
+      damage: (path, bytes) => fs.writeFileSync(path, bytes.fill(0, bytes.indexOf('apples'))),
+      words: /has cut orders-0 at offset 0/,
+    },
+    { damage: (path) => fs.rmSync(path), words: /has cut a log near offset 0: its file number \d+ is missing/ },
+  ]) {
+    await sendTo(cluster.kafka().producer(), 'orders', 'apples')
+    await cluster.close()
+    const [name, bytes] = contentsOf(dataDir).findLast(([, bytes]) => bytes.includes('apples'))
+    damage(join(dataDir, name), bytes)
+    cluster = await open(t, { dataDir, ...ONE })
+    await until('the warning', () => warn.mock.calls.some((call) => words.test(call.arguments[0])))
+  }
+})
+
+test('the same command starts again on its folder, and a refused one leaves no cluster', async (t) => {
+  const [dataDir, file] = [scratch(t), join(scratch(t), 'snapshot.zip')]
+  const source = await open(t, ONE)
+  await sendTo(source.kafka().producer(), 'orders', 'loaded')
+  fs.writeFileSync(file, await source.snapshot())
+  await assert.rejects(createCluster({ dataDir, topics: ['a:1:3'] }), /more replicas than the cluster has brokers/)
+  await (await command(t, dataDir, ['--brokers', '3', '--load', file])).kill()
+  const { printed, kill } = await command(t, dataDir, ['--load', file])
+  await until('the command is ready', () => /^ready$/m.test(printed()))
+  assert.match(printed(), /is not loaded[^]*broker 3 is at/)
+  await kill()
+})
+
 test('a full disk refuses records, loses none, opens again, and has room after a deletion', async (t) => {
   const dataDir = scratch(t)
   const NODE_OPTIONS = `--require ${JSON.stringify(fromRoot('tests/package/node/small-disk.cjs'))}`

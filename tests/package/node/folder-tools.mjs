@@ -17,7 +17,7 @@ export const filesIn = (folder) =>
     .filter((name) => statSync(join(folder, name), { throwIfNoEntry: false })?.isFile())
     .sort()
 
-/** @param {string} folder */
+/** @param {string} folder @returns {[string, Buffer][]} */
 export const contentsOf = (folder) => filesIn(folder).map((name) => [name, readFileSync(join(folder, name))])
 
 /**

@@ -135,7 +135,9 @@ test('a broker that was killed silently neither answers nor refuses, and hangs u
   const addresses = await cluster.listen()
   const socket = socketTo(addresses[1])
   defer(t, () => socket.destroy())
-  await once(socket, 'connect')
+  // Until the port has taken it, a connection belongs to no run of the broker.
+  socket.write(frame(18, 0, Buffer.alloc(0)))
+  await once(socket, 'data')
   await cluster.kill(2, { silent: true })
   assert.equal(await knock(addresses[1]), 'connected')
   assert.equal(socket.closed, false)

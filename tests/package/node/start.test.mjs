@@ -4,8 +4,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ConfigResourceTypes, connectKafka, createCluster } from '../../../dist/sdk/node.js'
-import { defer, open, sendTo, tabmq, until } from '../../support/node.mjs'
+import { defer, kafkajs, open, sendTo, tabmq, until } from '../../support/node.mjs'
 
 const { BROKER } = ConfigResourceTypes
 
@@ -27,7 +28,7 @@ test("Kafka's configs without an effect get one warning, and all misspelt ones a
   )
   await assert.rejects(createCluster({ config: { 'num.partition': 1, 'num.io.threads': 1, KAFKA_NUM_IO_THREAD: 1 } }), {
     name: 'TabmqStartError',
-    message: 'Unknown config name: num.partition, num.io.thread',
+    message: 'Unknown config name: num.partition, KAFKA_NUM_IO_THREAD',
   })
 })
 
@@ -39,6 +40,28 @@ for (const [name, contents] of Object.entries({
   'one in Latin-1': Buffer.from(`# Größe\n${PROPERTIES}`, 'latin1'),
   "a compose file's map": `    environment:\n      KAFKA_PROCESS_ROLES: 'broker'\n      KAFKA_NUM_PARTITIONS: "5" # five\n      CLUSTER_ID: abc\n`,
   "a compose file's list": '  - KAFKA_CFG_PROCESS_ROLES=broker\n  - "KAFKA_CFG_NUM_PARTITIONS=5"\n',
+  'a whole compose file': `---
+x-common: &common
+  KAFKA_NUM_PARTITIONS: \${TABMQ_UNSET:-5}
+services:
+  app: { environment: [KAFKA_BROKERS=kafka:9092] }
+  kafka:
+    ports: ['9092:9092']
+    environment: # the broker
+      "KAFKA_PROCESS_ROLES": >-
+        broker,
+        controller
+      <<: *common
+      TZ: UTC
+      KAFKA_INTER_BROKER_PASSWORD:
+        hunter2
+      KAFKA_SASL_JAAS_CONFIG: |
+        PlainLoginModule required
+        password="hunter2";
+`,
+  'lines whose indentation is spoilt': 'KAFKA_PROCESS_ROLES: broker\n      KAFKA_NUM_PARTITIONS: 5\n',
+  'an env file': 'export KAFKA_PROCESS_ROLES=broker\nKAFKA_NUM_PARTITIONS="5" # five\n',
+  'a Windows path, and many empty lines': `${PROPERTIES}log.dir=C:\\users\\me${'\n'.repeat(900_000)}`,
 }))
   test(`--config-file reads ${name}`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'tabmq-'))
@@ -61,6 +84,60 @@ for (const [name, contents] of Object.entries({
     defer(t, () => kafka.close())
     assert.deepEqual(await shapes(kafka), ['a:5:1', 'b:2:1'])
   })
+
+test('a wrong file or flag is refused without its secrets', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-'))
+  defer(t, () => rm(folder, { recursive: true }))
+  let count = 0
+  async function file(text) {
+    const path = join(folder, `${count++}`)
+    await writeFile(path, text)
+    return ['--config-file', path]
+  }
+  for (const [words, message] of /** @type {[string[], RegExp][]} */ ([
+    [await file('-----BEGIN PRIVATE KEY-----\nhunter2\n'), /--config-file: .*: line 1 is not NAME=VALUE/],
+    [await file('ssl.key.password=\n  hunter2\n'), /line 2 is not NAME=VALUE/],
+    [await file('environment:\n  KAFKA_A: "hunter2\n'), /line \d is not YAML/],
+    [[...(await file('num.partition=1')), ...(await file(''))], /--config-file: Unknown config name: num.partition/],
+    [['--config', 'KAFKA_SSL_KEY_PASSWORD: hunter2=='], /--config needs NAME=VALUE/],
+    [['--user', 'app', 'hunter2'], /no flag before it/],
+    [['--tls-cert=-----BEGIN hunter2', '--tls-key=-----BEGIN hunter2'], /path of a file/],
+  ])) {
+    const { printed } = tabmq(t, '--port', '0', ...words)
+    await until('the command has refused', () => printed.err.endsWith('\n'))
+    assert.match(printed.err, message)
+    assert.doesNotMatch(printed.err, /hunter2/)
+  }
+})
+
+test('pasted listeners give way to free ports, and too few brokers get a warning', async (t) => {
+  const listeners = 'KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:29092,PLAINTEXT_HOST://localhost:1'
+  const factor = 'KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3'
+  const { printed } = tabmq(t, '--port', '0', '--config', listeners, '--config', factor)
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  assert.match(printed.err, /too few brokers for offsets.topic.replication.factor. Use --brokers 3/)
+  const [address] = /127\S+/.exec(printed.out)
+  const kafka = await connectKafka({ brokers: [address] })
+  defer(t, () => kafka.close())
+  const [{ host, port }] = (await kafka.admin().describeCluster()).brokers
+  assert.equal(`${host}:${port}`, address)
+})
+
+test('reset gives the topics of the start their shape, while a client has them created', async (t) => {
+  const cluster = await open(t, { config: {}, topics: ['orders:3:2'] })
+  const producer = kafkajs(await cluster.listen(), { retry: { retries: 0 } }).producer()
+  await producer.connect()
+  let isEnded = false
+  const sending = (async () => {
+    while (!isEnded) await producer.send({ topic: 'orders', messages: [{ value: 'x' }] }).catch(() => sleep(5))
+    await producer.disconnect()
+  })()
+  defer(t, () => ((isEnded = true), sending))
+  for (let round = 0; round < 8; round++) {
+    await cluster.reset()
+    await until('all brokers know the topic', async () => String(await shapes(cluster.kafka())) === 'orders:3:2')
+  }
+})
 
 test('wrong topics are refused by name', async () => {
   for (const [topics, message] of /** @type {[any, RegExp][]} */ ([

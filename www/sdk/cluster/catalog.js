@@ -41,12 +41,16 @@ export class Catalog {
     this.#epoch = epoch
   }
 
-  /** Reads the catalog. A new cluster gets the requested number of brokers. @param {number | undefined} asked */
-  async open(asked) {
+  /**
+   * Reads the catalog. A new cluster gets the requested number of brokers.
+   * @param {number | undefined} asked @param {(brokers: number) => void} check may throw before anything is stored
+   */
+  async open(asked, check) {
     const catalog =
       this.#epoch === null
         ? current(this.#name, this.#folder?.catalog)
         : ((await read(this.#name)) ?? (await rebuilt(this.#name)))
+    check(catalog?.brokers.length ?? asked ?? 1)
     if (!catalog) return this.#save(newCluster(Array.from({ length: asked ?? 1 }, (_, index) => index + 1)))
     checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
     this.#stored = catalog

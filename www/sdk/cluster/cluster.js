@@ -11,6 +11,7 @@ import { Decommission } from './decommission.js'
 import { ExternalListener } from './external-listener.js'
 import { checkLink } from './links.js'
 import { settle } from './settings.js'
+import { checkReplicas } from './start-topics.js'
 import { Workers } from './workers.js'
 
 export const READY_WAIT_MS = 30000
@@ -83,7 +84,7 @@ export class Cluster {
     const unknown = Object.keys(config).filter((name) => config[name] !== null && !isBrokerConfig(name))
     if (unknown.length > 0)
       throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
-    await this.#catalog.open(this.#options.brokers)
+    await this.#catalog.open(this.#options.brokers, (count) => checkReplicas(this.#options.topics ?? [], count))
     this.#catalog.watch(this.#dataDeleted, this.#closing.signal)
     const { settings, store } = settle(this.#catalog.settings, { ...this.#options, config })
     this.#settings = settings

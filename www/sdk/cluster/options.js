@@ -42,7 +42,7 @@ const CLUSTER = {
   wasmUrl: url,
   workerUrl: url,
   hubUrl: url,
-  dataDir: { check: (v) => v === undefined || text.check(v), want: 'the path of a folder' },
+  dataDir: { check: (v) => v === undefined || (text.check(v) && !v.includes('\0')), want: 'the path of a folder' },
   topics: anything,
   memoryBytes: whole(1 << 20, 3 * 2 ** 30),
 }

@@ -1,7 +1,11 @@
 // The topics that a cluster has from its start.
-import { TabmqOptionError, list, topicOf } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, list, topicOf } from '../base/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
+
+/** Of one request. */
+const PARTITIONS_MAX = 10000
+const TRIES_MAX = 50
 
 /** The option `topics`, in the form of `createTopics`. @param {unknown} given @returns {TopicSpec[]} */
 export function startTopics(given) {
@@ -23,15 +27,34 @@ function parse(text) {
   return { topic, numPartitions: Number(partitions), replicationFactor: Number(replicas) }
 }
 
+/** Refuses before a new cluster is stored, which would then have too few brokers. @param {TopicSpec[]} topics @param {number} brokers */
+export function checkReplicas(topics, brokers) {
+  const found = topics.find(({ replicationFactor = 1 }) => replicationFactor > brokers)
+  if (found)
+    throw new TabmqOptionError('topics', `${found.topic}: has more replicas than the cluster has brokers (${brokers})`)
+}
+
 /**
- * Creates those that are missing, and leaves the others as they are.
- * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {TopicSpec[]} topics @param {AbortSignal} [signal]
+ * Creates those that are missing. The others stay as they are, unless `replace` is set.
+ * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {TopicSpec[]} topics
+ * @param {{ signal?: AbortSignal, replace?: boolean }} how
  */
-export async function createStartTopics(cluster, topics, signal) {
+export async function createStartTopics(cluster, topics, { signal, replace }) {
   if (topics.length === 0) return
   const admin = cluster.kafka({ clientId: 'tabmq-topics' }).admin()
+  /** False if one of them exists. @param {TopicSpec[]} some */
+  const create = (some) => admin.createTopics({ topics: some, signal })
+  /** A client that still runs has a deleted topic created again, with the defaults. @param {TopicSpec} spec */
+  async function createAgain(spec) {
+    for (let tries = 0; tries < TRIES_MAX; tries++) {
+      await admin.deleteTopics({ topics: [spec.topic] })
+      if (await create([spec])) return
+    }
+    throw new KafkaJSNonRetriableError(`A client keeps creating the topic ${spec.topic}`)
+  }
   try {
-    await admin.createTopics({ topics, signal })
+    for (const some of inRequests(topics))
+      if (!(await create(some)) && replace) for (const spec of some) await createAgain(spec)
   } catch (error) {
     const refused = error.errors?.[0] ?? error
     if (!refused.topic && !(refused instanceof TabmqOptionError)) throw error
@@ -39,4 +62,20 @@ export async function createStartTopics(cluster, topics, signal) {
   } finally {
     await admin.disconnect().catch(() => {})
   }
+}
+
+/** @param {TopicSpec[]} topics */
+function inRequests(topics) {
+  /** @type {TopicSpec[][]} */ const requests = []
+  let room = 0
+  for (const spec of topics) {
+    const partitions = Math.max(1, spec.numPartitions ?? 1)
+    if (partitions > room) {
+      requests.push([])
+      room = PARTITIONS_MAX
+    }
+    requests[requests.length - 1].push(spec)
+    room -= partitions
+  }
+  return requests
 }

@@ -1,6 +1,6 @@
 // The addresses that brokers tell their clients in place of their own: the option `advertise`, and Kafka's config
 // advertised.listeners.
-import { PORT_MAX, TabmqOptionError } from '../base/index.js'
+import { PORT_MAX, TabmqOptionError, addressOf } from '../base/index.js'
 import { EVERYWHERE, isLoopback } from './hosts.js'
 
 /** The longest name that DNS has. */
@@ -31,9 +31,27 @@ export function advertising({ advertise, port }, config, lastId) {
   if (advertise !== undefined) return { advertisedOf: fromOption(advertise, lastId), port: port ?? 0 }
   const listener = chosenListener(config, port)
   if (!listener) return { advertisedOf: () => ({}), port: port ?? 0 }
-  // A compose file has published this port of its container. Here nothing forwards it, so the broker must have it.
-  const published = config.listeners && isLoopback(listener.host ?? '') ? listener.port : undefined
-  return { advertisedOf: consecutive(listener, lastId, 'config'), port: port ?? published ?? 0 }
+  const published = publishedPort(config)
+  // Nothing forwards a published port to a free one.
+  if (published && port === 0) return { advertisedOf: () => ({}), port }
+  const advertisedOf = consecutive(listener, lastId, 'config')
+  port ??= published ?? 0
+  const { host = '127.0.0.1', port: told = port } = advertisedOf(1)
+  if (told !== port || !isLoopback(host))
+    console.warn(
+      `tabmq: advertised.listeners sends clients to ${addressOf(host, told)}. If that does not lead here, set advertise (--advertise 127.0.0.1)`,
+    )
+  return { advertisedOf, port }
+}
+
+/**
+ * The port that a pasted compose file has published on this machine. Here nothing forwards it, so broker 1 must have it.
+ * @param {Record<string, unknown>} config
+ */
+export function publishedPort(config) {
+  const { host = '', port } = chosenListener(config, undefined) ?? {}
+  const isPasted = config.listeners || itemsOf(config['advertised.listeners']).length > 1
+  return isPasted && isLoopback(host) ? port : undefined
 }
 
 /** @param {string | string[]} advertise @param {number} lastId @returns {AdvertisedOf} */
@@ -50,7 +68,7 @@ function fromOption(advertise, lastId) {
   if (all.length === 1) return consecutive(all[0], lastId, 'advertise')
   if (all.length < lastId)
     throw new TabmqOptionError('advertise', `needs one address, or one for each broker up to broker ${lastId}`)
-  const whole = addresses.filter((_, at) => all[at].port)
+  const whole = addresses.filter((_, at) => all[at].port).map((address) => address.toLowerCase())
   const twice = whole.find((address, at) => whole.indexOf(address) < at)
   if (twice) throw new TabmqOptionError('advertise', `gives ${twice} to two brokers`)
   return (id) => all[id - 1] ?? {}

@@ -111,6 +111,9 @@ export function read(options, help, args) {
   try {
     return parseArgs({ options, ...(args && { args }) }).values
   } catch (error) {
+    // It may be a password.
+    if (error.code === 'ERR_PARSE_ARGS_UNEXPECTED_POSITIONAL' && /--[\w-]*(user|config)\b/.test(process.argv.join(' ')))
+      refuse(`An argument has no flag before it. See ${help} --help`, 2)
     refuse(`${error.message.split(/\.\s/)[0]}. See ${help} --help`, 2)
   }
 }

@@ -1,13 +1,13 @@
 // The flags of `npx tabmq` that name files, configs and users. A wrong one ends the process.
 import { readFileSync, statSync } from 'node:fs'
-import { getProperties } from 'properties-file'
 import { refuse } from './arguments.js'
-import { jsonText } from './json-text.js'
+import { configsIn } from './config-file.js'
 
 const SETTINGS_BYTES_MAX = 1_000_000
 
 /** @param {string} flag @param {string} path */
 export function contentsOf(flag, path, bytesMax = SETTINGS_BYTES_MAX) {
+  if (/-----BEGIN|\n/.test(path)) refuse(`${flag}: needs the path of a file, not its contents`, 2)
   try {
     const stats = statSync(path)
     if (stats.isCharacterDevice()) throw new Error(`${path} is no file`)
@@ -18,37 +18,33 @@ export function contentsOf(flag, path, bytesMax = SETTINGS_BYTES_MAX) {
   }
 }
 
-/** The configs of `--config-file`, and over them those of `--config`. @param {string | undefined} path @param {string[]} pairs */
-export function configOf(path, pairs) {
+/** The configs of `--config-file`, and over them those of `--config`. @param {string[]} paths @param {string[]} pairs */
+export function configOf(paths, pairs) {
   const given = pairs.map((pair) => {
-    const [, name, value] = /^([^=]+)=(.*)$/s.exec(pair) ?? refuse(`--config needs NAME=VALUE, not '${pair}'`, 2)
-    return [name, value]
+    // What follows the name may be a secret.
+    const shown = pair.replace(/[^\w.-].*/s, '…')
+    return /^([\w.-]+)=(.*)$/s.exec(pair)?.slice(1) ?? refuse(`--config needs NAME=VALUE, not '${shown}'`, 2)
   })
-  return Object.fromEntries([...(path === undefined ? [] : configsIn(contentsOf('--config-file', path))), ...given])
+  const read = paths.flatMap((path) => {
+    try {
+      return configsIn(contentsOf('--config-file', path), process.env)
+    } catch (error) {
+      return refuse(`--config-file: ${path}: ${error.message}`, 2)
+    }
+  })
+  return Object.fromEntries([...read, ...given])
 }
 
-/** A server.properties, or the lines below `environment:` in a compose file. @param {Buffer} bytes */
-function configsIn(bytes) {
-  let text
-  try {
-    text = jsonText(bytes)
-  } catch {
-    // Java's encoding for properties.
-    text = bytes.toString('latin1')
-  }
-  const lines = text.replace(/^\s*environment:\s*$/gm, '').replace(/^[ \t]*- +(['"]?)(.*?)\1[ \t]*$/gm, '$2')
-  return Object.entries(getProperties(lines)).map(([name, value]) => {
-    const isVariable = /^[A-Z\d_]+$/.test(name)
-    return [
-      name,
-      isVariable
-        ? value
-            .replace(/(^|\s+)#.*$/, '')
-            .trim()
-            .replace(/^(['"])(.*)\1$/, '$2')
-        : value.trim(),
-    ]
-  })
+/** Kafka, too, would start and then fail its clients. @param {import('../index.js').Cluster} cluster */
+export function warnOfFewBrokers(cluster) {
+  const factors = Object.entries(cluster.settings?.config ?? {}).filter(
+    ([name, value]) => name.endsWith('.replication.factor') && Number(value) > cluster.brokers().length,
+  )
+  if (factors.length === 0) return
+  const [names, most] = [factors.map(([name]) => name), Math.max(...factors.map(([, value]) => Number(value)))]
+  console.warn(
+    `tabmq: clients will fail, because there are too few brokers for ${names.join(', ')}. Use --brokers ${most}`,
+  )
 }
 
 /** The options `users` and `tls`. @param {{ user?: string[], 'tls-cert'?: string, 'tls-key'?: string }} flags */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../index.js'
 import { placeAt } from '../base/index.js'
+import { publishedPort } from './advertised.js'
 import {
   FOR_PAGES,
   FOR_QUEUES,
@@ -16,7 +17,8 @@ import {
   refuse,
 } from './arguments.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './cli-queues.js'
-import { configOf, contentsOf, securityOf } from './cli-settings.js'
+import { configOf, contentsOf, securityOf, warnOfFewBrokers } from './cli-settings.js'
+import { configNamed } from './configs.js'
 import { openControlPort } from './control-port.js'
 import { controlRoutes } from './control-routes.js'
 import { isLoopback } from './hosts.js'
@@ -33,7 +35,7 @@ const HELP = `A Kafka-compatible cluster on this machine. Without --data-dir its
     --profile NAME     kafka (default): Kafka's defaults; lab: short timeouts
     --config K=V       a config of all brokers, with Kafka's name; can be repeated. A new topic has one replica, unless you
                        set default.replication.factor=3
-    --config-file FILE the same from a server.properties, or from the KAFKA_... lines of a compose file
+    --config-file FILE the same from a server.properties, or from the KAFKA_... lines of a compose file; can be repeated
     --topic NAME[:PARTITIONS[:REPLICAS]]
                        a topic that is there from the start, such as orders:3; can be repeated
     --data-dir DIR     keeps the data in this folder
@@ -85,7 +87,7 @@ const OPTIONS = /** @type {const} */ ({
   host: { type: 'string' },
   profile: { type: 'string' },
   config: { type: 'string', multiple: true },
-  'config-file': { type: 'string' },
+  'config-file': { type: 'string', multiple: true },
   topic: { type: 'string', multiple: true },
   'data-dir': { type: 'string' },
   'memory-bytes': { type: 'string' },
@@ -124,6 +126,7 @@ const FOR_BROKERS = [
 ]
 /** The flags whose names are not those of the package's options. @type {Record<string, string>} */
 const FLAGS = { topics: '--topic', users: '--user', tls: '--tls-cert and --tls-key' }
+const KAFKA_PORT = 9092
 const AMQP_PORT = 5672
 /** For ports that are opened only to see whether they are free. @type {import('../net/queue-tunnel.js').QueueServer} */
 const NO_SERVER = {
@@ -134,18 +137,7 @@ const NO_SERVER = {
 }
 
 const values = read(OPTIONS, 'npx tabmq')
-const {
-  brokers = '1',
-  port = '9092',
-  host = '127.0.0.1',
-  profile,
-  config = [],
-  ui,
-  load,
-  journal,
-  help,
-  version,
-} = values
+const { brokers, port, host = '127.0.0.1', profile, config = [], ui, load, journal, help, version } = values
 if (help) {
   process.stdout.write(HELP)
   process.exit()
@@ -154,7 +146,7 @@ if (version) {
   console.log(JSON.parse(readFileSync(new URL('./package.json', import.meta.url), 'utf8')).version)
   process.exit()
 }
-const configs = configOf(values['config-file'], config)
+const configs = configOf(values['config-file'] ?? [], config)
 const security = securityOf(values)
 const controlPort =
   'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
@@ -174,14 +166,18 @@ try {
 } catch (error) {
   if (error.name === 'TabmqOptionError')
     refuse(
-      `${error.message.replace(/^\w+/, (/** @type {string} */ name) => FLAGS[name] ?? flagOf(name))}. See npx tabmq --help`,
+      `${error.message.replace(/^\w+/, (/** @type {string} */ name) => FLAGS[name] ?? flagOf(name)).replace(/\.$/, '')}. See npx tabmq --help`,
       2,
     )
   if (error instanceof TabmqSnapshotError || error instanceof TabmqFileError)
     refuse(`--load: ${load}: ${error.message}`, 2)
   // A broker's own words about its configs.
   const [, config] = /(?:^|: )(Unknown config.*|Invalid value.*)$/s.exec(error.message) ?? []
-  if (config) refuse(`--config: ${config}`, 2)
+  if (config)
+    refuse(
+      `${['--config', '--config-file'].filter((flag) => flag.slice(2) in values).join(' or ') || '--config'}: ${config}`,
+      2,
+    )
   refuse(error.name === 'TabmqListenError' ? `${error.message} (${flagOf(error.option)})` : error.message, 1)
 }
 
@@ -189,21 +185,19 @@ async function runCluster() {
   const needless = Object.keys(values).find((option) => option.startsWith('journal-'))
   if (needless) refuse(`--${needless}: needs --journal`, 2)
   const cluster = await createCluster({
-    brokers: number(brokers),
+    brokers: brokers === undefined ? undefined : number(brokers),
     profile: /** @type {any} */ (profile),
     config: configs,
     topics: values.topic,
     dataDir: values['data-dir'],
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
-  const loaded = snapshot && (await cluster.restore(snapshot))
-  const hasListeners = [/^listeners$|^KAFKA_(CFG_)?LISTENERS$/, /^advertised\.listeners$|_ADVERTISED_LISTENERS$/].every(
-    (pattern) => Object.keys(configs).some((name) => pattern.test(name)),
-  )
+  warnOfFewBrokers(cluster)
+  const loaded = snapshot && (await cluster.restore(snapshot).catch(unlessLoaded))
+  const named = Object.fromEntries(Object.entries(configs).map(([name, value]) => [configNamed(name), value]))
   const advertise = values.advertise?.flatMap((list) => list.split(','))
   const addresses = await cluster.listen({
-    // A compose file's listeners say which port its clients use.
-    port: 'port' in values || !hasListeners ? number(port) : undefined,
+    port: port === undefined ? (publishedPort(named) ?? KAFKA_PORT) : number(port),
     host,
     advertise: advertise?.length === 1 ? advertise[0] : advertise,
     ...security,
@@ -233,6 +227,13 @@ async function runCluster() {
     kcat -b ${addresses[0]} -C -t greetings -e
 `
   console.log(`ready\n\n${hint(queueHint(urls) + kcat)}Ctrl-C ends the cluster.`)
+}
+
+/** A data folder has the snapshot's topics from its first start. @param {unknown} error */
+function unlessLoaded(error) {
+  if (!values['data-dir'] || !(error instanceof TabmqSnapshotError) || error.why !== 'topicsExist') throw error
+  console.warn(`tabmq: ${load} is not loaded, because the data folder has its topics already`)
+  return null
 }
 
 /** @param {string} journal */

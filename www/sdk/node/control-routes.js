@@ -33,10 +33,16 @@ export function controlRoutes(cluster, { addresses, urls, snapshot }) {
     if (snapshot) await cluster.restore(snapshot)
   }
 
+  function snapshotNow() {
+    // It would wait for its timeout, and a reset behind it.
+    if (!states().some(({ state }) => state === 'running')) throw new Refusal(409, 'No broker is running.')
+    return cluster.snapshot()
+  }
+
   return {
     'GET /ready': () => ({ bootstrapServers: addresses.join(','), brokers: states(), ...urls }),
     'POST /reset': () => inTurn(reset),
-    'GET /snapshot': () => inTurn(() => cluster.snapshot()),
+    'GET /snapshot': () => inTurn(snapshotNow),
     'POST /restore': ({ file }) => file().then((bytes) => inTurn(() => cluster.restore(bytes))),
     'POST /brokers/ID/kill': ({ ids }) => cluster.kill(known(ids[0])),
     'POST /brokers/ID/stop': ({ ids }) => cluster.stop(known(ids[0])),

@@ -5,6 +5,13 @@ import { ENDLESS, FAULTS_MAX, FaultSlots } from '../broker/index.js'
 
 /** The APIs whose topics the brokers tell. */
 const WITH_TOPICS = ['Produce', 'Fetch', 'ListOffsets', 'Metadata', 'OffsetCommit', 'CreateTopics']
+/** The names that kafkajs and librdkafka still have for Kafka's errors. */
+const OLD_NAMES = new Map([
+  ['NOT_LEADER_FOR_PARTITION', 'NOT_LEADER_OR_FOLLOWER'],
+  ['GROUP_LOAD_IN_PROGRESS', 'COORDINATOR_LOAD_IN_PROGRESS'],
+  ['GROUP_COORDINATOR_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE'],
+  ['NOT_COORDINATOR_FOR_GROUP', 'NOT_COORDINATOR'],
+])
 const COUNT_MAX = 1_000_000
 const CLIENT_ID_MAX = 255
 
@@ -41,7 +48,7 @@ export class Faults {
       refuse('count', `must be a whole number from 1 to ${COUNT_MAX}, or 'always'`)
     if ([error !== undefined, delayMs !== undefined, loseResponse].filter(Boolean).length !== 1)
       refuse('error', 'a fault has exactly one of error, delayMs and loseResponse')
-    const code = error === undefined ? 0 : text.check(error) && errorCodeNamed(error)
+    const code = error === undefined ? 0 : text.check(error) && errorCodeNamed(OLD_NAMES.get(error) ?? error)
     if (error !== undefined && !code)
       refuse('error', "must be the name of a Kafka error, such as 'NOT_ENOUGH_REPLICAS'")
     const order = {

@@ -12,6 +12,8 @@ import { StompFrames } from './stomp-frames.js'
 const SUBPROTOCOLS = ['v12.stomp', 'v11.stomp', 'v10.stomp', 'stomp']
 /** The most bytes of one message: above the largest frame, so that the server tells why it refuses one. */
 const MESSAGE_BYTES_MAX = 32 << 20
+/** For the request that opens the WebSocket. */
+const PATIENCE = { headersTimeout: 25000, requestTimeout: 25000, connectionsCheckingInterval: 5000 }
 
 export class StompWsPort {
   #connect
@@ -25,7 +27,7 @@ export class StompWsPort {
    * @param {import('./security/index.js').Security} security
    */
   constructor(connect, origins, security) {
-    this.#http = security.createHttpServer(TCP, (_, response) => {
+    this.#http = security.createHttpServer({ ...TCP, ...PATIENCE }, (_, response) => {
       response.writeHead(426, { 'content-type': 'text/plain', upgrade: 'websocket' })
       response.end('tabmq: this port takes STOMP over WebSocket\n')
     })

@@ -22,7 +22,11 @@ const base64 = (/** @type {Uint8Array} */ bytes) => btoa(String.fromCharCode(...
 export function mechanismOf(given) {
   if (typeof given !== 'object') throw new TabmqOptionError('sasl', 'must be { mechanism, username, password }')
   const table = { mechanism: anything, username: anything, password: anything, authorizationIdentity: anything }
-  const { mechanism, username, password, authorizationIdentity } = check(given, table)
+  const { mechanism, username, password, authorizationIdentity } = check(given, {
+    ...table,
+    // kafkajs adds it to the object that it is given.
+    authenticationProvider: anything,
+  })
   const name = String(mechanism).toUpperCase()
   if (!/^(PLAIN|SCRAM-SHA-(256|512))$/.test(name))
     throw new TabmqOptionError('sasl.mechanism', "must be 'plain', 'scram-sha-256' or 'scram-sha-512'")

@@ -35,7 +35,7 @@ export async function createCluster(given = {}) {
     await asking(() => ownership.open(), signal)
     const isStored = options.storage === 'indexeddb' || options.dataDir !== undefined
     const cluster = new ClusterTab(options.name, feed, ownership, isStored, options.topics)
-    await createStartTopics(cluster, options.topics, signal)
+    await createStartTopics(cluster, options.topics, { signal })
     return cluster
   } catch (error) {
     ownership.close()
@@ -396,7 +396,7 @@ export class ClusterTab {
       }
       if (this.#faults) await this.#ownership.command('resetUsers')
       await reset.run()
-      await createStartTopics(this, this.#startTopics)
+      await createStartTopics(this, this.#startTopics, { replace: true })
     })
   }
 
