@@ -26,7 +26,9 @@ export async function measure() {
   for (const round of rounds(3)) {
     progress(`start ${round}`)
     await stopAll()
-    starts.push([await startApacheKafka(), await startTabmq()])
+    // tabmq first: it rests when it is ready, while Java goes on compiling.
+    const tabmq = await startTabmq()
+    starts.push([await startApacheKafka(), tabmq])
   }
   const servers = starts[starts.length - 1]
   progress('warming up')

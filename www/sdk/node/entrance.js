@@ -3,8 +3,6 @@
 // The request must also name this machine as its host: a site can let its own name point here (DNS rebinding).
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
-import { WebSocketServer } from 'ws'
 import { TabmqListenError, inUrl } from '../base/index.js'
 import { COMMAND_IS_OLDER, MESSAGE_BYTES_MAX, REFUSED, SUBPROTOCOL, shortened } from '../net/index.js'
 import { EVERYWHERE, admitsHost, admitsOrigin, nameIn, originOf } from './hosts.js'
@@ -28,7 +26,7 @@ export class Entrance {
   #token = ''
   #pages = 0
   /** @type {import('node:http').Server} */ #http
-  /** @type {WebSocketServer} */ #server
+  /** @type {import('ws').WebSocketServer} */ #server
 
   /**
    * @param {{ command: 'attach' | 'pipe' | 'ui', host: string, origins: string[], onPage: (socket: import('ws').WebSocket) =>
@@ -60,6 +58,8 @@ export class Entrance {
 
   /** @param {number} port 0 for a free one */
   async open(port) {
+    // Here, so that a command without pages starts without them.
+    const [{ createServer }, { WebSocketServer }] = await Promise.all([import('node:http'), import('ws')])
     const http = (this.#http = createServer((request, response) => {
       const sentence = this.#objectionToHost(request.headers.host)
       if (sentence === null) return this.#answer(request, response)
