@@ -62,7 +62,7 @@ function yamlOf(text) {
   const whole = parseDocument(text, { ...options, lineCounter, prettyErrors: false })
   if (whole.errors.length === 0) return Object(whole.toJS())
   // Pasting often spoils the indentation. Where each line is a variable, that is harmless.
-  const flat = text.replace(/^[ \t]+/gm, '').replace(/^environment:.*/m, '')
+  const flat = text.replace(/^[ \t]+/gm, '').replace(/^environment:[ \t]*(#.*)?$/m, '')
   const lines = parseDocument(flat, { ...options, prettyErrors: false })
   if (lines.errors.length === 0 && !/^services:/m.test(flat)) return Object(lines.toJS())
   throw new Error(`line ${lineCounter.linePos(whole.errors[0].pos[0]).line} is not YAML`)
