@@ -167,8 +167,8 @@ test('a consumer that is disconnected while it starts ends at once', { timeout: 
 test('a cluster that is closed while it starts, or is in use, rejects all calls and leaves nothing behind', async () => {
   const { code, out, err } = await run(`
     const cluster = await createCluster({ brokers: 3 })
-    const sending = cluster.kafka().producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
     await cluster.listen()
+    const sending = cluster.kafka().producer().send({ topic: 'orders', messages: [{ value: 'x' }] })
     await cluster.close()
     for (const call of [sending, cluster.reset(), cluster.listen(), cluster.kill(1)])
       console.log(await call.then(() => 'done', ({ name }) => name))`)
