@@ -33,7 +33,6 @@ const MISSING = [
   'KafkaJSPartialMessageError',
   'KafkaJSBrokerNotFound',
   'KafkaJSConnectionClosedError',
-  'KafkaJSSASLAuthenticationError',
   'KafkaJSOffsetOutOfRange',
   'KafkaJSMemberIdRequired',
   'KafkaJSGroupCoordinatorNotFound',

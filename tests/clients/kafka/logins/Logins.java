@@ -75,6 +75,6 @@ public class Logins {
         System.out.println(change.getClass().getSimpleName() + ": " + described(admin, USER));
         System.out.println("is listed: " + admin.describeUserScramCredentials().users().get().contains(USER));
         for (var mechanism : MECHANISMS)
-            System.out.printf("%s with %s: %s%n", USER, mechanism, roundTrip(config("SASL_PLAINTEXT", mechanism, USER, PASSWORD)));
+            System.out.printf("%s with %s: %s%n", USER, mechanism, roundTrip(config("SASL_SSL", mechanism, USER, PASSWORD)));
     }
 }

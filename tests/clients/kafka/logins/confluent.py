@@ -47,7 +47,7 @@ def alter(admin, change):
         time.sleep(0.02)
     print(f'{type(change).__name__}: {described(admin)}')
     for mechanism in ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']:
-        print(f'carol with {mechanism}: {round_trip(config("SASL_SSL", mechanism, "carol", "carol-secret"), "confluent")}')
+        print(f'carol with {mechanism}: {round_trip(config("SASL_PLAINTEXT", mechanism, "carol", "carol-secret"), "confluent")}')
 
 
 admin = AdminClient(config('SASL_PLAINTEXT', 'PLAIN', 'alice', 'alice-secret'))
