@@ -82,3 +82,10 @@ test('the port refuses other hosts, pages, strangers and wrong requests, and say
   }
   assert.equal((await call('GET /ready', '', login('app:se:cret')))[0], 200)
 })
+
+test("a fault takes kafkajs's name of an error, and a snapshot without a broker is refused at once", async (t) => {
+  const call = await start(t)
+  assert.deepEqual(await call('POST /faults', { api: 'Produce', error: 'NOT_LEADER_FOR_PARTITION' }), [200, {}])
+  await call('POST /brokers/1/kill')
+  assert.deepEqual(await call('GET /snapshot'), [409, { error: 'No broker is running.' }])
+})

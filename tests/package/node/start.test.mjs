@@ -140,6 +140,11 @@ test('reset gives the topics of the start their shape, while a client has them c
   }
 })
 
+test('the topics of the start may have more partitions than one request', async (t) => {
+  const cluster = await open(t, { brokers: 1, config: {}, topics: ['a:5001', 'b:5000'] })
+  assert.deepEqual(await shapes(cluster.kafka()), ['a:5001:1', 'b:5000:1'])
+})
+
 test('wrong topics are refused by name', async () => {
   for (const [topics, message] of /** @type {[any, RegExp][]} */ ([
     ['orders', /must be a list/],

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { logLevel } from '../../../dist/sdk/node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { ALICE, USERS, checkLogins, pipe, reach } from '../../support/logins.mjs'
-import { freePorts, open, sendTo } from '../../support/node.mjs'
+import { freePorts, kafkajs, open, sendTo } from '../../support/node.mjs'
 
 const ONE = { brokers: 1, config: {} }
 
@@ -43,4 +43,13 @@ test('when the password has changed, waiting and later calls are refused, also b
   await (await open(t, ONE)).listen({ port, users: { alice: 'another' } })
   await Promise.all(waiting)
   for (const { kafka } of clients) await assert.rejects(kafka.admin().listTopics(), refusal)
+})
+
+test('the object `sasl` may be one that kafkajs has used', async (t) => {
+  const brokers = await (await open(t, ONE)).listen({ users: USERS })
+  const sasl = /** @type {const} */ ({ mechanism: 'plain', ...ALICE })
+  const admin = kafkajs(brokers, { sasl }).admin()
+  await admin.connect()
+  await admin.disconnect()
+  assert.deepEqual(await (await reach(t, { brokers, sasl })).admin().listTopics(), [])
 })
