@@ -232,7 +232,9 @@ async function runCluster() {
 /** A data folder has the snapshot's topics from its first start. @param {unknown} error */
 function unlessLoaded(error) {
   if (!values['data-dir'] || !(error instanceof TabmqSnapshotError) || error.why !== 'topicsExist') throw error
-  console.warn(`tabmq: ${load} is not loaded, because the data folder has its topics already`)
+  console.warn(
+    `tabmq: ${load} is not loaded, because the data folder has these of its topics: ${error.names.join(', ')}`,
+  )
   return null
 }
 
