@@ -33,7 +33,7 @@ use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::LogId;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::database::Read;
-use tabmq_storage::journal::{Due, Journal};
+use tabmq_storage::journal::{Due, ENTRIES, Journal};
 use tabmq_storage::space::{Remedy, Space};
 use tabmq_storage::{Inventory, Storage};
 
@@ -45,10 +45,12 @@ use turns::Turns;
 pub use reserve::Reserve;
 pub use webkit::keeps_what_workers_leave;
 
-/// How often a refused write looks for room before it fails.
+/// How often a refused write looks for room before it fails, once this broker has nothing to reclaim.
 const LOOKS_MAX: usize = 5;
 /// Time between two looks if this broker has deleted nothing, in milliseconds.
 const LOOK_WAIT_MS: u32 = 200;
+/// Time between two steps of reclaiming for a refused write, in milliseconds.
+const RECLAIM_WAIT_MS: u32 = 30;
 
 /// The database of one broker.
 pub struct IndexedDb {
@@ -156,6 +158,10 @@ impl IndexedDb {
         if let Some(reserve) = self.reserve.as_ref().filter(|_| was.is_full() != space.is_full()) {
             reserve.tell_peers(space.is_full());
         }
+        if space == Space::AllSpent && was != space {
+            // Entries that were moved, also before this opening, may still count twice.
+            self.reclaiming.remember_log(ENTRIES);
+        }
     }
 
     /// The quota has refused a write. False when there is nothing more to do about it.
@@ -173,14 +179,13 @@ impl IndexedDb {
             (Remedy::Release(part), Some(reserve)) => reserve.give(part).await,
             (Remedy::LeaveOut | Remedy::Release(_), _) => {}
             (Remedy::Nothing, _) => {
-                tries.looks += 1;
+                let reclaims = self.reclaim().await;
+                tries.looks += usize::from(!reclaims);
                 if tries.looks > LOOKS_MAX {
                     return false;
                 }
-                if !self.reclaim().await {
-                    // Another broker may be at it: all databases of a site count together.
-                    TimeoutFuture::new(LOOK_WAIT_MS).await;
-                }
+                // The browser compacts in the background. Or another broker is at it: all databases of a site count together.
+                TimeoutFuture::new(if reclaims { RECLAIM_WAIT_MS } else { LOOK_WAIT_MS }).await;
             }
         }
         true
@@ -238,7 +243,7 @@ impl IndexedDb {
     pub async fn move_some(&self) -> bool {
         let moved = self.journal.step(&self.stores).await;
         if moved == Ok(true) && self.is_full() {
-            self.reclaiming.remember_log(tabmq_storage::journal::ENTRIES);
+            self.reclaiming.remember_log(ENTRIES);
             self.reclaim().await;
         }
         moved.is_ok()

@@ -1,12 +1,14 @@
 // The catalog: the stored list of a cluster's brokers, which can be added and removed, and its settings. Only the tab
 // that owns the cluster writes it.
-import { beginOwnership, deleteDatabase, readCatalog, writeCatalog } from '../tabmq.js'
+import { beginOwnership, deleteDatabase, readCatalog, reclaimSpace, writeCatalog } from '../tabmq.js'
 import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, coded } from '../base/index.js'
 import { within } from '../platform/index.js'
 import { released, withReserve } from '../broker/index.js'
 
 /** The time for which another tab may keep a database open before its deletion fails, in ms. */
 const DELETE_WAIT_MS = 10000
+/** The time for which a write that the quota refuses makes the browser free space, and the pause between its tries, in ms. */
+const [RECLAIM_MS, RECLAIM_PAUSE_MS] = [10000, 50]
 /** Version 1 has no settings. */
 const VERSION = 2
 
@@ -149,7 +151,7 @@ export class Catalog {
     const epoch = this.#epoch
     if (epoch !== null) {
       const write = () => writeCatalog(`tabmq/${this.#name}`, JSON.stringify(catalog), epoch)
-      await withReserve(this.#name, write).catch(storageRefused)
+      await withRoom(this.#name, write).catch(storageRefused)
     }
     this.#folder?.save(catalog)
     this.#stored = catalog
@@ -162,12 +164,12 @@ export class Catalog {
  */
 export async function nextEpoch(name) {
   await read(name)
-  return withReserve(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
+  return withRoom(name, () => beginOwnership(`tabmq/${name}`)).catch(storageRefused)
 }
 
 /** The stored catalog in the current version; null if there is none. @param {string} name @returns {Promise<Stored | null>} */
 async function read(name) {
-  return current(name, await withReserve(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
+  return current(name, await withRoom(name, () => readCatalog(`tabmq/${name}`)).catch(storageRefused))
 }
 
 /** @param {string} name @param {string | null | undefined} text as stored @returns {Stored | null} */
@@ -192,11 +194,37 @@ function current(name, text) {
  * @param {string} name
  */
 async function rebuilt(name) {
+  const brokers = await storedBrokers(name)
+  return brokers.length > 0 ? newCluster(brokers) : null
+}
+
+/** The brokers that have a database. @param {string} name */
+async function storedBrokers(name) {
   const prefix = `tabmq/${name}/`
   const databases = (await indexedDB.databases?.().catch(() => [])) ?? []
   const ids = databases.map(({ name = '' }) => (name.startsWith(prefix) ? Number(name.slice(prefix.length)) : NaN))
-  const brokers = ids.filter(Number.isInteger).sort((a, b) => a - b)
-  return brokers.length > 0 ? newCluster(brokers) : null
+  return ids.filter(Number.isInteger).sort((a, b) => a - b)
+}
+
+/**
+ * Runs `work` on the catalog's database, also if the quota is reached. Chromium may count more than the whole reserve for
+ * what the brokers have deleted, and keeps that figure while nothing is written.
+ * @template T @param {string} name @param {() => Promise<T>} work @returns {Promise<T>}
+ */
+async function withRoom(name, work) {
+  const end = performance.now() + RECLAIM_MS
+  for (;;) {
+    try {
+      return await withReserve(name, work)
+    } catch (error) {
+      const brokers = error?.name === 'QuotaExceededError' ? await storedBrokers(name) : []
+      if (brokers.length === 0 || performance.now() > end) throw error
+      const reclaimed = Promise.allSettled(brokers.map((id) => reclaimSpace(databaseOf(name, id))))
+      // A frozen tab may keep a database locked.
+      await within(RECLAIM_MS, reclaimed, () => error)
+      await new Promise((resolve) => setTimeout(resolve, RECLAIM_PAUSE_MS))
+    }
+  }
 }
 
 /** @param {string} text */
