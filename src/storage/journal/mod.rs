@@ -150,7 +150,13 @@ impl Journal {
 
     /// How soon `step` is needed.
     pub fn due(&self) -> Due {
-        let (state, limits) = (self.state.borrow(), &self.limits);
+        self.due_within(usize::MAX)
+    }
+
+    /// As `due`, for a storage that can hold only about so many bytes twice, as a round does.
+    pub fn due_within(&self, bytes: usize) -> Due {
+        let state = self.state.borrow();
+        let limits = Limits { bytes: self.limits.bytes.min(bytes), ..self.limits };
         let entries = state.sizes.len() as i64;
         let bytes_max = limits.bytes.min(limits.bytes_each * state.unmoved.log_count().max(32));
         match () {

@@ -230,10 +230,13 @@ impl IndexedDb {
         self.journal.take_damaged()
     }
 
-    /// How soon `move_some` is needed. While the storage is full, a move must free space.
+    /// How soon `move_some` is needed. The reserve must make up for a round that the quota ends halfway.
+    /// While the storage is full, a move must free space.
     pub fn due(&self) -> Due {
         match self.is_full() {
-            false => self.journal.due(),
+            false => {
+                self.journal.due_within(self.reserve.as_ref().and_then(Reserve::size).unwrap_or(usize::MAX))
+            }
             true if self.journal.frees_space() => Due::Soon,
             true => Due::Never,
         }

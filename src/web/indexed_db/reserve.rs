@@ -22,6 +22,10 @@ extern "C" {
     #[wasm_bindgen(method, catch)]
     async fn release(this: &Reserve, part: u32) -> Result<JsValue, JsValue>;
 
+    /// The size of a part in bytes; 0 until one has existed.
+    #[wasm_bindgen(method, getter, js_name = partBytes)]
+    fn part_bytes(this: &Reserve) -> usize;
+
     /// True after another broker has found the quota reached, until one has found room again.
     #[wasm_bindgen(method, getter, js_name = peersFull)]
     pub(super) fn peers_full(this: &Reserve) -> bool;
@@ -32,6 +36,11 @@ extern "C" {
 }
 
 impl Reserve {
+    /// The size of the whole reserve in bytes, once a part has existed.
+    pub(super) fn size(&self) -> Option<usize> {
+        Some(PARTS * self.part_bytes()).filter(|size| *size > 0)
+    }
+
     /// Sets the reserve aside as far as there is room, and says where that leaves the storage.
     pub(super) async fn restore(&self) -> Space {
         match self.set_aside().await.ok().and_then(|parts| parts.as_f64()) {

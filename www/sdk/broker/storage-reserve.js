@@ -42,6 +42,11 @@ export class Reserve {
     }
   }
 
+  /** The size of a part; 0 until one has existed. */
+  get partBytes() {
+    return this.#size
+  }
+
   /** True after another broker has found the quota reached, until one has found room again. */
   get peersFull() {
     return this.#peersFull
