@@ -21,8 +21,10 @@ pub use entries::Entries;
 
 /// The most entries in one vector. Tests split small collections, too.
 const RUN_MAX: usize = if cfg!(test) { 4 } else { 256 };
-/// A search first tries the entry where the last one ended, and this many after it.
-const NEAR: usize = if cfg!(test) { 2 } else { 8 };
+/// A search first tries the entry where the last one ended, and those after it in steps that double up to this size.
+const NEAR: usize = if cfg!(test) { 2 } else { 16 };
+/// It does not if the last one ended before this index, as in a small map.
+const NEAR_FROM: usize = if cfg!(test) { 2 } else { 4 };
 /// A list of up to this many items is sorted by insertion.
 const SHORT_MAX: usize = 32;
 
@@ -107,23 +109,30 @@ fn locate(hint: &Hint, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Orde
     found
 }
 
-/// `None` unless the key is at `hint` or soon after it, within that run. Also for a small map, where that saves nothing.
+/// `None` unless the key is at `hint` or soon after it, within that run.
 fn near(hint: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Option<Found> {
     let (run, at) = (hint / RUN_MAX, hint % RUN_MAX);
-    if hint < NEAR || run > runs {
+    if hint < NEAR_FROM || run > runs {
         return None;
     }
-    match probe(run, at) {
-        (length, Ordering::Equal) if at < length => Some((run, Ok(at))),
-        (length, Ordering::Less) if at + 1 < length => {
-            let count = NEAR.min(length - at - 1);
-            match search(count, |step| probe(run, at + 1 + step).1) {
-                Ok(step) => Some((run, Ok(at + 1 + step))),
-                Err(step) => (step < count).then_some((run, Err(at + 1 + step))),
+    let length = match probe(run, at) {
+        (length, Ordering::Equal) => return Some((run, Ok(at.min(length - 1)))),
+        (length, Ordering::Less) if length > 0 => length,
+        _ => return None,
+    };
+    let (mut from, mut step) = (at + 1, 1);
+    while from < length && step <= NEAR {
+        let last = (from + step).min(length) - 1;
+        match probe(run, last).1 {
+            Ordering::Less => (from, step) = (last + 1, 2 * step),
+            Ordering::Equal => return Some((run, Ok(last))),
+            Ordering::Greater => {
+                let found = search(last - from, |step| probe(run, from + step).1);
+                return Some((run, found.map(|step| from + step).map_err(|step| from + step)));
             }
         }
-        _ => None,
     }
+    (from >= length && run == runs).then_some((run, Err(length)))
 }
 
 fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {

@@ -71,7 +71,11 @@ impl<A: Answer> Acks<A> {
     ) {
         // While this broker is suspended it appends nothing, so nothing is pending.
         let mut awaited = Parked { answer, acks_all, pending: SortedMap::new() };
-        awaited.decide(replicas, pending);
+        for append in pending {
+            if append.waits(replicas, acks_all, &mut awaited.answer) {
+                awaited.pending.entry(append.log).or_default().push(append);
+            }
+        }
         if awaited.pending.is_empty() {
             awaited.answer.send(replicas, turn);
         } else {
@@ -87,8 +91,11 @@ impl<A: Answer> Acks<A> {
         }
         for id in self.parked.watchers(log) {
             let Some(awaited) = self.parked.operation_mut(id) else { continue };
-            let pending = awaited.pending.remove(&log).unwrap_or_default();
-            awaited.decide(replicas, pending);
+            let Some(appends) = awaited.pending.get_mut(&log) else { continue };
+            appends.retain(|append| append.waits(replicas, awaited.acks_all, &mut awaited.answer));
+            if appends.is_empty() {
+                awaited.pending.remove(&log);
+            }
             if awaited.pending.is_empty()
                 && let Some(awaited) = self.parked.remove(id)
             {
@@ -118,19 +125,16 @@ impl<A: Answer> Acks<A> {
     }
 }
 
-impl<A: Answer> Parked<A> {
-    /// Fills in the results of the appends that are decided, and keeps the others.
-    fn decide(&mut self, replicas: &Replicas, appends: Vec<PendingAppend<A::Place>>) {
-        for append in appends {
-            let outcome = match replicas.partitions.get(&append.log) {
-                Some(p) => p.acknowledgement(append.required, append.epoch, self.acks_all),
-                None => Some(Err(ErrorCode::NotLeaderOrFollower)),
-            };
-            match outcome {
-                None => self.pending.entry(append.log).or_default().push(append),
-                Some(Ok(())) => {}
-                Some(Err(error)) => self.answer.fail(&append.place, error),
-            }
+impl<Place> PendingAppend<Place> {
+    /// True until the append is decided. If it has failed, the answer gets its error.
+    fn waits(&self, replicas: &Replicas, acks_all: bool, answer: &mut impl Answer<Place = Place>) -> bool {
+        let outcome = match replicas.partitions.get(&self.log) {
+            Some(partition) => partition.acknowledgement(self.required, self.epoch, acks_all),
+            None => Some(Err(ErrorCode::NotLeaderOrFollower)),
+        };
+        if let Some(Err(error)) = outcome {
+            answer.fail(&self.place, error);
         }
+        outcome.is_none()
     }
 }

@@ -53,9 +53,6 @@ pub(super) const READ_COMMITTED: i8 = 1;
 /// Maximum bytes of records in a response: the size of a frame between brokers, less room for the other fields.
 const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
 
-/// How long a higher high watermark waits to travel to a follower together with other news.
-const HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(20);
-
 /// A fetch that waits for records.
 #[derive(Debug, Clone)]
 pub(super) struct DelayedFetch {
@@ -249,7 +246,7 @@ impl Fetches {
                 .zip(data)
                 .any(|(entry, data)| data.high_watermark > entry.told.high_watermark)
         {
-            deadline = deadline.min(now + HIGH_WATERMARK_DELAY);
+            deadline = deadline.min(now + self.sessions.delay(session));
         }
         let logs = fetch.by_log.keys().copied().collect();
         let id = self.parked.park(fetch, logs, deadline);
@@ -403,7 +400,7 @@ impl Fetches {
         let partition = replicas.partitions.get(&log);
         self.sessions.wake(log, partition, |id, news| match news {
             News::Now => drop(self.woken.insert(id)),
-            News::Soon => self.parked.hasten(id, now + HIGH_WATERMARK_DELAY),
+            News::Within(delay) => self.parked.hasten(id, now + delay),
         });
         for id in self.parked.watchers(log) {
             let Some(fetch) = self.parked.operation(id) else { continue };

@@ -52,6 +52,7 @@ mod record_errors;
 mod replicas;
 mod retention;
 mod session;
+mod session_partitions;
 mod spec;
 mod status;
 mod storage;

@@ -538,7 +538,9 @@ impl ReplicaManager {
         // The requests that wake up may touch more partitions. Those wait for the next round.
         while !self.replicas.touched.is_empty() {
             for log in std::mem::take(&mut self.replicas.touched) {
-                self.followers.look_at(log);
+                if self.replicas.partitions.get(&log).is_none_or(|partition| partition.leading().is_none()) {
+                    self.followers.look_at(log);
+                }
                 if let Some(partition) = self.replicas.advance(turn, log) {
                     self.checkpoint.moved();
                     if partition.leading().is_some() {

@@ -1,6 +1,6 @@
 //! Holds requests that wait for partitions, until they can be answered or their deadline has passed. Kafka's name for it.
 
-use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
+use tabmq_base::sorted::{SortedMap, sort_short};
 use tabmq_base::time::{Instant, Timers};
 use tabmq_base::types::LogId;
 
@@ -19,7 +19,7 @@ struct Parked<T> {
 pub(super) struct Purgatory<T> {
     next: u64,
     parked: SortedMap<OperationId, Parked<T>>,
-    watchers: SortedMap<LogId, SortedSet<OperationId>>,
+    watchers: SortedMap<(LogId, OperationId), ()>,
     deadlines: Timers<OperationId>,
 }
 
@@ -37,7 +37,7 @@ impl<T> Purgatory<T> {
         sort_short(&mut logs, |a, b| a < b);
         logs.dedup();
         for log in &logs {
-            self.watchers.entry(*log).or_default().insert(id);
+            self.watchers.insert((*log, id), ());
         }
         self.deadlines.set(id, deadline);
         self.parked.insert(id, Parked { operation, logs });
@@ -46,12 +46,21 @@ impl<T> Purgatory<T> {
 
     /// The operations that watch `log`, oldest first.
     pub(super) fn watchers(&self, log: LogId) -> Vec<OperationId> {
-        self.watchers.get(&log).map(|ids| ids.iter().copied().collect()).unwrap_or_default()
+        let mut ids = Vec::new();
+        if !self.watchers.is_empty() {
+            for (&(of, id), ()) in self.watchers.range((log, OperationId(0))..) {
+                if of != log {
+                    break;
+                }
+                ids.push(id);
+            }
+        }
+        ids
     }
 
-    /// The logs that are watched.
+    /// The logs that are watched, once for each operation.
     pub(super) fn logs(&self) -> impl Iterator<Item = LogId> {
-        self.watchers.keys().copied()
+        self.watchers.keys().map(|(log, _)| *log)
     }
 
     pub(super) fn operation(&self, id: OperationId) -> Option<&T> {
@@ -67,12 +76,7 @@ impl<T> Purgatory<T> {
         let parked = self.parked.remove(&id)?;
         self.deadlines.cancel(&id);
         for log in &parked.logs {
-            if let Some(ids) = self.watchers.get_mut(log) {
-                ids.remove(&id);
-                if ids.is_empty() {
-                    self.watchers.remove(log);
-                }
-            }
+            self.watchers.remove(&(*log, id));
         }
         Some(parked.operation)
     }

@@ -25,20 +25,25 @@
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{LogId, Uuid};
+use tabmq_base::types::LogId;
 use tabmq_protocol::ErrorCode;
 use tabmq_protocol::fetch_session::next_epoch;
-use tabmq_protocol::messages;
 use tabmq_protocol::messages::fetch_response::PartitionData;
 
 use super::fetch_entry::{FetchEntry, Requester, Told};
 use super::partition::Partition;
 use super::purgatory::OperationId;
 use super::replicas::Replicas;
+use super::session_partitions::{Cached, Name, SessionPartitions, Slot};
 
 /// A session may be replaced if it has not been used for this long, or by a more important one if it is older than this
 /// (Kafka's `MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
 const EVICTION: Duration = Duration::from_secs(120);
+
+/// How long a higher high watermark waits to travel to a follower together with other news, and the number of a session's
+/// partitions for which it waits that long again. A response for many partitions costs much, and their producers take longer.
+const HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(20);
+const PARTITIONS_EACH_DELAY: usize = 32;
 
 /// Never 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,25 +60,13 @@ pub(super) enum SessionUse {
     Continues { id: SessionId, round: u64 },
 }
 
-/// How a partition is named in a session. The index comes first, because it is compared fastest.
-type Name = (i32, Uuid, messages::TopicName);
-
-#[derive(Debug, Clone)]
-struct Cached {
-    entry: FetchEntry,
-    /// The round of the fetch that named the partition last. Responses to earlier fetches don't update its state.
-    round: u64,
-    /// Its place in the order in which partitions are served.
-    place: u64,
-}
-
 /// What a change of a partition means for a session's fetch that waits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum News {
     /// Reading it again would find records or an error.
     Now,
-    /// Its follower has not heard of the high watermark.
-    Soon,
+    /// Its follower has not heard of the high watermark, and should within this time.
+    Within(Duration),
 }
 
 #[derive(Debug, Clone)]
@@ -91,16 +84,15 @@ struct Session {
     epoch: i32,
     /// Number of fetches in the session.
     round: u64,
-    partitions: SortedMap<Name, Cached>,
-    /// By place.
-    busy: SortedMap<u64, Name>,
-    next_place: u64,
+    partitions: SessionPartitions,
     /// Number of partitions at the last use; part of the key in `evictable`.
     size: usize,
 }
 
 /// Follower's session, number of partitions, id. The smallest is evicted first.
 type Importance = (bool, usize, SessionId);
+
+type ByLog = SortedMap<(LogId, SessionId), Slot>;
 
 /// All sessions of a broker.
 #[derive(Debug, Clone)]
@@ -109,7 +101,7 @@ pub(super) struct FetchSessions {
     rng: Rng,
     sessions: SortedMap<SessionId, Session>,
     /// The partitions of all sessions that have a log.
-    by_log: SortedMap<(LogId, SessionId), Name>,
+    by_log: ByLog,
     by_use: SortedSet<(Instant, SessionId)>,
     /// Sessions that a consumer's new session may replace, if it is more important.
     evictable: SortedSet<Importance>,
@@ -159,28 +151,27 @@ impl FetchSessions {
         session.round += 1;
         session.parked = None;
         if std::mem::replace(&mut session.requester, requester) != requester {
-            for (name, cached) in &session.partitions {
-                session.busy.insert(cached.place, name.clone());
-            }
+            session.partitions.wake_all();
         }
-        named.into_iter().for_each(|entry| session.put(entry));
+        for entry in named {
+            session.partitions.put(entry, session.round);
+        }
         for name in forgotten {
-            if let Some(Cached { entry, place, .. }) = session.partitions.remove(&name) {
-                session.busy.remove(&place);
+            if let Some(entry) = session.partitions.remove(&name) {
                 unwatch(&mut self.by_log, id, entry.log);
             }
         }
-        let mut entries = Vec::with_capacity(session.busy.len());
-        for name in session.busy.values() {
-            let Some(Cached { entry, .. }) = session.partitions.get_mut(name) else { continue };
+        let mut entries = Vec::new();
+        session.partitions.retain_busy(&mut |slot, entry| {
             let before = entry.log;
             resolve(entry);
             if entry.log != before {
                 unwatch(&mut self.by_log, id, before);
-                watch(&mut self.by_log, id, entry);
+                watch(&mut self.by_log, id, entry.log, slot);
             }
             entries.push(entry.clone());
-        }
+            true
+        });
         let round = session.round;
         if session.partitions.is_empty() {
             self.close(id);
@@ -192,15 +183,22 @@ impl FetchSessions {
 
     /// The partitions that a fetch has to read now. `None` unless it is the latest of its session.
     pub(super) fn busy(&mut self, replicas: &Replicas, used: SessionUse) -> Option<Vec<FetchEntry>> {
-        let Session { busy, partitions, requester, .. } = self.latest(used)?;
+        let Session { partitions, requester, .. } = self.latest(used)?;
         let mut entries = Vec::new();
-        busy.retain(|_, name| {
-            let entry = partitions.get(name).map(|cached| &cached.entry);
-            let entry = entry.filter(|entry| !is_idle(replicas, entry, *requester));
-            entries.extend(entry.cloned());
-            entry.is_some()
+        partitions.retain_busy(&mut |_, entry| {
+            let is_busy = !is_idle(replicas, entry, *requester);
+            if is_busy {
+                entries.push(entry.clone());
+            }
+            is_busy
         });
         Some(entries)
+    }
+
+    /// How long a higher high watermark may wait for other news in a follower's fetch.
+    pub(super) fn delay(&self, used: SessionUse) -> Duration {
+        let SessionUse::Continues { id, .. } = used else { return HIGH_WATERMARK_DELAY };
+        self.sessions.get(&id).map_or(HIGH_WATERMARK_DELAY, Session::delay)
     }
 
     /// Notes that a fetch waits.
@@ -222,20 +220,25 @@ impl FetchSessions {
         partition: Option<&Partition>,
         mut tell: impl FnMut(OperationId, News),
     ) {
-        let of_log = self.by_log.range((log, SessionId(0))..).take_while(|((of, _), _)| *of == log);
-        for ((_, id), name) in of_log {
-            let Some(session) = self.sessions.get_mut(id) else { continue };
-            let Some(Cached { entry, place, .. }) = session.partitions.get(name) else { continue };
+        for (&(of, id), &slot) in self.by_log.range((log, SessionId(0))..) {
+            if of != log {
+                break;
+            }
+            let Some(session) = self.sessions.get_mut(&id) else { continue };
+            let Some(Cached { entry, is_busy, .. }) = session.partitions.get(slot) else { continue };
+            if *is_busy && session.parked.is_none() {
+                continue;
+            }
             let requester = session.requester;
             let news = match partition {
                 Some(partition) if entry.is_idle(partition, requester) => continue,
                 Some(partition) if !entry.has_news(partition, requester.reader()) => {
                     let is_behind = partition.high_watermark.0 > entry.told.high_watermark;
-                    (is_behind && requester.follower.is_some()).then_some(News::Soon)
+                    (is_behind && requester.follower.is_some()).then(|| News::Within(session.delay()))
                 }
                 _ => Some(News::Now),
             };
-            session.busy.insert(*place, name.clone());
+            session.partitions.wake(slot);
             if let (Some(operation), Some(news)) = (session.parked, news) {
                 tell(operation, news);
             }
@@ -244,8 +247,8 @@ impl FetchSessions {
 
     /// A partition that counts as idle although it has changed, which is a bug.
     pub(super) fn overlooked(&self, replicas: &Replicas) -> Option<LogId> {
-        self.sessions.values().find_map(|Session { partitions, busy, requester, .. }| {
-            let idle = partitions.values().filter(|cached| !busy.contains_key(&cached.place));
+        self.sessions.values().find_map(|Session { partitions, requester, .. }| {
+            let idle = partitions.iter().filter(|cached| !cached.is_busy);
             let changed = idle.filter(|cached| !is_idle(replicas, &cached.entry, *requester));
             changed.filter_map(|cached| cached.entry.log.ok()).find(|log| !replicas.touched.contains(log))
         })
@@ -276,16 +279,14 @@ impl FetchSessions {
             last_used: now,
             epoch: 1,
             round: 0,
-            partitions: SortedMap::new(),
-            busy: SortedMap::new(),
-            next_place: 0,
+            partitions: SessionPartitions::default(),
             size: 0,
         };
         for (entry, data) in entries.iter().zip(data) {
-            session.put(entry.clone());
-            if let Some(cached) = session.partitions.get_mut(&entry.name()) {
+            let slot = session.partitions.put(entry.clone(), 0);
+            if let Some(cached) = session.partitions.get_mut(slot) {
                 cached.entry.told = Told::by(data);
-                watch(&mut self.by_log, id, &cached.entry);
+                watch(&mut self.by_log, id, cached.entry.log, slot);
             }
         }
         self.sessions.insert(id, session);
@@ -302,26 +303,25 @@ impl FetchSessions {
         data: &PartitionData,
     ) -> bool {
         let Some(session) = self.sessions.get_mut(&id) else { return entry.told.is_news(data) };
-        let name = entry.name();
+        let partitions = &mut session.partitions;
+        let Some(slot) = partitions.slot_of(&entry.name()) else { return entry.told.is_news(data) };
         // If a later fetch has named or removed the partition, the state at the time of this fetch counts.
-        let Some(cached) = session.partitions.get_mut(&name).filter(|cached| cached.round <= round) else {
+        let Some(cached) = partitions.get_mut(slot).filter(|cached| cached.round <= round) else {
             return entry.told.is_news(data);
         };
         let news = cached.entry.told.is_news(data);
         cached.entry.told = Told::by(data);
         if data.records.as_ref().is_some_and(|records| !records.is_empty()) {
-            session.busy.remove(&cached.place);
-            session.next_place += 1;
-            cached.place = session.next_place;
+            partitions.move_to_back(slot);
         }
         // The response may be older than what a later fetch has found.
-        session.busy.insert(cached.place, name);
+        partitions.wake(slot);
         news
     }
 
     fn close(&mut self, id: SessionId) {
         let Some(session) = self.sessions.remove(&id) else { return };
-        session.partitions.values().for_each(|cached| unwatch(&mut self.by_log, id, cached.entry.log));
+        session.partitions.iter().for_each(|cached| unwatch(&mut self.by_log, id, cached.entry.log));
         self.by_use.remove(&(session.last_used, id));
         let importance = (session.privileged, session.size, id);
         self.evictable.remove(&importance);
@@ -372,22 +372,8 @@ impl FetchSessions {
 }
 
 impl Session {
-    /// Adds a partition that a request names, or updates it without changing its place.
-    fn put(&mut self, entry: FetchEntry) {
-        let (name, round) = (entry.name(), self.round);
-        if let Some(cached) = self.partitions.get_mut(&name) {
-            let old = std::mem::replace(&mut cached.entry, entry);
-            cached.entry.log = old.log;
-            // After a change of the leader epoch the fetcher may have lost what it knew.
-            let same = old.leader_epoch == cached.entry.leader_epoch;
-            (cached.entry.told, cached.round) =
-                if same { (old.told, cached.round) } else { (Told::NOTHING, round) };
-            self.busy.insert(cached.place, name);
-            return;
-        }
-        self.next_place += 1;
-        self.busy.insert(self.next_place, name.clone());
-        self.partitions.insert(name, Cached { entry, round, place: self.next_place });
+    fn delay(&self) -> Duration {
+        HIGH_WATERMARK_DELAY.saturating_mul(1 + (self.partitions.len() / PARTITIONS_EACH_DELAY) as u32)
     }
 }
 
@@ -396,13 +382,13 @@ fn is_idle(replicas: &Replicas, entry: &FetchEntry, requester: Requester) -> boo
     partition.is_some_and(|partition| entry.is_idle(partition, requester))
 }
 
-fn watch(by_log: &mut SortedMap<(LogId, SessionId), Name>, id: SessionId, entry: &FetchEntry) {
-    if let Ok(log) = entry.log {
-        by_log.insert((log, id), entry.name());
+fn watch(by_log: &mut ByLog, id: SessionId, log: Result<LogId, ErrorCode>, slot: Slot) {
+    if let Ok(log) = log {
+        by_log.insert((log, id), slot);
     }
 }
 
-fn unwatch(by_log: &mut SortedMap<(LogId, SessionId), Name>, id: SessionId, log: Result<LogId, ErrorCode>) {
+fn unwatch(by_log: &mut ByLog, id: SessionId, log: Result<LogId, ErrorCode>) {
     if let Ok(log) = log {
         by_log.remove(&(log, id));
     }

@@ -205,6 +205,19 @@ fn a_follower_learns_of_the_high_watermark_soon_even_without_new_records() {
 }
 
 #[test]
+fn with_many_partitions_the_high_watermark_waits_longer_for_new_records_but_not_as_long_as_the_fetch() {
+    let mut cluster = Cluster::new(2);
+    let partitions: Vec<_> = (0..100).map(|at| cluster.create(&format!("t{at}"), &[1, 2], 2)).collect();
+    cluster.run_for(200);
+    cluster.produce_and_wait(1, &partitions[7], -1, &["a"]);
+    let known = [50, 50].map(|ms| {
+        cluster.run_for(ms);
+        cluster.status(2, &partitions[7]).high_watermark.0
+    });
+    assert_eq!(known, [0, 1]);
+}
+
+#[test]
 fn a_partition_with_slow_storage_delays_no_other() {
     let mut cluster = Cluster::new(2);
     let (slow, other) = (cluster.create("slow", &[1, 2], 1), cluster.create("other", &[1, 2], 1));
