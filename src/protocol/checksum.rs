@@ -1,7 +1,7 @@
 //! CRC-32C, of record batches and of rows in storage, and CRC-32, of gzip.
 //!
-//! Each step takes eight bytes ("slicing-by-8", Kounavis and Berry 2005). The tables are computed at the first use: as
-//! constants they would add 16 kB to the gzipped wasm, because nothing compresses them.
+//! Each step takes sixteen bytes ("slicing", Kounavis and Berry 2005). The tables are computed at the first use: as
+//! constants they would add 32 kB to the gzipped wasm, because nothing compresses them.
 
 use std::sync::LazyLock;
 
@@ -18,12 +18,12 @@ pub fn crc32(bytes: &[u8]) -> u32 {
 }
 
 /// `self.0[n][byte]` is the checksum of `byte` and `n` zeros after it.
-struct Tables([[u32; 256]; 8]);
+struct Tables([[u32; 256]; 16]);
 
 impl Tables {
     /// `polynomial`: its lowest bit is the coefficient of x^31.
     fn new(polynomial: u32) -> Self {
-        let mut tables = [[0; 256]; 8];
+        let mut tables = [[0; 256]; 16];
         for byte in 0..=255u8 {
             let mut crc = u32::from(byte);
             for table in &mut tables {
@@ -39,18 +39,26 @@ impl Tables {
     /// Inlined, because the loop is faster when the address of the tables is constant.
     #[inline(always)]
     fn checksum(&self, bytes: &[u8]) -> u32 {
-        let after = |byte: u8, zeros: usize| self.0[zeros][usize::from(byte)];
         let (steps, rest) = bytes.as_chunks();
         let mut crc = !0;
         for step in steps {
-            let step = u64::from_le_bytes(*step) ^ u64::from(crc);
-            let part = |at: usize| after((step >> (8 * at)) as u8, 7 - at);
-            crc = part(0) ^ part(1) ^ part(2) ^ part(3) ^ part(4) ^ part(5) ^ part(6) ^ part(7);
+            let step = u128::from_le_bytes(*step);
+            // Only the first four bytes wait for the previous step.
+            let later = self.word((step >> 96) as u32, 0) ^ self.word((step >> 64) as u32, 4);
+            crc = later ^ self.word((step >> 32) as u32, 8) ^ self.word(step as u32 ^ crc, 12);
         }
         for byte in rest {
-            crc = after(crc as u8 ^ byte, 0) ^ (crc >> 8);
+            crc = self.0[0][usize::from(crc as u8 ^ byte)] ^ (crc >> 8);
         }
         !crc
+    }
+
+    /// The checksum of four bytes and so many zeros after them.
+    #[inline(always)]
+    fn word(&self, word: u32, zeros: usize) -> u32 {
+        let [first, second, third, fourth] = word.to_le_bytes();
+        (self.0[zeros + 3][usize::from(first)] ^ self.0[zeros + 2][usize::from(second)])
+            ^ (self.0[zeros + 1][usize::from(third)] ^ self.0[zeros][usize::from(fourth)])
     }
 }
 
