@@ -5,6 +5,12 @@ import { TabmqOptionError, Value, givenPartitionOf, timeOf } from '../../base/in
 const utf8 = new TextEncoder()
 const fromUtf8 = new TextDecoder()
 /** @type {readonly [string, any][]} */ const NONE = []
+const NO_BYTES = new Uint8Array(0)
+/** A shorter text is copied without the encoder if it is ASCII: a call of the encoder costs more. */
+const SHORT_TEXT = 48
+/** The buffer of the last calls, unless it had more bytes than this. New memory costs more than the copy into it. */
+const SPARE_BYTES_MAX = 4 * 1024 * 1024
+let spare = NO_BYTES
 
 /**
  * One call of a producer.
@@ -18,7 +24,7 @@ const fromUtf8 = new TextDecoder()
 
 /** kafkajs's messages for `ProducerHost.send`. */
 export class Calls {
-  /** @type {Uint8Array[]} */ #pieces = []
+  #bytes = NO_BYTES
   /** @type {number[]} */ #numbers = []
   /** @type {string[]} */ #names = []
   #size = 0
@@ -29,7 +35,7 @@ export class Calls {
 
   /** Adds a call. If it is invalid, this throws and adds nothing. @param {number} id @param {Call} call */
   add(id, call) {
-    const [pieces, numbers, size] = [this.#pieces.length, this.#numbers.length, this.#size]
+    const [numbers, size] = [this.#numbers.length, this.#size]
     try {
       this.#numbers.push(id, call.acks, call.compression, call.timeout ?? NaN, call.topics.length)
       for (const { topic, messages, choose } of call.topics) {
@@ -37,7 +43,6 @@ export class Calls {
         for (const message of messages) this.#put(message, choose)
       }
     } catch (error) {
-      this.#pieces.length = pieces
       this.#numbers.length = numbers
       this.#size = size
       throw error
@@ -45,19 +50,16 @@ export class Calls {
   }
 
   /**
-   * Takes everything that was added, in the form that `ProducerHost.send` needs.
+   * Takes everything that was added, in the form that `ProducerHost.send` needs. The bytes last until the next `add` of
+   * any producer.
    * @returns {[Uint8Array, Float64Array, string[]]}
    */
   take() {
-    const bytes = new Uint8Array(this.#size)
-    let at = 0
-    for (const piece of this.#pieces) {
-      bytes.set(piece, at)
-      at += piece.length
-    }
+    const bytes = this.#bytes.subarray(0, this.#size)
+    if (this.#bytes.length <= SPARE_BYTES_MAX) spare = this.#bytes
     const numbers = Float64Array.from(this.#numbers)
     const names = this.#names
-    this.#pieces = []
+    this.#bytes = NO_BYTES
     this.#numbers = []
     this.#names = []
     this.#size = 0
@@ -94,11 +96,36 @@ export class Calls {
   /** @param {string} option the option's name, for an error @param {any} value */
   #piece(option, value) {
     if (value === null || value === undefined) return this.#numbers.push(-1)
+    if (typeof value === 'string' && value.length < SHORT_TEXT && this.#ascii(value)) return
     const piece = typeof value === 'string' ? utf8.encode(value) : value
     if (!(piece instanceof Uint8Array)) throw new TabmqOptionError(option, 'must be a text, bytes or null')
-    this.#pieces.push(piece)
+    this.#roomFor(piece.length).set(piece, this.#size)
     this.#size += piece.length
     this.#numbers.push(piece.length)
+  }
+
+  /** Adds a text, and returns true, if it is ASCII. @param {string} text */
+  #ascii(text) {
+    const bytes = this.#roomFor(text.length)
+    for (let at = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at)
+      if (code > 127) return false
+      bytes[this.#size + at] = code
+    }
+    this.#size += text.length
+    this.#numbers.push(text.length)
+    return true
+  }
+
+  /** The buffer, with room for so many more bytes. @param {number} more */
+  #roomFor(more) {
+    if (this.#bytes === NO_BYTES) [this.#bytes, spare] = [spare, NO_BYTES]
+    if (this.#size + more > this.#bytes.length) {
+      const larger = new Uint8Array(Math.max(this.#size + more, 2 * this.#size))
+      larger.set(this.#bytes.subarray(0, this.#size))
+      this.#bytes = larger
+    }
+    return this.#bytes
   }
 }
 
