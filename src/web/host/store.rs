@@ -65,8 +65,9 @@ impl Store {
             .map_err(|error| coded!("storageNotRead", "storage can't be read").because(error.coded()))?;
         // For the reason that `Folder::open` gives.
         let has_fault = opened.logs.get(&LogId::METADATA).is_some_and(|log| log.has_fault());
-        if has_fault && is_only_voter && matches!(store, Store::Folder(_)) {
-            let why = "its metadata log is damaged; the files stay as they are";
+        if has_fault && is_only_voter {
+            store.close();
+            let why = "its metadata log is damaged; the data stays as it is";
             return Err(not_opened(IoError::Other(why.to_owned())));
         }
         Ok((store, opened))

@@ -69,6 +69,35 @@ for (const [what, how] of /** @type {const} */ ([
   )
 }
 
+testMore(
+  'an only voter with a damaged metadata log does not start, and deletes no topic',
+  { timeout: 120_000 },
+  async (t) => {
+    const { page } = await start(t)
+    const outcome = await page.evaluate(async () => {
+      const { tools } = /** @type {any} */ (globalThis)
+      const options = { brokers: 1, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } }
+      const { cluster } = await tools.watched(options)
+      await cluster
+        .kafka()
+        .admin()
+        .createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1 }] })
+      await tools.fill(cluster, 'orders', 0, 300)
+      await cluster.close()
+      const flip = () => tools.damage(1, (store, rows) => tools.flip(store, rows[1]), /orders/)
+      await flip()
+      const refusal = await tools.watched(options).catch(String)
+      await flip()
+      const { cluster: again } = await tools.watched(options)
+      const { found } = await tools.readFrom(again, 'orders', 0)
+      await again.close()
+      return { refusal, found }
+    })
+    assert.match(outcome.refusal, /^TabmqStartError: .*metadata log is damaged/)
+    assert.deepEqual(outcome.found, numbers(0, 300))
+  },
+)
+
 test(
   'a closed segment that lost a chunk, on the only replica: reads there fail and say where, all others are served',
   { timeout: 120_000 },

@@ -56,8 +56,8 @@ export async function readFrom(cluster, topic, offset) {
   return { found, error, high: Number(high) }
 }
 
-/** Changes the storage of the broker's log. `change` gets the store and the log's chunk rows, in order. */
-export async function damage(broker, change) {
+/** Changes the storage of the log that has this text. `change` gets the store and the log's chunk rows, in order. */
+export async function damage(broker, change, pattern = /record 0 /) {
   const database = await new Promise((resolve, reject) => {
     const request = indexedDB.open(`tabmq/test/${broker}`)
     request.onsuccess = () => resolve(request.result)
@@ -72,7 +72,7 @@ export async function damage(broker, change) {
     })
   const [keys, values] = [await of(store.getAllKeys()), await of(store.getAll())]
   const rows = keys.map((key, at) => ({ key, bytes: new Uint8Array(values[at]) }))
-  const ours = rows.find(({ bytes }) => /record 0 /.test(text.decode(bytes))).key[0]
+  const ours = rows.find(({ bytes }) => pattern.test(text.decode(bytes))).key[0]
   const done = new Promise((resolve, reject) => {
     transaction.oncomplete = () => resolve(undefined)
     transaction.onabort = () => reject(transaction.error)
