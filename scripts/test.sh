@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
-#   quick   `make test`:      fmt clippy native build-quick js wasm tests
-#   more    `make test-more`: build-lab clients bugs build trunk wasm-firefox tests-more
+#   quick   `make test`:      fmt native build-quick js wasm tests
+#   more    `make test-more`: build-lab clients bugs clippy build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -156,11 +156,11 @@ beside() {
 }
 not_run() { echo "== $*: not run, because the build has failed" >>"$work/results"; }
 tier_quick() {
-  beside native clippy fmt
+  beside native fmt
   if run build-quick; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
-  beside build-lab clients bugs
+  beside build-lab clients bugs clippy
   if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, openPage, says, violations } from '../support/page.mjs'
-import { test, testMore } from '../support/tiers.mjs'
+import { testMore } from '../support/tiers.mjs'
 
 testMore(
   'a list of a million rows draws what is in sight only, and goes from end to end with the keyboard',
@@ -60,7 +60,7 @@ testMore(
   },
 )
 
-test('a chart draws its lines and says its figures', { timeout: 60_000 }, async (t) => {
+testMore('a chart draws its lines and says its figures', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'charts' })
@@ -100,7 +100,7 @@ test('a chart draws its lines and says its figures', { timeout: 60_000 }, async 
   assert.deepEqual(await violations(page), [])
 })
 
-test('a table sorts by the column that is clicked, numbers as numbers', { timeout: 60_000 }, async (t) => {
+testMore('a table sorts by the column that is clicked, numbers as numbers', { timeout: 60_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'charts' })

@@ -4,7 +4,7 @@ import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, says, violations } from '../support/page.mjs'
-import { test, testMore } from '../support/tiers.mjs'
+import { testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -48,7 +48,7 @@ testMore(
   },
 )
 
-test(
+testMore(
   'the language changes at once, is in the address or remembered, and is said to the browser',
   { timeout: 60_000 },
   async (t) => {
@@ -66,7 +66,7 @@ test(
   },
 )
 
-test(
+testMore(
   'the whole page works with the keyboard: skip link, views by number, the list of keys, themes',
   { timeout: 60_000 },
   async (t) => {

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { weigh } from '../../benches/sizes/weigh.mjs'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations } from '../support/page.mjs'
-import { test, testMore } from '../support/tiers.mjs'
+import { testMore } from '../support/tiers.mjs'
 
 /** @param {import('playwright-core').Page} page */
 const brokers = (page) => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.brokers().length)
 
-test(
+testMore(
   'a cluster of a name and a size is made, opened again as it is, switched from, and destroyed after a question',
   { timeout: 180_000 },
   async (t) => {

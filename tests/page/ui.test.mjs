@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { kafkajs, tabmq } from '../support/node.mjs'
 import { openChromium, until } from '../support/browser.mjs'
 import { goTo, picture, ready, says, violations } from '../support/page.mjs'
-import { test, testMore } from '../support/tiers.mjs'
+import { testMore } from '../support/tiers.mjs'
 
-test('the page of npx tabmq --ui shows what Kafka clients do, sends records, and kills brokers', async (t) => {
+testMore('the page of npx tabmq --ui shows what Kafka clients do, sends records, and kills brokers', async (t) => {
   const { child, printed } = tabmq(t, '--port', '0', '--brokers', '3', '--ui')
   await until('the command is ready', () => /^ready$/m.test(printed.out))
   const [, url] = /^the page is at (.*)$/m.exec(printed.out) ?? []

@@ -6,7 +6,7 @@ import { formatsOf } from './formats.mjs'
 import { RELEASES, inTab, startRelease, storedBy } from './harness.mjs'
 import { fromRoot, openChromium, resultFile } from '../support/browser.mjs'
 import { openPage, says } from '../support/page.mjs'
-import { test, testMore } from '../support/tiers.mjs'
+import { testMore } from '../support/tiers.mjs'
 
 const LONG = { timeout: 120_000 }
 /** The database version of 6da9f85 and d79f899. */
@@ -22,7 +22,7 @@ async function withDatabases(t, databases) {
 }
 
 for (const commit of RELEASES)
-  test(
+  testMore(
     `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases`,
     LONG,
     async (t) => {

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { zipSync } from 'fflate'
 import { pack, unpack } from '../../../www/sdk/archive.js'
 import { capped } from '../../support/capped.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const bytesOf = (text) => new TextEncoder().encode(text)
 const FILES = { 'a/one.log': bytesOf('one '.repeat(20)), 'a/empty': bytesOf(''), 'b/둘.txt': bytesOf('two') }
@@ -25,7 +25,7 @@ print(len(z.namelist()), zipfile._EndRecData(io.BytesIO(data))[4], z.read('f2'),
   }
 })
 
-test('a .zip whose count of files has overflowed, as the first releases wrote it, gives all files', () => {
+testMore('a .zip whose count of files has overflowed, as the first releases wrote it, gives all files', () => {
   assert.equal(Object.keys(unpack('a.zip', zipSync(many(65_540), { level: 0 }))).length, 65_540)
 })
 
@@ -48,7 +48,7 @@ if out != sys.stdout.buffer: sys.stdout.buffer.write(out.getvalue())`
   },
 )
 
-test('each flipped bit and each cut gives the same files, or a refusal with its place', () => {
+testMore('each flipped bit and each cut gives the same files, or a refusal with its place', () => {
   // A record may be a .zip itself, whose end is no end of the file.
   const files = { ...FILES, inner: pack({ x: bytesOf('x') }) }
   for (const zip of [pack(files), zipSync(files, { level: 9 })]) {
@@ -69,7 +69,7 @@ test('each flipped bit and each cut gives the same files, or a refusal with its 
   }
 })
 
-test('a directory that lies is refused', () => {
+testMore('a directory that lies is refused', () => {
   const whole = Buffer.from(pack({ a: bytesOf('first'), b: bytesOf('other') }))
   const [directory, entryBytes] = [whole.indexOf('PK\x01\x02'), 47]
   const [first, second] = [0, 1].map((n) =>
@@ -95,7 +95,7 @@ test('a directory that lies is refused', () => {
     assert.throws(() => unpack('a.zip', zip), { message })
 })
 
-test('500,000 files are packed and unpacked, and one more is refused', () =>
+testMore('500,000 files are packed and unpacked, and one more is refused', () =>
   capped(
     { ...MODULES, format: './www/sdk/zip/format.js' },
     ({ archive, format }) => {
@@ -107,9 +107,10 @@ test('500,000 files are packed and unpacked, and one more is refused', () =>
       assert.throws(() => archive.unpack('a.zip', zip), /a\.zip: more than 500000 files/)
     },
     { memoryMb: 900, seconds: 60 },
-  ))
+  ),
+)
 
-test('a .zip of 2 GB is read without a copy, and one byte more is neither written nor read', () =>
+testMore('a .zip of 2 GB is read without a copy, and one byte more is neither written nor read', () =>
   capped(
     MODULES,
     ({ archive }) => {
@@ -131,9 +132,10 @@ test('a .zip of 2 GB is read without a copy, and one byte more is neither writte
       assert.throws(() => archive.unpack('a.zip', new Uint8Array(2e9 + 1)), /a\.zip: more than 2 GB/)
     },
     { memoryMb: 200 },
-  ))
+  ),
+)
 
-test('a file that inflates to 4 GB is refused at once, whatever size it declares', () =>
+testMore('a file that inflates to 4 GB is refused at once, whatever size it declares', () =>
   capped(
     MODULES,
     ({ archive, zlib }) => {
@@ -150,4 +152,5 @@ test('a file that inflates to 4 GB is refused at once, whatever size it declares
       assert.throws(() => archive.inflate(trailed, 100), /goes on after its end/)
     },
     { memoryMb: 300, seconds: 5 },
-  ))
+  ),
+)

@@ -1,8 +1,8 @@
 // Programs written for kafkajs 2.2 behave the same here. docs/KAFKAJS.md lists the differences and their reasons.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { openChromium, startSite } from '../../support/browser.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const OFFSET = 'TabmqOptionError: offset'
 
@@ -139,7 +139,7 @@ const RIGHT = {
   },
 }
 
-test('what programs written for kafkajs rely on is so here', { timeout: 180_000 }, async (t) => {
+testMore('what programs written for kafkajs rely on is so here', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await browser.open(`${site.url}/pages/blank.html`)
@@ -151,7 +151,7 @@ test('what programs written for kafkajs rely on is so here', { timeout: 180_000 
   assert.deepEqual(Object.keys(seen).sort(), Object.keys(RIGHT).sort())
 })
 
-test(
+testMore(
   'when its cluster is closed nothing waits, and what is called afterwards is refused at once',
   { timeout: 60_000 },
   async (t) => {

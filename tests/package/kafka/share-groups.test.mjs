@@ -1,8 +1,8 @@
 // A share consumer with its defaults loses no task when it starts and stops.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { logLevel } from '../../../dist/sdk/node.js'
 import { defer, open, until } from '../../support/node.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** @param {import('node:test').TestContext} t @param {object} [options] */
 async function start(t, options = {}) {
@@ -28,7 +28,7 @@ async function withTasks(t, tasks) {
 }
 
 for (const profile of ['lab', 'kafka'])
-  test(`a new group gets the records that are sent right after run: ${profile}`, async (t) => {
+  testMore(`a new group gets the records that are sent right after run: ${profile}`, async (t) => {
     const { worker, send } = await start(t, { profile })
     let handled = 0
     await worker.run({ eachMessage: async () => void handled++ })
@@ -36,7 +36,7 @@ for (const profile of ['lab', 'kafka'])
     await until('all are handled', () => handled === 3)
   })
 
-test('a consumer that stops after each task does not use up the deliveries of the others', async (t) => {
+testMore('a consumer that stops after each task does not use up the deliveries of the others', async (t) => {
   const { worker } = await withTasks(t, 9)
   for (let round = 0; round < 6; round++) {
     for await (const { message, deliveryCount } of worker) {
@@ -72,7 +72,7 @@ async function stalled(t, config = {}) {
   return { cluster, kafka, worker, handled, goOn }
 }
 
-test('a member that stops leaves its reserved tasks to others, also while its handler still works', async (t) => {
+testMore('a member that stops leaves its reserved tasks to others, also while its handler still works', async (t) => {
   const { kafka, worker, handled, goOn } = await stalled(t)
   const stopped = worker.stop()
   const other = kafka.shareConsumer({ groupId: 'workers' })
@@ -86,7 +86,7 @@ test('a member that stops leaves its reserved tasks to others, also while its ha
   assert.deepEqual(handled, [[0, 1]])
 })
 
-test('a reserved task whose lock is lost is not begun, and only the begun one is reported', async (t) => {
+testMore('a reserved task whose lock is lost is not begun, and only the begun one is reported', async (t) => {
   const { cluster, worker, handled, goOn } = await stalled(t, {
     'group.share.min.record.lock.duration.ms': 1000,
     'group.share.record.lock.duration.ms': 4000,
@@ -103,7 +103,7 @@ test('a reserved task whose lock is lost is not begun, and only the begun one is
   assert.equal(handled.map(([offset]) => offset).join(''), '00123456789')
 })
 
-test('fromBeginning also holds for a leader that hears of it late', async (t) => {
+testMore('fromBeginning also holds for a leader that hears of it late', async (t) => {
   const { cluster, kafka, worker, send } = await start(t, { brokers: 3 })
   await send(3)
   // Creates the coordinators' topics, which would give the leader time to catch up.
@@ -119,7 +119,7 @@ test('fromBeginning also holds for a leader that hears of it late', async (t) =>
   }
 })
 
-test('a consumer with the name of a share group gets the reason why it is refused', async (t) => {
+testMore('a consumer with the name of a share group gets the reason why it is refused', async (t) => {
   const { kafka, worker } = await start(t)
   await worker.run({ eachMessage: async () => {} })
   const consumer = kafka.consumer({ groupId: 'workers', groupProtocol: 'consumer' })
@@ -131,7 +131,7 @@ test('a consumer with the name of a share group gets the reason why it is refuse
   await assert.rejects(kafka.admin().fetchOffsets({ groupId: 'workers' }), /use fetchShareOffsets/)
 })
 
-test('the log says that dead letters are lost if their topic is missing', async (t) => {
+testMore('the log says that dead letters are lost if their topic is missing', async (t) => {
   const { kafka, worker, logged } = await withTasks(t, 1)
   const configEntries = [{ name: 'errors.deadletterqueue.topic.name', value: 'dlq.none' }]
   await kafka.admin().alterConfigs({ resources: [{ type: 32, name: 'workers', configEntries }] })
@@ -139,7 +139,7 @@ test('the log says that dead letters are lost if their topic is missing', async 
   await until('it is logged', () => logged.some((line) => line.startsWith('Dead letters are lost')))
 })
 
-test('a group reads a partition that was added from its beginning, unless the group is newer', async (t) => {
+testMore('a group reads a partition that was added from its beginning, unless the group is newer', async (t) => {
   const { cluster, kafka, worker } = await start(t, { brokers: 3 })
   const admin = kafka.admin()
   /** @type {string[]} */ const seen = []
@@ -164,7 +164,7 @@ test('a group reads a partition that was added from its beginning, unless the gr
   assert.deepEqual(seen, ['early', 'late'])
 })
 
-test('a group gets past aborted records and markers at the end of a partition', async (t) => {
+testMore('a group gets past aborted records and markers at the end of a partition', async (t) => {
   const { kafka, worker } = await start(t)
   const admin = kafka.admin()
   const configEntries = [{ name: 'share.isolation.level', value: 'read_committed' }]
@@ -184,7 +184,7 @@ test('a group gets past aborted records and markers at the end of a partition', 
   assert.equal(handled, 1)
 })
 
-test('a handler that throws a value without a text gets its task again', async (t) => {
+testMore('a handler that throws a value without a text gets its task again', async (t) => {
   const { worker } = await withTasks(t, 1)
   let deliveries = 0
   await worker.run({
@@ -209,7 +209,7 @@ async function backlog(t, length) {
   return { kafka, member }
 }
 
-test('a fast handler works off a backlog in few fetches, however long each takes', async (t) => {
+testMore('a fast handler works off a backlog in few fetches, however long each takes', async (t) => {
   const { kafka, member } = await backlog(t, 20_000)
   const worker = await member()
   let [fetches, handled] = [0, 0]
@@ -227,7 +227,7 @@ test('a fast handler works off a backlog in few fetches, however long each takes
   assert.ok(fetches < 100, `${fetches} fetches`)
 })
 
-test('a handler that becomes slow leaves the tasks that were reserved for it to others', async (t) => {
+testMore('a handler that becomes slow leaves the tasks that were reserved for it to others', async (t) => {
   const { member } = await backlog(t, 1000)
   const [slow, other] = [await member(), await member()]
   /** @type {string[]} */ const begun = []

@@ -6,7 +6,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { TabmqClusterInUseError, createCluster } from '../../../dist/sdk/node.js'
 import { COMMAND, defer, fromRoot, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 import { contentsOf, filesIn, scratch, valuesOf } from './folder-tools.mjs'
 import { client } from './queue-tools.mjs'
 
@@ -33,71 +33,78 @@ async function command(t, folder, options = [], env = {}) {
 /** @param {Parameters<typeof valuesOf>} args */
 const textsOf = async (...args) => (await valuesOf(...args)).map(String)
 
-test('a reopened folder has its brokers, settings, records, offsets and queues, until it is destroyed', async (t) => {
-  const dataDir = join(scratch(t), 'a folder', 'with a path that is too long for the address of a socket'.repeat(2))
-  const first = await open(t, { dataDir })
-  const admin = first.kafka().admin()
-  await sendTo(first.kafka().producer(), 'orders', 'a', 'b')
-  await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
-  const { channel } = await client(t, (await first.listen({ amqpPort: 0 })).amqpUrl)
-  await channel.assertQueue('jobs', { durable: true })
-  channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
-  await channel.waitForConfirms()
-  await first.kill(1)
-  await first.start(1)
-  const [added, { clusterId }] = [await first.addBroker(), await admin.describeCluster()]
-  await first.close()
+testMore(
+  'a reopened folder has its brokers, settings, records, offsets and queues, until it is destroyed',
+  async (t) => {
+    const dataDir = join(scratch(t), 'a folder', 'with a path that is too long for the address of a socket'.repeat(2))
+    const first = await open(t, { dataDir })
+    const admin = first.kafka().admin()
+    await sendTo(first.kafka().producer(), 'orders', 'a', 'b')
+    await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+    const { channel } = await client(t, (await first.listen({ amqpPort: 0 })).amqpUrl)
+    await channel.assertQueue('jobs', { durable: true })
+    channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
+    await channel.waitForConfirms()
+    await first.kill(1)
+    await first.start(1)
+    const [added, { clusterId }] = [await first.addBroker(), await admin.describeCluster()]
+    await first.close()
 
-  await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
-  const second = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-  assert.deepEqual([second.settings, second.brokers().length], [first.settings, 4])
-  assert.equal((await second.kafka().admin().describeCluster()).clusterId, clusterId)
-  assert.deepEqual(await textsOf(second, 'orders'), ['a', 'b'])
-  const [{ partitions }] = await second.kafka().admin().fetchOffsets({ groupId: 'shipping' })
-  assert.equal(partitions[0].offset, '1')
-  const again = await client(t, (await second.listen({ amqpPort: 0 })).amqpUrl)
-  assert.equal(String(Object(await again.channel.get('jobs')).content), 'kept')
-  await second.decommission(added)
-  assert.equal(fs.existsSync(join(dataDir, `broker-${added}`)), false)
-  fs.writeFileSync(join(dataDir, 'notes.txt'), 'mine')
-  await second.destroy()
-  assert.deepEqual(fs.readdirSync(dataDir), ['notes.txt'])
-})
+    await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
+    const second = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
+    assert.deepEqual([second.settings, second.brokers().length], [first.settings, 4])
+    assert.equal((await second.kafka().admin().describeCluster()).clusterId, clusterId)
+    assert.deepEqual(await textsOf(second, 'orders'), ['a', 'b'])
+    const [{ partitions }] = await second.kafka().admin().fetchOffsets({ groupId: 'shipping' })
+    assert.equal(partitions[0].offset, '1')
+    const again = await client(t, (await second.listen({ amqpPort: 0 })).amqpUrl)
+    assert.equal(String(Object(await again.channel.get('jobs')).content), 'kept')
+    await second.decommission(added)
+    assert.equal(fs.existsSync(join(dataDir, `broker-${added}`)), false)
+    fs.writeFileSync(join(dataDir, 'notes.txt'), 'mine')
+    await second.destroy()
+    assert.deepEqual(fs.readdirSync(dataDir), ['notes.txt'])
+  },
+)
 
-test('kill -9 while producing loses nothing that was acknowledged', { timeout: KILL_ROUNDS * 20_000 }, async (t) => {
-  const dataDir = scratch(t)
-  /** @type {string[]} */ const acked = []
-  for (let round = 0; round < KILL_ROUNDS; round++) {
-    const configs = ['num.partitions=3', 'log.segment.bytes=200000'].flatMap((config) => ['--config', config])
-    const { brokers, kill } = await command(t, dataDir, ['--brokers', '1', ...configs])
-    let isKilled = false
-    const writers = [0, 1, 2].map(async (writer) => {
-      const producer = kafkajs(brokers, { retry: { retries: 0 } }).producer()
-      for (let sent = 0; !isKilled; sent++) {
-        const values = [0, 1, 2, 3].map((at) => `${round}/${writer}/${sent}/${at}`)
-        const messages = values.map((value) => ({ value: value.padEnd(1 + ((sent * 997) % 9000)) }))
-        const sending = producer.connect().then(() => producer.send({ topic: 'load', messages }))
-        if (await sending.catch(() => false)) acked.push(...values)
-      }
-      await producer.disconnect()
-    })
-    const wanted = acked.length + 400 + 137 * round
-    await until('records are acknowledged', () => acked.length >= wanted).finally(async () => {
-      await kill()
-      isKilled = true
-    })
-    await Promise.all(writers)
-  }
-  const stored = (await textsOf(await open(t, { dataDir, ...ONE }), 'load')).map((value) => value.trim())
-  const distinct = new Set(stored)
-  assert.equal(distinct.size, stored.length)
-  assert.deepEqual(
-    acked.filter((value) => !distinct.has(value)),
-    [],
-  )
-})
+testMore(
+  'kill -9 while producing loses nothing that was acknowledged',
+  { timeout: KILL_ROUNDS * 20_000 },
+  async (t) => {
+    const dataDir = scratch(t)
+    /** @type {string[]} */ const acked = []
+    for (let round = 0; round < KILL_ROUNDS; round++) {
+      const configs = ['num.partitions=3', 'log.segment.bytes=200000'].flatMap((config) => ['--config', config])
+      const { brokers, kill } = await command(t, dataDir, ['--brokers', '1', ...configs])
+      let isKilled = false
+      const writers = [0, 1, 2].map(async (writer) => {
+        const producer = kafkajs(brokers, { retry: { retries: 0 } }).producer()
+        for (let sent = 0; !isKilled; sent++) {
+          const values = [0, 1, 2, 3].map((at) => `${round}/${writer}/${sent}/${at}`)
+          const messages = values.map((value) => ({ value: value.padEnd(1 + ((sent * 997) % 9000)) }))
+          const sending = producer.connect().then(() => producer.send({ topic: 'load', messages }))
+          if (await sending.catch(() => false)) acked.push(...values)
+        }
+        await producer.disconnect()
+      })
+      const wanted = acked.length + 400 + 137 * round
+      await until('records are acknowledged', () => acked.length >= wanted).finally(async () => {
+        await kill()
+        isKilled = true
+      })
+      await Promise.all(writers)
+    }
+    const stored = (await textsOf(await open(t, { dataDir, ...ONE }), 'load')).map((value) => value.trim())
+    const distinct = new Set(stored)
+    assert.equal(distinct.size, stored.length)
+    assert.deepEqual(
+      acked.filter((value) => !distinct.has(value)),
+      [],
+    )
+  },
+)
 
-test('a torn last write costs only its own record, in the index as in a data file', async (t) => {
+testMore('a torn last write costs only its own record, in the index as in a data file', async (t) => {
   const dataDir = scratch(t)
   const pathOf = (/** @type {string} */ value) =>
     join(dataDir, String(contentsOf(dataDir).findLast(([, bytes]) => bytes.includes(value))?.[0]))
@@ -118,7 +125,7 @@ test('a torn last write costs only its own record, in the index as in a data fil
   }
 })
 
-test('a damaged metadata log of the only voter is refused, and no topic is deleted', async (t) => {
+testMore('a damaged metadata log of the only voter is refused, and no topic is deleted', async (t) => {
   const dataDir = scratch(t)
   const first = await open(t, { dataDir, ...ONE })
   await sendTo(first.kafka().producer(), 'orders', 'kept')
@@ -139,7 +146,7 @@ test('a damaged metadata log of the only voter is refused, and no topic is delet
   assert.deepEqual(await textsOf(await open(t, { dataDir, ...ONE }), 'orders'), ['kept'])
 })
 
-test('records that a damaged or missing file has cost get a warning', async (t) => {
+testMore('records that a damaged or missing file has cost get a warning', async (t) => {
   const [dataDir, warn] = [scratch(t), t.mock.method(console, 'warn', () => {})]
   let cluster = await open(t, { dataDir, ...ONE })
   for (const { damage, words } of [
@@ -158,7 +165,7 @@ test('records that a damaged or missing file has cost get a warning', async (t) 
   }
 })
 
-test('the same command starts again on its folder, and a refused one leaves no cluster', async (t) => {
+testMore('the same command starts again on its folder, and a refused one leaves no cluster', async (t) => {
   const [dataDir, file] = [scratch(t), join(scratch(t), 'snapshot.zip')]
   const source = await open(t, ONE)
   await sendTo(source.kafka().producer(), 'orders', 'loaded')
@@ -171,7 +178,7 @@ test('the same command starts again on its folder, and a refused one leaves no c
   await kill()
 })
 
-test('a full disk refuses records, loses none, opens again, and has room after a deletion', async (t) => {
+testMore('a full disk refuses records, loses none, opens again, and has room after a deletion', async (t) => {
   const dataDir = scratch(t)
   const NODE_OPTIONS = `--require ${JSON.stringify(fromRoot('tests/package/node/small-disk.cjs'))}`
   const disk = { NODE_OPTIONS, TABMQ_DISK: dataDir, TABMQ_DISK_BYTES: String(8 * MIB) }
@@ -197,7 +204,7 @@ test('a full disk refuses records, loses none, opens again, and has room after a
   await Promise.all([admin.disconnect(), producer.disconnect()])
 })
 
-test('a folder has one cluster at a time, and the lock of a killed process is taken over', async (t) => {
+testMore('a folder has one cluster at a time, and the lock of a killed process is taken over', async (t) => {
   const dataDir = scratch(t)
   const { pid, kill } = await command(t, dataDir, ['--brokers', '1'])
   const message = `The data folder ${dataDir} is in use by process ${pid}. Close its cluster, or choose another folder.`
@@ -213,7 +220,7 @@ test('a folder has one cluster at a time, and the lock of a killed process is ta
   assert.deepEqual(fs.readdirSync(dataDir).sort(), ['broker-1', 'tabmq.json'])
 })
 
-test('a foreign, newer or damaged folder is refused untouched', async (t) => {
+testMore('a foreign, newer or damaged folder is refused untouched', async (t) => {
   for (const [name, text, message] of /** @type {const} */ ([
     ['notes.txt', 'mine', /neither empty nor a cluster's: it has notes\.txt/],
     ['tabmq.json', '{"format":"tabmq","version":2}', /has version 2, not 1, and needs a newer version of tabmq/],
@@ -227,7 +234,7 @@ test('a foreign, newer or damaged folder is refused untouched', async (t) => {
   }
 })
 
-test('retention and reset free the disk, and a snapshot comes back', async (t) => {
+testMore('retention and reset free the disk, and a snapshot comes back', async (t) => {
   const dataDir = scratch(t)
   const config = { 'log.retention.check.interval.ms': 100, 'log.segment.bytes': MIB }
   const cluster = await open(t, { dataDir, brokers: 1, config })

@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
 import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -41,7 +41,7 @@ async function produced(page, topic, key) {
   }, topic)
 }
 
-test('files become records as they stand there, whoever saved them', { timeout: 180_000 }, async (t) => {
+testMore('files become records as they stand there, whoever saved them', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'produce', query: 'demo=off&lang=en&storage=memory' })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 import { CATALOGUES, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
 
 const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
@@ -15,7 +15,7 @@ async function open(t, hash, lang = 'en') {
   return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}${hash}`)
 }
 
-test('the last lesson compares the three systems by what happened', async (t) => {
+testMore('the last lesson compares the three systems by what happened', async (t) => {
   const page = await open(t, '#/lessons/which-one')
   await page.locator('[name=prediction]').last().check()
   for (const step of [1, 2, 3]) {

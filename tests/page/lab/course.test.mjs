@@ -7,7 +7,7 @@ import en from '../../../www/js/i18n/en.js'
 import { CHAPTERS, LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 import { now, overflows, reaches, visit, wording } from './tools.mjs'
 
 /** The statements that a released page has under `#/note/`, in its order. */
@@ -38,7 +38,7 @@ async function open(t, hash, { lang = 'en', options = {} } = {}) {
   return browser.open(`${site.url}/?storage=memory&lang=${lang}${hash}`)
 }
 
-test('each statement opens its lesson and has its released address, and no cluster starts', async (t) => {
+testMore('each statement opens its lesson and has its released address, and no cluster starts', async (t) => {
   const page = await open(t, '#/learn')
   await page.waitForSelector('.statement')
   const listed = (selector, name) =>

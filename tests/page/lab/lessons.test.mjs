@@ -12,7 +12,7 @@ import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
 import { CATALOGUES, nativeDigests, overflows, saved, visit, wording } from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const [en, ko, texts] = [CATALOGUES.en.glossary, CATALOGUES.ko.glossary, CATALOGUES.en.texts]
 const COMMANDS = { ...ofKafka.COMMANDS, ...ofQueues.COMMANDS }
@@ -26,7 +26,7 @@ const textsOf = (part) =>
   typeof part !== 'object' || !part ? [] : 'en' in part || 'ko' in part ? [part] : Object.values(part).flatMap(textsOf)
 const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 
-test('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
+testMore('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
   assert.deepEqual((await readdir(fromRoot('www/lessons'))).sort(), LESSONS.map((id) => `${id}.json`).sort())
   for (const id of LESSONS) {
     const lesson = await lessonOf(id)
@@ -43,7 +43,7 @@ test('the course has each lesson once, in both languages, and the glossary has e
   }
 })
 
-test("the forms offer each of the engine's commands and figures, in words", async () => {
+testMore("the forms offer each of the engine's commands and figures, in words", async () => {
   const variants = async (file, name) => {
     const [, body] = new RegExp(`pub enum ${name} \\{(.*?)\\n\\}`, 's').exec(
       await readFile(fromRoot(`lab/src/${file}`), 'utf8'),
@@ -191,39 +191,43 @@ for (const lang of ['en', 'ko']) {
   })
 }
 
-test('a blog post shows a lesson and a cluster from another site, without storage, and loads each when it is seen', async (t) => {
-  const headers = () => ({ 'access-control-allow-origin': '*' })
-  const site = await serve({
-    mounts: { '/': fromRoot('examples/blog'), '/node_modules/tabmq/': fromRoot('dist/sdk') },
-    headers,
-  })
-  defer(t, () => site.close())
-  const { context } = await openChromium(t, { options: { viewport: { width: 1280, height: 500 } } })
-  await context.addInitScript(() => {
-    const get = () => {
-      throw new DOMException('refused', 'SecurityError')
-    }
-    for (const name of ['localStorage', 'sessionStorage', 'indexedDB']) Object.defineProperty(globalThis, name, { get })
-  })
-  const wasms = []
-  context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm$/) ?? [])))
-  const page = await context.newPage()
-  await page.goto(site.url)
-  const lesson = page.frameLocator('tabmq-lab iframe')
-  await lesson.locator('[data-record]').first().waitFor()
-  assert.deepEqual(wasms, ['lab_bg.wasm'])
-  assert.equal(await lesson.locator('nav').isVisible(), false)
+testMore(
+  'a blog post shows a lesson and a cluster from another site, without storage, and loads each when it is seen',
+  async (t) => {
+    const headers = () => ({ 'access-control-allow-origin': '*' })
+    const site = await serve({
+      mounts: { '/': fromRoot('examples/blog'), '/node_modules/tabmq/': fromRoot('dist/sdk') },
+      headers,
+    })
+    defer(t, () => site.close())
+    const { context } = await openChromium(t, { options: { viewport: { width: 1280, height: 500 } } })
+    await context.addInitScript(() => {
+      const get = () => {
+        throw new DOMException('refused', 'SecurityError')
+      }
+      for (const name of ['localStorage', 'sessionStorage', 'indexedDB'])
+        Object.defineProperty(globalThis, name, { get })
+    })
+    const wasms = []
+    context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm$/) ?? [])))
+    const page = await context.newPage()
+    await page.goto(site.url)
+    const lesson = page.frameLocator('tabmq-lab iframe')
+    await lesson.locator('[data-record]').first().waitFor()
+    assert.deepEqual(wasms, ['lab_bg.wasm'])
+    assert.equal(await lesson.locator('nav').isVisible(), false)
 
-  const elsewhere = `${site.url.replace('127.0.0.1', 'localhost')}/node_modules/tabmq/ui/index.html`
-  await page
-    .locator('tabmq-lab, tabmq-cluster')
-    .evaluateAll((all, src) => all.forEach((one) => one.setAttribute('src', src)), elsewhere)
-  await until('the lesson comes from the other site', () =>
-    page.frames().some((frame) => frame.url().startsWith(elsewhere)),
-  )
-  await lesson.locator('[name=prediction]').first().check()
-  await lesson.locator('[data-do=next]').click()
-  await lesson.locator('.lesson-prediction').waitFor()
-  await page.locator('tabmq-cluster iframe').scrollIntoViewIfNeeded()
-  await page.frameLocator('tabmq-cluster iframe').locator('.pic-received li').first().waitFor()
-})
+    const elsewhere = `${site.url.replace('127.0.0.1', 'localhost')}/node_modules/tabmq/ui/index.html`
+    await page
+      .locator('tabmq-lab, tabmq-cluster')
+      .evaluateAll((all, src) => all.forEach((one) => one.setAttribute('src', src)), elsewhere)
+    await until('the lesson comes from the other site', () =>
+      page.frames().some((frame) => frame.url().startsWith(elsewhere)),
+    )
+    await lesson.locator('[name=prediction]').first().check()
+    await lesson.locator('[data-do=next]').click()
+    await lesson.locator('.lesson-prediction').waitFor()
+    await page.locator('tabmq-cluster iframe').scrollIntoViewIfNeeded()
+    await page.frameLocator('tabmq-cluster iframe').locator('.pic-received li').first().waitFor()
+  },
+)

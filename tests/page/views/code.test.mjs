@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 const EDITOR = '[data-editor=code]'
 /** @param {import('playwright-core').Page} page */
@@ -89,7 +89,7 @@ testMore('each snippet runs on a new cluster and does what its name says', { tim
   assert.equal(await page.locator('.output .error').count(), 0, await output(page))
 })
 
-test(
+testMore(
   'what fails is told with its line: a throw, a rejection, an error in a callback, and what is no JavaScript',
   { timeout: 240_000 },
   async (t) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -44,7 +44,7 @@ const number = (text) => Number(text.replace(/,/g, ''))
 const read = async (page) =>
   (await page.locator('[data-count]').allTextContents()).reduce((sum, text) => sum + number(text), 0)
 
-test(
+testMore(
   'members are started, share the partitions by the assignor chosen, read, commit and leave',
   { timeout: 180_000 },
   async (t) => {

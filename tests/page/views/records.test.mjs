@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -110,7 +110,7 @@ const begins = (page, numbers) =>
     numbers.map((n) => `n${n}`),
   )
 
-test(
+testMore(
   'all partitions are merged, newest first; the oldest, a time and an offset are reached, and a wrong one is told beside its field',
   { timeout: 120_000 },
   async (t) => {

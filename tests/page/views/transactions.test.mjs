@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -50,7 +50,7 @@ const read = (page) =>
     return [committed.length, uncommitted.length]
   })
 
-test(
+testMore(
   "an open transaction shows what it hides; after the commit it is visible, and the marker is among the topic's records",
   { timeout: 180_000 },
   async (t) => {
