@@ -1,7 +1,7 @@
 // A replica of bare-log.js. It has the sizes of rows, the fence and the journal that docs/STORAGE.md describes.
 
 const PIECE_BYTES = 60 * 1024
-const [BYTES_EACH, JOURNAL_BYTES, STEP_LOGS, READ_ROWS] = [32 * 1024, 16 * 1024 * 1024, 128, 20]
+const [BYTES_EACH, JOURNAL_BYTES, STEP_LOGS, READ_ROWS] = [32 * 1024, 8 * 1024 * 1024, 128, 20]
 /** With more partitions, a leader's part of a send has too many batches for a row each. */
 const PARTITIONS_WITHOUT_JOURNAL = 12
 

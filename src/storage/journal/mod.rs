@@ -45,7 +45,7 @@ pub struct Limits {
     pub bytes_each: usize,
     /// or this many bytes in all,
     pub bytes: usize,
-    /// or when there are this many. At one and a half times the last two limits, writes wait for the round.
+    /// or when there are this many. At twice the last two limits, writes wait for the round.
     pub entries: i64,
     /// The most logs that one step moves.
     pub step_logs: usize,
@@ -55,7 +55,7 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        let (small_bytes, bytes_each, bytes, row_bytes) = (8 << 10, 32 << 10, 16 << 20, 1 << 20);
+        let (small_bytes, bytes_each, bytes, row_bytes) = (8 << 10, 32 << 10, 8 << 20, 1 << 20);
         Limits { appends: 4, small_bytes, bytes_each, bytes, entries: 1024, step_logs: 128, row_bytes }
     }
 }
@@ -160,7 +160,7 @@ impl Journal {
         let entries = state.sizes.len() as i64;
         let bytes_max = limits.bytes.min(limits.bytes_each * state.unmoved.log_count().max(32));
         match () {
-            () if 2 * state.bytes >= 3 * limits.bytes || 2 * entries >= 3 * limits.entries => Due::Now,
+            () if state.bytes >= 2 * limits.bytes || entries >= 2 * limits.entries => Due::Now,
             () if state.round.is_some() || state.bytes >= bytes_max || entries >= limits.entries => Due::Soon,
             () if state.deleted_until > state.next.plus(-entries) || state.bytes >= limits.row_bytes => {
                 Due::WhenIdle

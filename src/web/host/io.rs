@@ -28,6 +28,8 @@ use crate::clock;
 const LOOK_FOR_ROOM_MS: (u32, u32) = (1000, 100);
 /// Storage is idle after this many ms without an operation.
 const IDLE_MS: u32 = 1000;
+/// Rows are merged only while this many bytes are free, because a browser frees the old rows late.
+const MERGING_ROOM_BYTES: f64 = 1024.0 * 1024.0 * 1024.0;
 
 type Results = Vec<(IoId, IoResult)>;
 
@@ -41,6 +43,7 @@ pub struct IoQueue {
     is_merging: Cell<bool>,
     activity: Cell<Activity>,
     awaits_idle: Cell<bool>,
+    free_bytes: Cell<f64>,
     /// Storage is to be asked whether it has room.
     room_wanted: Cell<bool>,
     /// It will be, in a moment.
@@ -134,7 +137,8 @@ impl Inner {
     }
 
     fn may_merge(&self) -> bool {
-        matches!(&self.store, Store::IndexedDb(db) if db.may_merge() && db.has_much_room() && !self.stopping.get())
+        let has_room = self.io.free_bytes.get() >= MERGING_ROOM_BYTES;
+        matches!(&self.store, Store::IndexedDb(db) if db.may_merge() && has_room && !self.stopping.get())
     }
 
     /// Does one step, if one is due. True if it has succeeded.
@@ -256,8 +260,8 @@ impl Inner {
     pub(super) fn measure(&self) {
         let (Store::IndexedDb(_), Some(inner)) = (&self.store, self.this.upgrade()) else { return };
         spawn_local(async move {
-            if let (Store::IndexedDb(db), Ok((quota, usage))) = (&inner.store, storage_estimate().await) {
-                db.set_free_bytes(quota - usage);
+            if let Ok((quota, usage)) = storage_estimate().await {
+                inner.io.free_bytes.set(quota - usage);
                 let space =
                     Space { total_bytes: quota as i64, usable_bytes: (quota - usage).max(0.0) as i64 };
                 inner.give(Input::Measured(space));

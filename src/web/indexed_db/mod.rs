@@ -51,8 +51,6 @@ const LOOKS_MAX: usize = 5;
 const LOOK_WAIT_MS: u32 = 200;
 /// Time between two steps of reclaiming for a refused write, in milliseconds.
 const RECLAIM_WAIT_MS: u32 = 30;
-/// Rows are merged, and the journal has its full size, only while this many bytes are free: a browser frees old rows late.
-const MUCH_ROOM_BYTES: f64 = 1024.0 * 1024.0 * 1024.0;
 
 /// The database of one broker.
 pub struct IndexedDb {
@@ -63,7 +61,6 @@ pub struct IndexedDb {
     poisoned: RefCell<SortedSet<LogId>>,
     reserve: Option<Reserve>,
     space: Cell<Space>,
-    free_bytes: Cell<f64>,
     reclaiming: Reclaiming,
 }
 
@@ -110,7 +107,6 @@ impl IndexedDb {
             poisoned: RefCell::default(),
             reserve: None,
             space: Cell::default(),
-            free_bytes: Cell::default(),
             reclaiming: Reclaiming::default(),
         })
     }
@@ -234,24 +230,16 @@ impl IndexedDb {
         self.journal.take_damaged()
     }
 
-    /// How soon `move_some` is needed. Unless there is much room, the reserve must make up for a round that the quota ends
-    /// halfway. While the storage is full, a move must free space.
+    /// How soon `move_some` is needed. The reserve must make up for a round that the quota ends halfway.
+    /// While the storage is full, a move must free space.
     pub fn due(&self) -> Due {
-        let reserve = self.reserve.as_ref().filter(|_| !self.has_much_room()).and_then(Reserve::size);
         match self.is_full() {
-            false => self.journal.due_within(reserve.unwrap_or(usize::MAX)),
+            false => {
+                self.journal.due_within(self.reserve.as_ref().and_then(Reserve::size).unwrap_or(usize::MAX))
+            }
             true if self.journal.frees_space() => Due::Soon,
             true => Due::Never,
         }
-    }
-
-    /// Takes the browser's estimate of the free space.
-    pub(crate) fn set_free_bytes(&self, bytes: f64) {
-        self.free_bytes.set(bytes);
-    }
-
-    pub(crate) fn has_much_room(&self) -> bool {
-        self.free_bytes.get() >= MUCH_ROOM_BYTES
     }
 
     /// Moves a part of the journal into the logs; not while writes are under way. False if that has failed.
