@@ -138,7 +138,7 @@ testMore('a damaged metadata log of the only voter is refused, and no topic is d
     const before = contentsOf(dataDir)
     await assert.rejects(createCluster({ dataDir }), {
       name: 'TabmqStartError',
-      message: /metadata log.* stay as they/,
+      message: /metadata log.* stays? as/,
     })
     assert.deepEqual(contentsOf(dataDir), before)
   }
