@@ -29,14 +29,7 @@ for (const [what, how] of /** @type {const} */ ([
       const { page } = await start(t)
       const outcome = await page.evaluate(async (how) => {
         const { tools } = /** @type {any} */ (globalThis)
-        const options = { brokers: 1, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } }
-        const { cluster } = await tools.watched(options)
-        await cluster
-          .kafka()
-          .admin()
-          .createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1 }] })
-        await tools.fill(cluster, 'orders', 0, 300)
-        await cluster.close()
+        const options = await tools.storeOrders()
         let at = 0
         await tools.damage(1, (store, rows) => {
           const row = rows[rows.length - 3]
@@ -76,14 +69,7 @@ testMore(
     const { page } = await start(t)
     const outcome = await page.evaluate(async () => {
       const { tools } = /** @type {any} */ (globalThis)
-      const options = { brokers: 1, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } }
-      const { cluster } = await tools.watched(options)
-      await cluster
-        .kafka()
-        .admin()
-        .createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1 }] })
-      await tools.fill(cluster, 'orders', 0, 300)
-      await cluster.close()
+      const options = await tools.storeOrders()
       const flip = () => tools.damage(1, (store, rows) => tools.flip(store, rows[1]), /orders/)
       await flip()
       const refusal = await tools.watched(options).catch(String)
@@ -105,15 +91,7 @@ test(
     const { page } = await start(t)
     const outcome = await page.evaluate(async () => {
       const { tools } = /** @type {any} */ (globalThis)
-      const options = { brokers: 1, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } }
-      const { cluster } = await tools.watched(options)
-      const configEntries = [{ name: 'segment.bytes', value: '50000' }]
-      await cluster
-        .kafka()
-        .admin()
-        .createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1, configEntries }] })
-      await tools.fill(cluster, 'orders', 0, 300)
-      await cluster.close()
+      const options = await tools.storeOrders([{ name: 'segment.bytes', value: '50000' }])
       await tools.damage(1, (store, rows) =>
         tools.remove(
           store,

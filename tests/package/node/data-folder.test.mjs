@@ -138,7 +138,7 @@ testMore('a damaged metadata log of the only voter is refused, and no topic is d
     const before = contentsOf(dataDir)
     await assert.rejects(createCluster({ dataDir }), {
       name: 'TabmqStartError',
-      message: /metadata log.* stays? as/,
+      message: /metadata log.*; the (files stay as they are|data stays as it is)/,
     })
     assert.deepEqual(contentsOf(dataDir), before)
   }

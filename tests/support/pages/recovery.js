@@ -56,6 +56,19 @@ export async function readFrom(cluster, topic, offset) {
   return { found, error, high: Number(high) }
 }
 
+/** Stores 300 records in the topic `orders` of a single broker, and closes it. Returns the options that open it again. */
+export async function storeOrders(configEntries) {
+  const options = { brokers: 1, config: { 'default.replication.factor': 1, 'min.insync.replicas': 1 } }
+  const { cluster } = await watched(options)
+  await cluster
+    .kafka()
+    .admin()
+    .createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1, configEntries }] })
+  await fill(cluster, 'orders', 0, 300)
+  await cluster.close()
+  return options
+}
+
 /** Changes the storage of the log that has this text. `change` gets the store and the log's chunk rows, in order. */
 export async function damage(broker, change, pattern = /record 0 /) {
   const database = await new Promise((resolve, reject) => {
