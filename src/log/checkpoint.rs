@@ -2,10 +2,10 @@
 //! row, so that opening scans only the chunks from there on. It counts only if that chunk is in storage.
 
 use super::partition_log::PartitionLog;
-use super::segment::Checkpoint;
+use super::segment::{Checkpoint, Segment};
 use crate::io::SegmentRow;
 
-/// A checkpoint follows the last one after at least this many times the size of that one's producer state.
+/// A checkpoint follows the last one after at least this many times the size of the state in its row.
 const BYTES_PER_STATE_BYTE: u64 = 8;
 
 impl PartitionLog {
@@ -20,6 +20,9 @@ impl PartitionLog {
         let Some(every) = self.checkpoint_bytes else { return false };
         let (size, state) =
             self.checkpoint.as_ref().map_or((0, 0), |last| (last.facts.size_bytes, last.producers.len()));
+        let Segment { producers_at_base, time_index, aborted, .. } = self.active();
+        let state =
+            state + producers_at_base.len() + size_of_val(&time_index[..]) + size_of_val(&aborted[..]);
         let every = every.min(self.config.segment_bytes / 4).max(BYTES_PER_STATE_BYTE * state as u64);
         let facts = self.active().facts;
         let is_due = facts.size_bytes > size + every;

@@ -261,6 +261,7 @@ impl ReplicaManager {
 
     /// Takes the results of one transaction. Followers then report all their partitions in one fetch.
     pub fn handle_ios(&mut self, turn: &mut Turn<'_>, results: Vec<(IoId, IoResult)>) {
+        self.tails.completed = results.len();
         for (io, result) in results {
             self.pacing.completed(io, result);
         }

@@ -11,6 +11,10 @@ use super::replicas::Replicas;
 const SCANNED_BYTES: usize = 4 * 1024 * 1024;
 /// with this much for each log at least, and at most.
 const CHECKPOINT_BYTES: (usize, usize) = (32 * 1024, 1024 * 1024);
+/// If a commit has more operations than this, a log that it adds less than `SHARED_BYTES` to writes a checkpoint after that
+/// many bytes. In a journal that costs no row, and opening then needs nothing but the journal.
+const SHARED_OPS: usize = 8;
+const SHARED_BYTES: usize = 4 * 1024;
 
 /// The logs that were written to.
 #[derive(Debug, Clone, Default)]
@@ -20,6 +24,8 @@ pub(super) struct Tails {
     size: usize,
     /// The sum after the last eviction. What is not durable stays, so it may be above the limit.
     left: usize,
+    /// The number of operations that storage has last completed together.
+    pub completed: usize,
 }
 
 impl Tails {
@@ -27,9 +33,13 @@ impl Tails {
     pub fn written(&mut self, replicas: &mut Replicas, id: LogId) {
         let Some(partition) = replicas.partitions.get_mut(&id) else { return };
         let size = partition.log.cached_bytes();
-        self.size = self.size + size - self.sizes.insert(id, size).unwrap_or(0);
+        let before = self.sizes.insert(id, size).unwrap_or(0);
+        self.size = self.size + size - before;
         let (least, most) = CHECKPOINT_BYTES;
-        partition.log.set_checkpoint_bytes((SCANNED_BYTES / self.sizes.len()).clamp(least, most) as u64);
+        let is_shared = self.completed > SHARED_OPS && (before + 1..before + SHARED_BYTES).contains(&size);
+        let every =
+            if is_shared { SHARED_BYTES } else { (SCANNED_BYTES / self.sizes.len()).clamp(least, most) };
+        partition.log.set_checkpoint_bytes(every as u64);
         self.left = self.left.min(self.size);
         if self.size > CACHE_BYTES.max(self.left + CACHE_BYTES / 16) {
             self.evict(replicas);

@@ -168,6 +168,10 @@ impl SyncStorage for MemoryStorage {
 }
 
 fn count_below(stored: &[Chunk], end: Offset) -> usize {
+    // Most are asked for to append a chunk.
+    if stored.last().is_none_or(|last| last.base < end) {
+        return stored.len();
+    }
     stored.partition_point(|chunk| chunk.base < end)
 }
 

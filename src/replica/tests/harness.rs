@@ -506,6 +506,15 @@ impl Cluster {
         }
     }
 
+    /// Completes the operations that are held back as one transaction, and returns them.
+    pub fn commit_held(&mut self, id: BrokerId) -> Vec<IoOp> {
+        let held = self.nodes.get_mut(&id).unwrap().held.take().unwrap();
+        let storage = self.storages.get_mut(&id).unwrap();
+        let results = held.iter().map(|(io, op)| (*io, storage.execute(op.clone()))).collect();
+        self.with(id, |manager, turn| manager.handle_ios(turn, results));
+        held.into_iter().map(|(_, op)| op).collect()
+    }
+
     /// Operations held so far stay held; later ones are not held.
     pub fn release_later_storage(&mut self, id: i32) {
         let node = self.nodes.get_mut(&BrokerId(id)).unwrap();

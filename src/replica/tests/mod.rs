@@ -1,6 +1,7 @@
 //! Tests of a few brokers' replica managers, with in-memory storage and network, a fake controller and virtual time.
 
 mod changes;
+mod checkpoints;
 mod compressing;
 mod consuming;
 mod damage;

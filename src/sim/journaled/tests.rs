@@ -168,3 +168,48 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
         }
     }
 }
+
+#[test]
+fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
+    let (rows, journal) = (Rows::default(), Journal::default());
+    let puts_of_round = || {
+        rows.puts.take();
+        assert_eq!(at_once(journal.step(&rows)), Ok(true));
+        (rows.puts.get(), journal.due())
+    };
+    // The first row of a segment moves with its chunk. A later one is in the step's entry.
+    for (base, expected) in [(0, (10 + 10, Due::Never)), (1, (10 + 1, Due::WhenIdle))] {
+        let mut ops = Vec::from_iter((0..10).map(|at| append(log(at), base, 200)));
+        for op in &mut ops {
+            let IoOp::Append { rows, .. } = op else { unreachable!() };
+            rows.push(SegmentRow { base: Offset(0), bytes: format!("row {base}").into() });
+        }
+        assert_eq!(at_once(journal.write(&rows, &Vec::from_iter(&ops))), Ok(()));
+        assert_eq!(puts_of_round(), expected);
+    }
+    assert_eq!(puts_of_round(), (10, Due::Never));
+    assert_eq!(rows.stored.borrow().last_row(log(3)).unwrap(), "row 1");
+    assert_eq!(rows.stored.borrow().chunks(ENTRIES), []);
+}
+
+#[test]
+fn a_small_append_beside_a_read_is_an_entry() {
+    /// Appends to log 0 in the middle of each read.
+    struct Busy(Rows, Journal);
+    impl Database for Busy {
+        async fn commit(&self, commit: &Commit) -> Result<(), IoError> {
+            self.0.commit(commit).await
+        }
+
+        async fn read(&self, reads: &[Read]) -> Result<Vec<Vec<Chunk>>, IoError> {
+            self.1.write(&self.0, &[&append(log(0), 1, 200)]).await?;
+            self.0.read(reads).await
+        }
+    }
+    let busy = Busy(Rows::default(), Journal::default());
+    let Busy(rows, journal) = &busy;
+    puts_of(rows, journal, 2, 1);
+    at_once(journal.read(&busy, &[Read { log: log(1), from: Offset(0), bytes_max: 1000 }])).unwrap();
+    at_once(journal.write(rows, &[&append(log(1), 1, 200)])).unwrap();
+    assert_eq!([log(0), ENTRIES, log(1)].map(|log| rows.stored.borrow().chunks(log).len()), [1, 1, 2]);
+}

@@ -23,8 +23,8 @@ use tabmq_protocol::checksum::crc32c;
 
 const HEAD_BYTES: usize = 8;
 
-pub fn encode(changes: &[Change]) -> Bytes {
-    let (mut entry, mut contents) = (vec![0; HEAD_BYTES], Vec::new());
+pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
+    let (mut entry, mut contents, mut size) = (vec![0; HEAD_BYTES], Vec::new(), 0);
     for change in changes {
         entry.put_slice(change.log.topic_id.0.as_bytes());
         entry.put_i32(change.log.partition.0);
@@ -35,10 +35,11 @@ pub fn encode(changes: &[Change]) -> Bytes {
                 entry.put_i64(range.end.0);
             }
         }
-        let mut list = |entry: &mut Vec<u8>, base: Offset, bytes: &Bytes| {
+        let mut list = |entry: &mut Vec<u8>, base: Offset, bytes: &'a [u8]| {
             entry.put_i64(base.0);
             entry.put_u32(bytes.len() as u32);
-            contents.put_slice(bytes);
+            contents.push(bytes);
+            size += bytes.len();
         };
         entry.put_u32(change.chunks.len() as u32);
         for chunk in &change.chunks {
@@ -52,7 +53,10 @@ pub fn encode(changes: &[Change]) -> Bytes {
     let (mut head, list) = entry.split_at_mut(HEAD_BYTES);
     head.put_u32(list.len() as u32);
     head.put_u32(crc32c(list));
-    entry.put_slice(&contents);
+    entry.reserve_exact(size);
+    for bytes in contents {
+        entry.put_slice(bytes);
+    }
     entry.into()
 }
 

@@ -10,12 +10,13 @@
 //!   free space, and need none for a move.
 //!
 //! A *round* moves all logs that are unmoved when it begins, some in each step. Its last step deletes the earlier entries.
+//! A busy log soon replaces its checkpoint, so a step *carries* that row over into its own entry instead of moving it.
 
 pub(crate) mod entry;
 mod merging;
 mod reading;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 
 use super::Inventory;
@@ -79,6 +80,8 @@ pub enum Due {
 pub struct Journal {
     limits: Limits,
     state: RefCell<State>,
+    /// The reads of logs that are under way in the database.
+    reads: Cell<usize>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -91,8 +94,8 @@ struct State {
     /// The size of each stored entry, oldest first, and their sum.
     sizes: VecDeque<usize>,
     bytes: usize,
-    /// The entries below this number may have records that were deleted since.
-    deleted_until: Offset,
+    /// The entries below this number may have records that were deleted since, or rows that were carried.
+    stale_until: Offset,
     /// The number and the size of each stored entry that could not be read.
     damaged: Vec<(Offset, usize)>,
     round: Option<Round>,
@@ -111,7 +114,7 @@ struct Round {
 impl Journal {
     /// A journal with other limits than the default.
     pub fn new(limits: Limits) -> Journal {
-        Journal { limits, state: RefCell::default() }
+        Journal { limits, ..Journal::default() }
     }
 
     /// Adds the unmoved segment rows to those of the database.
@@ -131,12 +134,14 @@ impl Journal {
     /// Executes writes in one transaction.
     pub async fn write(&self, db: &impl Database, ops: &[&IoOp]) -> Result<(), IoError> {
         self.replay(db).await?;
-        let (commit, entry) = self.state.borrow().plan(&self.limits, ops);
+        // A write to a log's rows would wait for the reads, also for those of other logs. An entry does not.
+        let appends = if self.reads.get() > 0 { 0 } else { self.limits.appends };
+        let (commit, entry) = self.state.borrow().plan(&Limits { appends, ..self.limits }, ops);
         self.commit(db, commit, entry).await?;
         let state = &mut *self.state.borrow_mut();
         for op in ops {
             if matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. }) {
-                state.deleted_until = state.next;
+                state.stale_until = state.next;
             }
             state.closed.note(op, self.limits.row_bytes);
         }
@@ -162,7 +167,7 @@ impl Journal {
         match () {
             () if state.bytes >= 2 * limits.bytes || entries >= 2 * limits.entries => Due::Now,
             () if state.round.is_some() || state.bytes >= bytes_max || entries >= limits.entries => Due::Soon,
-            () if state.deleted_until > state.next.plus(-entries) || state.bytes >= limits.row_bytes => {
+            () if state.stale_until > state.next.plus(-entries) || state.bytes >= limits.row_bytes => {
                 Due::WhenIdle
             }
             () => Due::Never,
@@ -186,9 +191,17 @@ impl Journal {
         {
             size += self.state.borrow().plan_move(log, &mut commit, &mut entry);
         }
+        let mut carries = false;
+        for (moved, noted) in commit.changes.iter_mut().zip(&mut entry) {
+            // Not the first row of a segment: a damaged entry must not take that from chunks that were moved.
+            if matches!((&moved.rows[..], &moved.chunks[..]), ([row], [first, ..]) if row.base < first.base) {
+                std::mem::swap(&mut moved.rows, &mut noted.rows);
+                carries = true;
+            }
+        }
         let is_last = round.logs.is_empty();
         // Without unmoved data no entry is needed, not even one for this move.
-        let empties = is_last && entry.len() == self.state.borrow().unmoved.log_count();
+        let empties = is_last && !carries && entry.len() == self.state.borrow().unmoved.log_count();
         if is_last {
             let until = if empties { ALL.end } else { round.until };
             commit.changes.push(Change::deletion(ENTRIES, ALL.start..until, NONE));
@@ -201,6 +214,9 @@ impl Journal {
                 State { is_replayed: committed.is_ok(), closed: state.closed.clone(), ..State::default() };
         }
         committed?;
+        if carries {
+            state.stale_until = state.next;
+        }
         if is_last && !empties {
             state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
         }

@@ -33,7 +33,10 @@ impl Journal {
             if next.is_empty() {
                 return Ok(readings.into_iter().map(|reading| reading.found).collect());
             }
-            let mut results = db.read(&next).await?.into_iter();
+            self.reads.update(|reads| reads + 1);
+            let results = db.read(&next).await;
+            self.reads.update(|reads| reads - 1);
+            let mut results = results?.into_iter();
             for reading in &mut readings {
                 if let Some(read) = reading.next.take() {
                     reading.take(read, &results.next().unwrap_or_default());
