@@ -10,6 +10,7 @@ mod client;
 mod clock;
 mod host;
 pub mod indexed_db;
+mod names;
 mod packed;
 mod share;
 mod timer;

@@ -372,3 +372,45 @@ async fn a_read_keeps_to_its_limit_where_large_chunks_follow_small_ones() {
     }
     db.close();
 }
+
+#[wasm_bindgen_test]
+async fn reads_skip_and_repeat_nothing_however_the_sizes_and_distances_of_chunks_change() {
+    IndexedDb::delete("test/uneven").await.unwrap();
+    let (db, log) = (IndexedDb::open("test/uneven").await.unwrap(), LogId::METADATA);
+    let (mut rng, mut chunks, mut base) = (tabmq::rng::Rng::new(1), Vec::new(), 0);
+    for _ in 0..16 {
+        let size = [9_000, 30_000, 70_000, 130_000][rng.below(4) as usize];
+        let distance = [1, 3, 100, 100_000][rng.below(4) as usize];
+        for _ in 0..=rng.below(40) {
+            let bytes = vec![chunks.len() as u8; size + rng.below(200) as usize];
+            chunks.push(Chunk { base: Offset(base), bytes: bytes.into() });
+            base += distance;
+        }
+    }
+    append_each(&db, log, &chunks).await;
+    for _ in 0..80 {
+        let from = chunks[rng.below(chunks.len() as u64) as usize].base.plus(rng.below(3) as i64 / 2);
+        let bytes_max = rng.below(2 << 20) as usize;
+        let IoResult::Read(found) = execute(&db, IoOp::Read { log, from, bytes_max }).await else { panic!() };
+        let rest = &chunks[chunks.partition_point(|chunk| chunk.base <= from) - 1..];
+        let size: usize = found.iter().map(|chunk| chunk.bytes.len()).sum();
+        assert!(rest.starts_with(&found), "other chunks from {from}");
+        assert!(size >= bytes_max || found.len() == rest.len(), "{size} of {bytes_max} bytes from {from}");
+    }
+    db.close();
+}
+
+#[wasm_bindgen_test]
+async fn a_row_has_no_bytes_of_an_earlier_one() {
+    IndexedDb::delete("test/padding").await.unwrap();
+    let db = IndexedDb::open("test/padding").await.unwrap();
+    let chunk = |(base, size)| Chunk { base: Offset(base), bytes: vec![base as u8; size].into() };
+    append_each(&db, LogId::METADATA, &[(1, 40_960), (2, 40_500)].map(chunk)).await;
+    db.close();
+    let raw = Rexie::builder("test/padding").build().await.unwrap();
+    let store = raw.transaction(&["chunks"], TransactionMode::ReadOnly).unwrap().store("chunks").unwrap();
+    let row: Uint8Array = store.get_all(None, None).await.unwrap().remove(1).unchecked_into();
+    let stored = Uint8Array::new(&row.buffer()).to_vec();
+    assert!(row.to_vec() == [2; 40_500] && !stored.contains(&1) && stored.len() <= 40_500 + 40_500 / 64);
+    raw.close();
+}

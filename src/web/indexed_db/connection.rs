@@ -11,17 +11,20 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use futures_channel::oneshot;
-use js_sys::{Array, Function, Object, Reflect};
+use js_sys::{Array, Object, Reflect};
 use wasm_bindgen::closure::Closure;
+use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{
-    DomException, Event, IdbDatabase, IdbFactory, IdbOpenDbRequest, IdbTransaction, IdbVersionChangeEvent,
+    DomException, Event, IdbDatabase, IdbFactory, IdbObjectStore, IdbOpenDbRequest, IdbTransaction,
+    IdbVersionChangeEvent,
 };
 
 use tabmq_log::io::IoError;
 
 use super::migrations::{VERSION, migrate};
 use super::webkit::keeps_what_workers_leave;
+use crate::names::name;
 
 /// Maximum number of attempts for a transaction whose connection the browser closes.
 const ATTEMPTS_MAX: usize = 3;
@@ -71,7 +74,7 @@ impl Connection {
     /// attempt, it may have had.
     pub async fn transact<T>(
         &self,
-        stores: &[&str],
+        stores: &[&'static str],
         mode: Mode,
         mut requests: impl FnMut(&IdbTransaction) -> Result<T, JsValue>,
     ) -> Result<T, IoError> {
@@ -95,7 +98,7 @@ impl Connection {
     }
 
     /// Begins a transaction. If the browser has closed the connection, opens it again once.
-    async fn transaction(&self, stores: &[&str], mode: Mode) -> Result<IdbTransaction, IoError> {
+    async fn transaction(&self, stores: &[&'static str], mode: Mode) -> Result<IdbTransaction, IoError> {
         if let Some(transaction) = self.begin(stores, mode) {
             return Ok(transaction);
         }
@@ -106,7 +109,7 @@ impl Connection {
     }
 
     /// `None` if the connection is closed.
-    fn begin(&self, stores: &[&str], mode: Mode) -> Option<IdbTransaction> {
+    fn begin(&self, stores: &[&'static str], mode: Mode) -> Option<IdbTransaction> {
         self.open.borrow().as_ref().and_then(|open| begin(&open.database, stores, mode).ok())
     }
 }
@@ -151,9 +154,8 @@ async fn complete<T>(
     Ok(made)
 }
 
-fn begin(db: &IdbDatabase, stores: &[&str], mode: Mode) -> Result<IdbTransaction, JsValue> {
-    let names: Array = stores.iter().map(|name| JsValue::from_str(name)).collect();
-    // Called by name, because web-sys has the variant with a durability only behind a compiler flag.
+fn begin(db: &IdbDatabase, stores: &[&'static str], mode: Mode) -> Result<IdbTransaction, JsValue> {
+    let names: Array = stores.iter().map(|store| name(store)).collect();
     let options = Object::new();
     let (mode, durability) = match mode {
         Mode::Read => ("readonly", "relaxed"),
@@ -161,9 +163,30 @@ fn begin(db: &IdbDatabase, stores: &[&str], mode: Mode) -> Result<IdbTransaction
         Mode::Write { strict: true } | Mode::Guarded { strict: true } => ("readwrite", "strict"),
         Mode::Change => ("readwrite", "relaxed"),
     };
-    Reflect::set(&options, &JsValue::from_str("durability"), &JsValue::from_str(durability))?;
-    let call: Function = Reflect::get(db, &JsValue::from_str("transaction"))?.unchecked_into();
-    call.call3(db, &names, &JsValue::from_str(mode), &options).map(JsCast::unchecked_into)
+    options.unchecked_ref::<Direct>().set_durability(name(durability));
+    db.unchecked_ref::<Direct>().transaction(names, name(mode), options)
+}
+
+/// As `object_store`, for the requests of each write.
+pub fn store_in(transaction: &IdbTransaction, store: &'static str) -> Result<IdbObjectStore, JsValue> {
+    transaction.unchecked_ref::<Direct>().object_store(name(store))
+}
+
+#[wasm_bindgen]
+extern "C" {
+    /// Calls that take JavaScript's strings. web-sys also has a durability only behind a compiler flag.
+    type Direct;
+    #[wasm_bindgen(method, setter)]
+    fn set_durability(this: &Direct, durability: JsValue);
+    #[wasm_bindgen(method, catch)]
+    fn transaction(
+        this: &Direct,
+        stores: Array,
+        mode: JsValue,
+        options: Object,
+    ) -> Result<IdbTransaction, JsValue>;
+    #[wasm_bindgen(method, catch, js_name = objectStore)]
+    fn object_store(this: &Direct, store: JsValue) -> Result<IdbObjectStore, JsValue>;
 }
 
 /// Opens a database and migrates it to the current version. If it does not exist, `may_create` creates it; otherwise

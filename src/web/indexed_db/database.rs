@@ -13,12 +13,13 @@ use tabmq_storage::Inventory;
 use tabmq_storage::change::Change;
 use tabmq_storage::database::{Commit, Database, Read};
 
-use super::connection::{Connection, Mode};
+use super::connection::{Connection, Mode, store_in};
 use super::listing::Listing;
 use super::migrations::{META, SEGMENTS};
 use super::reading::{Reading, RowSize, text};
-use super::rows::{bytes_of, key_of, log_key, rows_of, span, store_of, value_of};
+use super::rows::{key_of, log_key, put_chunk, span, store_of};
 use super::turns::Turns;
+use super::values::{bytes_of, value_of};
 
 /// The stores of one database.
 pub struct Stores {
@@ -126,11 +127,11 @@ fn request(transaction: &IdbTransaction, change: &Change) -> Result<(), JsValue>
     };
     delete(store_of(log), &change.chunks_gone)?;
     delete(SEGMENTS, &change.rows_gone)?;
-    for (key, value) in change.chunks.iter().flat_map(|chunk| rows_of(log, chunk)) {
-        transaction.object_store(store_of(log))?.put_with_key(&value, &key)?;
+    for chunk in &change.chunks {
+        put_chunk(&store_in(transaction, store_of(log))?, log, chunk)?;
     }
     for row in &change.rows {
-        transaction.object_store(SEGMENTS)?.put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;
+        store_in(transaction, SEGMENTS)?.put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;
     }
     Ok(())
 }

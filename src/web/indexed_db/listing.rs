@@ -38,7 +38,8 @@ impl Listing {
     pub fn of(store: &IdbObjectStore, range: &JsValue, count: u32) -> Result<Listing, JsValue> {
         let newer: &Store = store.unchecked_ref();
         if newer.method().is_undefined() {
-            return Listing::with_more_keys(store, range, range, count);
+            let keys = store.get_all_keys_with_key_and_limit(range, count)?;
+            return Ok(Listing::KeysAndValues(keys, store.get_all_with_key_and_limit(range, count)?));
         }
         let options = Object::new();
         Reflect::set(&options, &"query".into(), range)?;
@@ -46,17 +47,6 @@ impl Listing {
             Reflect::set(&options, &"count".into(), &count.into())?;
         }
         newer.get_all_records(&options).map(Listing::Records)
-    }
-
-    /// The same with a range of its own for the values, which must begin where that of the keys does.
-    pub fn with_more_keys(
-        store: &IdbObjectStore,
-        keys: &JsValue,
-        values: &JsValue,
-        count: u32,
-    ) -> Result<Listing, JsValue> {
-        let keys = store.get_all_keys_with_key_and_limit(keys, count)?;
-        Ok(Listing::KeysAndValues(keys, store.get_all_with_key_and_limit(values, count)?))
     }
 
     /// The keys and the values, once the transaction has ended.

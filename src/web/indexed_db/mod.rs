@@ -23,6 +23,7 @@ mod reclaiming;
 mod reserve;
 mod rows;
 mod turns;
+mod values;
 mod webkit;
 
 use std::cell::{Cell, RefCell};

@@ -1,7 +1,8 @@
 //! A read of a log's chunks. It may take several transactions, but mostly takes one.
 
+use js_sys::Array;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{IdbCursorDirection, IdbRequest, IdbTransaction};
+use web_sys::{IdbCursorDirection, IdbObjectStore, IdbRequest, IdbTransaction};
 
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
@@ -9,22 +10,35 @@ use tabmq_storage::database::Read;
 
 use super::connection::thrown;
 use super::listing::{Listing, Record};
-use super::rows::{Assembly, is_piece, log_key, page, span, store_of};
+use super::rows::{Assembly, OFFSET_MAX, is_piece, log_key, page, span, store_of};
 
-/// Maximum number of rows per request.
+/// Maximum number of rows in a page: what one transaction asks for.
 const PAGE_ROWS_MAX: usize = 1024;
 /// A request for more rows than this is also limited by offsets.
 const PAGE_ROWS_FEW: u32 = 8;
 /// The number of rows in the first request for a log. Fewer show that the log ends.
-const PAGE_ROWS_FIRST: usize = 4;
+const PAGE_ROWS_FIRST: u32 = 4;
 /// A request that is limited by offsets spans this many times the offsets that its rows are expected to have.
 const SPAN_FACTOR: i64 = 4;
+/// A page is asked for in parts of about this size. Chromium takes twice as long for the same rows in one large result.
+const PART_BYTES: usize = 192 * 1024;
 
 /// The mean size of some rows. Storage can't be asked for a number of bytes, so the next rows are expected to be like these.
 #[derive(Clone, Copy)]
 pub struct RowSize {
     bytes: usize,
     offsets: i64,
+    /// The rows of one chunk.
+    pieces: usize,
+    /// True if the first began at the wanted offset, as it does for a reader that goes on where it has stopped.
+    is_aligned: bool,
+}
+
+impl RowSize {
+    /// The number of rows to ask for, of whole chunks.
+    fn page(&self, bytes: usize) -> u32 {
+        bytes.div_ceil(self.bytes).next_multiple_of(self.pieces).clamp(1, PAGE_ROWS_MAX) as u32
+    }
 }
 
 pub struct Reading {
@@ -47,12 +61,14 @@ pub struct Reading {
     next_base: Offset,
     at_end: bool,
     page: u32,
-    offsets_per_row: i64,
+    size: Option<RowSize>,
     requests: Requests,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Floor {
+    /// It is asked for only if no row begins at `from`.
+    Unlikely,
     Unknown,
     At(Offset),
     Read,
@@ -63,19 +79,25 @@ enum Floor {
 struct Requests {
     floor: Option<IdbRequest>,
     below: Option<Listing>,
-    rows: Option<Listing>,
+    /// The parts of a page, each with the most rows that it may have.
+    rows: Vec<(Listing, u32)>,
+    /// The first key after the range of `rows`.
+    beyond: Option<IdbRequest>,
 }
 
 impl Reading {
     /// `size`: the mean row size of the log, from its last read.
     pub fn new(Read { log, from, bytes_max }: &Read, size: Option<&RowSize>) -> Reading {
-        let page =
-            size.map_or(PAGE_ROWS_FIRST, |size| bytes_max.div_ceil(size.bytes).clamp(1, PAGE_ROWS_MAX));
+        let floor = match size {
+            _ if *from <= Offset::ZERO => Floor::Read,
+            Some(size) if size.is_aligned && *bytes_max > 0 => Floor::Unlikely,
+            _ => Floor::Unknown,
+        };
         Reading {
             log: *log,
             from: *from,
             bytes_max: *bytes_max,
-            floor: if *from > Offset::ZERO { Floor::Unknown } else { Floor::Read },
+            floor,
             is_eager: size.is_none(),
             below: Assembly::default(),
             rows: Assembly::default(),
@@ -85,8 +107,8 @@ impl Reading {
             first_base: None,
             next_base: *from,
             at_end: false,
-            page: page as u32,
-            offsets_per_row: size.map_or(1, |size| size.offsets),
+            page: size.map_or(PAGE_ROWS_FIRST, |size| size.page(*bytes_max)),
+            size: size.copied(),
             requests: Requests::default(),
         }
     }
@@ -102,9 +124,9 @@ impl Reading {
 
     /// Makes the next requests in a transaction.
     pub fn ask(&mut self, transaction: &IdbTransaction) -> Result<(), JsValue> {
+        // Those of a transaction that the browser has aborted have no results.
+        self.requests = Requests::default();
         let chunks = transaction.object_store(store_of(self.log))?;
-        let js =
-            |range: Result<rexie::KeyRange, IoError>| range.map(JsValue::from).map_err(|error| text(&error));
         match self.floor {
             Floor::Unknown => {
                 let up_to = js(span(self.log, Offset::ZERO, self.from.plus(1)))?;
@@ -118,26 +140,41 @@ impl Reading {
                 let range = js(span(self.log, base, self.from))?;
                 self.requests.below = Some(Listing::of(&chunks, &range, 0)?);
             }
-            Floor::Read => {}
+            Floor::Unlikely | Floor::Read => {}
         }
         if !self.at_end && !self.has_enough() {
-            // Rows of one record may be followed by rows of a thousand, and a page of those would be hundreds of MB. So only the
-            // keys are asked for without an end; they show where to go on.
-            let offsets = self.offsets_per_row.saturating_mul(SPAN_FACTOR * i64::from(self.page));
-            let until =
-                (self.page > PAGE_ROWS_FEW).then_some(Offset(self.next_base.0.saturating_add(offsets)));
-            let range = |until| js(page(self.log, self.from, self.last.as_ref(), until));
-            self.requests.rows = Some(match until {
-                None => Listing::of(&chunks, &range(None)?, self.page)?,
-                Some(_) => Listing::with_more_keys(&chunks, &range(None)?, &range(until)?, self.page)?,
-            });
+            self.ask_for_page(&chunks)?;
         }
+        Ok(())
+    }
+
+    fn ask_for_page(&mut self, chunks: &IdbObjectStore) -> Result<(), JsValue> {
+        let (mut from, mut last) = (self.from, self.last.as_ref());
+        let mut ask = |until: Option<Offset>, count: u32| {
+            let range = js(page(self.log, from, last.take(), until))?;
+            from = until.unwrap_or(from);
+            Listing::of(chunks, &range, count).map(|part| self.requests.rows.push((part, count)))
+        };
+        let Some(size) = self.size.filter(|_| self.page > PAGE_ROWS_FEW) else { return ask(None, self.page) };
+        // Rows of one record may be followed by rows of a thousand, and a page of those would be hundreds of MB. So its range
+        // has an end, and the next key after that shows where to go on.
+        let after = |rows: i64| Offset(self.next_base.0.saturating_add(size.offsets.saturating_mul(rows)));
+        let until = after(SPAN_FACTOR * i64::from(self.page));
+        if until >= OFFSET_MAX {
+            return ask(None, PAGE_ROWS_FEW);
+        }
+        let each = size.page(PART_BYTES).min(self.page);
+        for part in 1..self.page.div_ceil(each) {
+            ask(Some(after((part * each).into())), SPAN_FACTOR as u32 * each)?;
+        }
+        ask(Some(until), each)?;
+        self.requests.beyond = Some(chunks.get_key(&js(page(self.log, until, None, None))?)?);
         Ok(())
     }
 
     /// Takes the results of the transaction.
     pub fn take(&mut self) -> Result<(), IoError> {
-        let Requests { floor, below, rows } = std::mem::take(&mut self.requests);
+        let Requests { floor, below, rows, beyond } = std::mem::take(&mut self.requests);
         if let Some(request) = floor {
             let cursor = request.result().map_err(|error| thrown(&error))?;
             let row: &Record = cursor.unchecked_ref();
@@ -156,9 +193,23 @@ impl Reading {
                 self.below.add(&key, &value);
             }
         }
-        if let Some(requests) = rows {
-            let (keys, values) = requests.lists()?;
-            self.at_end = keys.length() < self.page;
+        if !rows.is_empty() {
+            let (mut keys, mut values) = (Array::new(), Array::new());
+            for (part, count) in rows {
+                let (its_keys, its_values) = part.lists()?;
+                (keys, values) = (keys.concat(&its_keys), values.concat(&its_values));
+                self.at_end = its_keys.length() < count;
+                // A full part may lack rows before the next one.
+                if !self.at_end {
+                    break;
+                }
+            }
+            if let Some(request) = beyond.filter(|_| self.at_end) {
+                let key = request.result().map_err(|error| thrown(&error))?;
+                if !key.is_undefined() {
+                    keys.push(&key);
+                }
+            }
             for (at, key) in (0..).zip(keys.iter()) {
                 self.next_base = log_key(&key).map_or(self.next_base, |(_, base)| base);
                 // What is not needed is not copied, since a wasm memory never shrinks.
@@ -173,9 +224,11 @@ impl Reading {
                 self.last = Some(key);
             }
             if let Some((_, size)) = self.row_size() {
-                let missing = self.bytes_max.saturating_sub(self.bytes);
-                self.page = missing.div_ceil(size.bytes).clamp(1, PAGE_ROWS_MAX) as u32;
-                self.offsets_per_row = size.offsets;
+                self.page = size.page(self.bytes_max.saturating_sub(self.bytes));
+                self.size = Some(size);
+            }
+            if self.floor == Floor::Unlikely {
+                self.floor = if self.first_base == Some(self.from) { Floor::Read } else { Floor::Unknown };
             }
         }
         Ok(())
@@ -190,7 +243,9 @@ impl Reading {
     pub fn row_size(&self) -> Option<(LogId, RowSize)> {
         let bytes = self.bytes.checked_div(self.row_count)?.max(1);
         let offsets = self.first_base.map_or(0, |first| self.next_base.0 - first.0) / self.row_count as i64;
-        Some((self.log, RowSize { bytes, offsets: offsets.max(0) + 1 }))
+        let (pieces, is_aligned) =
+            (self.row_count / self.rows.len().max(1), self.first_base == Some(self.from));
+        Some((self.log, RowSize { bytes, offsets: offsets.max(0) + 1, pieces, is_aligned }))
     }
 
     /// The chunks read.
@@ -199,6 +254,10 @@ impl Reading {
         chunks.extend(self.rows.finish());
         chunks
     }
+}
+
+fn js(range: Result<rexie::KeyRange, IoError>) -> Result<JsValue, JsValue> {
+    range.map(JsValue::from).map_err(|error| text(&error))
 }
 
 pub fn text(error: &IoError) -> JsValue {

@@ -31,7 +31,7 @@ use web_sys::{Event, IdbObjectStore, IdbRequest, IdbTransaction};
 
 use tabmq_log::io::IoError;
 
-use super::connection::{Connection, Mode, thrown};
+use super::connection::{Connection, Mode, store_in, thrown};
 use super::migrations::META;
 
 /// Old rows of the current life are deleted each time this many turns have been taken.
@@ -51,6 +51,7 @@ pub struct Turns {
     lost: Cell<bool>,
     /// True if transactions may call `commit` at once.
     prompt: bool,
+    on_answer: Closure<dyn FnMut(Event)>,
 }
 
 /// The key of a row.
@@ -68,7 +69,15 @@ impl Turns {
         let life = change(connection, turn_keys, answer).await?;
         let prompt = aborts_when_told_at_once(connection, Turn { epoch, life, turn: 0.0 }).await;
         let (unsure, lost) = (Cell::new(false), Cell::new(false));
-        Ok(Turns { epoch, life, next: Cell::new(1.0), unsure, lost, prompt })
+        Ok(Turns {
+            epoch,
+            life,
+            next: Cell::new(1.0),
+            unsure,
+            lost,
+            prompt,
+            on_answer: Closure::new(answered),
+        })
     }
 
     /// The mode of a transaction that takes a turn.
@@ -92,13 +101,13 @@ impl Turns {
 
     /// Takes the next turn, as part of a transaction.
     pub fn take(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
-        let store = transaction.object_store(META)?;
+        let store = store_in(transaction, META)?;
         let turn = self.at(self.next.get());
         let added = store.add_with_key(&JsValue::NULL, &turn.key())?;
-        let (own, commits) = (transaction.clone(), !self.prompt);
-        let on_answer = Closure::once_into_js(move |event: Event| answered(&own, &event, commits));
-        added.set_onsuccess(Some(on_answer.unchecked_ref()));
-        added.set_onerror(Some(on_answer.unchecked_ref()));
+        if !self.prompt {
+            added.set_onsuccess(Some(self.on_answer.as_ref().unchecked_ref()));
+        }
+        added.set_onerror(Some(self.on_answer.as_ref().unchecked_ref()));
         if turn.turn % TIDY_EVERY == 0.0 {
             // Not from turn 0 on: LevelDB would walk over all the rows that it has deleted.
             store.delete(&between(self.at(turn.turn - TIDY_EVERY), turn)?)?;
@@ -146,19 +155,19 @@ impl Turns {
 
 impl Turn {
     fn key(self) -> JsValue {
-        [self.epoch, self.life, self.turn].into_iter().map(JsValue::from_f64).collect::<Array>().into()
+        Array::of3(&self.epoch.into(), &self.life.into(), &self.turn.into()).into()
     }
 }
 
 /// Commits the transaction if its turn was taken, else aborts it. This happens here and not earlier, because Firefox
 /// completes a transaction after `commit` even if a request fails. `prevent_default` keeps the error from ending the
-/// worker in Firefox. `commits`: false if `commit` was called at once; a second call would throw, which is slow.
+/// worker in Firefox.
 #[expect(deprecated, reason = "`commit` is by web-sys, and by no browser")]
-fn answered(transaction: &IdbTransaction, event: &Event, commits: bool) {
+fn answered(event: Event) {
+    let request = event.target().map(JsCast::unchecked_into::<IdbRequest>);
+    let Some(transaction) = request.and_then(|request| request.transaction()) else { return };
     if event.type_() == "success" {
-        if commits {
-            let _ = transaction.commit();
-        }
+        let _ = transaction.commit();
     } else {
         event.prevent_default();
         // Fails if the browser has already aborted the transaction.
