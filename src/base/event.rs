@@ -423,7 +423,18 @@ pub struct HeldRecords {
 /// Identifies the state that a frequent event reports: partition, type of the event, topic, and client, group or
 /// transaction.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StateKey(PartitionIndex, &'static str, Option<TopicName>, String);
+pub struct StateKey(PartitionIndex, StateKind, Option<TopicName>, String);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum StateKind {
+    Progress,
+    Segments,
+    Compacting,
+    Fetched,
+    Committed,
+    Shared,
+    Transaction,
+}
 
 impl ClusterEvent {
     /// The reason of an event for which its broker has a code.
@@ -446,20 +457,24 @@ impl ClusterEvent {
     /// are frequent.
     pub fn state_key(&self) -> Option<StateKey> {
         let (kind, topic, partition, client) = match self {
-            ClusterEvent::PartitionProgress { topic, partition, .. } => ("progress", topic, partition, ""),
-            ClusterEvent::LogSegments { topic, partition, .. } => ("segments", topic, partition, ""),
-            ClusterEvent::LogCompacting { topic, partition, .. } => ("compacting", topic, partition, ""),
+            ClusterEvent::PartitionProgress { topic, partition, .. } => {
+                (StateKind::Progress, topic, partition, "")
+            }
+            ClusterEvent::LogSegments { topic, partition, .. } => (StateKind::Segments, topic, partition, ""),
+            ClusterEvent::LogCompacting { topic, partition, .. } => {
+                (StateKind::Compacting, topic, partition, "")
+            }
             ClusterEvent::ConsumerFetched { client_id, topic, partition, .. } => {
-                ("fetched", topic, partition, client_id.as_str())
+                (StateKind::Fetched, topic, partition, client_id.as_str())
             }
             ClusterEvent::OffsetsCommitted { group, topic, partition, .. } => {
-                ("committed", topic, partition, group.as_str())
+                (StateKind::Committed, topic, partition, group.as_str())
             }
             ClusterEvent::SharedRecords { group, topic, partition, .. } => {
-                ("shared", topic, partition, group.as_str())
+                (StateKind::Shared, topic, partition, group.as_str())
             }
             ClusterEvent::TransactionState { id, .. } => {
-                return Some(StateKey(PartitionIndex(0), "transaction", None, id.clone()));
+                return Some(StateKey(PartitionIndex(0), StateKind::Transaction, None, id.clone()));
             }
             _ => return None,
         };

@@ -197,7 +197,11 @@ impl Tail {
         if from < self.start {
             return None;
         }
-        let first_chunk = self.chunks.partition_point(|chunk| chunk.next <= from);
+        let first_chunk = match self.chunks.back() {
+            // Most reads are of the newest chunk.
+            Some(last) if last.base <= from => self.chunks.len() - 1,
+            _ => self.chunks.partition_point(|chunk| chunk.next <= from),
+        };
         let mut picked: Vec<&Bytes> = Vec::new();
         let mut size = 0;
         let batches = self.chunks.range(first_chunk..).flat_map(|chunk| &chunk.batches);

@@ -270,6 +270,8 @@ impl Codec {
 
     fn put(&mut self, bytes: &[u8]) {
         if let Io::Write(output) = &mut self.io {
+            // With room for the fields that follow records, which would make the buffer move them all.
+            output.reserve(bytes.len() + bytes.len() / 64);
             output.extend_from_slice(bytes);
         }
     }

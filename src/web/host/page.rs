@@ -11,13 +11,15 @@ use tabmq_base::event::{ClusterEvent, StateKey};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant};
 
+use crate::names::name;
+
 /// A page of wasm memory.
 const PAGE_BYTES: f64 = 65536.0;
 
 /// After a message with more events than this, frequent ones wait: 2 ms for each further one, up to `PAUSE_MS_MAX`. With a
 /// thousand busy partitions they would take more time than the records.
 const EVENTS_AT_ONCE: usize = 32;
-const PAUSE_MS_MAX: usize = 500;
+const PAUSE_MS_MAX: usize = 1000;
 
 thread_local! {
     /// The function that reports a panic to the page. It is here because a panic hook can't hold a JavaScript function.
@@ -73,9 +75,9 @@ impl Page {
         for (at, event, coded) in events {
             // Cannot fail: an event has only numbers, strings and lists.
             if let Ok(value) = serde_wasm_bindgen::to_value(&event) {
-                let _ = Reflect::set(&value, &"at".into(), &JsValue::from_f64(at.0 as f64));
+                let _ = Reflect::set(&value, &name("at"), &JsValue::from_f64(at.0 as f64));
                 if event.state_key().is_some() {
-                    let _ = Reflect::set(&value, &"frequent".into(), &JsValue::TRUE);
+                    let _ = Reflect::set(&value, &name("frequent"), &JsValue::TRUE);
                 }
                 if let Some(coded) = coded {
                     let _ = Reflect::set(&value, &"coded".into(), &crate::client::coded_object(&coded));

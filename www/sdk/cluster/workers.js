@@ -185,7 +185,7 @@ export class Workers {
             break
           case 'events':
             this.#memory.set(id, data.memoryBytes)
-            for (const event of data.events) this.#feed.emit({ ...event, broker: id })
+            for (const event of data.events) this.#feed.emit(Object.assign(event, { broker: id }))
             break
         }
       }
