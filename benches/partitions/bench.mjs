@@ -29,7 +29,12 @@ export async function measure() {
       own.map(({ rate, bareRate }) => rate / bareRate),
       ratio,
     )
-    bareRows.push([name, ...compared('bareRate'), ofBare, whole(median(column(own, 'bareReopened')))])
+    const limits = own.map(({ bareRate }, round) => {
+      const one = results[0][round]
+      return 1 / (1 + one.rate * (1 / bareRate - 1 / one.bareRate))
+    })
+    const limit = at === 0 ? '' : spread(limits, ratio)
+    bareRows.push([name, ...compared('bareRate'), ofBare, limit, whole(median(column(own, 'bareReopened')))])
     return [
       name,
       whole(median(column(own, 'created'))),
@@ -42,7 +47,7 @@ export async function measure() {
   await report('partitions', ['partitions', 'created, ms', ...ofOne], rows)
   await report(
     'partitions-bare',
-    ['partitions', 'records/s', 'of one partition', "tabmq's rate, of that", 'reopened, ms'],
+    ['partitions', 'records/s', 'of one partition', "tabmq's rate, of that", "tabmq's limit", 'reopened, ms'],
     bareRows,
   )
 }

@@ -5,6 +5,8 @@ import { median, timed } from '../harness/figures.js'
 
 const topic = 'orders'
 const [SEND_RECORDS, RECORD_BYTES] = [1000, 100]
+/** A stored batch's header, its seal, and its place in a bundle. */
+const BATCH_BYTES = 61 + 12 + 12
 const OPTIONS = { ...REPLICATED, config: { ...REPLICATED.config, ...NO_JOIN_DELAY } }
 
 /** @type {import('/sdk/index.js').Cluster} */
@@ -54,7 +56,8 @@ export async function throughput(sends) {
 
 /** The same for the bare log, with the bytes of those records and batches. @param {number} partitions @param {number} sends */
 export async function bareThroughput(partitions, sends) {
-  const bytes = SEND_RECORDS * (RECORD_BYTES + 15) + 61 * partitions * (1 - (1 - 1 / partitions) ** SEND_RECORDS)
+  const batches = partitions * (1 - (1 - 1 / partitions) ** SEND_RECORDS)
+  const bytes = SEND_RECORDS * (RECORD_BYTES + 15) + BATCH_BYTES * batches
   const log = startBareLog('bare', 3, partitions)
   await log.send(bytes)
   const ms = await timed(async () => {
