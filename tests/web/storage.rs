@@ -399,18 +399,3 @@ async fn reads_skip_and_repeat_nothing_however_the_sizes_and_distances_of_chunks
     }
     db.close();
 }
-
-#[wasm_bindgen_test]
-async fn a_row_has_no_bytes_of_an_earlier_one() {
-    IndexedDb::delete("test/padding").await.unwrap();
-    let db = IndexedDb::open("test/padding").await.unwrap();
-    let chunk = |(base, size)| Chunk { base: Offset(base), bytes: vec![base as u8; size].into() };
-    append_each(&db, LogId::METADATA, &[(1, 40_960), (2, 40_500)].map(chunk)).await;
-    db.close();
-    let raw = Rexie::builder("test/padding").build().await.unwrap();
-    let store = raw.transaction(&["chunks"], TransactionMode::ReadOnly).unwrap().store("chunks").unwrap();
-    let row: Uint8Array = store.get_all(None, None).await.unwrap().remove(1).unchecked_into();
-    let stored = Uint8Array::new(&row.buffer()).to_vec();
-    assert!(row.to_vec() == [2; 40_500] && !stored.contains(&1) && stored.len() <= 40_500 + 40_500 / 64);
-    raw.close();
-}

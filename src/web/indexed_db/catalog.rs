@@ -1,5 +1,6 @@
 //! A cluster's catalog: a small database that lists the cluster's brokers.
 
+use bytes::Bytes;
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 use web_sys::IdbObjectStore;
@@ -10,6 +11,7 @@ use tabmq_storage::journal::ENTRIES;
 
 use super::IndexedDb;
 use super::connection::thrown;
+use super::rows::value_of;
 use super::turns::change;
 
 const KEY: &str = "cluster";
@@ -32,7 +34,7 @@ pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(),
         if last.as_f64().is_some_and(|last| last > epoch) {
             return Err(IoError::Other("another tab has taken the cluster over".to_owned()));
         }
-        let value = js_sys::Uint8Array::from(text.as_bytes());
+        let value = value_of(&Bytes::copy_from_slice(text.as_bytes()));
         store.put_with_key(&value, &KEY.into()).map(drop).map_err(|error| thrown(&error))
     };
     let written = change(db.connection(), |store| store.get(&OWNER.into()), write).await;

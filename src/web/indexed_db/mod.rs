@@ -23,7 +23,6 @@ mod reclaiming;
 mod reserve;
 mod rows;
 mod turns;
-mod values;
 mod webkit;
 
 use std::cell::{Cell, RefCell};

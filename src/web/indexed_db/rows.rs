@@ -8,24 +8,23 @@
 //! IndexedDB on LevelDB stores a value above 64 KiB in its own file, which takes 5 to 10 ms. Up to about 200 KiB, two
 //! or three smaller rows are written and read twice as fast; beyond that, reading from the file is faster.
 
-use bytes::BytesMut;
-use js_sys::Array;
+use bytes::{Bytes, BytesMut};
+use js_sys::{Array, Uint8Array};
 use rexie::KeyRange;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::IdbObjectStore;
 
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
 use tabmq_storage::journal::ENTRIES;
 
 use super::connection::io_error;
+use super::garbage;
 use super::migrations::{CHUNKS, JOURNAL};
-use super::values::{bytes_of, value_of};
 
 /// Maximum size of a piece.
 const PIECE_BYTES_MAX: usize = 60 * 1024;
 /// Chunks are split if their size is at least this
-const PIECES_FROM: usize = 63 * 1024;
+const PIECES_FROM: usize = 64 * 1024;
 /// and below this.
 const PIECES_BELOW: usize = 192 * 1024;
 /// The largest offset: a JavaScript number is exact up to here.
@@ -72,19 +71,37 @@ fn keys(from: &JsValue, without_from: bool, to: &JsValue, without_to: bool) -> R
     KeyRange::bound(from, to, Some(without_from), Some(without_to)).map_err(io_error)
 }
 
-/// Puts the rows of a chunk.
-pub fn put_chunk(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(), JsValue> {
-    let (size, key) = (chunk.bytes.len(), key_of(log, chunk.base));
+/// Converts bytes to a value for IndexedDB.
+pub fn value_of(bytes: &Bytes) -> JsValue {
+    // Twice, for the frame in which they came.
+    garbage::count(2 * bytes.len());
+    // Copies the bytes: the structured clone of a view would copy the whole wasm memory.
+    Uint8Array::from(bytes.as_ref()).into()
+}
+
+/// Converts a value from IndexedDB to bytes.
+pub fn bytes_of(value: &JsValue) -> Bytes {
+    let bytes = value.dyn_ref::<Uint8Array>().map(Uint8Array::to_vec).unwrap_or_default();
+    garbage::count(bytes.len());
+    bytes.into()
+}
+
+/// The keys and values of a chunk's rows.
+pub fn rows_of(log: LogId, chunk: &Chunk) -> Vec<(JsValue, JsValue)> {
+    let size = chunk.bytes.len();
     if !(PIECES_FROM..PIECES_BELOW).contains(&size) {
-        return store.put_with_key(&value_of(&chunk.bytes), &key).map(drop);
+        return vec![(key_of(log, chunk.base), value_of(&chunk.bytes))];
     }
-    let (pieces, key) = (size.div_ceil(PIECE_BYTES_MAX), key.unchecked_into::<Array>());
-    for (piece, bytes) in chunk.bytes.chunks(size.div_ceil(pieces)).enumerate() {
-        key.set(2, JsValue::from_f64(piece as f64));
-        key.set(3, JsValue::from_f64(pieces as f64));
-        store.put_with_key(&value_of(bytes), &key)?;
-    }
-    Ok(())
+    let pieces = size.div_ceil(PIECE_BYTES_MAX);
+    let length = size.div_ceil(pieces);
+    let row = |piece: usize| {
+        let key: Array = key_of(log, chunk.base).unchecked_into();
+        key.push(&JsValue::from_f64(piece as f64));
+        key.push(&JsValue::from_f64(pieces as f64));
+        let range = piece * length..size.min((piece + 1) * length);
+        (key.into(), value_of(&chunk.bytes.slice(range)))
+    };
+    (0..pieces).map(row).collect()
 }
 
 /// Assembles chunks from rows, which must come in the order of their keys. If a piece is missing, the chunk ends before it.
@@ -115,12 +132,7 @@ impl Assembly {
         let (piece, pieces) = (piece as usize, pieces as usize);
         if piece == 0 {
             self.close();
-            self.open = Some(Open {
-                base,
-                found: 0,
-                pieces,
-                bytes: BytesMut::with_capacity(pieces.saturating_mul(bytes.len()).min(PIECES_BELOW)),
-            });
+            self.open = Some(Open { base, found: 0, pieces, bytes: BytesMut::new() });
         }
         if let Some(open) = self.open.as_mut().filter(|open| open.base == base && open.found == piece) {
             open.bytes.extend_from_slice(&bytes);
