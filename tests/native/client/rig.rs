@@ -150,8 +150,7 @@ impl Rig {
         self.bench.settled(TOPIC, partitions as usize, 3);
         (0..partitions)
             .map(|partition| {
-                let leader = self.bench.leader(TOPIC, partition);
-                let values = self.bench.fetch(leader, TOPIC, partition);
+                let values = self.bench.fetch_from_leader(TOPIC, partition);
                 values.into_iter().map(|value| String::from_utf8(value).unwrap()).collect()
             })
             .collect()

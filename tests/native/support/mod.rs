@@ -179,15 +179,23 @@ impl Bench {
 
     /// The values of all records in a partition.
     pub fn fetch(&mut self, broker: BrokerId, topic: &str, partition: i32) -> Vec<Vec<u8>> {
-        let data = self.fetch_as(broker, topic, partition, 0);
-        let bytes: Bytes = data.records.unwrap_or_default();
-        let found = batch::batches(&bytes).map(Result::unwrap).filter(|(header, _)| !header.is_control());
-        found.flat_map(|(_, range)| values(&bytes.slice(range))).collect()
+        all_values(self.fetch_as(broker, topic, partition, 0))
+    }
+
+    /// The same from the partition's leader, also if its preferred leader takes over just now.
+    pub fn fetch_from_leader(&mut self, topic: &str, partition: i32) -> Vec<Vec<u8>> {
+        let mut data = self.fetch_as(self.leader(topic, partition), topic, partition, 0);
+        if data.error_code == tabmq::protocol::ErrorCode::NotLeaderOrFollower.code() {
+            self.world.run_for(Duration::from_secs(1));
+            data = self.fetch_as(self.leader(topic, partition), topic, partition, 0);
+        }
+        all_values(data)
     }
 
     /// The values that a consumer with `read_committed` reads from a partition.
     pub fn fetch_committed(&mut self, broker: BrokerId, topic: &str, partition: i32) -> Vec<Vec<u8>> {
         let data = self.fetch_as(broker, topic, partition, 1);
+        assert_eq!(data.error_code, 0);
         let bytes: Bytes = data.records.unwrap_or_default();
         let mut aborted = data.aborted_transactions.expect("read_committed gets a list");
         aborted.sort_by_key(|one| one.first_offset);
@@ -228,10 +236,15 @@ impl Bench {
             .with_isolation_level(isolation_level)
             .with_topics(vec![topic]);
         let Response::Fetch(mut response) = self.ask(broker, 11, request.into()) else { panic!() };
-        let answer = response.responses.remove(0).partitions.remove(0);
-        assert_eq!(answer.error_code, 0);
-        answer
+        response.responses.remove(0).partitions.remove(0)
     }
+}
+
+fn all_values(data: fetch_response::PartitionData) -> Vec<Vec<u8>> {
+    assert_eq!(data.error_code, 0);
+    let bytes: Bytes = data.records.unwrap_or_default();
+    let found = batch::batches(&bytes).map(Result::unwrap).filter(|(header, _)| !header.is_control());
+    found.flat_map(|(_, range)| values(&bytes.slice(range))).collect()
 }
 
 fn values(batch: &Bytes) -> Vec<Vec<u8>> {
