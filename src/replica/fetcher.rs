@@ -6,7 +6,8 @@
 //!
 //! A request is sent when none is under way. A second one is sent when a partition has become ready, or has a new fetch
 //! offset, since the first. The leader then answers the first one at once. So a new partition, or one whose records
-//! have just become durable, never waits for the end of a long poll, and a partition with slow storage delays no other.
+//! have just become durable, never waits for the end of a long poll. A request that would only remove settling partitions
+//! waits for their writes instead, but only for `SETTLING_WAIT`: a partition with slow storage holds up others no longer.
 //!
 //! | state of a partition | ends when |
 //! |---|---|
@@ -17,7 +18,7 @@
 //! Everything that may change a partition's state marks it (`look_at`). A turn looks only at marked partitions.
 
 use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::time::{Duration, Instant, Timers};
+use tabmq_base::time::{Duration, Instant, Timers, earliest};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, TopicId};
 use tabmq_effects::{Asker, Lane, RequestId, Turn};
 use tabmq_protocol::ErrorCode;
@@ -31,6 +32,8 @@ const IN_FLIGHT_MAX: usize = 2;
 const BACKOFF_MIN: Duration = Duration::from_millis(5);
 /// The longest pause (Kafka's `replica.fetch.backoff.ms`).
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// See the file's head. The records that such a request might bring could not be written before these writes end.
+const SETTLING_WAIT: Duration = Duration::from_millis(12);
 
 /// The configs that a follower's fetches use.
 #[derive(Debug, Clone, Copy)]
@@ -111,6 +114,8 @@ pub(super) struct Fetcher {
     in_flight: SortedMap<RequestId, InFlight>,
     /// The pause after the leader could not be reached.
     backoff: Backoff,
+    /// Until then the next request waits for news, because a partition of the session is settling.
+    waits_until: Option<Instant>,
 }
 
 impl Fetcher {
@@ -124,6 +129,7 @@ impl Fetcher {
             sessions: 0,
             in_flight: SortedMap::new(),
             backoff: Backoff::default(),
+            waits_until: None,
         }
     }
 
@@ -181,12 +187,19 @@ impl Fetcher {
             let pauses = self.partitions.get(&log).is_none_or(|backoff| backoff.holds(now));
             match position(log).filter(|_| !pauses) {
                 Some(position) => self.session.set(log, position),
-                None => self.session.remove(&log),
+                None => {
+                    if !pauses && self.waits_until.is_none() && self.session.sent(&log).is_some() {
+                        self.waits_until = Some(now + SETTLING_WAIT);
+                    }
+                    self.session.remove(&log);
+                }
             }
         }
-        if self.session.is_empty() || !(self.in_flight.is_empty() || self.session.has_news()) {
+        let is_wanted = self.in_flight.is_empty() && self.waits_until.is_none_or(|until| until <= now);
+        if self.session.is_empty() || !(is_wanted || self.session.has_news()) {
             return None;
         }
+        self.waits_until = None;
         let opens = self.session.opens();
         if opens {
             self.sessions += 1;
@@ -265,7 +278,7 @@ impl Fetcher {
         }
     }
 
-    /// When the next pause ends.
+    /// When the next pause or wait ends.
     pub(super) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         if self.in_flight.len() >= IN_FLIGHT_MAX || !self.session.may_request() {
             return None;
@@ -273,7 +286,7 @@ impl Fetcher {
         if self.backoff.holds(now) {
             return self.backoff.until;
         }
-        self.pauses.next()
+        earliest(self.pauses.next(), self.waits_until.filter(|until| *until > now))
     }
 
     /// The partitions fetched from this leader.
@@ -422,6 +435,30 @@ mod tests {
         fetcher.look_at(log(0));
         send(&mut fetcher, 0, |_| at(5), &mut fx).unwrap();
         assert_eq!(said(&fx), (3, 500, vec![0], vec![]));
+    }
+
+    #[test]
+    fn a_request_that_would_only_remove_a_settling_partition_waits_for_its_write_but_not_for_long() {
+        let settling = |id: LogId| at(0).filter(|_| id != log(0));
+        for is_slow in [false, true] {
+            let (mut fetcher, mut fx) = opened();
+            fetcher.add(log(1));
+            let brought_records = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
+            fetcher.finished(brought_records).unwrap();
+            fetcher.look_at(log(0));
+            assert!(send(&mut fetcher, 10, settling, &mut fx).is_none());
+            assert_eq!(fetcher.next_deadline(Instant(10)), Some(Instant(22)));
+            fetcher.look_at(log(0));
+            if is_slow {
+                assert!(send(&mut fetcher, 21, settling, &mut fx).is_none());
+                send(&mut fetcher, 22, settling, &mut fx).unwrap();
+                assert_eq!(said(&fx), (2, 500, vec![], vec![0]));
+            } else {
+                send(&mut fetcher, 12, |_| at(5), &mut fx).unwrap();
+                assert_eq!(said(&fx), (2, 500, vec![0], vec![]));
+            }
+            assert_eq!(fetcher.next_deadline(Instant(12)), None);
+        }
     }
 
     #[test]
