@@ -153,8 +153,12 @@ impl Broker {
         for (internal, coordinator) in all {
             if topic.is_none_or(|topic| topic.as_str() == internal.name) {
                 let (topic, replicas) = (internal.name, &mut self.replicas);
-                let mut log = TopicLog { topic, replicas, reads: &mut *reads };
-                act(coordinator, &mut log, &mut Turn { now, fx: &mut self.fx });
+                let mut log = TopicLog { topic, replicas, reads: &mut *reads, has_appended: false };
+                let turn = &mut Turn { now, fx: &mut self.fx };
+                act(coordinator, &mut log, turn);
+                if log.has_appended {
+                    self.replicas.end_appends(turn);
+                }
             }
         }
     }
@@ -165,6 +169,7 @@ struct TopicLog<'a> {
     topic: &'static str,
     replicas: &'a mut ReplicaManager,
     reads: &'a mut Reads,
+    has_appended: bool,
 }
 
 impl TopicLog<'_> {
@@ -205,6 +210,7 @@ impl Log for TopicLog<'_> {
         if let Some(txn) = write.txn {
             self.replicas.check_transaction(&tp, (txn.producer, txn.epoch), txn.verified)?;
         }
-        self.replicas.append_as_leader(turn, &tp, write.batch(), true)
+        self.has_appended = true;
+        self.replicas.append_one_of_several(turn, &tp, &write.batch(), true)
     }
 }

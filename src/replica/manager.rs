@@ -33,6 +33,7 @@ use super::list_offsets::{self, Lookups};
 use super::local::LocalReads;
 use super::markers::Markers;
 use super::pacing::Pacing;
+use super::partition::{Concerns, Partition};
 use super::produce::{self, Produces};
 use super::replicas::{Chore, IoFor, Replicas};
 use super::retention::{self, Deletions};
@@ -432,9 +433,26 @@ impl ReplicaManager {
         records: Bytes,
         acks_all: bool,
     ) -> Result<Offset, ErrorCode> {
-        let end = produce::append_as_leader(&mut self.replicas, turn, tp, &records, acks_all);
+        let end = self.append_one_of_several(turn, tp, &records, acks_all);
         self.finish(turn);
         end
+    }
+
+    /// As `append_as_leader`, but followers get the records only with `end_appends`: all appends until then in one
+    /// response, and so in one write.
+    pub fn append_one_of_several(
+        &mut self,
+        turn: &mut Turn<'_>,
+        tp: &TopicPartition,
+        records: &Bytes,
+        acks_all: bool,
+    ) -> Result<Offset, ErrorCode> {
+        produce::append_as_leader(&mut self.replicas, turn, tp, records, acks_all)
+    }
+
+    /// See `append_one_of_several`.
+    pub fn end_appends(&mut self, turn: &mut Turn<'_>) {
+        self.finish(turn);
     }
 
     /// Reads a partition that this broker leads, for a coordinator. Reads up to the log end, so uncommitted records are
@@ -548,8 +566,16 @@ impl ReplicaManager {
                         self.progress.insert(log, partition.high_watermark);
                     }
                 }
-                self.produces.wake(&self.replicas, turn, log);
-                self.markers.wake(&self.replicas, turn, log);
+                // A suspended broker acknowledges nothing, so its partitions keep their changes until it resumes.
+                let partition = self.replicas.partitions.get_mut(&log).filter(|_| !self.replicas.suspended);
+                match partition.map_or(Concerns::All, Partition::concerns) {
+                    Concerns::Nothing => continue,
+                    Concerns::Readers => {}
+                    Concerns::All => {
+                        self.produces.wake(&self.replicas, turn, log);
+                        self.markers.wake(&self.replicas, turn, log);
+                    }
+                }
                 self.fetches.wake(&self.replicas, turn.now, log);
                 self.deletions.wake(&self.replicas, turn, log);
                 self.touched_logs.push(log);

@@ -48,6 +48,16 @@ pub(super) struct RoleTransition {
     pub(super) follows: Option<BrokerId>,
 }
 
+/// Which waiting requests a change of a replica may concern.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Concerns {
+    /// None: requests wait only for a leader, and they were answered when this replica ceased to be one.
+    Nothing,
+    /// All but those that wait for acknowledgements.
+    Readers,
+    All,
+}
+
 /// A replica on this broker.
 #[derive(Debug, Clone)]
 pub(super) struct Partition {
@@ -69,6 +79,9 @@ pub(super) struct Partition {
     progress_told: Option<(Offset, Offset, Offset, Offset)>,
     /// The result of `led` at the last `led_changed`.
     led_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
+    /// What decides appends, at the last `concerns`: the leader epoch, the high watermark and the durable end. `Some(None)`
+    /// unless this broker led.
+    acks_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed ones.
     segments_told: Option<(Offset, usize, u64)>,
     /// The offset in the last event about damage. Readers may find the same damage many times.
@@ -102,6 +115,7 @@ impl Partition {
             cleaning: Cleaning::default(),
             progress_told: None,
             led_told: None,
+            acks_told: None,
             segments_told: None,
             damage_told: None,
             damaged_at: None,
@@ -229,6 +243,17 @@ impl Partition {
     pub(super) fn led_changed(&mut self) -> bool {
         let led = self.led();
         self.led_told.replace(led) != Some(led)
+    }
+
+    /// Which requests the changes since the last call may concern.
+    pub(super) fn concerns(&mut self) -> Concerns {
+        let acks =
+            self.leading().map(|_| (self.leader_epoch, self.high_watermark, self.log.durable_end_offset()));
+        match self.acks_told.replace(acks) == Some(acks) {
+            true if acks.is_none() => Concerns::Nothing,
+            true => Concerns::Readers,
+            false => Concerns::All,
+        }
     }
 
     /// The event with the replica's offsets, if they have changed since the last call.
@@ -478,6 +503,7 @@ impl Partition {
     /// The log has become shorter by a truncation or a failed write.
     pub(super) fn log_cut(&mut self) {
         let end = self.log.log_end_offset();
+        self.acks_told = None;
         self.high_watermark = self.high_watermark.min(end).max(self.log.log_start_offset());
         if let Role::Leader(leader) = &mut self.role {
             leader.cut_back(end);

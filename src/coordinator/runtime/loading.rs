@@ -90,7 +90,7 @@ pub trait Coordinator {
     /// Runs the timers that are due. `retry_reads` repeats reads.
     fn tick(&mut self, turn: &mut Turn<'_>);
 
-    /// When `tick` or `retry_reads` has something to do.
+    /// When `tick`, `retry_reads` or `append_writes` has something to do.
     fn next_deadline(&self) -> Option<Instant>;
 
     /// This broker was frozen for `late`: all timers get that much more time.
@@ -190,7 +190,8 @@ impl<S: Shard> Coordinator for Runtime<S> {
     }
 
     fn append_writes(&mut self, turn: &mut Turn<'_>, log: &mut dyn Log) {
-        loop {
+        self.lingers.take_if(|(until, last)| *until <= turn.now || *last != self.last_write);
+        while self.lingers.is_none() {
             let writes = self.take_writes();
             if writes.is_empty() {
                 return;
@@ -213,7 +214,7 @@ impl<S: Shard> Coordinator for Runtime<S> {
 
     fn next_deadline(&self) -> Option<Instant> {
         let retry = self.loads.values().filter_map(|load| load.retry_at).min();
-        earliest(self.timers.next(), retry)
+        earliest(earliest(self.timers.next(), retry), self.lingers.map(|(until, _)| until))
     }
 
     fn time_jumped(&mut self, late: Duration) {

@@ -268,6 +268,8 @@ pub struct Runtime<S: Shard> {
     /// Writes that are not appended yet.
     outbox: VecDeque<PendingWrite>,
     last_write: u64,
+    /// Until this time nothing is appended, while this is the number of the last write: see `linger`.
+    lingers: Option<(Instant, u64)>,
     suspended: bool,
 }
 
@@ -281,6 +283,7 @@ impl<S: Shard> Runtime<S> {
             timers: Timers::default(),
             outbox: VecDeque::new(),
             last_write: 0,
+            lingers: None,
             suspended: false,
         }
     }
@@ -362,6 +365,12 @@ impl<S: Shard> Runtime<S> {
                 act(known.shard_mut(), turn);
             }
         });
+    }
+
+    /// If the last write is the only one that is not appended yet, it waits for the next one, until `until` at the latest.
+    /// Followers then replicate both at once, and the next one need not wait for its turn.
+    pub(crate) fn linger(&mut self, until: Instant) {
+        self.lingers = (self.outbox.len() == 1).then_some((until, self.last_write));
     }
 
     /// The shard of a partition. Its state includes the writes in flight.

@@ -39,6 +39,8 @@ pub use state::{Status, Transaction};
 
 /// The time before a failed attempt is repeated.
 const RETRY: Duration = Duration::from_millis(100);
+/// How long the record that completes a transaction waits for that of the next one. No client waits for it.
+const COMPLETE_LINGER: Duration = Duration::from_millis(10);
 
 /// The coordinator of the transactional ids whose partition this broker leads.
 pub type TransactionCoordinator = runtime::Runtime<Shard>;
@@ -164,6 +166,7 @@ impl TransactionCoordinator {
         producer: (ProducerId, ProducerEpoch),
     ) {
         self.on_shard(turn, coordinator, |shard, turn| shard.markers_written(turn, id, producer));
+        self.linger(turn.now + COMPLETE_LINGER);
     }
 
     /// True while the markers of this id's transaction are being written.

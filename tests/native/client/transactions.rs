@@ -86,6 +86,32 @@ pub fn check(rig: &mut Rig, outcomes: &BTreeMap<String, Outcome>, seed: u64) {
 }
 
 #[test]
+fn a_follower_writes_four_times_for_each_transaction_that_follows_another() {
+    // The next transaction begins before the last one's marker is written, or after that.
+    for pause in [0, 8] {
+        let mut rig = Rig::with_topic(1, 1);
+        let producer = rig.producer(options("busy"));
+        let none = Latencies { network_max: ms(0), storage_max: ms(0) };
+        rig.bench.world.set_latencies(ms(2), none);
+        let mut writes_after = |count: u64| {
+            for _ in 0..count {
+                for call in
+                    [ProducerCall::Begin, send(vec![record("k", "v")]), ProducerCall::End { commit: true }]
+                {
+                    rig.answer(&producer, call, ms(30_000)).unwrap();
+                }
+                rig.run_for(ms(pause));
+            }
+            [1, 2, 3].map(|id| rig.bench.world.storage(BrokerId(id)).unwrap().writes())
+        };
+        let (before, after) = (writes_after(2), writes_after(20));
+        let least = (0..3).map(|at| (after[at] - before[at]) / 20).min();
+        // Its beginning with the end of the last one, its records, its decision, its marker.
+        assert_eq!(least, Some(4), "after a pause of {pause} ms");
+    }
+}
+
+#[test]
 fn transactions_stay_whole_through_crashes_and_cut_links() {
     for seed in 0..30 {
         let mut rng = Rng::new(seed);
