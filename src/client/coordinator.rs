@@ -7,13 +7,13 @@ use tabmq_protocol::messages::{self, FindCoordinatorRequest};
 use tabmq_protocol::{ApiKey, Request, Response, StrBytes};
 
 use super::NetError;
-use super::net::{Backoff, Lane, Net, Pace, Tag, TransactionProtocol};
+use super::net::{Backoff, Lane, Net, Pace, RETRY, Tag, TransactionProtocol};
 
 /// Up to this version FindCoordinator names a single key.
 const FIND_VERSION_MAX: i16 = 3;
-/// The pause before a request for a coordinator is repeated. The first one creates the coordinators' topic, which takes a
-/// moment.
-const TOPIC_MADE: Duration = Duration::from_millis(5);
+/// The first request for a coordinator may create the coordinators' topic, which takes a moment. So a client's first pauses
+/// are short: the first has this length, and each one adds half, up to `RETRY`.
+const TOPIC_MADE: Duration = Duration::from_millis(4);
 
 /// What has a coordinator, with FindCoordinator's `key_type`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,6 +35,8 @@ pub struct Coordinator {
     find_at: Option<Instant>,
     /// It outlasts a successful `find`: until a dead broker is fenced, the others name it.
     backoff: Backoff,
+    /// The next of the short pauses. `None` after the last one, and once a coordinator was found.
+    short_pause: Option<Duration>,
     salt: u64,
 }
 
@@ -71,8 +73,18 @@ impl Coordinator {
     /// The coordinator of this group or transactional id, not known yet.
     pub fn new(key_type: KeyType, key: String, request_timeout: Duration) -> Self {
         let key = StrBytes::from_string(key);
-        let backoff = Backoff::default();
-        Self { key_type, key, request_timeout, broker: None, finding: None, find_at: None, backoff, salt: 0 }
+        let (backoff, short_pause) = (Backoff::default(), Some(TOPIC_MADE));
+        Self {
+            key_type,
+            key,
+            request_timeout,
+            broker: None,
+            finding: None,
+            find_at: None,
+            backoff,
+            short_pause,
+            salt: 0,
+        }
     }
 
     /// The group's id.
@@ -111,6 +123,10 @@ impl Coordinator {
             Ok(Response::FindCoordinator(body)) if body.error_code == 0 => {
                 self.found(net, BrokerId(body.node_id.0), &body.host, body.port as u16);
             }
+            Ok(_) if self.short_pause.is_some() => {
+                self.find_at = self.short_pause.map(|pause| now + pause);
+                self.short_pause = self.short_pause.map(|pause| pause * 3 / 2).filter(|pause| *pause < RETRY);
+            }
             _ => self.find_at = Some(self.backoff.failed(now, Pace::LOOKUP, self.salt).max(now + TOPIC_MADE)),
         }
     }
@@ -119,7 +135,7 @@ impl Coordinator {
     pub fn found(&mut self, net: &mut Net, id: BrokerId, host: &str, port: u16) {
         net.learn_broker(id, host.to_owned(), port);
         self.broker = Some(id);
-        self.find_at = None;
+        (self.find_at, self.short_pause) = (None, None);
     }
 
     /// Forgets which broker it is, because that one gave no answer, or answered that it is none.

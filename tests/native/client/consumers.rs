@@ -69,6 +69,21 @@ fn two_consumers_divide_the_partitions_and_one_takes_over_when_the_other_leaves(
 }
 
 #[test]
+fn the_first_group_of_a_cluster_waits_little_longer_than_its_coordinators_topic_takes() {
+    let mut rig = Rig::with_topic(1, 1);
+    rig.bench.world.set_latencies(ms(2), tabmq::sim::Latencies { network_max: ms(0), storage_max: ms(0) });
+    let [first, second] = ["first", "second"].map(|group| {
+        let options = consumer_options(group, Assignor::Range);
+        let begun = rig.now();
+        let reader = Reader::start(&mut rig, ConsumerOptions { group_id: Some(group.to_owned()), ..options });
+        let is_assigned = |(_, event): &(_, ConsumerEvent)| matches!(event, ConsumerEvent::Assigned { .. });
+        rig.run_until(ms(10_000), "it joins", |_| reader.consumer.look().events.iter().any(is_assigned));
+        rig.now().since(begun)
+    });
+    assert!(first < second + ms(40), "{first:?} and {second:?}");
+}
+
+#[test]
 fn a_member_removed_by_an_admin_gives_up_its_partitions_at_once() {
     let patient = |name| ConsumerOptions {
         session_timeout: ms(600_000),
