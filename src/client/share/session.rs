@@ -172,7 +172,10 @@ impl Session {
         self.not_before = None;
         let fetches = fetches && !wanted.is_empty();
         // A fetch with a renewal brings no records, and one with another partition would add it to the session.
-        let travels = |(place, ack): (&Place, &i8)| *ack != RENEW && wanted.contains(&place.0);
+        let mut checked = None;
+        let travels = |((partition, _), ack): (&Place, &i8)| {
+            *ack != RENEW && (checked.replace(*partition) == Some(*partition) || wanted.contains(partition))
+        };
         if fetches && self.acks.iter().all(travels) {
             let asks = turn.options.records_max.max(0) as usize;
             let grows = asks > 2 * self.asked && self.acks.len() >= self.asked;
@@ -339,20 +342,17 @@ impl SessionTurn<'_> {
 /// if all have the same.
 fn acknowledgements(acks: &Acks) -> SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> {
     let mut partitions: SortedMap<Partition, Vec<(i64, i64, Vec<i8>)>> = SortedMap::new();
-    for ((partition, offset), ack) in acks {
-        let batches = partitions.entry(*partition).or_default();
-        match batches.last_mut() {
-            Some((_, last, types)) if *last + 1 == *offset => {
-                *last = *offset;
-                types.push(*ack);
-            }
-            _ => batches.push((*offset, *offset, vec![*ack])),
+    let mut acks = acks.iter().peekable();
+    while let Some((&(partition, first), ack)) = acks.next() {
+        let (mut last, mut types) = (first, vec![*ack]);
+        while let Some((_, ack)) = acks.next_if(|(place, _)| **place == (partition, last + 1)) {
+            last += 1;
+            types.push(*ack);
         }
-    }
-    for (_, _, types) in partitions.values_mut().flatten() {
-        if types.iter().all(|ack| Some(ack) == types.first()) {
+        if types.iter().all(|other| other == ack) {
             types.truncate(1);
         }
+        partitions.entry(partition).or_default().push((first, last, types));
     }
     partitions
 }

@@ -65,7 +65,18 @@ impl Unread {
         };
         let batch = decoded.take(self.partition, header, &self.bytes.slice(range.clone()))?;
         self.bytes = self.bytes.slice(range.end..);
-        let (parts, bytes) = (self.parts(&batch.records, batch.header.last_offset().0), batch.bytes);
+        let (first, last, bytes) = (batch.header.base_offset.0, batch.header.last_offset().0, batch.bytes);
+        // Mostly the member has the whole batch, and then its records need no copy.
+        if let Some(range) = self.ranges.front_mut()
+            && (range.first_offset == first && range.last_offset >= last && last < i64::MAX)
+            && batch.records.iter().map(|record| record.offset.0).eq(first..=last)
+        {
+            let delivery_count = range.delivery_count;
+            range.first_offset = last + 1;
+            self.ranges.pop_front_if(|range| range.last_offset == last);
+            return Ok((vec![Part { delivery_count, records: batch.records, gaps: Vec::new() }], bytes));
+        }
+        let parts = self.parts(&batch.records, last);
         let taken = parts.iter().rev().find_map(|part| part.records.last()).map(|record| record.offset);
         if taken < batch.records.last().map(|record| record.offset) {
             decoded.0.push_back(batch);

@@ -22,6 +22,13 @@ test('a slower program reserves what it handles in 50 ms', () => {
   assert.deepEqual(reserved([1000, 1000, 1000], 4), [4, 4, 4])
 })
 
+test('records that were timed together count like single ones', () => {
+  const pace = new Pace()
+  pace.fetched(100)
+  for (let times = 0; times < 4; times++) pace.handled(8, 32)
+  assert.equal(pace.records(1), 200)
+})
+
 test('one slow record, or an empty fetch, ends the large reserves', () => {
   for (const end of [(/** @type {Pace} */ pace) => pace.handled(60), (/** @type {Pace} */ pace) => pace.fetched(0)]) {
     const pace = new Pace()

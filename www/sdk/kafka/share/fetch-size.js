@@ -12,11 +12,11 @@ export class Pace {
   #ms = 0
   #fetched = 0
 
-  /** The program has handled a record. @param {number} ms how long that took */
-  handled(ms) {
+  /** The program has handled records. @param {number} ms how long that took */
+  handled(ms, records = 1) {
     const room = Math.max(0, MOMENT_MS - ms)
     const kept = this.#ms > room ? room / this.#ms : 1
-    this.#records = (room > 0 ? this.#records * kept : 0) + 1
+    this.#records = (room > 0 ? this.#records * kept : 0) + records
     this.#ms = this.#ms * kept + ms
   }
 

@@ -24,6 +24,8 @@ import { beginAtEarliest, startOffsetsKnown } from './start-offsets.js'
 const POLL_MS = 1000
 /** After this many ms, records that were reserved for a fast handler and still wait are left to other members. */
 const RESERVED_MS = 5000
+/** Fast handlers are timed together, up to this many: in a browser, a look at the clock costs as much as the rest of a record. */
+const STRIDE_MAX = 32
 /** What becomes of a record, with the numbers of the protocol. */
 const ACCEPT = 1
 const RELEASE = 2
@@ -267,7 +269,14 @@ export class ShareRun {
   /** Handles the waiting records one after the other. */
   async #work() {
     this.#busy++
-    let now = performance.now()
+    let [now, untimed, stride] = [performance.now(), 0, 1]
+    const time = () => {
+      const begun = now
+      now = performance.now()
+      this.#pace.handled(now - begun, untimed)
+      stride = now - begun < 1 ? Math.min(2 * stride, STRIDE_MAX) : 1
+      untimed = 0
+    }
     for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
       const { topic, partition, deliveryCount, delivery } = record
       /** @type {number | undefined} */ let outcome
@@ -291,12 +300,11 @@ export class ShareRun {
         thrown = error
         this.#failed(record, error)
       }
-      const begun = now
-      now = performance.now()
-      this.#pace.handled(now - begun)
+      if (++untimed >= stride) time()
       if (outcome) this.#finish(record, outcome, thrown)
       else this.#accepts.add(delivery, now)
     }
+    if (untimed > 0) time()
     this.#accepts.flush()
     this.#busy--
     this.#wake()
