@@ -77,7 +77,8 @@ async fn chunks_of_every_size_are_read_as_they_were_written() {
     IndexedDb::delete(NAME).await.unwrap();
     let db = IndexedDb::open(NAME).await.unwrap();
     let log = LogId::METADATA;
-    let sizes = [10, 65_535, 65_536, 70_000, 123_456, 196_607, 196_608, 400_000, 10, 150_000];
+    let small = [10, 65_535, 65_536, 70_000, 123_456, 196_607, 196_608, 400_000, 10, 150_000, 122_880];
+    let sizes = [&small[..], &[786_431, 786_432, 1 << 20, 1_310_719, 1_310_720]].concat();
     let chunk = |base: i64, size: usize| {
         let bytes: Vec<u8> = (0..size).map(|at| (at * 7 + base as usize) as u8).collect();
         Chunk { base: Offset(base), bytes: bytes.into() }
@@ -87,7 +88,7 @@ async fn chunks_of_every_size_are_read_as_they_were_written() {
     let append =
         IoOp::Append { log, chunks: chunks.clone(), rows: rows.clone(), flush: false, claim: Claim::None };
     assert_eq!(execute(&db, append).await, IoResult::Done);
-    for from in 0..100 {
+    for from in (0..160).step_by(5).chain([1, 39, 159]) {
         for bytes_max in [1, 200_000, 10_000_000] {
             let read = IoOp::Read { log, from: Offset(from), bytes_max };
             let IoResult::Read(found) = execute(&db, read).await else { panic!("a read gives chunks") };

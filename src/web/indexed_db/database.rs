@@ -17,7 +17,7 @@ use super::connection::{Connection, Mode, store_in};
 use super::listing::Listing;
 use super::migrations::{META, SEGMENTS};
 use super::reading::{Reading, RowSize, text};
-use super::rows::{bytes_of, key_of, log_key, rows_of, span, store_of, value_of};
+use super::rows::{bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
 
 /// The stores of one database.
@@ -126,8 +126,8 @@ fn request(transaction: &IdbTransaction, change: &Change) -> Result<(), JsValue>
     };
     delete(store_of(log), &change.chunks_gone)?;
     delete(SEGMENTS, &change.rows_gone)?;
-    for (key, value) in change.chunks.iter().flat_map(|chunk| rows_of(log, chunk)) {
-        store_in(transaction, store_of(log))?.put_with_key(&value, &key)?;
+    for chunk in &change.chunks {
+        put_rows(&store_in(transaction, store_of(log))?, log, chunk)?;
     }
     for row in &change.rows {
         store_in(transaction, SEGMENTS)?.put_with_key(&value_of(&row.bytes), &key_of(log, row.base))?;

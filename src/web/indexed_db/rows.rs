@@ -6,12 +6,17 @@
 //! ```
 //!
 //! IndexedDB on LevelDB stores a value above 64 KiB in its own file, which takes 5 to 10 ms. Up to about 200 KiB, two
-//! or three smaller rows are written and read twice as fast; beyond that, reading from the file is faster.
+//! or three smaller rows are written and read twice as fast; beyond that, reading from the file is faster. A chunk of
+//! about 1 MiB is written faster as two pieces, because the browser stores the first while the worker clones the second.
 
-use bytes::{Bytes, BytesMut};
+use std::cell::RefCell;
+use std::ops::Range;
+
+use bytes::Bytes;
 use js_sys::{Array, Uint8Array};
 use rexie::KeyRange;
 use wasm_bindgen::{JsCast, JsValue};
+use web_sys::IdbObjectStore;
 
 use tabmq_base::types::{LogId, Offset};
 use tabmq_log::io::{Chunk, IoError};
@@ -21,14 +26,16 @@ use super::connection::io_error;
 use super::garbage;
 use super::migrations::{CHUNKS, JOURNAL};
 
-/// Maximum size of a piece.
-const PIECE_BYTES_MAX: usize = 60 * 1024;
-/// Chunks are split if their size is at least this
-const PIECES_FROM: usize = 64 * 1024;
-/// and below this.
-const PIECES_BELOW: usize = 192 * 1024;
+/// How chunks are split: the sizes to which it applies, the size of each piece but the last, and the most pieces.
+const SPLITS: [(Range<usize>, usize, usize); 2] =
+    [(64 << 10..192 << 10, 60 << 10, 4), (768 << 10..1280 << 10, 512 << 10, 2)];
 /// The largest offset: a JavaScript number is exact up to here.
 pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
+
+thread_local! {
+    /// A buffer for each size of pieces. A put clones its value at once, and new memory costs more than the copy into it.
+    static BUFFERS: RefCell<[Option<Uint8Array>; 2]> = const { RefCell::new([None, None]) };
+}
 
 /// The store that has the chunks of a log.
 pub fn store_of(log: LogId) -> &'static str {
@@ -72,11 +79,11 @@ fn keys(from: &JsValue, without_from: bool, to: &JsValue, without_to: bool) -> R
 }
 
 /// Converts bytes to a value for IndexedDB.
-pub fn value_of(bytes: &Bytes) -> JsValue {
+pub fn value_of(bytes: &[u8]) -> JsValue {
     // Twice, for the frame in which they came.
     garbage::count(2 * bytes.len());
     // Copies the bytes: the structured clone of a view would copy the whole wasm memory.
-    Uint8Array::from(bytes.as_ref()).into()
+    Uint8Array::from(bytes).into()
 }
 
 /// Converts a value from IndexedDB to bytes.
@@ -86,22 +93,34 @@ pub fn bytes_of(value: &JsValue) -> Bytes {
     bytes.into()
 }
 
-/// The keys and values of a chunk's rows.
-pub fn rows_of(log: LogId, chunk: &Chunk) -> Vec<(JsValue, JsValue)> {
-    let size = chunk.bytes.len();
-    if !(PIECES_FROM..PIECES_BELOW).contains(&size) {
-        return vec![(key_of(log, chunk.base), value_of(&chunk.bytes))];
-    }
-    let pieces = size.div_ceil(PIECE_BYTES_MAX);
-    let length = size.div_ceil(pieces);
-    let row = |piece: usize| {
+/// Puts a chunk's rows.
+pub fn put_rows(store: &IdbObjectStore, log: LogId, chunk: &Chunk) -> Result<(), JsValue> {
+    let whole = &chunk.bytes[..];
+    let Some(split) = SPLITS.iter().position(|(sizes, ..)| sizes.contains(&whole.len())) else {
+        return store.put_with_key(&value_of(whole), &key_of(log, chunk.base)).map(drop);
+    };
+    let (_, size, pieces_max) = SPLITS[split];
+    let pieces = whole.len().div_ceil(size).min(pieces_max);
+    for piece in 0..pieces {
         let key: Array = key_of(log, chunk.base).unchecked_into();
         key.push(&JsValue::from_f64(piece as f64));
         key.push(&JsValue::from_f64(pieces as f64));
-        let range = piece * length..size.min((piece + 1) * length);
-        (key.into(), value_of(&chunk.bytes.slice(range)))
-    };
-    (0..pieces).map(row).collect()
+        let rest = &whole[piece * size..];
+        let value = if piece + 1 < pieces { in_buffer(split, &rest[..size]) } else { value_of(rest) };
+        store.put_with_key(&value, &key)?;
+    }
+    Ok(())
+}
+
+/// As `value_of`, in the buffer for this one of `SPLITS`. The value lasts until the next call.
+fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
+    // For the frame in which they came.
+    garbage::count(bytes.len());
+    BUFFERS.with_borrow_mut(|buffers| {
+        let buffer = buffers[split].get_or_insert_with(|| Uint8Array::new_with_length(bytes.len() as u32));
+        buffer.copy_from(bytes);
+        buffer.clone().into()
+    })
 }
 
 /// Assembles chunks from rows, which must come in the order of their keys. If a piece is missing, the chunk ends before it.
@@ -116,26 +135,25 @@ struct Open {
     base: Offset,
     found: usize,
     pieces: usize,
-    bytes: BytesMut,
+    bytes: Vec<u8>,
 }
 
 impl Assembly {
     /// Adds the next row.
     pub fn add(&mut self, key: &JsValue, value: &JsValue) {
         let Some((_, base)) = log_key(key) else { return };
-        let bytes = bytes_of(value);
         let key: &Array = key.unchecked_ref();
         let (Some(piece), Some(pieces)) = (key.get(2).as_f64(), key.get(3).as_f64()) else {
             self.close();
-            return self.chunks.push(Chunk { base, bytes });
+            return self.chunks.push(Chunk { base, bytes: bytes_of(value) });
         };
         let (piece, pieces) = (piece as usize, pieces as usize);
         if piece == 0 {
             self.close();
-            self.open = Some(Open { base, found: 0, pieces, bytes: BytesMut::new() });
+            self.open = Some(Open { base, found: 0, pieces, bytes: Vec::new() });
         }
         if let Some(open) = self.open.as_mut().filter(|open| open.base == base && open.found == piece) {
-            open.bytes.extend_from_slice(&bytes);
+            open.bytes.extend_from_slice(&bytes_of(value));
             open.found += 1;
             if open.found == open.pieces {
                 self.close();
@@ -144,8 +162,7 @@ impl Assembly {
     }
 
     fn close(&mut self) {
-        self.chunks
-            .extend(self.open.take().map(|open| Chunk { base: open.base, bytes: open.bytes.freeze() }));
+        self.chunks.extend(self.open.take().map(|open| Chunk { base: open.base, bytes: open.bytes.into() }));
     }
 
     /// True if the last chunk lacks pieces.
