@@ -68,6 +68,13 @@ impl<T> Queue<T> {
         }
     }
 
+    /// As `pop`, if `chosen` accepts the first event.
+    pub(super) fn pop_if(&mut self, until: Instant, chosen: impl Fn(&T) -> bool) -> Option<(Instant, T)> {
+        let Reverse((_, slot)) = *self.heap.peek()?;
+        self.slots.get(slot)?.as_ref().filter(|first| chosen(first))?;
+        self.pop(until)
+    }
+
     /// Takes all events that `chosen` accepts, in order, whether they are due or not.
     pub(super) fn take_all(&mut self, chosen: impl Fn(&T) -> bool) -> Vec<T> {
         let is_chosen = |slot: usize| self.slots.get(slot).and_then(Option::as_ref).is_some_and(&chosen);

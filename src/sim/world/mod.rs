@@ -1,6 +1,7 @@
 //! A cluster of real brokers in a simulated network, with simulated storage and virtual time. One seed and one event
 //! queue determine everything: the same calls in the same order give the same trace.
 
+mod io;
 mod sleep;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -567,14 +568,8 @@ impl World {
                 }
             }
             Happening::Io { id, incarnation, io, op } if self.is_current(id, incarnation) => {
-                if let Some(node) = self.nodes.get_mut(&id) {
-                    self.tap.report(|| Tapped::Arrived(ticket));
-                    let result = node.storage.execute(op);
-                    match node.io_completed() {
-                        Some(rng) => self.crash_midway(id, rng),
-                        None => self.give(id, Input::Completed { io, result }),
-                    }
-                }
+                self.tap.report(|| Tapped::Arrived(ticket));
+                self.execute(id, io, op);
             }
             Happening::Wake { id, incarnation } if self.is_current(id, incarnation) => {
                 if self.nodes.get(&id).and_then(|node| node.wake_at) == Some(at) {
@@ -672,6 +667,10 @@ impl World {
     }
 
     fn act(&mut self, id: BrokerId, input: Input) {
+        self.turn(id, |broker, now| broker.handle(now, input));
+    }
+
+    fn turn(&mut self, id: BrokerId, handle: impl FnOnce(&mut Broker, Instant)) {
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let Some(broker) = node.broker.as_mut() else { return };
         let now = node.clock.read(self.now);
@@ -679,7 +678,7 @@ impl World {
         if std::mem::replace(&mut node.told_full, full) != full {
             broker.handle(now, Input::StorageFull(full));
         }
-        broker.handle(now, input);
+        handle(broker, now);
         if node.turn_takes > Duration::ZERO && broker.counts_time() {
             broker.handle(now, Input::Worked(node.turn_takes));
         }
