@@ -31,8 +31,9 @@ use web_sys::{Event, IdbObjectStore, IdbRequest, IdbTransaction};
 
 use tabmq_log::io::IoError;
 
-use super::connection::{Connection, Mode, store_in, thrown};
+use super::connection::{Connection, Mode, io_error, store_in, thrown};
 use super::migrations::META;
+use super::reading::text;
 
 /// Old rows of the current life are deleted each time this many turns have been taken.
 const TIDY_EVERY: f64 = 64.0;
@@ -254,8 +255,7 @@ fn begin(store: &IdbObjectStore, turns: &[Turn], epoch: f64) -> Result<f64, IoEr
 
 /// The keys of all turns. Other keys in the store are texts, which IndexedDB sorts before lists.
 fn turn_keys(store: &IdbObjectStore) -> Result<IdbRequest, JsValue> {
-    let lists = KeyRange::lower_bound(&Array::new(), Some(false))
-        .map_err(|error| JsValue::from_str(&error.to_string()))?;
+    let lists = KeyRange::lower_bound(&Array::new(), Some(false)).map_err(|error| text(&io_error(error)))?;
     store.get_all_keys_with_key(&lists.into())
 }
 
@@ -263,7 +263,7 @@ fn turn_keys(store: &IdbObjectStore) -> Result<IdbRequest, JsValue> {
 fn between(from: Turn, to: Turn) -> Result<JsValue, JsValue> {
     KeyRange::bound(&from.key(), &to.key(), Some(false), Some(true))
         .map(JsValue::from)
-        .map_err(|error| JsValue::from_str(&error.to_string()))
+        .map_err(|error| text(&io_error(error)))
 }
 
 fn turns_of(keys: &JsValue) -> Vec<Turn> {
