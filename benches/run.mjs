@@ -15,7 +15,7 @@ import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 const BENCHMARKS = {
   sizes: { what: 'what a page downloads', seconds: 2 },
   'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
-  stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 75, prepares: true },
+  stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 125, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   folder: { what: 'a data folder beside Apache Kafka (needs Java and Maven)', seconds: 70, prepares: true },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },

@@ -29,27 +29,31 @@ export async function measure() {
 
   /** @param {(results: Results) => string} text */
   const cell = (text) => (text(engines[0]) ? engines.map(text).join(' / ') : '')
-  const [rates, ratios] = /** @type {string[][][]} */ ([[], []])
+  const [rates, ratios, limits] = /** @type {string[][][]} */ ([[], [], []])
   for (const size of Object.keys(SIZES)) {
     for (const [store, label] of STORES) {
-      /** @param {(theirs: number[], ours: number[]) => string} text */
-      const row = (text) => [
+      /** @param {(theirs: number[], ours: number[]) => string} text @param {Name} own */
+      const row = (text, own = 'tabmq') => [
         `${size}: ${label}`,
         ...COLUMNS.map((column) =>
           cell((results) => {
-            const [theirs, ours] = [store, 'tabmq'].map((name) => results.get(`${size} ${name} ${column}`))
+            const [theirs, ours] = [store, own].map((name) => results.get(`${size} ${name} ${column}`))
             return theirs && ours ? text(theirs, ours) : ''
           }),
         ),
       ]
       rates.push(row((theirs) => whole(median(theirs))))
-      if (store !== 'tabmq')
-        ratios.push(row((theirs, ours) => ratio(median(ours.map((rate, at) => rate / theirs[at])))))
+      if (store !== 'tabmq') ratios.push(row(quotient))
+      if (store === 'chunks') limits.push(row(quotient, 'fencedChunks'))
     }
   }
   await report('stores-ratios', ["tabmq's rate divided by that of", ...COLUMNS], ratios)
+  await report('stores-fence', ['the rate of fenced chunks divided by that of', ...COLUMNS], limits)
   await report('stores-rates', ['records/s', ...COLUMNS], rates)
 }
+
+/** The median of the rounds' ratios. @param {number[]} theirs @param {number[]} ours */
+const quotient = (theirs, ours) => ratio(median(ours.map((rate, at) => rate / theirs[at])))
 
 /** @param {(typeof ENGINES)[number]} engine */
 async function measureWith(engine) {
@@ -61,7 +65,7 @@ async function measureWith(engine) {
 
   /** @type {Results} */
   const results = new Map()
-  for (const round of rounds(3)) {
+  for (const round of rounds(5)) {
     for (const [size, bytes] of Object.entries(SIZES)) {
       progress(`${engine}, round ${round}, ${size}`)
       for (const [store] of STORES) {
