@@ -25,9 +25,14 @@ test('a slow broker is reached, and any other server is named for what it does',
     [/wants TLS: set ssl: true/, answer(Buffer.from([21, 3, 3, 0, 2, 2, 80]))],
     [/is no Kafka broker$/, answer('HTTP/1.1 400 Bad Request\r\n\r\n')],
     [/hangs up without an answer\. If it wants TLS/, answer('')],
+    [/hangs up without an answer/, (socket) => socket.once('data', () => socket.resetAndDestroy())],
     [
       /may want a password/,
       (socket) => pass(socket, broker, { passes: (api) => api === API_VERSIONS || !socket.end() }),
+    ],
+    [
+      /hangs up after its first answer/,
+      (socket) => pass(socket, broker, { passes: (api) => api === API_VERSIONS || !socket.resetAndDestroy() }),
     ],
   ]
   const useless = servers.map(([message, serve]) =>

@@ -11,8 +11,12 @@ import { splice } from './splice.js'
  * @typedef {boolean | import('node:tls').ConnectionOptions} Tls
  */
 
+/** A broker that closes a connection with a request unread, or just ahead of one, gives these errors. */
+const HUNG_UP = ['ECONNRESET', 'EPIPE']
+
 /**
- * Opens a socket. `told` gets null when it is connected, and the reason when it can't be or breaks off.
+ * Opens a socket. `told` gets null when it is connected, and the reason when it can't be or breaks off. It hears nothing
+ * of a broker that hangs up: that one has been reached.
  * @param {string} host @param {number} port
  * @param {{ servers: string[], tls: Tls }} cluster servers: the addresses that a person has entered
  * @param {(reason: string | null) => void} told
@@ -22,8 +26,13 @@ export function socketTo(host, port, { servers, tls }, told) {
   const socket = tls
     ? connectTls({ ...address, ...(isIP(host) ? {} : { servername: host }), ...(tls === true ? {} : tls) })
     : connect(address)
-  socket.on(tls ? 'secureConnect' : 'connect', () => told(null))
-  socket.on('error', (error) => {
+  let isConnected = false
+  socket.on(tls ? 'secureConnect' : 'connect', () => {
+    isConnected = true
+    told(null)
+  })
+  socket.on('error', (/** @type {NodeJS.ErrnoException} */ error) => {
+    if (isConnected && HUNG_UP.includes(String(error.code))) return
     // A cluster in a container often names itself as nobody outside of it does.
     const named = servers.includes(addressOf(host, port))
       ? ''
