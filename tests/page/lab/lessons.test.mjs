@@ -210,9 +210,20 @@ testMore(
     })
     const wasms = []
     context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm$/) ?? [])))
+    /** @type {() => void} */ let letLoad
+    const mayLoad = new Promise((resolve) => (letLoad = () => resolve(null)))
+    await context.route('**/lessons/acks-1.*', (route) => mayLoad.then(() => route.continue()))
     const page = await context.newPage()
     await page.goto(site.url)
     const lesson = page.frameLocator('tabmq-lab iframe')
+    await lesson.locator('.view [role=status]').waitFor()
+    await lesson.locator('body').evaluate(() => new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn))))
+    assert.equal(
+      await page.getAttribute('tabmq-lab iframe', 'height'),
+      '600',
+      'the frame keeps its height while it loads',
+    )
+    letLoad()
     await lesson.locator('[data-record]').first().waitFor()
     assert.deepEqual(wasms, ['lab_bg.wasm'])
     assert.equal(await lesson.locator('nav').isVisible(), false)

@@ -32,7 +32,7 @@ export function figureName(figure) {
 
 /** Why no run is shown yet. @param {import('../../lab/session.js').Session} session */
 export const loadingNote = ({ engine }) =>
-  html`<p class="note" role="status">${t(engine.isBuilding ? 'lab.building' : 'lab.loading')}</p>`
+  html`<p class="note" role="status" data-loading>${t(engine.isBuilding ? 'lab.building' : 'lab.loading')}</p>`
 
 /** Why something was not done. @param {Error | null} error */
 export function errorNote(error) {
