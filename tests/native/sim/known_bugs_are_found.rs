@@ -23,10 +23,12 @@ const LATE: &[(Mutation, u64)] = &[
     (Mutation::PausedLeaderActs, 27),
     (Mutation::SureByNewLeader, 268),
     (Mutation::GiveUpDeadLetters, 22),
-    (Mutation::FailedMarkerCounts, 20),
-    (Mutation::CommitsOutliveGeneration, 117),
+    (Mutation::FailedMarkerCounts, 19),
+    (Mutation::CommitsOutliveGeneration, 14),
     (Mutation::AbortCommitsOffsets, 38),
     (Mutation::OneDeliveryTooMany, 22),
+    (Mutation::AcceptStaleIsr, 30),
+    (Mutation::LocksNeverExpire, 50),
 ];
 
 /// The first seed that finds the bug, and the invariant that failed.
