@@ -178,14 +178,16 @@ function sharedPieces(bodies) {
 function similarOrder(bodies) {
   const pieces = sharedPieces(bodies)
   const scores = new Float64Array(bodies.length)
+  const sizes = Float64Array.from(pieces, ({ length }) => length + EXTRA_PIECES)
   /** @param {number} window @param {number} index @param {number} step */
   const move = (window, index, step) => {
     for (const piece of pieces[index]) {
       piece.inWindows[window] += step
       if (piece.inWindows[window] !== Math.max(step, 0)) continue
       // A rare piece counts more: a common one will be in the window again later.
-      const weight = step / Math.log2(1 + piece.sharers.length)
-      for (const other of piece.sharers) scores[other] += weight / (pieces[other].length + EXTRA_PIECES)
+      const { sharers } = piece
+      const weight = step / Math.log2(1 + sharers.length)
+      for (let at = 0; at < sharers.length; at++) scores[sharers[at]] += weight / sizes[sharers[at]]
     }
   }
   const order = []
