@@ -77,6 +77,9 @@ first_of() {
 # Finds the browsers and their drivers; a variable is empty if there is none. Each can be set in the environment.
 find_browsers() {
   local mac=/Applications lib
+  # Not beside a Chromium that the environment names: the tests must run in that one.
+  if [ -z "${CHROMIUM-}" ]; then HEADLESS_SHELL=$(first_of "${HEADLESS_SHELL-}" chromium-headless-shell chrome-headless-shell) || true; fi
+  HEADLESS_SHELL=${HEADLESS_SHELL-}
   CHROMIUM=$(first_of "${CHROMIUM-}" chromium chromium-browser google-chrome google-chrome-stable \
     "$mac/Google Chrome.app/Contents/MacOS/Google Chrome" "$mac/Chromium.app/Contents/MacOS/Chromium") || CHROMIUM=
   CHROMEDRIVER=$(first_of "${CHROMEDRIVER-}" chromedriver chromium.chromedriver) || CHROMEDRIVER=

@@ -3,7 +3,8 @@
 //   node scripts/run-tests.mjs quick|more [--list] [FOLDER or FILE ...]
 //
 // tests/support/tiers.mjs says how a test gets its tier. A file that depends on timing has a line `// Runs alone: REASON`.
-// A file that fails beside others is run once more alone. --list only prints the files. From the environment:
+// Files with many tests begin first, and before them those with a line `// Takes minutes: REASON`. A file that fails beside
+// others is run once more alone. --list only prints the files. From the environment:
 //
 //   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6)
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 600)
@@ -184,8 +185,8 @@ function describe(path) {
   const own = TIERS[tier].filter((register) => (imported ?? ['test']).includes(register))
   if (own.length === 0) return []
   const tests = source.match(new RegExp(`^ *(${own.join('|')})\\(`, 'gm'))?.length ?? 0
-  const hasBrowser = /\b(open(Chromium|Firefox|WebKit)|BROWSERS)\b/.test(source)
-  const cost = tests * (hasBrowser ? BROWSER_COST : 1)
+  const hasBrowser = /\b(open(Chromium|WholeChromium|Firefox|WebKit)|BROWSERS)\b/.test(source)
+  const cost = /^\/\/ Takes minutes: /m.test(source) ? Number.MAX_VALUE : tests * (hasBrowser ? BROWSER_COST : 1)
   return [{ path, name, cost, hasBrowser, isAlone: /^\/\/ Runs alone: /m.test(source) }]
 }
 

@@ -6,7 +6,7 @@
 #   rust        check, and Rust's wasm32 target
 #   build       rust, the npm packages (unless TABMQ_NPM_READY=1) and wasm-bindgen
 #   wasm-test   Chromium, chromedriver and wasm-bindgen's test runner; `wasm-test firefox`: Firefox and geckodriver instead
-#   test        build, wasm-test, clippy, rustfmt and shellcheck
+#   test        build, wasm-test, clippy, rustfmt and shellcheck; as root on Debian, Chromium's headless shell
 #   more        test, Firefox, geckodriver, WebKit, Xvfb and trunk
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -138,13 +138,19 @@ rust_components() {
 # Prints a line for each missing program of these browsers or tools: its name, and its package for apt, snap and Homebrew.
 # Debian has every browser as a package. Ubuntu has Chromium and Firefox as snaps only, each with its driver in it.
 missing() {
-  local name
+  local name has_own_chromium=${CHROMIUM-}
   find_browsers
   for name in "$@"; do
     case $name in
       chromium)
         [ -n "$CHROMIUM" ] || echo Chromium chromium chromium google-chrome
         [ -n "$CHROMEDRIVER" ] || echo chromedriver chromium-driver chromium chromedriver
+        ;;
+      # Only saves time, so nobody is asked to install it.
+      headless-shell)
+        if [ -z "$HEADLESS_SHELL" ] && is_root && grep -qsx ID=debian /etc/os-release && [ -z "$has_own_chromium" ]; then
+          echo chromium-headless-shell chromium-headless-shell - -
+        fi
         ;;
       firefox) [ -n "$FIREFOX" ] || echo Firefox firefox-esr firefox firefox ;;
       webkit)
@@ -229,9 +235,9 @@ for_tests() {
   for_rust
   rust_components
   locked "$CACHE/bin/shellcheck" fetch_shellcheck
-  system_packages shellcheck "$@"
-  for_build
-  test_runner
+  # Root is asked nothing, so its packages are installed while the tools are compiled.
+  if ! is_root; then system_packages shellcheck "$@"; fi
+  { system_packages shellcheck headless-shell "$@" >&2; } | { for_build; test_runner; }
 }
 
 case $* in

@@ -156,7 +156,7 @@ beside() {
 }
 not_run() { echo "== $*: not run, because the build has failed" >>"$work/results"; }
 tier_quick() {
-  beside native fmt
+  beside fmt native
   if run build-quick; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {

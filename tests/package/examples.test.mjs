@@ -1,4 +1,5 @@
 // The examples, as their readers run them: installed with the packed package, which is in dist/ beside them.
+// Takes minutes: each example installs its packages.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { copyFile, cp, mkdir, mkdtemp, rm } from 'node:fs/promises'

@@ -103,6 +103,15 @@ test('a file that runs alone begins after the others, and has one try', async (t
   assert.deepEqual(printed.match(/^(ok|FAIL)\b/gm), ['ok', 'FAIL'])
 })
 
+test('a file that takes minutes begins before one with more tests', async (t) => {
+  const { run } = await prepare(t, {
+    many: `${PLAIN}test('one', () => {})\ntest('two', () => {})`,
+    slow: `// Takes minutes: a reason\n${PLAIN}test('one', () => {})`,
+  })
+  const { printed } = await run('quick', { TABMQ_JOBS: '1' }).ended
+  assert.deepEqual(printed.match(/\w+(?=\.test\.mjs)/g), ['slow', 'many'])
+})
+
 test('a file that runs alone waits for the work beside the runner', async (t) => {
   const { run, path } = await prepare(t, {
     alone: `// Runs alone: a reason\n${PLAIN}${FS}test('is alone', () => { if (fs.existsSync(here('busy'))) throw new Error('busy') })`,

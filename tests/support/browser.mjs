@@ -28,7 +28,7 @@ export { defer, fromRoot }
 /** @typedef {import('playwright-core').Page} Page */
 /** @typedef {import('playwright-core').BrowserContext} BrowserContext */
 
-export const { CHROMIUM, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER } = findBrowsers()
+export const { CHROMIUM, HEADLESS_SHELL, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER } = findBrowsers()
 
 /** Chromium takes only the last such list, so this one repeats what the tests need of Playwright's. */
 const UNUSED_FEATURES = [
@@ -82,7 +82,8 @@ export async function temporaryProfile(t) {
 
 /**
  * Opens Chromium with a profile on the real disk. (An ordinary Playwright context has its IndexedDB in memory, which would
- * prove nothing about durability.) Pass the same `profile` again to restart the browser with its data.
+ * prove nothing about durability.) Pass the same `profile` again to restart the browser with its data. Where Chromium's
+ * headless shell is installed, it is that: the same engine and storage, for less processor time.
  * @param {TestContext} t
  * @param {{ profile?: string, errorsAllowed?: RegExp, options?: object, args?: string[] }} [settings]
  *   errorsAllowed: uncaught page errors that the test expects; options: for launchPersistentContext; args: arguments of
@@ -91,7 +92,7 @@ export async function temporaryProfile(t) {
 export async function openChromium(t, { profile, errorsAllowed, options, args = [] } = {}) {
   assert.ok(CHROMIUM, 'Chromium is missing: make setup')
   const context = await chromium.launchPersistentContext(profile ?? (await temporaryProfile(t)), {
-    executablePath: CHROMIUM,
+    executablePath: HEADLESS_SHELL || CHROMIUM,
     headless: true,
     // For machines without a GPU, with a small /dev/shm, without network, or where the tests run as root.
     args: [
@@ -103,6 +104,8 @@ export async function openChromium(t, { profile, errorsAllowed, options, args = 
       '--disable-background-networking',
       '--disable-component-update',
       '--disable-sync',
+      // No profile lives long enough for compiled scripts to be worth storing.
+      '--v8-cache-options=none',
       `--disable-features=${UNUSED_FEATURES}`,
       ...args,
     ],
@@ -133,6 +136,13 @@ export async function openChromium(t, { profile, errorsAllowed, options, args = 
     close: () => context.close(),
   }
 }
+
+/**
+ * As `openChromium`, but never the headless shell: for tests of what the browser does with its tabs, processes, settings and disk.
+ * @type {typeof openChromium}
+ */
+export const openWholeChromium = (t, settings) =>
+  openChromium(t, { ...settings, options: { executablePath: CHROMIUM, ...settings?.options } })
 
 export const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
 

@@ -1,6 +1,6 @@
 // Confirmed messages survive a killed browser and a full disk.
 import assert from 'node:assert/strict'
-import { openChromium, temporaryProfile, until } from '../../support/browser.mjs'
+import { openWholeChromium, temporaryProfile, until } from '../../support/browser.mjs'
 import { ownProcesses } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { numbers, openTab, startShopSite } from './tools.mjs'
@@ -14,7 +14,7 @@ testMore(
     const [site, profile] = [await startShopSite(t), await temporaryProfile(t)]
     let next = 0
     for (let round = 0; ; round++) {
-      const tab = await openTab(await openChromium(t, { profile }), site)
+      const tab = await openTab(await openWholeChromium(t, { profile }), site)
       await tab.openAll()
       // Also those whose confirm had not come.
       const stored = await tab.ready()
@@ -36,7 +36,7 @@ testMore(
 )
 
 testMore('a full disk blocks publishers, until consumers have emptied the queue', { timeout: 300_000 }, async (t) => {
-  const [site, browser] = [await startShopSite(t), await openChromium(t)]
+  const [site, browser] = [await startShopSite(t), await openWholeChromium(t)]
   const tab = await openTab(browser, site)
   const devtools = await browser.context.newCDPSession(tab.page)
   // With 35 MB the reserve takes half, and little more than the room that brokers want beside it is left.

@@ -1,7 +1,7 @@
 // One queue server for all tabs of a browser.
 // Runs alone: a tab that gets no processor time looks like one that hangs.
 import assert from 'node:assert/strict'
-import { openChromium, until } from '../../support/browser.mjs'
+import { openWholeChromium, until } from '../../support/browser.mjs'
 import { rendererOf } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { openTab, startShopSite } from './tools.mjs'
@@ -10,7 +10,7 @@ const LIMIT = { timeout: 180_000 }
 
 /** Tabs with the cluster. The first is its owner. @param {import('node:test').TestContext} t @param {number} count */
 async function openTabs(t, count) {
-  const [site, browser] = [await startShopSite(t), await openChromium(t)]
+  const [site, browser] = [await startShopSite(t), await openWholeChromium(t)]
   const tabs = []
   while (tabs.length < count) {
     tabs.push(await openTab(browser, site))

@@ -1,7 +1,7 @@
 // Acked records survive a crash of the browser. Also: full storage.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
@@ -15,7 +15,7 @@ testMore(
     let total = 0
     for (let round = 0; round < ROUNDS; round++) {
       const profile = await temporaryProfile(t)
-      const browser = await openChromium(t, { profile })
+      const browser = await openWholeChromium(t, { profile })
       const page = await browser.context.newPage()
       // Reported to this process at each ack, because the page's memory is lost in the crash.
       const acked = []
@@ -46,7 +46,7 @@ testMore(
       await produce
       const last = acked.at(-1)
 
-      const again = await openChromium(t, { profile })
+      const again = await openWholeChromium(t, { profile })
       const second = await again.open(`${site.url}/pages/blank.html`)
       const begun = performance.now()
       const found = await second.evaluate(async (last) => {
@@ -101,7 +101,7 @@ testMore(
   { timeout: 180_000 },
   async (t) => {
     const site = await startSite(t)
-    const browser = await openChromium(t)
+    const browser = await openWholeChromium(t)
     const page = await browser.open(`${site.url}/pages/blank.html`)
     const devtools = await browser.context.newCDPSession(page)
     // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.

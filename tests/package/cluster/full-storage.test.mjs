@@ -1,6 +1,6 @@
 // A browser whose quota is reached: what frees space always works, reading goes on, and producing resumes by itself.
 import assert from 'node:assert/strict'
-import { openChromium, resultFile, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { openWholeChromium, resultFile, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { goTo, openPage, says } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
@@ -15,7 +15,7 @@ const QUOTA = 120_000_000
 async function secondVisit(t) {
   const site = await startSite(t)
   const profile = await temporaryProfile(t)
-  const first = await openChromium(t, { profile })
+  const first = await openWholeChromium(t, { profile })
   const { page } = await limited(first, site)
   await openCluster(page)
   await page.evaluate(async () => {
@@ -28,7 +28,7 @@ async function secondVisit(t) {
   })
   await until('the reserve is there', () => reserved(page, 6))
   await first.close()
-  const browser = await openChromium(t, { profile })
+  const browser = await openWholeChromium(t, { profile })
   return { site, browser, ...(await limited(browser, site)) }
 }
 
@@ -248,7 +248,7 @@ testMore(
   { timeout: 120_000 },
   async (t) => {
     const site = await startSite(t)
-    const { page, devtools } = await limited(await openChromium(t), site)
+    const { page, devtools } = await limited(await openWholeChromium(t), site)
     await openCluster(page)
     await devtools.send('Storage.clearDataForOrigin', { origin: site.url, storageTypes: 'indexeddb' })
     const found = await page.evaluate(async () => {

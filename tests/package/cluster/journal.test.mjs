@@ -1,7 +1,7 @@
 // Records in the brokers' journals survive a killed browser and a full disk.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 const LONG = { timeout: 180_000 }
@@ -27,7 +27,7 @@ for (const sends of [5, 27, 40])
     LONG,
     async (t) => {
       const [site, profile] = [await startSite(t), await temporaryProfile(t)]
-      const page = await (await openChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
+      const page = await (await openWholeChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
       let [acked, reports] = [0, 0]
       await page.exposeFunction('report', (count) => {
         acked = count
@@ -40,7 +40,7 @@ for (const sends of [5, 27, 40])
       )
       assert.ok(reports > sends)
 
-      const again = await (await openChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
+      const again = await (await openWholeChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
       if (sends === 5) assert.ok((await entriesOf(again)) > 0)
       await call(again, 'start')
       assert.equal(await call(again, 'check', 'orders', acked), acked)
@@ -51,7 +51,7 @@ testMore(
   'a broker reports a damaged entry of its journal, also the last one, and gets the records again',
   LONG,
   async (t) => {
-    const [site, browser] = [await startSite(t), await openChromium(t)]
+    const [site, browser] = [await startSite(t), await openWholeChromium(t)]
     const page = await browser.open(`${site.url}/pages/blank.html`)
     await call(page, 'start', 'orders')
     await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
@@ -88,7 +88,7 @@ for (const megabytes of [80, 40])
     `a disk of ${megabytes} MB that many partitions have filled is read after a reload, and has room after a deletion`,
     LONG,
     async (t) => {
-      const [site, browser] = [await startSite(t), await openChromium(t)]
+      const [site, browser] = [await startSite(t), await openWholeChromium(t)]
       const page = await browser.open(`${site.url}/pages/blank.html`)
       const devtools = await browser.context.newCDPSession(page)
       await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: megabytes * 1e6 })

@@ -1,7 +1,7 @@
 // One cluster in several tabs of a browser.
 // Runs alone: an owner that gets no processor time looks like one that hangs.
 import assert from 'node:assert/strict'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { openWholeChromium, startSite, until } from '../../support/browser.mjs'
 import { rendererOf } from '../../support/processes.mjs'
 import { test, testByName, testMore } from '../../support/tiers.mjs'
 
@@ -13,7 +13,7 @@ import { test, testByName, testMore } from '../../support/tiers.mjs'
  */
 async function openTabs(t, count) {
   const site = await startSite(t)
-  const browser = await openChromium(t)
+  const browser = await openWholeChromium(t)
   /** @type {Page[]} */
   const tabs = []
   for (let n = 0; n < count; n++) {

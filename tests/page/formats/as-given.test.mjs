@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { openChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { openChromium, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -180,7 +180,7 @@ testMore(
       join(profile, 'Default', 'Preferences'),
       JSON.stringify({ profile: { cookie_controls_mode: 1, block_third_party_cookies: true } }),
     )
-    const browser = await openChromium(t, { profile, options: { bypassCSP: true } })
+    const browser = await openWholeChromium(t, { profile, options: { bypassCSP: true } })
     const page = await browser.open(`${site.url}/pages/blank.html`)
     const other = new URL(site.url)
     other.hostname = 'localhost'
