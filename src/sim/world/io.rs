@@ -1,7 +1,7 @@
 //! Executes brokers' storage operations. Those that end at the same time complete together, as those of one transaction do
 //! in a browser.
 
-use tabmq_base::types::BrokerId;
+use tabmq_base::types::{BrokerId, LogId};
 use tabmq_broker::Input;
 use tabmq_log::io::{IoId, IoOp};
 
@@ -15,8 +15,12 @@ impl World {
         // A watcher learns the cause of each output, and a paused broker's host holds single inputs.
         let groups = self.tap.0.is_none() && node.paused_at.is_none() && node.held.is_empty();
         let own = (id, node.incarnation);
+        // New metadata may remove a replica, so the checks must first see what that has committed. The broker itself
+        // ends a run of results at such an operation.
         let joins = |next: &Happening| {
-            groups && matches!(*next, Happening::Io { id, incarnation, .. } if (id, incarnation) == own)
+            groups
+                && matches!(next, Happening::Io { id, incarnation, op, .. }
+                    if (*id, *incarnation) == own && op.log() != Some(LogId::METADATA))
         };
         let mut results = vec![(io, node.storage.execute(op))];
         loop {
