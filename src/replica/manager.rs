@@ -33,7 +33,7 @@ use super::list_offsets::{self, Lookups};
 use super::local::LocalReads;
 use super::markers::Markers;
 use super::pacing::Pacing;
-use super::partition::{Concerns, Partition};
+use super::partition::Concerns;
 use super::produce::{self, Produces};
 use super::replicas::{Chore, IoFor, Replicas};
 use super::retention::{self, Deletions};
@@ -566,9 +566,11 @@ impl ReplicaManager {
                         self.progress.insert(log, partition.high_watermark);
                     }
                 }
-                // A suspended broker acknowledges nothing, so its partitions keep their changes until it resumes.
-                let partition = self.replicas.partitions.get_mut(&log).filter(|_| !self.replicas.suspended);
-                match partition.map_or(Concerns::All, Partition::concerns) {
+                let Replicas { partitions, suspended, .. } = &mut self.replicas;
+                match partitions
+                    .get_mut(&log)
+                    .map_or(Concerns::All, |partition| partition.concerns(*suspended))
+                {
                     Concerns::Nothing => continue,
                     Concerns::Readers => {}
                     Concerns::All => {

@@ -246,7 +246,12 @@ impl Partition {
     }
 
     /// Which requests the changes since the last call may concern.
-    pub(super) fn concerns(&mut self) -> Concerns {
+    pub(super) fn concerns(&mut self, is_suspended: bool) -> Concerns {
+        if is_suspended {
+            // Its broker acknowledges nothing now, so the first call after that concerns all, whatever it finds.
+            self.acks_told = None;
+            return Concerns::All;
+        }
         let acks =
             self.leading().map(|_| (self.leader_epoch, self.high_watermark, self.log.durable_end_offset()));
         match self.acks_told.replace(acks) == Some(acks) {

@@ -86,6 +86,22 @@ fn a_fetch_in_a_session_waits_for_any_of_its_partitions() {
 }
 
 #[test]
+fn a_waiting_fetch_hears_of_the_end_of_a_leadership_that_began_while_its_broker_was_suspended() {
+    let mut cluster = Cluster::new(2);
+    let tp = cluster.create("t", &[2, 1], 1);
+    cluster.with(BrokerId(1), |manager, _| manager.suspend());
+    cluster.elect(&tp, Some(1), &[1, 2]);
+    cluster.set_cut(1, 2, true);
+    cluster.with(BrokerId(1), |manager, turn| manager.resume(turn));
+    let (_, session, _) = fetch(&mut cluster, request((0, 0), &[(&tp, 0)], 0));
+    let waiting = cluster.send(1, 12, request((session, 1), &[], 500));
+    assert_eq!(response(&cluster, waiting), None);
+    cluster.elect(&tp, Some(2), &[1, 2]);
+    let answer = response(&cluster, waiting).expect("an answer at once");
+    assert_eq!(answer.responses[0].partitions[0].error_code, ErrorCode::NotLeaderOrFollower.code());
+}
+
+#[test]
 fn a_partition_removed_from_the_session_is_not_in_the_response() {
     let (mut cluster, a, b, session) = opened();
     cluster.produce_and_wait(1, &a, 1, &["x"]);

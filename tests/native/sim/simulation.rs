@@ -12,7 +12,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 44] = [
+const FOUND: [(u64, &str); 45] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -105,6 +105,10 @@ const FOUND: [(u64, &str); 44] = [
         "! a broker that was away was sure of what is committed by the word of a leader that was new and did not know it itself",
     ),
     (1100566, "a leader committed and was removed in one step, so that the checks did not see the commit"),
+    (
+        1103005,
+        "! a broker that became leader while it was suspended did not tell fetches when it ceased to lead",
+    ),
 ];
 
 #[test]
