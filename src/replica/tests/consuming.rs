@@ -209,6 +209,23 @@ fn one_busy_log_may_fill_the_cache_and_many_stay_within_it() {
 }
 
 #[test]
+fn the_records_of_an_idle_log_leave_the_cache_before_the_newer_ones_of_a_busy_log() {
+    let mut cluster = Cluster::new(1);
+    let [idle, quiet, busy] = ["idle", "quiet", "busy"].map(|topic| cluster.create(topic, &[1], 1));
+    let large = "x".repeat(1_000_000);
+    for (tp, count) in [(&idle, 30), (&quiet, 1), (&busy, 25)] {
+        for _ in 0..count {
+            cluster.produce_and_wait(1, tp, 1, &[&large]);
+        }
+    }
+    let in_memory = [&idle, &quiet, &busy].map(|tp| {
+        let fetch = cluster.consume(1, tp, 0, 0);
+        cluster.fetched(fetch).is_some()
+    });
+    assert_eq!(in_memory, [false, true, true]);
+}
+
+#[test]
 fn a_sequential_reader_waits_for_storage_once_and_gets_every_record_once() {
     let mut cluster = Cluster::new(1);
     let tp = cluster.create("t", &[1], 1);
