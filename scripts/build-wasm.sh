@@ -18,6 +18,11 @@ if [ "$2" = release ]; then options+=(--remove-name-section --remove-producers-s
 # call, it inlines only what is no longer than its call.
 flags=
 if [ "$profile" = release ]; then flags="-Cllvm-args=-inline-instr-cost=10000 -Cllvm-args=-inline-call-penalty=50000"; fi
+# Nor does it run the optimizations that copy code, or make similar loops differ.
+at_link=()
+if [ "$profile" = release ]; then
+  at_link=(-Cllvm-args=-{jump-threading-threshold=0,rotation-max-header-size=0,disable-lsr,enable-pre=false,enable-load-pre=false})
+fi
 # The variable replaces Cargo's config.
 if [ -n "${RUSTFLAGS+set}" ]; then RUSTFLAGS="$RUSTFLAGS $flags"; fi
 
@@ -27,7 +32,7 @@ scripts/setup.sh rust
 # The other tools are not needed before cargo is done. A pipe runs both at once, and unlike `&` lets Ctrl-C end both.
 { scripts/setup.sh build >&2; } |
   progress "compiling $what" cargo rustc --package "tabmq-$crate" --profile "$profile" --target "$WASM" --lib --crate-type cdylib \
-    --config "target.$WASM.rustflags = '$flags'"
+    --config "target.$WASM.rustflags = '$flags'" -- ${at_link[@]+"${at_link[@]}"}
 
 compiled=${CARGO_TARGET_DIR:-target}/$WASM/$profile/tabmq_${crate//-/_}.wasm
 bound=${compiled%.wasm}-bound
