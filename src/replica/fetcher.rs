@@ -7,7 +7,7 @@
 //! A request is sent when none is under way. A second one is sent when a partition has become ready, or has a new fetch
 //! offset, since the first. The leader then answers the first one at once. So a new partition, or one whose records
 //! have just become durable, never waits for the end of a long poll. A request that would only remove settling partitions
-//! waits for their writes instead, but only for `SETTLING_WAIT`: a partition with slow storage holds up others no longer.
+//! waits for their writes instead, but only for `SETTLING_WAIT_MS`: a partition with slow storage holds up others no longer.
 //!
 //! | state of a partition | ends when |
 //! |---|---|
@@ -33,7 +33,8 @@ const BACKOFF_MIN: Duration = Duration::from_millis(5);
 /// The longest pause (Kafka's `replica.fetch.backoff.ms`).
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// See the file's head. The records that such a request might bring could not be written before these writes end.
-const SETTLING_WAIT: Duration = Duration::from_millis(12);
+/// A write of many partitions takes longer, so the wait is a millisecond for each, within these limits.
+const SETTLING_WAIT_MS: (u64, u64) = (12, 100);
 
 /// The configs that a follower's fetches use.
 #[derive(Debug, Clone, Copy)]
@@ -183,17 +184,20 @@ impl Fetcher {
         if self.in_flight.len() >= IN_FLIGHT_MAX || self.backoff.holds(now) || !self.session.may_request() {
             return None;
         }
+        let mut settling = 0;
         for log in std::mem::take(&mut self.marked) {
             let pauses = self.partitions.get(&log).is_none_or(|backoff| backoff.holds(now));
             match position(log).filter(|_| !pauses) {
                 Some(position) => self.session.set(log, position),
                 None => {
-                    if !pauses && self.waits_until.is_none() && self.session.sent(&log).is_some() {
-                        self.waits_until = Some(now + SETTLING_WAIT);
-                    }
+                    settling += u64::from(!pauses && self.session.sent(&log).is_some());
                     self.session.remove(&log);
                 }
             }
+        }
+        if settling > 0 {
+            let (least, most) = SETTLING_WAIT_MS;
+            self.waits_until.get_or_insert(now + Duration::from_millis(settling.clamp(least, most)));
         }
         let is_wanted = self.in_flight.is_empty() && self.waits_until.is_none_or(|until| until <= now);
         if self.session.is_empty() || !(is_wanted || self.session.has_news()) {
@@ -458,6 +462,19 @@ mod tests {
                 assert_eq!(said(&fx), (2, 500, vec![0], vec![]));
             }
             assert_eq!(fetcher.next_deadline(Instant(12)), None);
+        }
+    }
+
+    #[test]
+    fn the_more_partitions_settle_the_longer_that_request_waits_up_to_a_limit() {
+        for (count, wait) in [(40, 40), (500, 100)] {
+            let (mut fetcher, mut fx) = opened();
+            (1..=count).for_each(|at| fetcher.add(log(at)));
+            let brought_records = send(&mut fetcher, 0, at_zero, &mut fx).unwrap();
+            fetcher.finished(brought_records).unwrap();
+            (1..=count).for_each(|at| assert!(fetcher.look_at(log(at))));
+            assert!(send(&mut fetcher, 0, |_| None, &mut fx).is_none());
+            assert_eq!(fetcher.next_deadline(Instant(0)), Some(Instant(wait)));
         }
     }
 
