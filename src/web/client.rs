@@ -34,6 +34,7 @@ use super::args::{FromJs, field};
 use super::clock;
 use super::packed;
 use super::timer::Timer;
+use super::transport::post_frame;
 
 /// Gets the result of a call.
 type Caller<C> = oneshot::Sender<Result<<C as Client>::Reply, ClientError>>;
@@ -204,9 +205,7 @@ impl<C: Client + 'static> Engine<C> {
                 }
                 ClientOutput::Net(NetOutput::Send { conn, bytes }) => {
                     if let Some(port) = self.ports.borrow().get(&conn) {
-                        let buffer = Uint8Array::from(bytes.as_ref()).buffer();
-                        // Cannot fail: a buffer can be transferred.
-                        let _ = port.port.post_message_with_transferable(&buffer, &Array::of1(&buffer));
+                        post_frame(&port.port, &bytes);
                     }
                 }
                 ClientOutput::Net(NetOutput::Disconnect(conn)) => {

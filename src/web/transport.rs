@@ -1,6 +1,6 @@
 //! The links between brokers: one MessagePort per pair of brokers carries all their connections.
 //!
-//! A message is `[tag, ArrayBuffer]`, with one whole Kafka frame, which is transferred. The tag is twice the number of
+//! A message is `[tag, ArrayBuffer]`, with one whole Kafka frame. The tag is twice the number of
 //! the lane, plus one if the frame is a response. A boolean says whether its sender is idle (`host::sleep`).
 
 use std::cell::{Cell, RefCell};
@@ -15,6 +15,9 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, MessagePort};
 
 use tabmq_effects::Lane;
+
+/// A smaller buffer is copied, which takes less time than to transfer it.
+const TRANSFER_BYTES: u32 = 2048;
 
 /// The faults that the page has set for one direction of a link.
 #[derive(Debug, Clone, Copy, Default)]
@@ -131,9 +134,22 @@ impl Drop for PeerLink {
 }
 
 fn post(port: &MessagePort, message: &Array) {
-    let transfer = Array::of1(&message.get(1));
-    // Cannot fail: a number and a buffer can be cloned.
-    let _ = port.post_message_with_transferable(message, &transfer);
+    post_with(port, message, message.get(1).unchecked_ref());
+}
+
+/// Posts a frame to a client or from one.
+pub(crate) fn post_frame(port: &MessagePort, frame: &[u8]) {
+    let buffer = Uint8Array::from(frame).buffer();
+    post_with(port, &buffer, &buffer);
+}
+
+fn post_with(port: &MessagePort, message: &JsValue, buffer: &ArrayBuffer) {
+    // Cannot fail: numbers and buffers can be cloned.
+    let _ = if buffer.byte_length() < TRANSFER_BYTES {
+        port.post_message(message)
+    } else {
+        port.post_message_with_transferable(message, &Array::of1(buffer))
+    };
 }
 
 fn read(data: &JsValue) -> Option<(Lane, bool, Bytes)> {

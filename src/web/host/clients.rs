@@ -9,13 +9,15 @@
 use std::cell::{Cell, RefCell};
 
 use bytes::Bytes;
-use js_sys::{Array, ArrayBuffer, Uint8Array};
+use js_sys::{ArrayBuffer, Uint8Array};
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, MessagePort};
 
 use tabmq_base::sorted::SortedMap;
 use tabmq_broker::{Conn, Input, SEND_BUFFER_BYTES};
+
+use crate::transport::post_frame;
 
 /// The broker reports to a client that came through TCP after it has read this many bytes.
 const READ_REPORT_BYTES: usize = 64 * 1024;
@@ -122,10 +124,7 @@ impl Clients {
     pub fn send(&self, number: u64, bytes: &[u8]) -> Option<Input> {
         let ports = self.ports.borrow();
         let client = ports.get(&number)?;
-        let buffer = Uint8Array::from(bytes).buffer();
-        let transfer = Array::of1(&buffer);
-        // Cannot fail: a buffer can be transferred.
-        let _ = client.port.post_message_with_transferable(&buffer, &transfer);
+        post_frame(&client.port, bytes);
         if !client.tells.get() {
             client.taken.set(client.taken.get() + bytes.len());
         }
