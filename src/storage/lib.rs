@@ -16,6 +16,8 @@ pub mod memory;
 pub mod scheduler;
 pub mod space;
 
+pub use bundle::bundle;
+
 use std::cell::RefCell;
 
 use tabmq_base::sorted::SortedMap;

@@ -83,7 +83,7 @@ function* recordsOf(batch) {
 }
 
 function metaValue(key, value) {
-  if (Array.isArray(key)) return `turn of ${key.length} numbers, ${value}`
+  if (Array.isArray(key)) return `turn of ${key.length} numbers, ${value && 'an entry'}`
   if (value?.base64 === undefined) return `${key}: ${typeof value}`
   const bytes = bytesOf(value)
   if (key === 'cluster') {
@@ -161,7 +161,9 @@ export function formatsOf(databases) {
   for (const { stores } of databases) {
     found.add(`stores: ${Object.keys(stores)}`)
     for (const [key, value] of stores.meta) found.add(metaValue(key, value))
-    const entries = chunksOf(stores.journal ?? []).map(([, bytes]) => entryOf(bytes))
+    const inline = stores.meta.filter(([key, value]) => Array.isArray(key) && value).map(([, value]) => bytesOf(value))
+    const journal = chunksOf(stores.journal ?? []).flatMap(unbundled)
+    const entries = [...journal.map(([, bytes]) => bytes), ...inline].map(entryOf)
     for (const { format } of entries) found.add(format)
     const rows = stores.segments.map(([[log], value]) => [log, bytesOf(value)])
     for (const [log, row] of [...rows, ...entries.flatMap((entry) => entry.rows)])

@@ -16,6 +16,7 @@
 mod broker;
 mod cluster;
 mod election;
+mod inline;
 mod journal;
 mod log;
 mod partitioner;

@@ -143,9 +143,9 @@ async fn writes_submitted_together_are_done_in_order_and_a_failed_one_takes_the_
 /// A database from another version of tabmq.
 async fn database(name: &str, version: u32) -> Rexie {
     Rexie::delete(name).await.unwrap();
-    let stores = ["meta", "segments", "chunks"];
+    let stores = ["meta", "segments", "chunks", "journal"];
     let builder = Rexie::builder(name).version(version);
-    stores
+    stores[..if version < 5 { 3 } else { 4 }]
         .iter()
         .fold(builder, |builder, name| builder.add_object_store(ObjectStore::new(name)))
         .build()
@@ -163,7 +163,7 @@ async fn put(db: &Rexie, store: &str, key: &JsValue, bytes: &[u8]) {
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
     let key = |base: i64| Array::of2(&log.to_string().into(), &JsValue::from_f64(base as f64));
-    for version in 1..=4 {
+    for version in 1..=5 {
         let name = format!("test/format-{version}");
         let old = database(&name, version).await;
         put(&old, "meta", &"name".into(), b"small").await;
@@ -201,7 +201,7 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
         assert!(execute(&db, read).await == IoResult::Read(chunks), "format {version}");
         db.close();
         let ours = Rexie::builder(&name).build().await.unwrap();
-        assert_eq!(ours.version().unwrap(), 5, "it has our format's number now");
+        assert_eq!(ours.version().unwrap(), 6, "it has our format's number now");
         ours.close();
     }
 }

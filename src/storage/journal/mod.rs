@@ -20,7 +20,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 
 use super::Inventory;
-use super::bundle::{ends_of, in_rows};
+use super::bundle::{ends_of, in_rows, unbundle};
 use super::change::{ALL, Change, NONE, size_of};
 use super::database::{Commit, Database, Read};
 use super::memory::MemoryStorage;
@@ -34,6 +34,11 @@ pub const ENTRIES: LogId = LogId { topic_id: TopicId::METADATA, partition: Parti
 
 /// The number of rows that are read at once to find bundles.
 const ENDS_AT_ONCE: usize = 16;
+
+/// After this many commits in a row that append less than `SERIES_BYTES`, such a commit is an entry, which a database may store
+/// faster. Not sooner, because a large append to the same log must then move it.
+const SERIES: usize = 8;
+const SERIES_BYTES: usize = 2 << 10;
 
 /// When the journal is used and emptied. Tests and the simulator make these small.
 #[derive(Debug, Clone, Copy)]
@@ -82,6 +87,8 @@ pub struct Journal {
     state: RefCell<State>,
     /// The reads of logs that are under way in the database.
     reads: Cell<usize>,
+    /// The commits in a row that have appended little.
+    series: Cell<usize>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -89,6 +96,8 @@ struct State {
     /// False until the entries are replayed, and after a failed commit, which may have stored one.
     is_replayed: bool,
     unmoved: MemoryStorage,
+    /// No stored entry has a lower number.
+    first: Offset,
     /// The number of the next entry.
     next: Offset,
     /// The size of each stored entry, oldest first, and their sum.
@@ -135,7 +144,8 @@ impl Journal {
     pub async fn write(&self, db: &impl Database, ops: &[&IoOp]) -> Result<(), IoError> {
         self.replay(db).await?;
         // A write to a log's rows would wait for the reads, also for those of other logs. An entry does not.
-        let appends = if self.reads.get() > 0 { 0 } else { self.limits.appends };
+        let appends =
+            if self.continues_series(ops) || self.reads.get() > 0 { 0 } else { self.limits.appends };
         let (commit, entry) = self.state.borrow().plan(&Limits { appends, ..self.limits }, ops);
         self.commit(db, commit, entry).await?;
         let state = &mut *self.state.borrow_mut();
@@ -146,6 +156,21 @@ impl Journal {
             state.closed.note(op, self.limits.row_bytes);
         }
         Ok(())
+    }
+
+    /// Counts a commit. True if it belongs to a `SERIES` that is long enough.
+    fn continues_series(&self, ops: &[&IoOp]) -> bool {
+        let mut bytes = 0;
+        for op in ops {
+            match op {
+                // A damaged entry would cut this log unnoticed, and a single voter would forget topics.
+                IoOp::Append { log: LogId::METADATA, .. } => return false,
+                IoOp::Append { chunks, .. } => bytes += size_of(chunks),
+                _ => {}
+            }
+        }
+        self.series.update(|series| if bytes < SERIES_BYTES { SERIES.min(series) + 1 } else { 0 });
+        self.series.get() > SERIES
     }
 
     /// The number and the size of each entry that was found damaged since the last call. Its changes are lost.
@@ -204,7 +229,8 @@ impl Journal {
         let empties = is_last && !carries && entry.len() == self.state.borrow().unmoved.log_count();
         if is_last {
             let until = if empties { ALL.end } else { round.until };
-            commit.changes.push(Change::deletion(ENTRIES, ALL.start..until, NONE));
+            // Not from the start: LevelDB would walk over all the entries that it has deleted.
+            commit.changes.push(Change::deletion(ENTRIES, self.state.borrow().first..until, NONE));
         }
         let committed = self.commit(db, commit, if empties { Vec::new() } else { entry }).await;
         let state = &mut *self.state.borrow_mut();
@@ -218,6 +244,7 @@ impl Journal {
             state.stale_until = state.next;
         }
         if is_last && !empties {
+            state.first = round.until;
             state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
         }
         state.round = Some(round).filter(|_| !is_last);
@@ -275,7 +302,7 @@ impl Journal {
             if !state.is_replayed {
                 state.is_replayed =
                     size_of(&found) < read.bytes_max || found.iter().all(|row| row.base < read.from);
-                for stored in &found {
+                for stored in &unbundle(&found) {
                     state.take_in(stored, entry::decode(&stored.bytes));
                 }
             }

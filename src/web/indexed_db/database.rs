@@ -3,7 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 
-use wasm_bindgen::JsValue;
+use js_sys::Array;
+use wasm_bindgen::{JsCast, JsValue};
 use web_sys::IdbTransaction;
 
 use tabmq_base::sorted::SortedMap;
@@ -14,8 +15,9 @@ use tabmq_storage::change::Change;
 use tabmq_storage::database::{Commit, Database, Read};
 
 use super::connection::{Connection, Mode, store_in};
+use super::inline::Inline;
 use super::listing::Listing;
-use super::migrations::{META, SEGMENTS};
+use super::migrations::{JOURNAL, META, SEGMENTS};
 use super::reading::{Reading, RowSize, text};
 use super::rows::{bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
@@ -25,6 +27,7 @@ pub struct Stores {
     pub connection: Connection,
     /// `None` if the database was opened without an owner. Then nobody can take it over.
     pub turns: Option<Turns>,
+    pub inline: Inline,
     pub abort_next: Cell<bool>,
     /// The mean row size of each log, from its last read.
     row_sizes: RefCell<SortedMap<LogId, RowSize>>,
@@ -32,7 +35,13 @@ pub struct Stores {
 
 impl Stores {
     pub fn new(connection: Connection) -> Stores {
-        Stores { connection, turns: None, abort_next: Cell::new(false), row_sizes: RefCell::default() }
+        Stores {
+            connection,
+            turns: None,
+            inline: Inline::default(),
+            abort_next: Cell::new(false),
+            row_sizes: RefCell::default(),
+        }
     }
 
     /// All small values and segment rows. Uses bulk requests, because a cursor needs a round trip for each.
@@ -41,7 +50,7 @@ impl Stores {
             let all = |name| Listing::of(&transaction.object_store(name)?, &JsValue::UNDEFINED, 0);
             Ok([all(META)?, all(SEGMENTS)?])
         };
-        let mut inventory = Inventory::default();
+        let (mut inventory, mut inline_owner) = (Inventory::default(), None);
         for requests in self.connection.transact(&[META, SEGMENTS], Mode::Read, requests).await? {
             let (keys, values) = requests.lists()?;
             for (key, value) in keys.iter().zip(values.iter()) {
@@ -49,8 +58,14 @@ impl Stores {
                     inventory.meta.insert(key, bytes_of(&value));
                 } else if let Some((log, base)) = log_key(&key) {
                     inventory.rows.entry(log).or_default().push(SegmentRow { base, bytes: bytes_of(&value) });
+                } else if !value.is_null() {
+                    inline_owner = key.unchecked_ref::<Array>().get(0).as_f64();
                 }
             }
+        }
+        if let (None, Some(epoch)) = (&self.turns, inline_owner) {
+            // Only a new life may take the entries out of an owner's turns.
+            Turns::begin(&self.connection, epoch).await?;
         }
         Ok(inventory)
     }
@@ -67,25 +82,48 @@ impl Database for Stores {
                 include(&mut stores, SEGMENTS);
             }
         }
-        let abort = self.abort_next.take();
-        let requests = |transaction: &IdbTransaction| {
-            self.turns.iter().try_for_each(|turns| turns.take(transaction))?;
-            for (key, value) in &commit.meta {
-                transaction.object_store(META)?.put_with_key(&value_of(value), &JsValue::from_str(key))?;
-            }
-            commit.changes.iter().try_for_each(|change| request(transaction, change))?;
-            if abort { transaction.abort() } else { Ok(()) }
-        };
-        let mut mode = Mode::Write { strict: commit.flush };
+        let (mut mode, mut inline, mut tidies) = (Mode::Write { strict: commit.flush }, None, false);
         if let Some(turns) = &self.turns {
             turns.prepare(&self.connection).await?;
             mode = turns.mode(commit.flush);
+            inline = self.inline.entry_of(commit).filter(|_| !turns.need_tidying());
+            let follows_inline = !self.inline.is_empty() && stores.contains(&JOURNAL);
+            tidies = inline.is_none() && (turns.need_tidying() || follows_inline);
         }
+        if inline.is_some() {
+            stores.truncate(1);
+        } else if tidies {
+            include(&mut stores, JOURNAL);
+        }
+        let abort = self.abort_next.take();
+        let requests = |transaction: &IdbTransaction| {
+            if let Some(turns) = &self.turns {
+                turns.take(
+                    transaction,
+                    &inline.map_or(JsValue::NULL, |entry| value_of(&entry.bytes)),
+                    tidies,
+                )?;
+            }
+            if tidies {
+                self.inline.put(transaction)?;
+            }
+            for (key, value) in &commit.meta {
+                transaction.object_store(META)?.put_with_key(&value_of(value), &JsValue::from_str(key))?;
+            }
+            if inline.is_none() {
+                commit.changes.iter().try_for_each(|change| request(transaction, change))?;
+            }
+            if abort { transaction.abort() } else { Ok(()) }
+        };
         let outcome = self.connection.transact(&stores, mode, requests).await;
-        match &self.turns {
-            Some(turns) => turns.taken(&self.connection, outcome).await,
-            None => outcome,
+        let Some(turns) = &self.turns else { return outcome };
+        turns.taken(&self.connection, outcome, tidies).await?;
+        match inline {
+            Some(entry) => self.inline.push(entry),
+            None if tidies => self.inline.clear(),
+            None => {}
         }
+        Ok(())
     }
 
     /// The reads share transactions until each is complete.

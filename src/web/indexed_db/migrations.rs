@@ -22,7 +22,7 @@ pub const JOURNAL: &str = "journal";
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.
-const STEPS: [Step; 5] = [to_1, to_2, to_3, to_4, to_5];
+const STEPS: [Step; 6] = [to_1, to_2, to_3, to_4, to_5, to_6];
 
 /// The current version.
 pub const VERSION: u32 = STEPS.len() as u32;
@@ -60,4 +60,9 @@ fn to_4(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
 /// Creates the journal's store. From here on a row of chunks may be a bundle, and a segment row may have a checkpoint.
 fn to_5(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     database.create_object_store(JOURNAL).map(drop)
+}
+
+/// From here on a turn may have an entry of the journal as its value, and a row of the journal may be a bundle of entries.
+fn to_6(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
+    Ok(())
 }

@@ -5,7 +5,7 @@
 //! meta      key              Uint8Array
 //! segments  [log, base]      Uint8Array: one row per segment
 //! chunks    see `rows`       Uint8Array: a run of whole record batches, or a piece of it; or a bundle of such chunks
-//! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), or a piece of it
+//! journal   as for chunks    Uint8Array: an entry of the journal (`storage::journal`), or a piece of it; or a bundle of entries
 //! ```
 //!
 //! `log` is the text of a `LogId`. Consecutive writes, of all logs, share a transaction (group commit), and so do
@@ -16,6 +16,7 @@ mod catalog;
 mod connection;
 mod database;
 mod garbage;
+mod inline;
 mod listing;
 mod migrations;
 mod reading;
@@ -32,7 +33,8 @@ use gloo_timers::future::TimeoutFuture;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::LogId;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
-use tabmq_storage::database::Read;
+use tabmq_storage::change::{Change, NONE};
+use tabmq_storage::database::{Commit, Database, Read};
 use tabmq_storage::journal::{Due, ENTRIES, Journal};
 use tabmq_storage::space::{Remedy, Space};
 use tabmq_storage::{Inventory, Storage};
@@ -244,6 +246,13 @@ impl IndexedDb {
 
     /// Moves a part of the journal into the logs; not while writes are under way. False if that has failed.
     pub async fn move_some(&self) -> bool {
+        if !self.stores.inline.is_empty() {
+            // A step deletes entries by their rows, and reads these if it fails. Each change of their store ends inline ones.
+            let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
+            if self.stores.commit(&Commit { changes, ..Commit::default() }).await.is_err() {
+                return false;
+            }
+        }
         let moved = self.journal.step(&self.stores).await;
         if moved == Ok(true) && self.is_full() {
             self.reclaiming.remember_log(ENTRIES);

@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! store   key                     value
-//! meta    [epoch, life, turn]     null
+//! meta    [epoch, life, turn]     null, or a Uint8Array: an entry of the journal (see `inline`)
 //! ```
 //!
 //! `epoch`: the number of the cluster's owner (`beginOwnership`). `life`: counts the openings of this database. `turn`:
@@ -32,10 +32,11 @@ use web_sys::{Event, IdbObjectStore, IdbRequest, IdbTransaction};
 use tabmq_log::io::IoError;
 
 use super::connection::{Connection, Mode, io_error, store_in, thrown};
-use super::migrations::META;
+use super::inline::Inherited;
+use super::migrations::{JOURNAL, META};
 use super::reading::text;
 
-/// Old rows of the current life are deleted each time this many turns have been taken.
+/// The rows of the current life are deleted when there are this many.
 const TIDY_EVERY: f64 = 64.0;
 /// Number of rows that an opening keeps. To write after its row was deleted, a worker would have to be frozen during
 /// almost as many openings.
@@ -47,6 +48,10 @@ pub struct Turns {
     life: f64,
     /// The turn that the next transaction takes.
     next: Cell<f64>,
+    /// The first turn that still has its row.
+    kept: Cell<f64>,
+    /// True if a transaction has failed since the last clean-up. It may have left an entry that the journal does not know.
+    has_failed: Cell<bool>,
     /// True if the result of the last transaction is unknown. It may have taken the turn `next`.
     unsure: Cell<bool>,
     lost: Cell<bool>,
@@ -66,14 +71,27 @@ struct Turn {
 impl Turns {
     /// Takes over the database from its previous owner. Fails if the database has an owner with a higher epoch.
     pub async fn begin(connection: &Connection, epoch: f64) -> Result<Turns, IoError> {
-        let answer = move |store: &IdbObjectStore, keys: JsValue| begin(store, &turns_of(&keys), epoch);
-        let life = change(connection, turn_keys, answer).await?;
+        let inherited: Rc<Cell<Option<Inherited>>> = Rc::default();
+        let asked = Rc::clone(&inherited);
+        let ask = |store: &IdbObjectStore| {
+            asked.set(Some(Inherited::ask(store, &all_turns()?)?));
+            turn_keys(store)
+        };
+        let answer = move |store: &IdbObjectStore, keys: JsValue| {
+            if let Some(inherited) = inherited.take() {
+                inherited.put(&store.transaction()).map_err(|error| thrown(&error))?;
+            }
+            begin(store, &turns_of(&keys), epoch)
+        };
+        let life = change(connection, ask, answer).await?;
         let prompt = aborts_when_told_at_once(connection, Turn { epoch, life, turn: 0.0 }).await;
         let (unsure, lost) = (Cell::new(false), Cell::new(false));
         Ok(Turns {
             epoch,
             life,
             next: Cell::new(1.0),
+            kept: Cell::new(0.0),
+            has_failed: Cell::new(false),
             unsure,
             lost,
             prompt,
@@ -100,25 +118,36 @@ impl Turns {
         if self.lost.get() { Err(lost()) } else { Ok(()) }
     }
 
-    /// Takes the next turn, as part of a transaction.
-    pub fn take(&self, transaction: &IdbTransaction) -> Result<(), JsValue> {
+    /// True if the next transaction must delete the rows of the earlier turns.
+    pub fn need_tidying(&self) -> bool {
+        self.has_failed.get() || self.next.get() - self.kept.get() >= TIDY_EVERY
+    }
+
+    /// Takes the next turn, as part of a transaction. `value`: that of its row.
+    pub fn take(&self, transaction: &IdbTransaction, value: &JsValue, tidies: bool) -> Result<(), JsValue> {
         let store = store_in(transaction, META)?;
         let turn = self.at(self.next.get());
-        let added = store.add_with_key(&JsValue::NULL, &turn.key())?;
+        let added = store.add_with_key(value, &turn.key())?;
         if !self.prompt {
             added.set_onsuccess(Some(self.on_answer.as_ref().unchecked_ref()));
         }
         added.set_onerror(Some(self.on_answer.as_ref().unchecked_ref()));
-        if turn.turn % TIDY_EVERY == 0.0 {
+        if tidies {
             // Not from turn 0 on: LevelDB would walk over all the rows that it has deleted.
-            store.delete(&between(self.at(turn.turn - TIDY_EVERY), turn)?)?;
+            store.delete(&between(self.at(self.kept.get()), turn)?)?;
         }
         Ok(())
     }
 
     /// Call this after a transaction with its result. Returns the actual result, which may be a success after an error.
-    pub async fn taken(&self, connection: &Connection, outcome: Result<(), IoError>) -> Result<(), IoError> {
+    pub async fn taken(
+        &self,
+        connection: &Connection,
+        outcome: Result<(), IoError>,
+        tidies: bool,
+    ) -> Result<(), IoError> {
         if let Err(error) = outcome {
+            self.has_failed.set(true);
             self.unsure.set(true);
             let last = self.last(connection).await;
             if self.lost.get() {
@@ -130,6 +159,10 @@ impl Turns {
                 return Err(error);
             }
             self.unsure.set(false);
+        }
+        if tidies {
+            self.kept.set(self.next.get());
+            self.has_failed.set(false);
         }
         self.next.set(self.next.get() + 1.0);
         Ok(())
@@ -223,7 +256,7 @@ pub async fn change<T: 'static>(
         request.set_onsuccess(Some(on_success.unchecked_ref()));
         Ok(())
     };
-    let ended = connection.transact(&[META], Mode::Change, requests).await;
+    let ended = connection.transact(&[META, JOURNAL], Mode::Change, requests).await;
     match given.take() {
         Some(Err(error)) => Err(error),
         Some(Ok(made)) => ended.map(|()| made),
@@ -253,10 +286,15 @@ fn begin(store: &IdbObjectStore, turns: &[Turn], epoch: f64) -> Result<f64, IoEr
     Ok(life)
 }
 
-/// The keys of all turns. Other keys in the store are texts, which IndexedDB sorts before lists.
+/// The range of all turns. Other keys in the store are texts, which IndexedDB sorts before lists.
+fn all_turns() -> Result<JsValue, JsValue> {
+    KeyRange::lower_bound(&Array::new(), Some(false))
+        .map(JsValue::from)
+        .map_err(|error| text(&io_error(error)))
+}
+
 fn turn_keys(store: &IdbObjectStore) -> Result<IdbRequest, JsValue> {
-    let lists = KeyRange::lower_bound(&Array::new(), Some(false)).map_err(|error| text(&io_error(error)))?;
-    store.get_all_keys_with_key(&lists.into())
+    store.get_all_keys_with_key(&all_turns()?)
 }
 
 /// The keys from `from` (inclusive) to `to` (exclusive).
