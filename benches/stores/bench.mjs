@@ -13,6 +13,7 @@ const STORES = [
   ['chunks', 'packed chunks'],
   ['fencedChunks', 'packed chunks, fenced'],
   ['sqlite', 'SQLite on OPFS'],
+  ['inMemory', 'tabmq in memory'],
   ['tabmq', '**tabmq**'],
 ]
 const SIZES = { '100 B': 100, '1 KiB': 1024 }
@@ -76,9 +77,9 @@ async function measureWith(engine) {
           const key = `${size} ${store} ${column}`
           results.set(key, [...(results.get(key) ?? []), rate])
         }
-        // A single record's time hardly depends on its size.
-        if (bytes === 100) note(SINGLY, (await run(1, 1)).write)
-        // The other two take one call at a time.
+        // A single record's time hardly depends on its size. Its fence costs tabmq no request.
+        if (bytes === 100 && store !== 'fencedChunks') note(SINGLY, (await run(1, 1)).write)
+        // The stores in a worker take one call at a time.
         if (bytes === 100 && (store === 'records' || store === 'tabmq')) note(OUTSTANDING, (await run(1, 256)).write)
         const { write, read } = await run(1000, 1)
         note(BATCHES, write)

@@ -41,3 +41,6 @@ export const sqlite = (load) => inWorker('sqlite', load)
 
 /** @type {Measure} */
 export const tabmq = async (load) => writeAndRead(await openTabmq(), load)
+
+/** @type {Measure} */
+export const inMemory = async (load) => writeAndRead(await openTabmq({ storage: 'memory' }), load)

@@ -4,9 +4,9 @@ import { SINGLE, createTopic } from '../harness/cluster.js'
 
 const topic = 'log'
 
-/** @returns {Promise<import('./workload.js').Store>} */
-export async function openTabmq() {
-  const cluster = await createCluster(SINGLE)
+/** @param {import('/sdk/index.js').ClusterOptions} [options] @returns {Promise<import('./workload.js').Store>} */
+export async function openTabmq(options) {
+  const cluster = await createCluster({ ...SINGLE, ...options })
   await createTopic(cluster, topic)
   const producer = cluster.kafka().producer()
   const consumer = cluster.kafka().consumer({ groupId: 'readers' })
