@@ -79,6 +79,11 @@ pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
     chunks
 }
 
+/// The number of chunks that a row was written with.
+pub fn count_of(row: &Chunk) -> usize {
+    list_of(&row.bytes).map_or(1, |list| list.len() / BYTES_EACH)
+}
+
 /// The bases and sizes in a bundle's head. `None` for any other row.
 fn list_of(row: &[u8]) -> Option<&[u8]> {
     let count = u32::from_be_bytes(*row.strip_prefix(&MARK)?.first_chunk()?) as usize;

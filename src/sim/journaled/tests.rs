@@ -169,6 +169,66 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
     }
 }
 
+/// Opens the journal as a broker does, and does the steps that may not wait. Also gives its logs and its damaged entries.
+fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
+    let (journal, mut inventory) = (Journal::default(), rows.stored.borrow_mut().inventory());
+    at_once(journal.complete(rows, &mut inventory)).unwrap();
+    inventory.rows.retain(|_, rows| !rows.is_empty());
+    let damaged = journal.take_damaged();
+    while journal.due() == Due::Now {
+        at_once(journal.step(rows)).unwrap();
+    }
+    (journal, inventory.rows.into_keys().collect(), damaged)
+}
+
+#[test]
+fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written_later() {
+    let (rows, journal) = (Rows::default(), Journal::default());
+    // Log 1 begins in the journal. Log 0 goes there, is moved by a large append, and goes there again.
+    let sizes = [(0, 100); 12].into_iter().chain([(1, 100); 5]).chain([(0, 20_000); 3]).chain([(0, 100); 12]);
+    let mut ends = [0; 2];
+    for (at, size) in sizes {
+        let mut op = append(log(at), ends[at as usize], size);
+        if let IoOp::Append { chunks, rows, .. } = &mut op {
+            rows.extend((chunks[0].base.0 == 0).then(|| SegmentRow { base: Offset(0), bytes: "row".into() }));
+        }
+        at_once(journal.write(&rows, &[&op])).unwrap();
+        ends[at as usize] += 1;
+    }
+    let entries = rows.stored.borrow().chunks(ENTRIES);
+    assert_eq!(entries.len(), 14);
+    for entry in entries {
+        let rows = rows.clone();
+        rows.stored.borrow_mut().execute(append(ENTRIES, entry.base.0, 9));
+        let (journal, logs, damaged) = opened(&rows);
+        assert_eq!(damaged, [(entry.base, 9)]);
+        let bases = |journal: &Journal, at, from| {
+            let read = Read { log: log(at), from: Offset(from), bytes_max: 1 << 20 };
+            let found = at_once(journal.read(&rows, &[read])).unwrap().remove(0);
+            Vec::from_iter(found.iter().map(|chunk| chunk.base.0))
+        };
+        assert!(bases(&journal, 0, 0).starts_with(&Vec::from_iter(0..23)), "entry {}", entry.base);
+        assert!(bases(&journal, 0, 13).starts_with(&[13, 14]), "entry {}", entry.base);
+        assert_eq!(bases(&journal, 1, 0).is_empty(), !logs.contains(&log(1)), "entry {}", entry.base);
+        assert_eq!(opened(&rows).2, [], "it is reported once");
+    }
+}
+
+#[test]
+fn a_row_of_several_entries_that_has_lost_its_end_is_reported() {
+    let (rows, journal) = (Rows::default(), Journal::default());
+    puts_of(&rows, &journal, 5, 3);
+    let entries = rows.stored.borrow().chunks(ENTRIES);
+    let whole = tabmq_storage::bundle(&entries);
+    for size in 0..whole.bytes.len() - entries[2].bytes.len() {
+        let (cut, chunks) =
+            (Rows::default(), vec![Chunk { base: whole.base, bytes: whole.bytes.slice(..size) }]);
+        let put = IoOp::Append { log: ENTRIES, chunks, rows: Vec::new(), flush: false, claim: Claim::None };
+        cut.stored.borrow_mut().execute(put);
+        assert_ne!(opened(&cut).2, [], "{size} bytes");
+    }
+}
+
 #[test]
 fn the_checkpoints_of_busy_logs_stay_in_the_journal_until_it_is_idle() {
     let (rows, journal) = (Rows::default(), Journal::default());

@@ -15,12 +15,12 @@
 pub(crate) mod entry;
 mod merging;
 mod reading;
+mod replay;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 
-use super::Inventory;
-use super::bundle::{ends_of, in_rows, unbundle};
+use super::bundle::{ends_of, in_rows};
 use super::change::{ALL, Change, NONE, size_of};
 use super::database::{Commit, Database, Read};
 use super::memory::MemoryStorage;
@@ -107,6 +107,8 @@ struct State {
     stale_until: Offset,
     /// The number and the size of each stored entry that could not be read.
     damaged: Vec<(Offset, usize)>,
+    /// True until a round has deleted them.
+    has_damaged: bool,
     round: Option<Round>,
     closed: Closed,
 }
@@ -124,20 +126,6 @@ impl Journal {
     /// A journal with other limits than the default.
     pub fn new(limits: Limits) -> Journal {
         Journal { limits, ..Journal::default() }
-    }
-
-    /// Adds the unmoved segment rows to those of the database.
-    pub async fn complete(&self, db: &impl Database, inventory: &mut Inventory) -> Result<(), IoError> {
-        self.replay(db).await?;
-        let unmoved = &self.state.borrow().unmoved;
-        for log in unmoved.log_ids() {
-            for row in unmoved.contents(log).rows {
-                let rows = inventory.rows.entry(log).or_default();
-                rows.retain(|stored| stored.base != row.base);
-                rows.insert(rows.partition_point(|stored| stored.base < row.base), row);
-            }
-        }
-        Ok(())
     }
 
     /// Executes writes in one transaction.
@@ -173,11 +161,6 @@ impl Journal {
         self.series.get() > SERIES
     }
 
-    /// The number and the size of each entry that was found damaged since the last call. Its changes are lost.
-    pub fn take_damaged(&self) -> Vec<(Offset, usize)> {
-        std::mem::take(&mut self.state.borrow_mut().damaged)
-    }
-
     /// How soon `step` is needed.
     pub fn due(&self) -> Due {
         self.due_within(usize::MAX)
@@ -190,6 +173,7 @@ impl Journal {
         let entries = state.sizes.len() as i64;
         let bytes_max = limits.bytes.min(limits.bytes_each * state.unmoved.log_count().max(32));
         match () {
+            () if state.has_damaged => Due::Now,
             () if state.bytes >= 2 * limits.bytes || entries >= 2 * limits.entries => Due::Now,
             () if state.round.is_some() || state.bytes >= bytes_max || entries >= limits.entries => Due::Soon,
             () if state.stale_until > state.next.plus(-entries) || state.bytes >= limits.row_bytes => {
@@ -244,7 +228,7 @@ impl Journal {
             state.stale_until = state.next;
         }
         if is_last && !empties {
-            state.first = round.until;
+            (state.first, state.has_damaged) = (round.until, false);
             state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
         }
         state.round = Some(round).filter(|_| !is_last);
@@ -291,24 +275,6 @@ impl Journal {
         }
         committed
     }
-
-    /// Takes in the stored entries that are not known yet.
-    async fn replay(&self, db: &impl Database) -> Result<(), IoError> {
-        while !self.state.borrow().is_replayed {
-            let read = Read { log: ENTRIES, from: self.state.borrow().next, bytes_max: self.limits.bytes };
-            let found = db.read(&[read]).await?.pop().unwrap_or_default();
-            let state = &mut *self.state.borrow_mut();
-            // Another call may have been faster.
-            if !state.is_replayed {
-                state.is_replayed =
-                    size_of(&found) < read.bytes_max || found.iter().all(|row| row.base < read.from);
-                for stored in &unbundle(&found) {
-                    state.take_in(stored, entry::decode(&stored.bytes));
-                }
-            }
-        }
-        Ok(())
-    }
 }
 
 impl State {
@@ -318,6 +284,7 @@ impl State {
             self.sizes.push_back(stored.bytes.len());
             self.bytes += stored.bytes.len();
             if changes.is_empty() {
+                self.has_damaged = true;
                 self.damaged.push((stored.base, stored.bytes.len()));
             }
             for change in changes {
