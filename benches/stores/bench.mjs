@@ -45,11 +45,11 @@ export async function measure() {
       ]
       rates.push(row((theirs) => whole(median(theirs))))
       if (store !== 'tabmq') ratios.push(row(quotient))
-      if (store === 'chunks') limits.push(row(quotient, 'fencedChunks'))
+      if (store === 'chunks') limits.push([size, ...row(quotient, 'fencedChunks').slice(-2)])
     }
   }
   await report('stores-ratios', ["tabmq's rate divided by that of", ...COLUMNS], ratios)
-  await report('stores-fence', ['the rate of fenced chunks divided by that of', ...COLUMNS], limits)
+  await report('stores-fence', ['fenced chunks, of packed ones', BATCHES, READ], limits)
   await report('stores-rates', ['records/s', ...COLUMNS], rates)
 }
 

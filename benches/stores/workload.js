@@ -20,7 +20,9 @@ const VALUES = 16_000
 export async function writeAndRead(store, { bytes, batch, outstanding, ms }) {
   const values = Array.from({ length: VALUES }, () => noise(bytes))
   const pending = []
-  let count = 0
+  // A client connects with its first write.
+  await store.write(values.slice(0, batch))
+  let count = batch
   const begun = performance.now()
   do {
     pending.push(store.write(values.slice(count % VALUES, (count % VALUES) + batch)))
@@ -36,7 +38,7 @@ export async function writeAndRead(store, { bytes, batch, outstanding, ms }) {
   const wrong = found.findIndex((value, at) => !areEqual(value, values[at % VALUES]))
   if (wrong >= 0) throw new Error(`Record ${wrong} was read with other bytes.`)
   await store.destroy()
-  return { write: (1000 * count) / (written - begun), read: (1000 * count) / (read - written) }
+  return { write: (1000 * (count - batch)) / (written - begun), read: (1000 * count) / (read - written) }
 }
 
 /** @param {Uint8Array} one @param {Uint8Array} other */
