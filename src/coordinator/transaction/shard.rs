@@ -81,11 +81,12 @@ impl runtime::Shard for Shard {
 
     /// No client repeats the writes that a timeout or the last marker has caused.
     fn undone(&mut self, turn: &mut ShardTurn<'_>, TxnRecord { id, value }: &TxnRecord, _: ErrorCode) {
-        let (Some(txn), Some(lost)) = (self.transactions.get(id), value) else { return };
+        let Some(lost) = value else { return };
         let timer = match lost.status {
             Status::PrepareCommit | Status::PrepareAbort => Timer::Timeout { id: id.clone() },
             Status::CompleteCommit | Status::CompleteAbort => {
-                Timer::Complete { id: id.clone(), producer: (txn.producer_id, txn.epoch) }
+                // Not the current state: a later write may have changed it, and fail next.
+                Timer::Complete { id: id.clone(), producer: (lost.producer_id, lost.epoch) }
             }
             Status::Empty | Status::Ongoing => return,
         };
@@ -100,7 +101,11 @@ impl runtime::Shard for Shard {
         match timer {
             Timer::Timeout { .. } if mutated(Mutation::TimeoutAbortsNothing) => {}
             Timer::Timeout { id } => self.abort_late(turn, id),
-            Timer::Complete { id, producer } => self.markers_written(turn, &id, producer),
+            Timer::Complete { id, producer } => {
+                if let Some(txn) = self.transactions.get(&id).filter(|txn| txn.next_producer() == producer) {
+                    self.markers_written(turn, &id, (txn.producer_id, txn.epoch));
+                }
+            }
             Timer::Expiry => self.expire(turn),
         }
     }

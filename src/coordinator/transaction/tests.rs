@@ -2,6 +2,10 @@
 
 use super::state::{EPOCH_PER_TRANSACTION, End, Init, Transaction};
 use super::*;
+use crate::runtime::Coordinator;
+use tabmq_base::config::Profile;
+use tabmq_base::time::Instant;
+use tabmq_base::types::{BrokerId, Offset};
 
 const ID: ProducerId = ProducerId(7);
 const NEXT_ID: ProducerId = ProducerId(8);
@@ -133,4 +137,31 @@ fn partitions_are_added_only_by_the_current_producer_and_not_while_a_transaction
     assert_eq!(add(&txn, ID, 1), Err(ErrorCode::ProducerFenced));
     assert_eq!(add(&txn, NEXT_ID, 2), Err(ErrorCode::InvalidProducerIdMapping));
     assert_eq!(add(&at(Status::PrepareCommit, 2), ID, 2), Err(ErrorCode::ConcurrentTransactions));
+}
+
+#[test]
+fn the_write_that_completes_a_transaction_is_repeated_although_a_later_one_has_failed_with_it() {
+    for next_id in [None, Some(NEXT_ID)] {
+        let mut coordinator =
+            TransactionCoordinator::new(&BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]));
+        let (partition, epoch, fx) =
+            (PartitionIndex(0), LeaderEpoch(0), &mut tabmq_effects::Effects::default());
+        let turn = &mut Turn { now: Instant(1000), fx };
+        coordinator.on_leader(turn, partition, epoch);
+        coordinator.loaded(turn, partition, epoch, Offset::ZERO);
+        coordinator.on_shard(turn, partition, |shard, _| {
+            shard.transactions.insert("id".into(), Transaction { next_id, ..at(Status::PrepareCommit, 5) });
+        });
+        coordinator.markers_written(turn, partition, "id", (ID, ProducerEpoch(5)));
+        coordinator.on_shard(turn, partition, |_, turn| turn.write_state("id", at(Status::Empty, 6)));
+        for write in coordinator.take_writes() {
+            coordinator.appended(turn, write.id, Err(ErrorCode::NotEnoughReplicas));
+        }
+        let status =
+            |of: &TransactionCoordinator| of.shard(partition).unwrap().transactions.get("id").unwrap().status;
+        assert_eq!(status(&coordinator), Status::PrepareCommit);
+        turn.now = turn.now + RETRY;
+        coordinator.tick(turn);
+        assert_eq!(status(&coordinator), Status::CompleteCommit);
+    }
 }

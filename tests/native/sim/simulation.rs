@@ -12,7 +12,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 45] = [
+const FOUND: [(u64, &str); 46] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -108,6 +108,10 @@ const FOUND: [(u64, &str); 45] = [
     (
         1103005,
         "! a broker that became leader while it was suspended did not tell fetches when it ceased to lead",
+    ),
+    (
+        1212035,
+        "! a transaction stayed prepared for good when the write that completes it failed together with a later one",
     ),
 ];
 
