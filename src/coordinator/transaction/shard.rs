@@ -123,6 +123,8 @@ impl Shard {
             started_at: txn.started_at,
             timeout_ms: txn.timeout_ms.unsigned_abs(),
         });
+        // The retry of an earlier write would complete an older client's next transaction, which has the same epoch.
+        turn.cancel_timer(&Timer::Complete { id: id.to_owned(), producer: txn.next_producer() });
         let timer = Timer::Timeout { id: id.to_owned() };
         match txn.status {
             Status::Ongoing => {

@@ -139,29 +139,56 @@ fn partitions_are_added_only_by_the_current_producer_and_not_while_a_transaction
     assert_eq!(add(&at(Status::PrepareCommit, 2), ID, 2), Err(ErrorCode::ConcurrentTransactions));
 }
 
+const PARTITION: PartitionIndex = PartitionIndex(0);
+
+/// A coordinator that has just been told that the markers of a transaction are written.
+fn completing(turn: &mut Turn<'_>, next_id: Option<ProducerId>) -> TransactionCoordinator {
+    let mut coordinator =
+        TransactionCoordinator::new(&BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]));
+    coordinator.on_leader(turn, PARTITION, LeaderEpoch(0));
+    coordinator.loaded(turn, PARTITION, LeaderEpoch(0), Offset::ZERO);
+    coordinator.on_shard(turn, PARTITION, |shard, _| {
+        shard.transactions.insert("id".into(), Transaction { next_id, ..at(Status::PrepareCommit, 5) });
+    });
+    coordinator.markers_written(turn, PARTITION, "id", (ID, ProducerEpoch(5)));
+    coordinator
+}
+
+fn status(of: &TransactionCoordinator) -> Status {
+    of.shard(PARTITION).unwrap().transactions.get("id").unwrap().status
+}
+
 #[test]
 fn the_write_that_completes_a_transaction_is_repeated_although_a_later_one_has_failed_with_it() {
     for next_id in [None, Some(NEXT_ID)] {
-        let mut coordinator =
-            TransactionCoordinator::new(&BrokerConfig::new(Profile::Lab, BrokerId(1), vec![BrokerId(1)]));
-        let (partition, epoch, fx) =
-            (PartitionIndex(0), LeaderEpoch(0), &mut tabmq_effects::Effects::default());
-        let turn = &mut Turn { now: Instant(1000), fx };
-        coordinator.on_leader(turn, partition, epoch);
-        coordinator.loaded(turn, partition, epoch, Offset::ZERO);
-        coordinator.on_shard(turn, partition, |shard, _| {
-            shard.transactions.insert("id".into(), Transaction { next_id, ..at(Status::PrepareCommit, 5) });
-        });
-        coordinator.markers_written(turn, partition, "id", (ID, ProducerEpoch(5)));
-        coordinator.on_shard(turn, partition, |_, turn| turn.write_state("id", at(Status::Empty, 6)));
+        let turn = &mut Turn { now: Instant(1000), fx: &mut tabmq_effects::Effects::default() };
+        let mut coordinator = completing(turn, next_id);
+        coordinator.on_shard(turn, PARTITION, |_, turn| turn.write_state("id", at(Status::Empty, 6)));
         for write in coordinator.take_writes() {
             coordinator.appended(turn, write.id, Err(ErrorCode::NotEnoughReplicas));
         }
-        let status =
-            |of: &TransactionCoordinator| of.shard(partition).unwrap().transactions.get("id").unwrap().status;
         assert_eq!(status(&coordinator), Status::PrepareCommit);
         turn.now = turn.now + RETRY;
         coordinator.tick(turn);
         assert_eq!(status(&coordinator), Status::CompleteCommit);
     }
+}
+
+#[test]
+fn that_repetition_does_not_complete_the_next_transaction_of_the_same_epoch_before_its_markers() {
+    let turn = &mut Turn { now: Instant(1000), fx: &mut tabmq_effects::Effects::default() };
+    let mut coordinator = completing(turn, None);
+    let failing = coordinator.take_writes();
+    coordinator.on_shard(turn, PARTITION, |_, turn| turn.write_state("id", at(Status::Ongoing, 5)));
+    for write in failing {
+        coordinator.appended(turn, write.id, Err(ErrorCode::NotEnoughReplicas));
+    }
+    coordinator.on_shard(turn, PARTITION, |_, turn| turn.write_state("id", at(Status::PrepareAbort, 5)));
+    for write in coordinator.take_writes() {
+        coordinator.appended(turn, write.id, Ok(Offset(2)));
+    }
+    coordinator.committed(turn, PARTITION, Offset(2));
+    turn.now = turn.now + RETRY;
+    coordinator.tick(turn);
+    assert_eq!(status(&coordinator), Status::PrepareAbort);
 }
