@@ -21,7 +21,7 @@
 use bytes::Bytes;
 
 use tabmq_base::rng::Rng;
-use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::sorted::{SortedMap, SortedSet, sort_short};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerEpoch, BrokerId, Compression, LogId};
 use tabmq_effects::{Call, ReplyToken, Turn};
@@ -52,6 +52,8 @@ const CURRENT_LEADER_VERSION: i16 = 16;
 pub(super) const READ_COMMITTED: i8 = 1;
 /// Maximum bytes of records in a response: the size of a frame between brokers, less room for the other fields.
 const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
+/// A follower gets more partitions than this in the order of their logs, in which both brokers find them fastest.
+const SORTED_ABOVE: usize = 16;
 
 /// A fetch that waits for records.
 #[derive(Debug, Clone)]
@@ -340,7 +342,7 @@ impl Fetches {
         replicas: &mut Replicas,
         turn: &mut Turn<'_>,
         fetch: DelayedFetch,
-        data: Vec<PartitionData>,
+        mut data: Vec<PartitionData>,
     ) {
         if let Some(follower) = fetch.requester.follower {
             note_served(replicas, follower, &fetch.entries, &data);
@@ -356,7 +358,13 @@ impl Fetches {
         };
         let mut responses: Vec<FetchableTopicResponse> = Vec::new();
         let mut endpoints: Vec<NodeEndpoint> = Vec::new();
-        for (entry, mut data) in fetch.entries.iter().zip(data) {
+        let mut order: Vec<usize> = (0..data.len()).collect();
+        if fetch.requester.follower.is_some() && order.len() > SORTED_ABOVE {
+            let log = |at: &usize| fetch.entries[*at].log.ok();
+            sort_short(&mut order, |one, other| log(one) < log(other));
+        }
+        for at in order {
+            let (entry, mut data) = (&fetch.entries[at], std::mem::take(&mut data[at]));
             if let SessionUse::Continues { id, round } = fetch.session
                 && !self.sessions.says(id, round, entry, &data)
             {

@@ -94,6 +94,8 @@ pub struct Cluster {
     queue: BTreeMap<(Instant, u64), Happening>,
     sequence: u64,
     tokens: u64,
+    /// True if `send` acts as a follower.
+    pub sends_as_broker: bool,
     lives: u64,
     starts: BTreeMap<BrokerId, i64>,
 }
@@ -124,6 +126,7 @@ impl Cluster {
             queue: BTreeMap::new(),
             sequence: 0,
             tokens: 0,
+            sends_as_broker: false,
             lives: 0,
             starts: BTreeMap::new(),
         };
@@ -546,11 +549,11 @@ impl Cluster {
 
     /// Sends a client's request. `reply` returns the response.
     pub fn send(&mut self, to: i32, version: i16, body: impl Into<Request>) -> ReplyToken {
-        let body = body.into();
+        let (body, is_client) = (body.into(), !self.sends_as_broker);
         self.tokens += 1;
         let token = ReplyToken(CLIENT_TOKENS + self.tokens);
         self.call(BrokerId(to), token, version, |manager, call| match body {
-            Request::Fetch(fetch) => manager.fetch(call, fetch, true),
+            Request::Fetch(fetch) => manager.fetch(call, fetch, is_client),
             Request::Produce(produce) => manager.produce(call, produce, &Verified::new()),
             body => match body.for_part() {
                 PartRequest::Replicas(request) => request.serve_by(manager, call),

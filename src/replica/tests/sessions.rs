@@ -4,7 +4,7 @@ use super::harness::*;
 use tabmq_base::types::{BrokerId, TopicPartition};
 use tabmq_effects::ReplyToken;
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
-use tabmq_protocol::messages::{FetchRequest, FetchResponse};
+use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, Response};
 
 /// A fetch of version 12, by names, in a session.
@@ -178,6 +178,29 @@ fn a_partition_that_returned_records_moves_to_the_back_of_the_queue() {
         order.push(name.clone());
     }
     assert_eq!(order, ["a", "b", "a", "b"]);
+}
+
+#[test]
+fn a_follower_gets_many_partitions_in_the_order_of_their_logs_and_each_still_gets_its_turn() {
+    let mut cluster = Cluster::new(2);
+    let mut partitions: Vec<_> = (0..20).map(|at| cluster.create(&format!("t{at}"), &[1, 2], 1)).collect();
+    cluster.crash(BrokerId(2));
+    partitions.sort_by_key(log_of);
+    for tp in &partitions {
+        cluster.produce_and_wait(1, tp, 1, &[tp.topic.as_str()]);
+    }
+    cluster.sends_as_broker = true;
+    let mut as_follower = |session, named: &[_], max_bytes| {
+        let request = request(session, named, 0).with_replica_id(messages::BrokerId(2));
+        fetch(&mut cluster, request.with_max_bytes(max_bytes))
+    };
+    let all: Vec<_> = partitions.iter().map(|tp| told(tp.topic.as_str(), &[tp.topic.as_str()])).collect();
+    let backwards: Vec<_> = partitions.iter().rev().map(|tp| (tp, 0)).collect();
+    let (_, session, first) = as_follower((0, 0), &backwards, 1 << 20);
+    assert_eq!(first, all);
+    let turns = (1..=20).flat_map(|epoch| as_follower((session, epoch), &[], 1).2);
+    assert_eq!(turns.collect::<Vec<_>>(), all.iter().rev().cloned().collect::<Vec<_>>());
+    assert_eq!(as_follower((session, 21), &[], 1 << 20).2, all);
 }
 
 #[test]
