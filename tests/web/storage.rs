@@ -7,6 +7,8 @@ use bytes::Bytes;
 use js_sys::{Array, Function, Uint8Array};
 use rexie::{ObjectStore, Rexie, TransactionMode};
 use tabmq::log::io::{Chunk, Claim, IoError, IoId, IoOp, IoResult, SegmentRow};
+use tabmq::protocol::checksum::crc32c;
+use tabmq::storage::journal::ENTRIES;
 use tabmq::storage::{Storage, conformance, recovered};
 use tabmq::types::{LogId, Offset};
 use tabmq::web::indexed_db::IndexedDb;
@@ -159,6 +161,14 @@ async fn put(db: &Rexie, store: &str, key: &JsValue, bytes: &[u8]) {
     transaction.done().await.unwrap();
 }
 
+/// An entry of the journal with one chunk, as `journal/entry.rs` describes it.
+fn entry_of(log: LogId, base: i64, chunk: &[u8]) -> Vec<u8> {
+    let (partition, size) = (log.partition.0.to_be_bytes(), (chunk.len() as u32).to_be_bytes());
+    let topic = &log.topic_id.0.as_bytes()[..];
+    let list = [topic, &partition, &[0, 0, 0, 0, 1], &base.to_be_bytes(), &size, &[0; 4]].concat();
+    [&(list.len() as u32).to_be_bytes(), &crc32c(&list).to_be_bytes(), &list[..], chunk].concat()
+}
+
 #[wasm_bindgen_test]
 async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
     let log = LogId::METADATA;
@@ -177,10 +187,17 @@ async fn databases_of_every_earlier_format_are_read_whole_and_go_on_in_ours() {
                 put(&old, "chunks", &key, &[byte; 50_000]).await;
             }
         }
+        if version >= 5 {
+            let key = Array::of2(&ENTRIES.to_string().into(), &0.into());
+            put(&old, "journal", &key, &entry_of(log, 12, b"in the journal")).await;
+        }
         old.close();
         let mut chunks = vec![Chunk { base: Offset(0), bytes: vec![7; 100_000].into() }];
         if version >= 2 {
             chunks.push(Chunk { base: Offset(9), bytes: [vec![1; 50_000], vec![2; 50_000]].concat().into() });
+        }
+        if version >= 5 {
+            chunks.push(Chunk { base: Offset(12), bytes: "in the journal".into() });
         }
         let db = IndexedDb::open(&name).await.unwrap();
         let recovered = recovered(&db).await.unwrap();

@@ -1,5 +1,5 @@
 //! Small entries of the journal that are stored *inline*: as the value of their transaction's turn (see `turns`). A transaction
-//! of one request takes a quarter less time than one of two, for which LevelDB writes an undo log.
+//! of one request takes a quarter less time than one of two.
 //!
 //! The inline entries are always the newest. Whoever deletes their turns puts them into the journal's store, as one bundle: a
 //! later transaction of their owner, or the next opening.
