@@ -52,7 +52,7 @@ const CURRENT_LEADER_VERSION: i16 = 16;
 pub(super) const READ_COMMITTED: i8 = 1;
 /// Maximum bytes of records in a response: the size of a frame between brokers, less room for the other fields.
 const RESPONSE_BYTES_MAX: usize = 15 * 1024 * 1024;
-/// A follower gets more partitions than this in the order of their logs, in which both brokers find them fastest.
+/// A response to a follower with more partitions than this is sorted by log, so that both brokers search their maps in order.
 const SORTED_ABOVE: usize = 16;
 
 /// A fetch that waits for records.

@@ -175,7 +175,7 @@ fn the_write_that_completes_a_transaction_is_repeated_although_a_later_one_has_f
 }
 
 #[test]
-fn that_repetition_does_not_complete_the_next_transaction_of_the_same_epoch_before_its_markers() {
+fn a_repeated_write_does_not_complete_the_next_transaction_of_the_same_epoch_before_its_markers() {
     let turn = &mut Turn { now: Instant(1000), fx: &mut tabmq_effects::Effects::default() };
     let mut coordinator = completing(turn, None);
     let failing = coordinator.take_writes();
