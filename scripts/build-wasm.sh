@@ -15,9 +15,9 @@ esac
 # Function names would take a third of the file, and only a stack trace uses them.
 if [ "$2" = release ]; then options+=(--remove-name-section --remove-producers-section); fi
 # LLVM inlines each function that has one caller, which removes the repetitions that gzip uses. At these prices of an instruction and a
-# call, it inlines only what is no longer than its call.
+# call, it inlines only what is a few instructions longer than its call.
 flags=
-if [ "$profile" = release ]; then flags="-Cllvm-args=-inline-instr-cost=10000 -Cllvm-args=-inline-call-penalty=50000"; fi
+if [ "$profile" = release ]; then flags="-Cllvm-args=-inline-instr-cost=10000 -Cllvm-args=-inline-call-penalty=90000"; fi
 # Nor does it run the optimizations that copy code, or make similar loops differ.
 at_link=()
 if [ "$profile" = release ]; then

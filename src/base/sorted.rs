@@ -23,8 +23,8 @@ pub use entries::Entries;
 const RUN_MAX: usize = if cfg!(test) { 4 } else { 256 };
 /// A search first tries the entry where the last one ended, and those after it in steps that double up to this size.
 const NEAR: usize = if cfg!(test) { 2 } else { 16 };
-/// It does not if the last one ended before this index, as in a small map.
-const NEAR_FROM: usize = if cfg!(test) { 2 } else { 4 };
+/// It does not in a map with fewer entries than this.
+const NEAR_FROM: usize = if cfg!(test) { 3 } else { 5 };
 /// A list of up to this many items is sorted by insertion.
 const SHORT_MAX: usize = 32;
 
@@ -97,22 +97,31 @@ thread_local! {
     pub static SEARCHES: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
 }
 
-/// The search of all maps, which the wasm has only once. `runs`: the number of runs before the last one. `probe` gives the
-/// length of a run, and compares its entry at an index, or else its last one, with the wanted key.
+/// The search of all maps, which the wasm has only once, and with its parts inlined, because calls would take most of its time.
+/// `runs`: the number of runs before the last one. `probe` gives the length of a run, and compares its entry at an index, or else
+/// its last one, with the wanted key.
 #[inline]
-fn locate(hint: &Hint, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
+fn locate(hint: &Hint, len: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
     #[cfg(feature = "counters")]
     SEARCHES.set(SEARCHES.get() + 1);
-    let found = near(hint.0.load(Relaxed), runs, probe).unwrap_or_else(|| anywhere(runs, probe));
+    if len == 0 {
+        return (0, Err(0));
+    }
+    let found = if len < NEAR_FROM { None } else { near(hint.0.load(Relaxed), runs, probe) };
+    let found = match found {
+        Some(found) => found,
+        None => anywhere(runs, probe),
+    };
     let (run, Ok(at) | Err(at)) = found;
     hint.0.store(run * RUN_MAX + at, Relaxed);
     found
 }
 
 /// `None` unless the key is at `hint` or soon after it, within that run.
+#[inline(always)]
 fn near(hint: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Option<Found> {
     let (run, at) = (hint / RUN_MAX, hint % RUN_MAX);
-    if hint < NEAR_FROM || run > runs {
+    if run > runs {
         return None;
     }
     let length = match probe(run, at) {
@@ -135,6 +144,7 @@ fn near(hint: usize, runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Orderi
     (from >= length && run == runs).then_some((run, Err(length)))
 }
 
+#[inline(always)]
 fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> Found {
     let (Ok(run) | Err(run)) = search(runs, |run| probe(run, usize::MAX).1);
     // It begins with the last entry, since most new keys belong at the end.
@@ -146,6 +156,7 @@ fn anywhere(runs: usize, probe: &dyn Fn(usize, usize) -> (usize, Ordering)) -> F
     (run, at)
 }
 
+#[inline(always)]
 fn search(length: usize, compare: impl Fn(usize) -> Ordering) -> Result<usize, usize> {
     let (mut from, mut to) = (0, length);
     while from < to {
@@ -318,7 +329,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        locate(&self.hint, self.runs.len(), &|run, at| match self.run(run) {
+        locate(&self.hint, self.len, self.runs.len(), &|run, at| match self.run(run) {
             [] => (0, Ordering::Less),
             entries @ [.., last] => (entries.len(), entries.get(at).unwrap_or(last).0.borrow().cmp(key)),
         })
