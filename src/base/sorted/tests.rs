@@ -125,3 +125,26 @@ fn a_long_list_is_sorted_with_few_comparisons() {
     });
     assert!(items.is_sorted() && comparisons.get() <= 14 << 14, "{comparisons:?}");
 }
+
+#[test]
+fn removing_the_keys_in_their_order_takes_few_comparisons_each() {
+    thread_local!(static COMPARISONS: std::cell::Cell<u32> = const { std::cell::Cell::new(0) });
+    #[derive(PartialEq, Eq)]
+    struct Counted(u32);
+    impl Ord for Counted {
+        fn cmp(&self, other: &Self) -> Ordering {
+            COMPARISONS.set(COMPARISONS.get() + 1);
+            self.0.cmp(&other.0)
+        }
+    }
+    impl PartialOrd for Counted {
+        fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+            Some(self.cmp(other))
+        }
+    }
+
+    let mut set: SortedSet<Counted> = (0..1000).map(Counted).collect();
+    COMPARISONS.set(0);
+    assert!((0..1000).all(|key| set.remove(&Counted(key))));
+    assert!(COMPARISONS.get() <= 2000, "{}", COMPARISONS.get());
+}
