@@ -99,7 +99,14 @@ impl Broker {
     }
 
     fn act_on(&mut self, now: Instant, changes: Changes) {
+        let changed = self.specs(&changes);
         if changes.brokers {
+            // Other live brokers may raise a high watermark. A leader that loses its replica now acknowledges nothing by that.
+            let is_lost = |spec: &&PartitionSpec| {
+                !spec.replicas.contains(&self.config.node_id) && self.replicas.led(spec.log_id()).is_some()
+            };
+            let lost = changed.iter().filter(is_lost).cloned().collect();
+            self.replicas.apply(&mut Turn { now, fx: &mut self.fx }, lost, Vec::new(), None);
             let live = self.live_brokers();
             self.replicas.set_live_brokers(&mut Turn { now, fx: &mut self.fx }, live);
         }
@@ -110,7 +117,6 @@ impl Broker {
             removed.extend(logs);
             gone.push(topic.name.clone());
         }
-        let changed = self.specs(&changes);
         // Visits only the changed topics: ISRs change often, and there may be many topics.
         let topics: SortedMap<TopicName, KnownTopic> = changed
             .iter()

@@ -15,12 +15,13 @@ impl World {
         // A watcher learns the cause of each output, and a paused broker's host holds single inputs.
         let groups = self.tap.0.is_none() && node.paused_at.is_none() && node.held.is_empty();
         let own = (id, node.incarnation);
-        // New metadata may remove a replica, so the checks must first see what that has committed. The broker itself
-        // ends a run of results at such an operation.
+        // New metadata may remove a replica, and the flushed note of a clean shutdown ends the broker, so the checks must first
+        // see what they have committed. The broker itself ends a run of results at such an operation.
         let joins = |next: &Happening| {
             groups
                 && matches!(next, Happening::Io { id, incarnation, op, .. }
-                    if (*id, *incarnation) == own && op.log() != Some(LogId::METADATA))
+                    if (*id, *incarnation) == own && op.log() != Some(LogId::METADATA)
+                        && !matches!(op, IoOp::WriteMeta { flush: true, .. }))
         };
         let mut results = vec![(io, node.storage.execute(op))];
         loop {

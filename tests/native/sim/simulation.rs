@@ -12,7 +12,7 @@ use tabmq::sim::{Failure, Plan, run, run_seed};
 
 /// Other seeds that once failed with the current workload, and why. `!`: a bug of the cluster, which also has its own
 /// test. The others were mistakes in the checks.
-const FOUND: [(u64, &str); 46] = [
+const FOUND: [(u64, &str); 49] = [
     (
         359,
         "what an elected leader owes was counted by the epoch that wrote a batch, not by the one that committed it",
@@ -113,6 +113,15 @@ const FOUND: [(u64, &str); 46] = [
         1212035,
         "! a transaction stayed prepared for good when the write that completes it failed together with a later one",
     ),
+    (
+        1610983,
+        "a leader committed records in the turn that removed its replica, where the checks did not see it",
+    ),
+    (
+        1611846,
+        "a leader committed records in the turn that ended its shutdown, where the checks did not see it",
+    ),
+    (1614689, "the same"),
 ];
 
 #[test]
