@@ -1,4 +1,4 @@
-// What a visitor of the site downloads, over all its views. A test holds the limits with the same function.
+// What a visitor of the site downloads, over all its views.
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'

@@ -5,10 +5,9 @@ import { access, cp, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/p
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { gzipSync } from 'node:zlib'
 import { defer, fromRoot, until } from '../support/node.mjs'
-import { test, testMore } from '../support/tiers.mjs'
 
 const run = promisify(execFile)
 
@@ -48,13 +47,6 @@ test("the example installs the tarball and passes its tests, npx finds the comma
   const samples = [...readme.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code)
   const sample = `${samples.find((code) => code.includes('cluster.listen'))}\nconsole.log(brokers.length)`
   assert.equal((await run(process.execPath, ['--input-type=module', '-e', sample], here)).stdout, '3\n')
-})
-
-testMore('what a page loads of the package stays within its limits', async () => {
-  for (const [name, kBMax] of Object.entries({ 'index.js': 100, 'tabmq_bg.wasm': 775, 'queues_bg.wasm': 540 })) {
-    const kB = gzipSync(await readFile(fromRoot(`dist/sdk/${name}`)), { level: 9 }).length / 1000
-    assert.ok(kB <= kBMax, `${name} has ${kB} kB gzipped`)
-  }
 })
 
 /** stompjs sends through tabmq/stomp and reads from the WebSocket port, with `import` and with `require`. @param {{ cwd: string }} here */

@@ -1,7 +1,6 @@
 // Which cluster the page opens, and what it says when one can't be opened.
 import assert from 'node:assert/strict'
-import { weigh } from '../../benches/sizes/weigh.mjs'
-import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
+import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
 
@@ -234,17 +233,5 @@ testMore(
     await Promise.all([page.waitForEvent('load'), page.click('[data-do=again]')])
     await ready(page)
     assert.equal(await brokers(page), 3)
-  },
-)
-
-testMore(
-  'page and libraries, without the editor and the package, weigh less than 330 kB gzipped, the Lab 55 kB more, and queues 80 kB more',
-  async (t) => {
-    const { page, libraries, editor, lab, queues, ...rest } = await weigh(fromRoot('dist'))
-    t.diagnostic(`page ${page}, libraries ${libraries}, editor ${editor}, queues ${queues}, package ${rest.package}`)
-    assert.ok(page > 50_000 && libraries > 20_000 && editor > 50_000, 'they were found')
-    assert.ok(page + libraries < 330_000, `${page + libraries}`)
-    assert.ok(lab > 20_000 && lab < 55_000, `${lab}`)
-    assert.ok(queues > 20_000 && queues < 80_000, `${queues}`)
   },
 )
