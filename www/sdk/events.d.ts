@@ -437,6 +437,8 @@ export interface ClusterEventFacts {
       coded?: Coded
     }
   }
+  /** After `storageFailed`, this broker's storage has worked for some seconds. */
+  storageRecovered: {}
   /** A broker was removed permanently. */
   brokerRemoved: {}
   /** The progress of `cluster.decommission`. */

@@ -123,6 +123,8 @@ export interface Broker {
   since?: number
   /** True while the browser's quota is reached, and this broker refuses records of clients. */
   storageFull: boolean
+  /** While its storage is full or fails, a sentence that says why. */
+  storageProblem?: string
   /** Size of all its logs, in bytes. */
   storageBytes: number
   /** Size of its worker's wasm memory, in bytes. It never shrinks. */

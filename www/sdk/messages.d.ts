@@ -48,6 +48,7 @@ export type FromBroker =
   | { type: 'crashed'; reason: string; fenced?: boolean; dataDeleted?: boolean }
   | { type: 'stopped' }
   | { type: 'ended' }
+  | { type: 'storageRecovered' }
   | { type: 'metrics'; report: import('./events/metrics.js').Report }
   | { type: 'events'; events: any[]; memoryBytes: number }
 

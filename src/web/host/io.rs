@@ -185,6 +185,7 @@ impl Inner {
             return self.fence(Fence::DataDeleted);
         }
         self.tell_space();
+        self.note_failures(&results);
         self.turn(|broker, now| broker.handle_completed(now, results));
     }
 

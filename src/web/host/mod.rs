@@ -5,6 +5,7 @@
 mod clients;
 mod config;
 mod config_names;
+mod failures;
 mod faults;
 mod io;
 mod page;
@@ -34,6 +35,7 @@ use super::indexed_db::Reserve;
 use super::timer::Timer;
 use super::transport::{LinkFaults, PeerLink};
 use clients::Clients;
+use failures::Failures;
 use io::IoQueue;
 use page::{Page, report_panics};
 use store::Store;
@@ -62,6 +64,7 @@ struct Inner {
     broker: RefCell<Broker>,
     store: Store,
     io: IoQueue,
+    failures: Cell<Failures>,
     peers: RefCell<SortedMap<BrokerId, Rc<PeerLink>>>,
     clients: Clients,
     timer: Rc<Timer>,
@@ -101,6 +104,7 @@ impl BrokerHost {
             broker: RefCell::new(broker),
             store,
             io: IoQueue::default(),
+            failures: Cell::default(),
             peers: RefCell::default(),
             clients: Clients::default(),
             timer: Timer::new(this, |inner: &Inner| inner.give(Input::Tick)),

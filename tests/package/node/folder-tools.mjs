@@ -22,7 +22,7 @@ export const contentsOf = (folder) => filesIn(folder).map((name) => [name, readF
 
 /**
  * The values of a topic, up to its end.
- * @param {import('../../../dist/sdk/node.js').Cluster} cluster @param {string} topic
+ * @param {Pick<import('../../../dist/sdk/node.js').Cluster, 'kafka'>} cluster @param {string} topic
  */
 export async function valuesOf(cluster, topic) {
   const kafka = cluster.kafka()

@@ -52,6 +52,7 @@ const TOUCHES = {
   storageFailed: ['brokers'],
   storageFull: ['brokers'],
   storageHasRoom: ['brokers'],
+  storageRecovered: ['brokers'],
   topicCreated: ['topics'],
   topicDeleted: ['topics', 'configs', 'progress', 'transactions'],
   configChanged: ['configs'],
@@ -324,6 +325,7 @@ export class Store {
     }
     if (!frequent) this.#tell(event)
     if (event.type === 'storageFailed' && broker !== null) this.refusing.add(broker)
+    if (event.type === 'storageRecovered' && broker !== null) this.refusing.delete(broker)
     if (event.type === 'workerState' && broker !== null) {
       this.refusing.delete(broker)
       if (['crashed', 'stopped'].includes(event.facts.state ?? '')) this.#silence(broker)

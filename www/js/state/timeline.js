@@ -141,6 +141,8 @@ export function inWords(event, at) {
       return words('deadLettersLost', { group: event.group, place, count: event.count, reason }, 'bad')
     case 'storageFailed':
       return words('storageFailed', { reason }, 'bad')
+    case 'storageRecovered':
+      return words('storageRecovered', {}, 'good')
     case 'storageFull':
       return words('storageFull', {}, 'bad')
     case 'storageHasRoom':

@@ -31,3 +31,7 @@ export function because(why) {
   const found = why === undefined ? undefined : codedOf(why)
   return { reason: found?.text, coded: found }
 }
+
+/** True for a reason why a broker did not start that concerns only its own storage. @param {Coded} [reason] */
+export const isOfStorage = (reason) =>
+  ['storageNotOpened', 'storageNotRead', 'storageLate'].includes(reason?.code ?? '')

@@ -1,6 +1,6 @@
 // What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
 export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
-export { because, coded, codedOf } from './coded.js'
+export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
 export {
   BATCH_BYTES_MAX,

@@ -10,8 +10,10 @@ import { HOST_PREFIX, PORT } from './connections.js'
 import { Decommission } from './decommission.js'
 import { ExternalListener } from './external-listener.js'
 import { checkLink } from './links.js'
+import { isReady, startAll, statesOf, untilFenced } from './opening.js'
 import { settle } from './settings.js'
 import { checkReplicas } from './start-topics.js'
+import { warnOfStorage } from './storage-problems.js'
 import { Workers } from './workers.js'
 
 export const READY_WAIT_MS = 30000
@@ -77,6 +79,7 @@ export class Cluster {
   /**
    * Opens the catalog, starts the brokers, and waits until all of them may lead partitions. A few whose storage does
    * not answer start later: the browser may block a broker's storage for as long as a tab that used it is frozen.
+   * A few whose storage fails stay down.
    */
   async open() {
     const { forBrokers: config, all } = sortConfigs(this.#options.config)
@@ -90,7 +93,7 @@ export class Cluster {
     this.#settings = settings
     await within(
       READY_WAIT_MS,
-      this.#startAll(),
+      startAll(this.#workers, this.#catalog),
       () =>
         new TabmqStartError(
           coded('notReady', 'The storage or a worker was not ready within {seconds} s', {
@@ -100,46 +103,38 @@ export class Cluster {
     )
     // Not earlier: a config that the brokers refuse must not be stored.
     if (store) await this.#catalog.keep(settings)
+    warnOfStorage(this.#feed, this.#options, this.#closing.signal)
     const later = [...this.#workers.unanswered]
     await this.#until(
       READY_WAIT_MS,
-      () => {
-        // Runs for each event, so not `brokers()`, which adds up all partitions.
-        const brokers = [...this.model.brokers.values()]
-        const waiting = brokers.filter(({ id, state }) => state !== 'running' && !later.includes(id))
-        const failed = waiting.find(({ state }) => state === 'crashed')
-        if (failed)
-          throw new TabmqStartError(
-            coded('brokerCrashed', 'Broker {id} crashed: {cause}', { id: failed.id, cause: failed.coded }),
-          )
-        return waiting.length === 0 && this.model.controller !== null
-      },
+      () => isReady(this.model),
       () =>
         new TabmqStartError(
           coded('notReady', 'Not ready within {seconds} s: {cause}', {
             seconds: READY_WAIT_MS / 1000,
-            cause: this.brokers()
-              .map(({ id, state }) => `broker ${id} is ${state}`)
-              .join(', '),
+            cause: statesOf(this.model),
           }),
         ),
     )
     for (const id of later) this.#startLater(id)
+    if (this.brokers().some(({ id, state }) => state !== 'running' && !later.includes(id))) {
+      const admin = this.#admin('opening')
+      await untilFenced(admin, this.model, this.#closing.signal).finally(() => admin.disconnect())
+    }
   }
 
-  /**
-   * Starts all brokers. Those whose storage does not answer may be missing if the others are a majority of the quorum.
-   */
-  async #startAll() {
-    const { brokers, voters } = this.#catalog
-    await Promise.all(
-      brokers.map((id) =>
-        this.#workers.start(id).catch((error) => {
-          const answered = voters.filter((voter) => !this.#workers.unanswered.has(voter))
-          if (!this.#workers.unanswered.has(id) || answered.length <= voters.length / 2) throw error
-        }),
-      ),
-    )
+  /** @param {string} clientId */
+  #admin(clientId) {
+    return new Kafka(
+      {
+        connect: (host, port) => this.connect(host, port),
+        bootstrapServers: () => this.#catalog.brokers.map((broker) => `${HOST_PREFIX}${broker}:${PORT}`),
+        closed: this.#closing.signal,
+        onRebalance: () => () => {},
+        brokersStay: () => false,
+      },
+      { clientId },
+    ).admin()
   }
 
   /** Starts a broker as soon as its storage answers. @param {number} id */
@@ -269,17 +264,7 @@ export class Cluster {
     return this.#inTurn(async () => {
       const { brokers } = this.#catalog
       if (!brokers.includes(id)) throw new TabmqOptionError('id', `there is no broker ${id}`)
-      const servers = () => brokers.map((broker) => `${HOST_PREFIX}${broker}:${PORT}`)
-      const admin = new Kafka(
-        {
-          connect: (host, port) => this.connect(host, port),
-          bootstrapServers: servers,
-          closed: this.#closing.signal,
-          onRebalance: () => () => {},
-          brokersStay: () => false,
-        },
-        { clientId: 'decommission' },
-      ).admin()
+      const admin = this.#admin('decommission')
       try {
         await new Decommission(id, admin, this.#feed, {
           isUp: (id) => this.#workers.isUp(id),

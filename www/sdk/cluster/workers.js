@@ -173,12 +173,17 @@ export class Workers {
             break
           case 'crashed':
             if (this.#workers.get(id) === worker) this.#crashed(id, crashOf(data))
-            else failed(crashOf(data))
+            else if (data.fenced || data.dataDeleted) failed(crashOf(data))
+            // So far the broker has only read what it had stored.
+            else failed(coded('storageNotRead', "storage can't be read: {cause}", { cause: data.reason }))
             if (data.fenced) this.#fenced()
             if (data.dataDeleted) this.#dataDeleted()
             break
           case 'stopped':
             this.end(id, 'stopped', { comesBack: true })
+            break
+          case 'storageRecovered':
+            this.#feed.emit({ type: 'storageRecovered', broker: id })
             break
           case 'metrics':
             this.#feed.emit({ type: 'metrics', broker: id, report: data.report })

@@ -3,7 +3,7 @@
 /**
  * @typedef {{ id: number, state: 'starting'|'running'|'stopping'|'stopped'|'crashed',
  *   roles: string[], quorumRole: string, quorumEpoch: number, storageFull: boolean, reason?: string,
- *   coded?: import('../events.js').Coded, since?: number }}
+ *   coded?: import('../events.js').Coded, since?: number, storageProblem?: string }}
  *   Broker `since`: start of this state, in ms since the epoch; `storageFull`: the broker refuses
  *   records, because the browser's quota is reached
  * @typedef {{ logStart: number, highWatermark: number, lastStable: number, logEnd: number, bytes: number, role: string,
@@ -20,6 +20,8 @@
  *   'acquired'|'held'|'returned'>} Shared
  * @typedef {Omit<import('../events.js').ClusterEventFacts['transactionState'], 'id'>} Transaction
  */
+
+const QUOTA_REACHED = "The browser's storage quota is reached. Delete topics, records or other data of this site."
 
 const NO_PROGRESS = Object.freeze({
   logStart: 0,
@@ -90,7 +92,7 @@ export class ClusterModel {
           quorumRole: '',
           quorumEpoch: 0,
           ...broker,
-          ...(event.facts.state !== 'stopping' && { storageFull: false }),
+          ...(event.facts.state !== 'stopping' && { storageFull: false, storageProblem: undefined }),
           ...event.facts,
           since: broker && broker.state === event.facts.state ? broker.since : event.at,
         })
@@ -108,8 +110,17 @@ export class ClusterModel {
         if (broker && broker.state !== 'stopping') broker.state = event.state === 'running' ? 'running' : 'starting'
         break
       case 'storageFull':
+        if (broker) Object.assign(broker, { storageFull: true, storageProblem: event.coded?.text ?? QUOTA_REACHED })
+        break
       case 'storageHasRoom':
-        if (broker) broker.storageFull = event.type === 'storageFull'
+        if (broker) Object.assign(broker, { storageFull: false, storageProblem: undefined })
+        break
+      case 'storageFailed':
+        // The other codes follow from a full storage, or from an earlier failure.
+        if (broker && event.coded?.code === 'other') broker.storageProblem ??= `Its storage fails: ${event.reason}`
+        break
+      case 'storageRecovered':
+        if (broker && !broker.storageFull) broker.storageProblem = undefined
         break
       case 'quorumRole':
         if (broker) Object.assign(broker, { quorumRole: event.role, quorumEpoch: event.epoch })

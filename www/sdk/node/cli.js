@@ -1,7 +1,7 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../index.js'
-import { placeAt } from '../base/index.js'
+import { isOfStorage, placeAt } from '../base/index.js'
 import { publishedPort } from './advertised.js'
 import {
   FOR_PAGES,
@@ -203,16 +203,17 @@ async function runCluster() {
     ...security,
   })
   const hasQueues = Object.values(queuePorts).some((given) => given !== undefined)
-  const urls = hasQueues ? await serveQueues(await startQueues(cluster, definitions)) : {}
+  const queues = hasQueues ? await startQueues(cluster, definitions) : undefined
+  const urls = queues ? await serveQueues(queues) : {}
   cluster.on('event', (event) => {
-    if (event.type === 'workerState' && event.facts.state === 'crashed')
+    // The package itself warns of storage.
+    if (event.type === 'workerState' && event.facts.state === 'crashed' && !isOfStorage(event.facts.coded))
       console.error(`tabmq: broker ${event.broker} has crashed: ${event.facts.reason}`)
-    if (event.type === 'storageFull') console.error(`tabmq: broker ${event.broker}: ${event.coded?.text}`)
   })
   const controlUrl =
     controlPort === null
       ? null
-      : await openControlPort(controlRoutes(cluster, { addresses, urls, snapshot }), {
+      : await openControlPort(controlRoutes(cluster, { addresses, urls, snapshot, queues }), {
           port: controlPort,
           ...security,
         }).catch((error) => Promise.reject(Object.assign(error, { option: 'controlPort' })))

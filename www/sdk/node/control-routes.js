@@ -1,12 +1,14 @@
 // What the control port does with the cluster (docs/CLI.md).
 import { Refusal } from './control-port.js'
+import { checkHealth, problemsOf } from './health.js'
 
 /**
  * @param {import('../index.js').Cluster} cluster
- * @param {{ addresses: string[], urls: object, snapshot: Uint8Array | null }} start snapshot: that of `--load`
+ * @param {{ addresses: string[], urls: object, snapshot: Uint8Array | null, queues?: import('./health.js').QueueState }} start
+ *   snapshot: that of `--load`
  * @returns {import('./control-port.js').Routes}
  */
-export function controlRoutes(cluster, { addresses, urls, snapshot }) {
+export function controlRoutes(cluster, { addresses, urls, snapshot, queues }) {
   /** @type {Promise<unknown>} */ let last = Promise.resolve()
   /** A reset within a restore would undo half of it. @template T @param {() => Promise<T>} work */
   function inTurn(work) {
@@ -40,7 +42,13 @@ export function controlRoutes(cluster, { addresses, urls, snapshot }) {
   }
 
   return {
-    'GET /ready': () => ({ bootstrapServers: addresses.join(','), brokers: states(), ...urls }),
+    'GET /ready': () => ({
+      bootstrapServers: addresses.join(','),
+      brokers: states(),
+      problems: problemsOf(cluster, queues),
+      ...urls,
+    }),
+    'GET /health': () => checkHealth(problemsOf(cluster, queues)),
     'POST /reset': () => inTurn(reset),
     'GET /snapshot': () => inTurn(snapshotNow),
     'POST /restore': ({ file }) => file().then((bytes) => inTurn(() => cluster.restore(bytes))),

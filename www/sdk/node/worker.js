@@ -3,6 +3,7 @@ import { beforeMessage } from './thread.js'
 import '../worker.js'
 import { totalmem } from 'node:os'
 import { BrokerFiles } from './folder/broker-files.js'
+import { openFilesMax } from './folder/file-limit.js'
 
 /** A broker's wasm has 4 GiB, of which requests and its state need a part. */
 const MEMORY_BYTES_MAX = 3 * 2 ** 30
@@ -16,7 +17,7 @@ beforeMessage((data) => {
   if (data.type !== 'open') return
   const { config } = data
   files?.close()
-  config.files = files = config.folder && new BrokerFiles(config.folder)
+  config.files = files = config.folder && new BrokerFiles(config.folder, openFilesMax(config.brokers))
   const machineBytes = Math.min(totalmem(), process.constrainedMemory?.() || Infinity)
   config.memoryBytes ??= Math.min(MEMORY_BYTES_MAX, (MEMORY_SHARE * machineBytes) / config.brokers)
 })

@@ -61,6 +61,7 @@ export default {
     one: 'group {group} lost the dead letter of {count} record of {place}: {reason}',
     other: 'group {group} lost the dead letters of {count} records of {place}: {reason}',
   },
+  'event.storageRecovered': 'storage works again',
   'event.storageFailed': 'storage refused a write: {reason}',
   'event.refused': 'closed a connection: {reason}',
   'event.linkCut': 'link to broker {to}: cut',

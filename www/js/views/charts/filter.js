@@ -30,6 +30,7 @@ export const KINDS = {
     'storageFailed',
     'storageFull',
     'storageHasRoom',
+    'storageRecovered',
     'storageDeleted',
   ],
   groups: ['groupState', 'deadLettersLost'],

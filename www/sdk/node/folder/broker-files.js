@@ -7,7 +7,8 @@ import { syncFolder } from './sync.js'
 
 /** The names of the first files. Those with chunks are named by their number. */
 const NAMES = ['index', 'index.next', 'reserve']
-const OPEN_FILES_MAX = 128
+/** After a lack of descriptors, fewer files stay open for this many ms. */
+const SHORTAGE_MS = 60000
 
 /** @param {number} file */
 const nameOf = (file) => NAMES[file] ?? `${String(file).padStart(10, '0')}.log`
@@ -18,10 +19,13 @@ export class BrokerFiles {
   #lease
   /** The descriptors of open files, the least recently used first. @type {Map<number, number>} */ #open = new Map()
   #areNamesSynced = false
+  #openMax
+  #shortage = { openMax: 0, until: 0 }
 
-  /** @param {import('./lease.js').Lease} lease */
-  constructor(lease) {
+  /** @param {import('./lease.js').Lease} lease @param {number} openMax the most files that stay open */
+  constructor(lease, openMax) {
     this.#lease = lease
+    this.#openMax = openMax
   }
 
   list() {
@@ -78,11 +82,9 @@ export class BrokerFiles {
 
   /** @param {number} file */
   sync(file) {
-    this.#call(() => {
-      fs.fdatasyncSync(this.#descriptor(file))
-      if (!this.#areNamesSynced) syncFolder(this.#lease.path)
-      this.#areNamesSynced = true
-    })
+    this.#call(() => fs.fdatasyncSync(this.#descriptor(file)))
+    if (!this.#areNamesSynced) this.#call(() => syncFolder(this.#lease.path))
+    this.#areNamesSynced = true
   }
 
   freeBytes() {
@@ -96,17 +98,33 @@ export class BrokerFiles {
   }
 
   close() {
-    for (const file of [...this.#open.keys()]) this.#close(file)
+    this.#keepOpen(0)
   }
 
-  /** @template T @param {() => T} work */
+  /** @template T @param {() => T} work is repeated if it lacks a descriptor @returns {T} */
   #call(work) {
     try {
       return underLease(this.#lease, work)
     } catch (error) {
       // A user's quota is a full disk, too. Node has no code for it.
       if (error.errno === -constants.errno.EDQUOT) error.code = 'ENOSPC'
-      throw error
+      if (error.code !== 'EMFILE' && error.code !== 'ENFILE') throw error
+      if (this.#open.size === 0) {
+        error.message += '. Raise the limit of open files (ulimit -n), or close files and connections.'
+        throw error
+      }
+    }
+    // Half of them, so that sockets get descriptors too.
+    this.#keepOpen(this.#open.size >> 1)
+    this.#shortage = { openMax: Math.max(1, this.#open.size), until: performance.now() + SHORTAGE_MS }
+    return this.#call(work)
+  }
+
+  /** Closes all but the most recently used files. @param {number} count */
+  #keepOpen(count) {
+    for (const file of this.#open.keys()) {
+      if (this.#open.size <= count) break
+      this.#close(file)
     }
   }
 
@@ -117,10 +135,11 @@ export class BrokerFiles {
 
   /** @param {number} file */
   #descriptor(file) {
+    if (!this.#open.has(file))
+      this.#keepOpen((performance.now() < this.#shortage.until ? this.#shortage.openMax : this.#openMax) - 1)
     const descriptor = this.#open.get(file) ?? fs.openSync(this.#path(file), fs.constants.O_RDWR | fs.constants.O_CREAT)
     this.#open.delete(file)
     this.#open.set(file, descriptor)
-    if (this.#open.size > OPEN_FILES_MAX) this.#close(/** @type {number} */ (this.#open.keys().next().value))
     return descriptor
   }
 

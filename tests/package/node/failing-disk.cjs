@@ -1,0 +1,38 @@
+// For `node --require`: the file TABMQ_FAULT says which `call` of a broker fails, and with which `code`. The fault may be limited
+// to files with `path` in their name, and to the time in which the broker has at least `openFiles`.
+const fs = require('node:fs')
+
+const { openSync, closeSync, writeSync, readSync } = fs
+/** The paths of open files. @type {Map<number, string>} */
+const paths = new Map()
+
+/** @param {string} call */
+function check(call, path = '') {
+  if (!path.includes('broker-')) return
+  const [file, bytes] = [openSync(String(process.env.TABMQ_FAULT), 'r'), Buffer.alloc(256)]
+  const fault = JSON.parse(bytes.toString('utf8', 0, readSync(file, bytes)))
+  closeSync(file)
+  if (fault.call === call && path.includes(fault.path ?? '') && paths.size >= (fault.openFiles ?? 0))
+    throw Object.assign(new Error(`${fault.code}: ${call} has failed`), { code: fault.code })
+}
+
+if (!require('node:worker_threads').isMainThread)
+  Object.assign(fs, {
+    /** @param {string} path @param {number} flags */
+    openSync(path, flags) {
+      check('openSync', String(path))
+      const file = openSync(path, flags)
+      paths.set(file, String(path))
+      return file
+    },
+    /** @param {number} file */
+    closeSync(file) {
+      paths.delete(file)
+      closeSync(file)
+    },
+    /** @param {number} file @param {[Uint8Array, number, number, number]} rest */
+    writeSync(file, ...rest) {
+      check('writeSync', paths.get(file))
+      return writeSync(file, ...rest)
+    },
+  })
