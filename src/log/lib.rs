@@ -8,8 +8,10 @@ mod checkpoint;
 mod cleaner;
 mod codec;
 mod config;
+mod damaged_chunk;
 mod epoch_cache;
 mod error;
+mod holes;
 pub mod io;
 mod io_queue;
 mod open_transactions;
@@ -27,6 +29,7 @@ mod truncation;
 
 pub use cleaner::{Cleaned, CleaningProgress, CompactionRules, Dirt};
 pub use config::LogConfig;
+pub use damaged_chunk::intact_batches;
 pub use epoch_cache::{EpochCache, EpochEntry};
 pub use error::AppendError;
 pub use io_queue::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};

@@ -21,6 +21,7 @@ use super::cleaner::{Cleaned, Cleaning, Rewritten};
 use super::config::LogConfig;
 use super::epoch_cache::EpochCache;
 use super::error::AppendError;
+use super::holes::Damage;
 use super::io_queue::{IoQueue, Outstanding};
 use super::producer_state::ProducerState;
 use super::segment::{Checkpoint, Segment, SegmentFacts};
@@ -145,6 +146,7 @@ pub struct PartitionLog {
     pub(super) producers: ProducerState,
     pub(super) tail: Tail,
     pub(super) queue: IoQueue,
+    pub(super) damage: Damage,
     /// A truncation that waits for bytes from storage.
     pub(super) scan: Option<Scan>,
     /// True after a failed write, until the truncation that follows has succeeded.

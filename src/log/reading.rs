@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
+use super::damaged_chunk::{Piece, pieces};
 use super::partition_log::PartitionLog;
 use super::seal::stored_batches;
 use super::tail::join;
@@ -43,13 +44,46 @@ impl PartitionLog {
         if limited || picked.size > 0 || from >= up_to || self.deleted {
             Ok(join(picked.size, picked.pieces.iter()))
         } else {
-            let after = |chunk: &Chunk| {
-                let whole = self.batches_of(chunk).map_while(|found| found);
-                let whole = whole.filter(|(_, range)| is_whole(chunk, range.clone()));
-                whole.map(|(header, _)| header.base_offset).find(|base| *base > from)
-            };
-            Err(Damaged { at: from, next: chunks.iter().find_map(after) })
+            self.supply_despite_damage(chunks, from..up_to, bytes_max, min_one)
         }
+    }
+
+    /// The slow way, which checks every batch of a chunk: the damage may be before the wanted ones.
+    fn supply_despite_damage(
+        &self,
+        chunks: &[Chunk],
+        wanted: Range<Offset>,
+        bytes_max: usize,
+        min_one: bool,
+    ) -> Result<Bytes, Damaged> {
+        let (mut at, mut size, mut batches, mut follows_damage) = (wanted.start, 0, Vec::new(), false);
+        let pieces = |chunk| self.pieces_of(chunk).into_iter().map(move |piece| (chunk, piece));
+        for (chunk, piece) in chunks.iter().flat_map(pieces) {
+            let was_damage = std::mem::replace(&mut follows_damage, piece.is_err());
+            let Some((header, range)) = piece.ok().filter(|(header, _)| header.next_offset() > at) else {
+                continue;
+            };
+            let base = header.base_offset;
+            let is_hole = base > at && (was_damage || !self.may_lack(at, base));
+            if is_hole && size == 0 {
+                return Err(Damaged { at, next: Some(base) });
+            }
+            let fits = size + range.len() <= bytes_max || (size == 0 && min_one);
+            if is_hole || !fits || header.next_offset() > wanted.end {
+                return Ok(join(size, batches.iter()));
+            }
+            (at, size) = (header.next_offset(), size + range.len());
+            batches.push(chunk.bytes.slice(range));
+        }
+        if size > 0 {
+            return Ok(join(size, batches.iter()));
+        }
+        Err(Damaged { at, next: self.holes().iter().find(|hole| hole.contains(&at)).map(|hole| hole.end) })
+    }
+
+    /// A chunk's intact batches, and the damage between them.
+    pub(super) fn pieces_of(&self, chunk: &Chunk) -> Vec<Piece> {
+        pieces(chunk, self.may_lack(chunk.base, chunk.base.plus(1)), self.is_sealed(chunk.base))
     }
 
     /// Adds batches to `picked`. True if a limit ended it, false if the next batch is missing or damaged.
@@ -62,6 +96,9 @@ impl PartitionLog {
         min_one: bool,
     ) -> bool {
         for chunk in chunks {
+            if chunk.bytes.is_empty() {
+                return false;
+            }
             let mut run = 0..0;
             let mut end = None;
             for found in self.batches_of(chunk) {

@@ -1,12 +1,18 @@
 //! Opens a log. The rows describe its closed segments; the chunks of the last segment are scanned, from its
-//! checkpoint on if it has one. Each scanned batch is checked: its checksum, its offset, and its leader epoch. The log is
-//! truncated at the first batch that fails.
+//! checkpoint on if it has one. Each scanned batch is checked: its checksum, its offset, and its leader epoch.
+//!
+//! Only a torn write is cut off: a last chunk that lacks its end, unless its records are known to have been stored. All other
+//! damage stays in storage as a hole (`holes.rs`). The metadata log is of no use with a hole, and is cut at its first fault.
+
+use std::ops::Range;
 
 use bytes::Bytes;
 
 use super::batch_facts::Batch;
 use super::config::LogConfig;
+use super::damaged_chunk::likely_end;
 use super::epoch_cache::EpochCache;
+use super::holes::Damage;
 use super::io_queue::IoQueue;
 use super::partition_log::{PartitionLog, facts_of};
 use super::producer_state::ProducerState;
@@ -68,6 +74,8 @@ impl CutReason {
     /// The code, the values and the sentence.
     pub fn coded(&self) -> Coded {
         match self {
+            // From `note_finding`: the scan does not read records.
+            CutReason::CorruptBatch(finding @ BatchError::Records(_)) => finding.coded(),
             CutReason::CorruptBatch(error) => coded!("corrupt", "a batch is corrupt").because(error.coded()),
             CutReason::Gap { found } => coded!("gap", "the next batch begins at {found}", found),
             CutReason::EpochWentBack { latest, found } => {
@@ -95,16 +103,25 @@ pub struct LogOpening {
     chunks: Vec<Chunk>,
     /// The control batches, if this is the metadata log.
     control: Vec<Bytes>,
-    /// The log up to the last scanned batch, and the first fault.
+    /// The records below this offset are known to have been stored.
+    stored_end: Offset,
+    /// The offsets that the storage knows to be lost.
+    missing: Vec<Range<Offset>>,
+    findings: Vec<&'static str>,
+    /// The log up to the last intact batch, and the fault after it.
     scanned: Option<Box<(PartitionLog, Option<Cut>)>>,
 }
 
-/// The first fault in the last segment.
+/// The damage after the last batch that was taken in.
 #[derive(Debug, Clone)]
 struct Cut {
     reason: CutReason,
     /// The bytes from the fault to the end of the segment.
     bytes: u64,
+    /// The offset after the damaged records, as far as their bytes tell.
+    end: Offset,
+    /// True if an interrupted write explains it.
+    is_torn: bool,
 }
 
 /// The contents of a storage, after the logs' last segments were scanned.
@@ -148,9 +165,37 @@ impl LogOpening {
         }
     }
 
-    /// True if the scan has found a fault, at which opening would truncate the log.
+    /// Declares that the records below `end` were stored whole, so that damage to them is no torn write.
+    pub fn note_stored(&mut self, end: Offset) {
+        self.stored_end = self.stored_end.max(end);
+    }
+
+    /// Declares that the storage has lost these offsets. They may be in a part of the log that is not scanned.
+    pub fn note_missing(&mut self, offsets: Range<Offset>) {
+        self.missing.push(offsets);
+    }
+
+    /// Adds a finding of the storage to the log's reports.
+    pub fn note_finding(&mut self, finding: &'static str) {
+        if !self.findings.contains(&finding) {
+            self.findings.push(finding);
+        }
+    }
+
+    /// True if the scan has found damaged or missing records.
     pub fn has_fault(&self) -> bool {
-        self.scanned.as_deref().is_some_and(|(_, cut)| cut.is_some())
+        self.scanned.as_deref().is_some_and(|(log, cut)| cut.is_some() || !log.holes().is_empty())
+    }
+
+    /// True if the log ends with a fault that an interrupted write explains, and its storage knows of no loss.
+    pub fn is_torn(&self) -> bool {
+        let Some((log, Some(cut))) = self.scanned.as_deref() else { return false };
+        cut.is_torn && log.log_end >= self.stored_end && self.missing.is_empty()
+    }
+
+    /// True if the log has a segment row.
+    pub fn has_rows(&self) -> bool {
+        !self.rows.is_empty()
     }
 
     /// The rows and the chunks that were not scanned.
@@ -190,7 +235,7 @@ impl LogOpening {
 
 impl PartitionLog {
     /// Opens a log from its stored rows and chunks; a new log from `RecoveredLog::default()`. Returns the log, the
-    /// operations to submit (call `io_done` for each), and the faults that were found.
+    /// operations to submit (call `io_done` for each), and the faults that were found, except for `holes`.
     pub fn recover(
         id: LogId,
         config: LogConfig,
@@ -199,11 +244,22 @@ impl PartitionLog {
     ) -> (PartitionLog, Vec<IoOp>, Vec<RecoveryReport>) {
         let mut opening: LogOpening = found.into();
         opening.scan_waiting(id, now);
-        let unreadable = opening.rows.iter().filter(|row| decode_row(row).is_none()).map(|row| row.base);
-        let Some((mut log, cut)) = opening.scanned.map(|scanned| *scanned) else {
+        let Some((mut log, mut cut)) = opening.scanned.map(|scanned| *scanned) else {
             unreachable!("it was just scanned")
         };
         log.config = config;
+        let lost_rows = log.lost_rows(&opening.rows);
+        if id != LogId::METADATA {
+            log.note_lost_rows(&lost_rows);
+            let stored_end = opening.stored_end;
+            if let Some(kept) = cut.take_if(|cut| !cut.is_torn || log.log_end < stored_end) {
+                log.expect_end(kept.end.max(stored_end));
+            }
+            for missing in opening.missing {
+                log.damage.add_hole(missing.start..missing.end.min(log.log_end));
+            }
+            log.damage.truncate_from_start(log.log_start);
+        }
         if mutated(Mutation::ForgetProducersOnRestart) {
             log.producers = ProducerState::default();
         }
@@ -216,11 +272,30 @@ impl PartitionLog {
             log.queue_cut();
         }
         let cut = cut.map(|cut| (cut.reason, cut.bytes));
-        let rows = unreadable.map(|base| (CutReason::UnreadableRow { base }, 0));
+        let rows = lost_rows.into_iter().map(|base| (CutReason::UnreadableRow { base }, 0));
         let report = |(reason, bytes_cut)| RecoveryReport { log: id, end: log.log_end, bytes_cut, reason };
-        let reports = cut.into_iter().chain(rows).map(report).collect();
+        let findings =
+            opening.findings.iter().map(|what| (CutReason::CorruptBatch(BatchError::Records(what)), 0));
+        let reports = cut.into_iter().chain(rows).chain(findings).map(report).collect();
         let ops = log.take_io();
         (log, ops, reports)
+    }
+
+    /// The bases of the segments whose rows are unreadable or missing.
+    fn lost_rows(&self, rows: &[SegmentRow]) -> Vec<Offset> {
+        // A log that begins at 0 needs no row to know what was before.
+        let stored_base = rows.first().map_or(Offset::ZERO, |row| row.base);
+        let missing = Some(self.first_base()).filter(|base| *base != stored_base);
+        let unreadable = rows.iter().filter(|row| decode_row(row).is_none()).map(|row| row.base);
+        missing.into_iter().chain(unreadable).collect()
+    }
+
+    fn note_lost_rows(&mut self, bases: &[Offset]) {
+        let (Some(first), Some(last)) = (bases.first(), bases.last()) else { return };
+        // The state at a segment's base is rebuilt from the segment before.
+        let start = if *first > self.first_base() { first.plus(-1) } else { Offset::ZERO };
+        let next = self.segments.iter().map(|segment| segment.base).find(|base| base > last);
+        self.damage.without_rows = Some(start..next.unwrap_or(self.log_end));
     }
 
     /// The log as its rows describe it, before its last segment is scanned. `chunks` are the first ones to
@@ -249,7 +324,7 @@ impl PartitionLog {
         PartitionLog {
             id,
             config: LogConfig { tail_bytes: OPENING_TAIL_BYTES, ..LogConfig::default() },
-            log_start: log_start.unwrap_or(base),
+            log_start: log_start.max(segments.first().map(|first| first.base)).unwrap_or(base),
             log_end: start,
             durable_end: start,
             segments,
@@ -260,6 +335,7 @@ impl PartitionLog {
             producers: producers.clone(),
             tail: Tail::new(start, StateBefore { producers, facts }),
             queue: IoQueue::new(id),
+            damage: Damage::default(),
             scan: None,
             failed: false,
             redelete: false,
@@ -273,19 +349,58 @@ impl PartitionLog {
         }
     }
 
-    /// Adds the batches of the last segment up to the first fault, and counts the bytes after it.
+    /// Adds the intact batches of the last segment.
     fn scan_active(&mut self, chunks: &[Chunk], cut: &mut Option<Cut>) {
         for chunk in chunks {
-            match cut {
-                Some(cut) => cut.bytes += unsealed(chunk).len() as u64,
-                None => *cut = self.scan_chunk(chunk),
+            let size = unsealed(chunk).len();
+            let mut taken = 0;
+            if let Some(cut) = cut {
+                cut.bytes += size as u64;
+                cut.is_torn = false;
+            } else {
+                let Some((reason, at)) = self.scan_chunk(chunk) else { continue };
+                // A seal shows that the write has reached its end.
+                let is_torn =
+                    size == chunk.bytes.len() && (chunk.base <= self.log_end || self.active().sparse);
+                *cut = Some(Cut { reason, bytes: (size - at) as u64, end: self.log_end, is_torn });
+                taken = at;
+            }
+            if self.id != LogId::METADATA {
+                self.scan_after_fault(chunk, taken, cut);
             }
         }
     }
 
-    fn scan_chunk(&mut self, chunk: &Chunk) -> Option<Cut> {
+    /// Adds the intact batches from byte `taken` on. Each of them ends the hole before it.
+    fn scan_after_fault(&mut self, chunk: &Chunk, taken: usize, cut: &mut Option<Cut>) {
+        let end_before = self.log_end;
+        for piece in self.pieces_of(chunk) {
+            let damaged = match piece {
+                Ok((_, range)) if range.start < taken => continue,
+                Ok((header, range)) if header.base_offset >= self.log_end => {
+                    let bytes = chunk.bytes.slice(range);
+                    if cut.take().is_some() || !self.active().sparse {
+                        self.expect_end(header.base_offset);
+                    }
+                    let facts = facts_of(&header, header.base_offset, &bytes);
+                    self.take_in_stored(Batch { facts, bytes }, true);
+                    continue;
+                }
+                Ok((_, range)) | Err(range) => range,
+            };
+            let end = likely_end(&chunk.bytes[damaged], self.log_end.max(chunk.base)).max(chunk.base.plus(1));
+            let reason = CutReason::CorruptBatch(BatchError::CutShort);
+            cut.get_or_insert(Cut { reason, bytes: 0, end, is_torn: false }).end = end;
+        }
+        if self.log_end > end_before {
+            self.empty_tail();
+        }
+    }
+
+    /// Adds a chunk's batches up to the first fault. Returns the fault and its position.
+    fn scan_chunk(&mut self, chunk: &Chunk) -> Option<(CutReason, usize)> {
         if chunk.bytes.is_empty() {
-            return Some(Cut { reason: CutReason::CorruptBatch(BatchError::CutShort), bytes: 0 });
+            return Some((CutReason::CorruptBatch(BatchError::CutShort), 0));
         }
         let mut taken = 0;
         for entry in stored_batches(chunk, self.active().sealed) {
@@ -299,7 +414,7 @@ impl PartitionLog {
                     self.take_in_stored(batch, taken == 0);
                     taken += size;
                 }
-                Err(reason) => return Some(Cut { reason, bytes: (unsealed(chunk).len() - taken) as u64 }),
+                Err(reason) => return Some((reason, taken)),
             }
         }
         None
@@ -357,28 +472,32 @@ struct Rows {
 
 impl Rows {
     fn read(rows: &[SegmentRow], now: Instant) -> Rows {
-        let mut found = Rows::default();
+        let (mut found, mut is_current) = (Rows::default(), false);
         for row in rows {
-            found.checkpoint = None;
+            (found.checkpoint, is_current) = (None, false);
             match decode_with_checkpoint(row) {
-                Some((DecodedRow { segment, log_start, epochs, .. }, checkpoint)) => {
-                    found.checkpoint = checkpoint;
+                Some((DecodedRow { segment, log_start, epochs, closed }, checkpoint)) => {
+                    (found.checkpoint, is_current) = (checkpoint, !closed);
                     epochs.iter().for_each(|entry| found.epochs.assign(entry.epoch, entry.start));
                     // The last row was written last, so its log start offset is the current one.
                     found.log_start = Some(log_start);
                     found.segments.push(segment);
                 }
-                None => {
-                    let mut segment = Segment::open(row.base, now, ProducerState::default().encode());
-                    // Nothing is known of the segment, so assume that it may have any timestamp (else look-ups by time
-                    // would skip it), missing offsets, and chunks without a seal.
-                    segment.facts.max_timestamp = Some(i64::MAX);
-                    segment.sparse = true;
-                    segment.sealed = false;
-                    found.segments.push(segment);
-                }
+                None => found.segments.push(unknown_segment(row.base, now)),
             }
+        }
+        // The first row is missing.
+        if let Some(start) = found.log_start.filter(|start| is_current && *start < found.segments[0].base) {
+            found.segments.insert(0, unknown_segment(start, now));
         }
         found
     }
+}
+
+/// A segment without its row. It may have any timestamp (else look-ups by time would skip it), missing offsets, and chunks
+/// without a seal.
+fn unknown_segment(base: Offset, now: Instant) -> Segment {
+    let mut segment = Segment::open(base, now, ProducerState::default().encode());
+    segment.facts.max_timestamp = Some(i64::MAX);
+    Segment { sparse: true, sealed: false, ..segment }
 }

@@ -25,7 +25,7 @@ use tabmq_protocol::checksum::crc32c;
 const COVERED: Range<usize> = 0..17;
 const MARK: [u8; 4] = *b"SEAL";
 /// The size of the count and the mark.
-const END_BYTES: usize = 8;
+pub(super) const END_BYTES: usize = 8;
 /// The bytes that each batch adds to the seal.
 pub(super) const SEAL_BYTES_EACH: usize = 4;
 
@@ -92,7 +92,7 @@ pub fn unsealed(chunk: &Chunk) -> Bytes {
 }
 
 /// The batches and their checksums in the seal; `None` if there is no seal.
-fn parts(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
+pub(super) fn parts(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
     let sealed = || {
         let (rest, mark) = bytes.split_last_chunk()?;
         let (rest, count) = rest.split_last_chunk()?;
@@ -102,7 +102,7 @@ fn parts(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
     sealed().map_or((bytes, None), |(batches, sums)| (batches, Some(sums)))
 }
 
-fn sum(batch: impl AsRef<[u8]>) -> u32 {
+pub(super) fn sum(batch: impl AsRef<[u8]>) -> u32 {
     crc32c(batch.as_ref().get(COVERED).unwrap_or_default())
 }
 

@@ -50,6 +50,7 @@ impl PartitionLog {
     /// `offset`, as in Kafka. Returns the log end offset; while `is_truncating` is true, it may still decrease to the
     /// beginning of a batch.
     pub fn truncate_to(&mut self, offset: Offset) -> Offset {
+        self.damage.truncate_from_end(offset);
         if self.deleted || offset >= self.log_end {
             return self.log_end;
         }
@@ -80,6 +81,7 @@ impl PartitionLog {
         }
         self.log_start = offset;
         self.epochs.truncate_from_start(offset);
+        self.damage.truncate_from_start(offset);
         if offset == self.log_end && self.active().facts.size_bytes > 0 {
             // All records are deleted, so a new segment is opened and the active one is deleted as a whole, as in Kafka.
             self.roll(now);
@@ -105,6 +107,7 @@ impl PartitionLog {
         }
         self.log_start = offset;
         self.epochs.truncate_from_start(offset);
+        self.damage.truncate_from_start(offset);
         self.checkpoint = None;
         let from = self.first_base();
         let mut gone: Vec<Offset> = self.segments.iter().map(|segment| segment.base).collect();
@@ -200,6 +203,7 @@ impl PartitionLog {
         self.segments = vec![Segment::open(offset, self.active().created, producers.encode())];
         self.tail = Tail::new(offset, StateBefore::default());
         self.epochs.clear();
+        self.damage = Default::default();
         self.checkpoint = None;
         self.log_start = offset;
         self.durable_end = offset;
@@ -253,6 +257,7 @@ impl PartitionLog {
         active.truncate_indexes(end);
         self.checkpoint.take_if(|checkpoint| checkpoint.at >= end);
         self.epochs.truncate_from_end(end);
+        self.damage.truncate_from_end(end);
         self.log_end = end;
         self.log_start = self.log_start.min(end);
         self.durable_end = self.durable_end.min(end);

@@ -96,7 +96,7 @@ fn a_truncated_chunk_loses_only_its_last_batch() {
 }
 
 #[test]
-fn a_flipped_bit_truncates_the_log_at_its_batch() {
+fn a_flipped_bit_truncates_the_metadata_log_at_its_batch() {
     let config = LogConfig::default();
     let mut storage = filled(&config);
     storage.corrupt_chunk(ID, Offset(0), |bytes| bytes[batch_of(2).len() + 70] ^= 1);
@@ -110,7 +110,7 @@ fn a_flipped_bit_truncates_the_log_at_its_batch() {
 }
 
 #[test]
-fn a_flipped_bit_in_an_offset_or_a_leader_epoch_truncates_the_log_at_its_batch() {
+fn a_flipped_bit_in_an_offset_or_a_leader_epoch_truncates_the_metadata_log_at_its_batch() {
     let config = LogConfig::default();
     // Base offset, length, leader epoch and magic, which Kafka's checksum does not cover.
     for at in [0, 7, 10, 13, 15, 16] {
@@ -180,7 +180,7 @@ fn a_chunk_truncated_between_two_batches_is_reported() {
 }
 
 #[test]
-fn a_missing_chunk_truncates_the_log_at_the_gap() {
+fn a_missing_chunk_truncates_the_metadata_log_at_the_gap() {
     let config = LogConfig::default();
     let mut storage = filled(&config);
     let mut far = BytesMut::from(batch_of(1).as_ref());
@@ -428,8 +428,8 @@ fn a_truncated_foreign_or_misplaced_batch_in_a_closed_segment_is_refused() {
         let (config, mut storage) = closed_segments();
         storage.corrupt_chunk(ID, Offset(4), change);
         let (log, _) = open(&mut storage, &config);
-        assert_eq!(fetch(&log, &storage, 4), refused(4, 8), "{what}");
-        assert_eq!(fetch(&log, &storage, 6), refused(6, 8), "{what}");
+        assert_eq!(fetch(&log, &storage, 4), refused(4, 6), "{what}");
+        assert!(matches!(fetch(&log, &storage, 6), Ok((6, _))), "{what}");
     }
     let (config, mut storage) = closed_segments();
     storage.corrupt_chunk(ID, Offset(4), |bytes| bytes.truncate(size + 30));

@@ -1,0 +1,111 @@
+//! Finds the intact batches of a damaged chunk. A batch is intact if its own checksum is right, and the chunk's seal
+//! confirms its offset and leader epoch. In a chunk without a seal, it must follow the batch before it instead.
+
+use std::ops::Range;
+
+use super::seal::{END_BYTES, SEAL_BYTES_EACH, parts, sum};
+use crate::io::Chunk;
+use tabmq_base::types::Offset;
+use tabmq_protocol::batch::{self, BATCH_HEADER_BYTES, BatchHeader, MAGIC_AT};
+
+/// An intact batch with its position in the chunk, or else the position of damaged bytes.
+pub(super) type Piece = Result<(BatchHeader, Range<usize>), Range<usize>>;
+
+/// The intact batches of a chunk with their byte ranges, also those after damage. `sparse`: offsets may be missing between
+/// two batches, because the log is compacted.
+pub fn intact_batches(chunk: &Chunk, sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
+    pieces(chunk, sparse, false).into_iter().flatten().collect()
+}
+
+/// Splits a chunk into intact batches and damage. `sealed`: without a seal, the chunk has lost its end.
+pub(super) fn pieces(chunk: &Chunk, sparse: bool, sealed: bool) -> Vec<Piece> {
+    let (bytes, sums) = split_seal(&chunk.bytes);
+    let found = match sums {
+        Some(sums) => search(bytes, sums),
+        None => follow(bytes, sparse),
+    };
+    let lacks_batches = sums.map_or(sealed, |sums| found.len() < sums.len() / SEAL_BYTES_EACH);
+    let (mut pieces, mut at, mut next) = (Vec::new(), 0, chunk.base);
+    for (header, range) in found {
+        // These are the bytes of another chunk.
+        if header.base_offset < next || (range.start == 0) != (header.base_offset == chunk.base) {
+            break;
+        }
+        if at < range.start {
+            pieces.push(Err(at..range.start));
+        }
+        (at, next) = (range.end, header.next_offset());
+        pieces.push(Ok((header, range)));
+    }
+    if at < bytes.len() || at == 0 || (lacks_batches && pieces.iter().all(Result::is_ok)) {
+        pieces.push(Err(at..bytes.len()));
+    }
+    pieces
+}
+
+/// The offset after the batches in these damaged bytes, as far as their headers tell. They begin at `base`.
+pub(super) fn likely_end(mut bytes: &[u8], mut base: Offset) -> Offset {
+    while let Some(head) = bytes.first_chunk::<BATCH_HEADER_BYTES>() {
+        let mut head = *head;
+        head[MAGIC_AT] = 2;
+        let Ok(header) = BatchHeader::parse(&head) else { break };
+        // A header has the number of its offsets twice, and the damage may be in either field.
+        let (offsets, records) = (i64::from(header.last_offset_delta) + 1, i64::from(header.record_count));
+        let is_plausible = |count: &i64| offsets == records || *count <= bytes.len() as i64;
+        let count = [offsets, records].into_iter().filter(is_plausible).fold(1, i64::max);
+        base = Offset(base.0.saturating_add(count));
+        bytes = bytes.get(header.size_in_bytes()..).unwrap_or_default();
+    }
+    base
+}
+
+/// The batches and the checksums of the seal, even if the seal's count or mark is damaged.
+fn split_seal(bytes: &[u8]) -> (&[u8], Option<&[u8]>) {
+    let mut sums = Vec::new();
+    for (_, range) in batch::batches(bytes).map_while(Result::ok) {
+        sums.extend(sum(&bytes[range.clone()]).to_be_bytes());
+        let (batches, seal) = bytes.split_at(range.end);
+        if seal.len() == sums.len() + END_BYTES && seal.starts_with(&sums) {
+            return (batches, Some(&seal[..sums.len()]));
+        }
+    }
+    parts(bytes)
+}
+
+/// The valid batches that the seal lists, wherever they begin. So a batch within a record's value does not count.
+fn search(bytes: &[u8], sums: &[u8]) -> Vec<(BatchHeader, Range<usize>)> {
+    let sums: Vec<u32> = sums.as_chunks().0.iter().copied().map(u32::from_be_bytes).collect();
+    let (mut found, mut at, mut end) = (Vec::new(), 0, 0);
+    while at < bytes.len() {
+        let is_listed = |batch: &&[u8]| {
+            let (sum, left) = (sum(batch), sums.get(found.len()..).unwrap_or_default());
+            // Damage to a header changes many bits of its checksum. If only one differs, the damage is in the seal.
+            let is_next = at == end && left.first().is_some_and(|next| (next ^ sum).count_ones() <= 1);
+            is_next || left.contains(&sum)
+        };
+        let rest = &bytes[at..];
+        let batch = BatchHeader::parse(rest).ok().and_then(|header| rest.get(..header.size_in_bytes()));
+        match batch.filter(is_listed).map(batch::validate_stored) {
+            Some(Ok(header)) => {
+                end = at + header.size_in_bytes();
+                found.push((header, at..end));
+                at = end;
+            }
+            _ => at += 1,
+        }
+    }
+    found
+}
+
+/// The valid batches, as far as the length of each leads to the next.
+fn follow(bytes: &[u8], sparse: bool) -> Vec<(BatchHeader, Range<usize>)> {
+    let (mut found, mut next) = (Vec::new(), None);
+    for (header, range) in batch::batches(bytes).map_while(Result::ok) {
+        let follows = next.take().is_none_or(|next| sparse || header.base_offset == next);
+        if follows && batch::validate_stored(&bytes[range.clone()]).is_ok() {
+            next = Some(header.next_offset());
+            found.push((header, range));
+        }
+    }
+    found
+}

@@ -1,0 +1,74 @@
+//! The damage that a log found when it was opened. A *hole* is a range of offsets whose records are missing or damaged.
+//! What is left of them stays in storage, and their offsets are not used again.
+
+use std::ops::Range;
+
+use super::partition_log::PartitionLog;
+use super::tail::{StateBefore, Tail};
+use tabmq_base::types::Offset;
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Damage {
+    /// Ascending, and apart from each other.
+    holes: Vec<Range<Offset>>,
+    /// The offsets that a replica must fetch again to rebuild its lost segment rows. Their records can be read.
+    pub without_rows: Option<Range<Offset>>,
+}
+
+impl Damage {
+    pub fn add_hole(&mut self, mut hole: Range<Offset>) {
+        if hole.is_empty() {
+            return;
+        }
+        let first = self.holes.partition_point(|known| known.end < hole.start);
+        let end = self.holes.partition_point(|known| known.start <= hole.end);
+        for known in self.holes.drain(first..end) {
+            hole = hole.start.min(known.start)..hole.end.max(known.end);
+        }
+        self.holes.insert(first, hole);
+    }
+
+    /// Forgets the damage at and above `end`.
+    pub fn truncate_from_end(&mut self, end: Offset) {
+        self.holes.retain(|hole| hole.start < end);
+        self.holes.iter_mut().for_each(|hole| hole.end = hole.end.min(end));
+        self.without_rows.take_if(|offsets| offsets.start >= end);
+    }
+
+    /// Forgets the damage below `start`.
+    pub fn truncate_from_start(&mut self, start: Offset) {
+        self.holes.retain(|hole| hole.end > start);
+        self.holes.iter_mut().for_each(|hole| hole.start = hole.start.max(start));
+        self.without_rows.take_if(|offsets| offsets.end <= start);
+    }
+}
+
+impl PartitionLog {
+    /// The offsets that opening found missing or damaged, ascending. Reads may find more, since opening scans only the
+    /// end of a log.
+    pub fn holes(&self) -> &[Range<Offset>] {
+        &self.damage.holes
+    }
+
+    /// The offset to which a replica must truncate to get rid of the damage that opening found: that of the first hole, or
+    /// one below a segment that has lost its row. It may be below the log start offset.
+    pub fn damaged_from(&self) -> Option<Offset> {
+        self.holes().first().into_iter().chain(&self.damage.without_rows).map(|offsets| offsets.start).min()
+    }
+
+    /// Declares that the records up to `end` (exclusive) were stored. Those that the log lacks at its end become a hole.
+    /// Call it before the first append.
+    pub fn expect_end(&mut self, end: Offset) {
+        if end > self.log_end {
+            self.damage.add_hole(self.log_end..end);
+            (self.log_end, self.durable_end) = (end, end);
+            self.empty_tail();
+        }
+    }
+
+    /// The tail must have no hole, and no part of a damaged chunk: a truncation would replace that chunk by the part.
+    pub(super) fn empty_tail(&mut self) {
+        let before = StateBefore { producers: self.producers.clone(), facts: self.active().facts };
+        self.tail = Tail::new(self.log_end, before);
+    }
+}

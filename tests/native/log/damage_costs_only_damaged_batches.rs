@@ -1,0 +1,168 @@
+//! A partition's log whose chunks or segment rows are deleted, cut or changed, as the rows of a database may be.
+
+use bytes::Bytes;
+use tabmq::log::io::{Chunk, IoOp, SegmentRow};
+use tabmq::log::{LogConfig, LogOpening, PartitionLog, RecoveryReport};
+use tabmq::protocol::batch::{set_base_offset, set_leader_epoch};
+use tabmq::protocol::records::{BatchBuilder, BatchOptions};
+use tabmq::storage::memory::MemoryStorage;
+use tabmq::time::Instant;
+use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, TopicId, Uuid};
+
+const ID: LogId = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(0) };
+const BATCHES: i64 = 18;
+const END: Offset = Offset(2 * BATCHES);
+
+/// It has the offsets `2 * number` and the next. Its value looks like the batch after it.
+fn batch(number: i64) -> Bytes {
+    let placed = |number: i64, value: &[u8]| {
+        let mut batch = BatchBuilder::new(BatchOptions::default());
+        batch.push(number, None, Some(value), &[]);
+        batch.push(number, None, None, &[]);
+        let mut bytes = batch.build().to_vec();
+        set_base_offset(&mut bytes, Offset(2 * number));
+        set_leader_epoch(&mut bytes, LeaderEpoch(number as i32 / 4));
+        bytes
+    };
+    placed(number, &placed(number + 1, b"inner")).into()
+}
+
+/// `committed`: the checkpointed high watermark.
+fn open(storage: &mut MemoryStorage, committed: Offset) -> (PartitionLog, Vec<RecoveryReport>) {
+    let mut found = LogOpening::from(storage.recovered().logs.remove(&ID).unwrap_or_default());
+    found.note_stored(committed);
+    let config = LogConfig { segment_bytes: 6 * batch(0).len() as u64, ..LogConfig::default() };
+    let (mut log, ops, reports) = PartitionLog::recover(ID, config, found, Instant(0));
+    ops.into_iter().for_each(|op| drop(log.io_done(&storage.execute(op))));
+    log.expect_end(committed);
+    (log, reports)
+}
+
+/// Appends the batches that the log lacks, three to a chunk.
+fn fetch(log: &mut PartitionLog, storage: &mut MemoryStorage, numbers: &[i64]) {
+    for numbers in [&[][..]].into_iter().chain(numbers.chunks(3)) {
+        let end = log.log_end_offset();
+        for number in numbers.iter().filter(|number| 2 * **number >= end.0) {
+            log.append_as_follower(&batch(*number), Instant(0)).unwrap();
+        }
+        while !log.io_idle() {
+            log.take_io().into_iter().for_each(|op| drop(log.io_done(&storage.execute(op))));
+        }
+    }
+}
+
+fn filled(numbers: &[i64]) -> MemoryStorage {
+    let mut storage = MemoryStorage::default();
+    fetch(&mut open(&mut storage, Offset::ZERO).0, &mut storage, numbers);
+    storage
+}
+
+fn read(log: &PartitionLog, storage: &MemoryStorage, number: i64) -> Option<Bytes> {
+    let at = Offset(2 * number);
+    log.supply(&storage.read(ID, at, 1), at, log.log_end_offset(), 1, true).ok()
+}
+
+/// The bytes cut at each length, with a flipped bit in each byte, and deleted.
+fn damaged(whole: &Bytes) -> impl Iterator<Item = Option<Bytes>> {
+    let flipped = |at: usize| {
+        let mut bytes = whole.to_vec();
+        bytes[at] ^= 1 << (at % 8);
+        Bytes::from(bytes)
+    };
+    (0..whole.len()).flat_map(move |at| [whole.slice(..at), flipped(at)]).map(Some).chain([None])
+}
+
+fn with_chunk(whole: &MemoryStorage, base: Offset, bytes: Option<Bytes>) -> MemoryStorage {
+    let (mut storage, chunks) = (whole.clone(), Vec::from_iter(bytes.map(|bytes| Chunk { base, bytes })));
+    storage.execute(IoOp::Rewrite {
+        log: ID,
+        from: base,
+        to: base.plus(1),
+        chunks,
+        rows: vec![],
+        gone: vec![],
+    });
+    storage
+}
+
+fn assert_repairable(mut log: PartitionLog, mut storage: MemoryStorage, numbers: &[i64], case: &str) {
+    let Some(from) = log.damaged_from() else { return };
+    log.truncate_to(from);
+    assert_eq!(log.damaged_from(), None, "{case}");
+    fetch(&mut log, &mut storage, numbers);
+    let (log, reports) = open(&mut storage, END);
+    assert_eq!((log.damaged_from(), reports), (None, Vec::new()), "{case}");
+    assert!(numbers.iter().all(|number| read(&log, &storage, *number) == Some(batch(*number))), "{case}");
+}
+
+#[test]
+fn a_damaged_chunk_stays_stored_and_all_intact_batches_are_served() {
+    for is_compacted in [false, true] {
+        let numbers = Vec::from_iter((0..BATCHES).filter(|number| !is_compacted || number % 3 != 1));
+        let whole = filled(&numbers);
+        for Chunk { base, bytes: intact } in whole.chunks(ID) {
+            // Nothing tells a missing chunk from one that compaction has removed.
+            for (case, bytes) in damaged(&intact).filter(|bytes| bytes.is_some() || !is_compacted).enumerate()
+            {
+                let case = format!("compacted: {is_compacted}, chunk {base}, damage {case}");
+                let mut storage = with_chunk(&whole, base, bytes.clone());
+                let before = storage.chunks(ID);
+                let (log, _) = open(&mut storage, END);
+                assert!(storage.chunks(ID) == before || storage.chunks(ID) == whole.chunks(ID), "{case}");
+                for number in numbers.iter().copied() {
+                    let (batch, offset) = (batch(number), Offset(2 * number));
+                    let has = |bytes: &Bytes| bytes.chunks(batch.len()).any(|found| found == batch);
+                    let is_lost = has(&intact) && !bytes.as_ref().is_some_and(has);
+                    assert_eq!(read(&log, &storage, number), (!is_lost).then_some(batch), "{case}: {offset}");
+                    let is_hole = log.holes().iter().any(|hole| hole.contains(&offset));
+                    assert_eq!(is_hole, is_lost && Some(base) >= whole.last_base(ID), "{case}: {offset}");
+                }
+                assert_repairable(log, storage, &numbers, &case);
+            }
+        }
+    }
+}
+
+#[test]
+fn after_a_crash_only_a_last_chunk_without_its_end_is_cut_off() {
+    let whole = filled(&Vec::from_iter(0..BATCHES));
+    let last = whole.last_chunk(ID).unwrap();
+    for bytes in damaged(&last.bytes).flatten() {
+        let (log, reports) = open(&mut with_chunk(&whole, last.base, Some(bytes.clone())), last.base);
+        if bytes.len() < last.bytes.len() {
+            let end = last.base.plus(2 * (bytes.len() / batch(0).len()) as i64);
+            assert_eq!((log.log_end_offset(), log.damaged_from(), reports.len()), (end, None, 1));
+        } else {
+            assert!(log.log_end_offset() >= END, "no offset is used again: {bytes:?}");
+        }
+    }
+}
+
+#[test]
+fn a_damaged_row_costs_no_record() {
+    let numbers = Vec::from_iter(0..BATCHES);
+    let whole = filled(&numbers);
+    for SegmentRow { base, bytes } in whole.recovered().logs.remove(&ID).unwrap().rows {
+        for (case, bytes) in damaged(&bytes).enumerate() {
+            let (case, is_noticed) = (format!("row {base}, damage {case}"), bytes.is_some() || base.0 == 0);
+            let (mut storage, rows) =
+                (whole.clone(), Vec::from_iter(bytes.map(|bytes| SegmentRow { base, bytes })));
+            storage.execute(IoOp::Rewrite {
+                log: ID,
+                from: END,
+                to: END,
+                chunks: vec![],
+                rows,
+                gone: vec![base],
+            });
+            let (log, reports) = open(&mut storage, END);
+            assert_eq!((log.log_start_offset(), log.log_end_offset()), (Offset::ZERO, END), "{case}");
+            assert!(
+                numbers.iter().all(|number| read(&log, &storage, *number) == Some(batch(*number))),
+                "{case}"
+            );
+            assert!(!is_noticed || (reports.len() == 1 && log.damaged_from().is_some()), "{case}");
+            assert_repairable(log, storage, &numbers, &case);
+        }
+    }
+}
