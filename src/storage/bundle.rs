@@ -9,10 +9,14 @@
 //!          the chunks
 //! ```
 //!
-//! Numbers are big-endian. A bundle with a damaged head is taken for one chunk, in which its log then finds the damage.
+//! Numbers are big-endian. One flipped bit in the head is corrected. A bundle with more damage there is taken for one
+//! chunk, in which its log then finds the damage.
+
+use std::borrow::Cow;
 
 use bytes::{Buf, BufMut};
 
+use super::bit_flip::{corrected, with_flips};
 use super::change::{ALL, Change, size_of};
 use super::memory::MemoryStorage;
 use tabmq_base::types::Offset;
@@ -62,10 +66,11 @@ pub fn bundles(chunks: &[Chunk]) -> Vec<Chunk> {
 pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
     let mut chunks = Vec::new();
     for row in rows {
-        let Some(mut list) = list_of(&row.bytes) else {
+        let Some(head) = head_of(&row.bytes) else {
             chunks.push(row.clone());
             continue;
         };
+        let mut list = &head[8..];
         let mut rest = row.bytes.slice(list.len() + BYTES_EACH..);
         while !list.is_empty() {
             let (base, size) = (Offset(list.get_i64()), list.get_u32() as usize);
@@ -81,14 +86,20 @@ pub fn unbundle(rows: &[Chunk]) -> Vec<Chunk> {
 
 /// The number of chunks that a row was written with.
 pub fn count_of(row: &Chunk) -> usize {
-    list_of(&row.bytes).map_or(1, |list| list.len() / BYTES_EACH)
+    head_of(&row.bytes).map_or(1, |head| head.len() / BYTES_EACH)
 }
 
-/// The bases and sizes in a bundle's head. `None` for any other row.
-fn list_of(row: &[u8]) -> Option<&[u8]> {
-    let count = u32::from_be_bytes(*row.strip_prefix(&MARK)?.first_chunk()?) as usize;
-    let (head, rest) = row.split_at_checked(count.checked_mul(BYTES_EACH)?.checked_add(8)?)?;
-    (rest.starts_with(&crc32c(head).to_be_bytes()) && count > 0).then(|| &head[8..])
+/// A bundle's head without its checksum. `None` for any other row.
+fn head_of(row: &[u8]) -> Option<Cow<'_, [u8]>> {
+    let mut start = row.get(..8)?;
+    if (start.get_u32() ^ u32::from_be_bytes(MARK)).count_ones() > 1 {
+        return None;
+    }
+    with_flips(start.get_u32()).filter(|count| *count > 0).find_map(|count| {
+        let (head, rest) = row.split_at_checked((count as usize).checked_mul(BYTES_EACH)?.checked_add(8)?)?;
+        let head = corrected(head, u32::from_be_bytes(*rest.first_chunk()?))?;
+        (head[..4] == MARK && head[4..8] == count.to_be_bytes()).then_some(head)
+    })
 }
 
 /// The ends of the range of chunks that a change deletes, where they may fall into a bundle.

@@ -5,6 +5,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod bit_flip;
 pub mod bounded;
 mod bundle;
 pub mod change;
@@ -80,6 +81,15 @@ impl From<Recovered> for Inventory {
 /// Opens every log in a storage. It scans the chunks after each log's checkpoint, or else those of its last segment, one
 /// after another, so that hundreds of logs need little more memory than one.
 pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, IoError> {
+    open_logs_with(storage, now, &mut |_, _| {}).await
+}
+
+/// As `open_logs`, and shows the scanned chunks to `inspect`.
+pub async fn open_logs_with(
+    storage: &impl Storage,
+    now: Instant,
+    inspect: &mut dyn FnMut(LogId, &[Chunk]),
+) -> Result<Opened, IoError> {
     let Inventory { meta, rows } = storage.inventory().await?;
     let (mut logs, mut starts) = (SortedMap::new(), Vec::new());
     for (log, rows) in rows {
@@ -92,6 +102,7 @@ pub async fn open_logs(storage: &impl Storage, now: Instant) -> Result<Opened, I
         logs.insert(log, opening);
     }
     let scan = |id: LogId, mut chunks: Vec<Chunk>| {
+        inspect(id, &chunks);
         // The log keeps its last chunks, and they would keep their whole bundle in memory.
         for chunk in &mut chunks {
             chunk.bytes = bytes::Bytes::copy_from_slice(&chunk.bytes);

@@ -173,7 +173,6 @@ fn a_damaged_entry_or_bundle_takes_no_other_chunks_with_it() {
 fn opened(rows: &Rows) -> (Journal, Vec<LogId>, Vec<(Offset, usize)>) {
     let (journal, mut inventory) = (Journal::default(), rows.stored.borrow_mut().inventory());
     at_once(journal.complete(rows, &mut inventory)).unwrap();
-    inventory.rows.retain(|_, rows| !rows.is_empty());
     let damaged = journal.take_damaged();
     while journal.due() == Due::Now {
         at_once(journal.step(rows)).unwrap();
@@ -209,9 +208,43 @@ fn whichever_entry_is_damaged_its_logs_lose_nothing_that_was_moved_or_is_written
         };
         assert!(bases(&journal, 0, 0).starts_with(&Vec::from_iter(0..23)), "entry {}", entry.base);
         assert!(bases(&journal, 0, 13).starts_with(&[13, 14]), "entry {}", entry.base);
-        assert_eq!(bases(&journal, 1, 0).is_empty(), !logs.contains(&log(1)), "entry {}", entry.base);
+        assert!(bases(&journal, 1, 0).len() >= 4 && logs.contains(&log(1)), "entry {}", entry.base);
+        let aside = rows.stored.borrow_mut().inventory().meta;
+        assert_eq!(Vec::from_iter(aside.into_values()), [vec![entry.base.0 as u8; 9]]);
         assert_eq!(opened(&rows).2, [], "it is reported once");
     }
+}
+
+#[test]
+fn a_flipped_bit_in_the_head_of_an_entry_or_a_bundle_costs_no_chunk() {
+    for is_moved in [false, true] {
+        let (rows, journal) = (Rows::default(), Journal::default());
+        puts_of(&rows, &journal, 5, 3);
+        while is_moved && at_once(journal.step(&rows)) == Ok(false) {}
+        let reads = Vec::from_iter((0..5).map(|at| Read { log: log(at), from: Offset(0), bytes_max: 1000 }));
+        let whole = at_once(journal.read(&rows, &reads));
+        let (log, chunk_count) = if is_moved { (log(0), 3) } else { (ENTRIES, 5) };
+        let row = rows.stored.borrow().chunks(log).remove(0);
+        for bit in 0..8 * (row.bytes.len() - 200 * chunk_count) {
+            let mut bytes = row.bytes.to_vec();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            let (rows, chunks) = (rows.clone(), vec![Chunk { base: row.base, bytes: bytes.into() }]);
+            let put = IoOp::Append { log, chunks, rows: Vec::new(), flush: false, claim: Claim::None };
+            rows.stored.borrow_mut().execute(put);
+            assert_eq!(at_once(opened(&rows).0.read(&rows, &reads)), whole, "bit {bit}");
+        }
+    }
+}
+
+#[test]
+fn a_missing_entry_is_reported() {
+    let (rows, journal) = (Rows::default(), Journal::default());
+    puts_of(&rows, &journal, 5, 3);
+    let (from, to) = (Offset(1), Offset(2));
+    let gone =
+        IoOp::Rewrite { log: ENTRIES, from, to, chunks: Vec::new(), rows: Vec::new(), gone: Vec::new() };
+    rows.stored.borrow_mut().execute(gone);
+    assert_eq!(opened(&rows).2, [(from, 0)]);
 }
 
 #[test]

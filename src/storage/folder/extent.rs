@@ -7,6 +7,15 @@
 //!     the chunk, which has checksums of its own
 //! ```
 //!
+//! A data file begins with a *label*, so that its log is known without the index. Files of earlier releases have none. It is
+//! a chunk with the base -1, outside of any extent:
+//!
+//! ```text
+//! 16  topic id
+//! 4   partition
+//! 4   CRC-32C of both
+//! ```
+//!
 //! The index has an extent as a chunk, under the base of its first chunk:
 //!
 //! ```text
@@ -21,11 +30,14 @@
 use bytes::{Buf, BufMut, Bytes};
 
 use super::files::{FileId, Files};
-use tabmq_base::types::Offset;
+use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
 use tabmq_log::io::{Chunk, IoError};
+use tabmq_protocol::batch::MAGIC_AT;
 use tabmq_protocol::checksum::crc32c;
 
 pub const HEAD_BYTES: u32 = 16;
+pub const LABEL_BYTES: u32 = HEAD_BYTES + 24;
+const LABEL_BASE: Offset = Offset(-1);
 
 #[derive(Debug, Clone, Copy)]
 pub struct Extent {
@@ -41,7 +53,6 @@ pub struct Placed {
     pub chunk: Chunk,
     pub start: u32,
     pub end: u32,
-    pub is_damaged: bool,
 }
 
 impl Extent {
@@ -61,7 +72,7 @@ impl Extent {
         Chunk { base: self.first, bytes: bytes.into() }
     }
 
-    /// All that follows a damaged head is taken for one chunk, in which its log then finds the damage.
+    /// The bytes from a damaged head to the next whole one are taken for one chunk, which its log then checks.
     pub fn read(self, files: &mut dyn Files) -> Result<Vec<Placed>, IoError> {
         let mut bytes = vec![0; (self.end - self.start) as usize];
         files.read(self.file, self.start.into(), &mut bytes)?;
@@ -69,15 +80,28 @@ impl Extent {
         let (mut start, mut least) = (self.start, self.first);
         while !rest.is_empty() {
             let head = head_of(&rest).filter(|(base, _)| (least..=self.last).contains(base));
-            let (base, bytes) = match head {
-                Some((base, size)) => (base, rest.split_to(size).slice(HEAD_BYTES as usize..)),
-                None => (if found.is_empty() { self.first } else { self.last }, rest.split_off(0)),
-            };
+            let (base, size) = head.unwrap_or_else(|| self.guess_head(&rest, least));
+            let bytes = rest.split_to(size).slice(size.min(HEAD_BYTES as usize)..);
             let end = self.end - rest.len() as u32;
-            found.push(Placed { chunk: Chunk { base, bytes }, start, end, is_damaged: head.is_none() });
+            found.push(Placed { chunk: Chunk { base, bytes }, start, end });
             (start, least) = (end, base.plus(1));
         }
         Ok(found)
+    }
+
+    /// What `head_of` would give without the damage. The base is at least `least`.
+    fn guess_head(self, bytes: &[u8], least: Offset) -> (Offset, usize) {
+        let base_at = |at: usize| Some(Offset(bytes.get(at..)?.try_get_i64().ok()?));
+        let next_at = |at: usize| {
+            base_at(at).filter(|base| *base > least && *base <= self.last)?;
+            head_of(&bytes[at..]).map(|(base, _)| (base.plus(-1), at))
+        };
+        let (most, size) =
+            (HEAD_BYTES as usize..bytes.len()).find_map(next_at).unwrap_or((self.last, bytes.len()));
+        // A chunk begins with its base, too. A guess that is too low would hide the end of the chunk before.
+        let is_there = bytes.get(HEAD_BYTES as usize + MAGIC_AT) == Some(&2);
+        let base = base_at(HEAD_BYTES as usize).filter(|base| is_there && (least..=most).contains(base));
+        (if least == self.first { least } else { base.unwrap_or(most) }, size)
     }
 
     /// The part that has these chunks of it, if there are any.
@@ -96,9 +120,36 @@ pub fn put_head(to: &mut Vec<u8>, chunk: &Chunk) {
     to.put_u32(crc32c(&to[start..]));
 }
 
-/// The base of the first chunk, and its size with the head.
-fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
+/// The first bytes of a log's data file.
+pub fn label(log: LogId) -> Vec<u8> {
+    let (mut label, mut body) = (Vec::new(), log.topic_id.0.as_bytes().to_vec());
+    body.put_i32(log.partition.0);
+    body.put_u32(crc32c(&body));
+    put_head(&mut label, &Chunk { base: LABEL_BASE, bytes: body.clone().into() });
+    label.extend(body);
+    label
+}
+
+/// The log of the data file that begins with these bytes, if it has a whole label.
+pub fn labelled(bytes: &[u8]) -> Option<LogId> {
+    let (topic_id, mut rest) = bytes.get(HEAD_BYTES as usize..)?.split_first_chunk()?;
+    let partition = PartitionIndex(rest.try_get_i32().ok()?);
+    let log = LogId { topic_id: TopicId(Uuid::from_bytes(*topic_id)), partition };
+    bytes.starts_with(&label(log)).then_some(log)
+}
+
+/// The base of the first chunk, and its size with the head. `None` unless all of it is there.
+pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
+    read_head(bytes).filter(|(_, size)| *size <= bytes.len())
+}
+
+/// True if the bytes are no more than the beginning of a chunk.
+pub fn is_torn(bytes: &[u8]) -> bool {
+    read_head(bytes).map_or(HEAD_BYTES as usize, |(_, size)| size) > bytes.len()
+}
+
+fn read_head(bytes: &[u8]) -> Option<(Offset, usize)> {
     let mut head = bytes.get(..HEAD_BYTES as usize)?;
     let (base, size) = (Offset(head.get_i64()), head.get_u32().checked_add(HEAD_BYTES)? as usize);
-    (head.get_u32() == crc32c(&bytes[..12]) && size <= bytes.len()).then_some((base, size))
+    (head.get_u32() == crc32c(&bytes[..12])).then_some((base, size))
 }

@@ -38,6 +38,11 @@ pub trait Files {
     /// Replaces `to` by `from` in one step.
     fn rename(&mut self, from: FileId, to: FileId) -> Result<(), IoError>;
 
+    /// Gives a file a name under which `list` leaves it out. After an error the file stays where it is.
+    fn set_aside(&mut self, _file: FileId) -> Result<(), IoError> {
+        Err(IoError::Other("files can't be set aside".to_owned()))
+    }
+
     /// Waits until the contents of a file, and the names of all files, are on the disk.
     fn sync(&mut self, file: FileId) -> Result<(), IoError>;
 

@@ -19,11 +19,13 @@
 
 use bytes::{Buf, BufMut, Bytes};
 
+use super::extent::Extent;
 use super::files::{FileId, Files};
 use crate::SyncStorage;
 use crate::change::Change;
 use crate::journal::entry;
 use crate::memory::MemoryStorage;
+use tabmq_base::sorted::SortedMap;
 use tabmq_log::io::{IoError, IoOp};
 use tabmq_protocol::checksum::crc32c;
 
@@ -48,27 +50,35 @@ impl Index {
         Ok(index)
     }
 
-    /// Reads a file of `size` bytes.
-    pub fn open(files: &mut dyn Files, size: u64) -> Result<Index, IoError> {
+    /// Reads a file of `size` bytes, and changes nothing. Also returns how many bytes of each data file its entries have
+    /// listed, including what later entries have deleted.
+    pub fn open(files: &mut dyn Files, size: u64) -> Result<(Index, SortedMap<FileId, u32>), IoError> {
         let (mut index, mut bytes) = (Index::default(), vec![0; size as usize]);
         files.read(FileId::INDEX, 0, &mut bytes)?;
-        let mut at = 0;
+        let (mut at, mut listed, mut has_start) = (0, SortedMap::new(), false);
+        let no_changes = [&[CHANGES], &entry::encode(&[])[..]].concat();
         while let Some(body) = body_of(&bytes[at..]) {
-            index.apply(body);
+            index.apply(body, &mut |extent| {
+                let end = listed.entry(extent.file).or_default();
+                *end = extent.end.max(*end);
+            });
+            has_start |= body == no_changes;
             at += HEAD_BYTES + body.len();
         }
-        // The first entry came by a rename, and so is never torn.
-        if at == 0 || (at..bytes.len()).any(|later| body_of(&bytes[later..]).is_some()) {
+        // The entries up to the first empty one came by a rename, and so are never torn.
+        if !has_start || (at..bytes.len()).any(|later| body_of(&bytes[later..]).is_some()) {
             return Err(IoError::Other(format!(
                 "its index is damaged at byte {at}; the files stay as they are"
             )));
         }
-        if at < bytes.len() {
-            files.truncate(FileId::INDEX, at as u64)?;
-        }
         index.size = at as u64;
         index.compact_at = 2 * index.contents.size_bytes() as u64 + SLACK_BYTES;
-        Ok(index)
+        Ok((index, listed))
+    }
+
+    /// Removes a torn entry from the end of a file of `size` bytes.
+    pub fn cut_torn(&self, files: &mut dyn Files, size: u64) -> Result<(), IoError> {
+        if size > self.size { files.truncate(FileId::INDEX, self.size) } else { Ok(()) }
     }
 
     pub fn commit(&mut self, files: &mut dyn Files, changes: &[Change]) -> Result<(), IoError> {
@@ -103,12 +113,12 @@ impl Index {
             return Err(error);
         }
         self.size += entry.len() as u64;
-        self.apply(&entry[HEAD_BYTES..]);
+        self.apply(&entry[HEAD_BYTES..], &mut |_| {});
         Ok(())
     }
 
     /// Copies what it keeps, so that no entry stays in memory.
-    fn apply(&mut self, mut body: &[u8]) {
+    fn apply(&mut self, mut body: &[u8], each: &mut dyn FnMut(Extent)) {
         if body.get_u8() == SMALL_VALUE {
             let key_bytes = body.get_u32() as usize;
             let (key, value) = body.split_at(key_bytes);
@@ -118,6 +128,7 @@ impl Index {
         }
         for mut change in entry::decode(&Bytes::copy_from_slice(body)) {
             for chunk in &mut change.chunks {
+                each(Extent::of(chunk));
                 chunk.bytes = Bytes::copy_from_slice(&chunk.bytes);
             }
             for row in &mut change.rows {

@@ -4,13 +4,13 @@
 //! chunks to the ends of data files, and then one entry to the index (`index`), which commits it. So a process may end at
 //! any byte. A data file is deleted when the index no longer names it. Memory holds only the index.
 //!
-//! A power cut may leave data files shorter than the index says. Opening then cuts their logs at the last whole chunk.
-//! The metadata log is never among them, so there a short file is damage.
+//! After a power cut or damage, the index and the data files may disagree. `opening` deals with that.
 //! Nothing that was stored is deleted before what replaces it is on the disk.
 
 mod extent;
 mod files;
 mod index;
+mod opening;
 mod reserve;
 #[cfg(test)]
 mod tests;
@@ -23,7 +23,7 @@ use bytes::Bytes;
 use crate::change::{ALL, Change, size_of};
 use crate::space::{Remedy, Space};
 use crate::{Inventory, Storage, SyncStorage};
-use extent::{Extent, HEAD_BYTES};
+use extent::{Extent, HEAD_BYTES, LABEL_BYTES};
 pub use files::{FileId, Files};
 use index::Index;
 use tabmq_base::sorted::{SortedMap, SortedSet};
@@ -31,9 +31,9 @@ use tabmq_base::types::{LogId, Offset, TopicId};
 use tabmq_log::io::{Chunk, IoError, IoId, IoOp, IoResult};
 
 /// The largest extent of several chunks. An extent is read whole, and takes some 50 bytes of memory.
-const EXTENT_BYTES_MAX: u32 = if cfg!(test) { 64 } else { 512 * 1024 };
+const EXTENT_BYTES_MAX: u32 = if cfg!(test) { 300 } else { 512 * 1024 };
 /// A data file of this size gets no more chunks.
-const FILE_BYTES_MAX: u32 = if cfg!(test) { 200 } else { 32 * 1024 * 1024 };
+const FILE_BYTES_MAX: u32 = if cfg!(test) { 400 } else { 32 * 1024 * 1024 };
 /// The broker's last small value. It confirms all writes before it, so they must be on the disk.
 const CLEAN_SHUTDOWN_KEY: &str = "clean-shutdown";
 
@@ -50,16 +50,19 @@ pub struct Folder {
     refused_bytes: u64,
     /// Data files that the index no longer names.
     unused: Vec<FileId>,
-    cuts: Vec<Cut>,
+    /// Data files whose end was truncated from their log, with the size that stays. Opening would take that end back.
+    overlong: Vec<(FileId, u32)>,
+    findings: opening::Findings,
+    is_repaired: bool,
 }
 
-/// The end of a log that was dropped when the folder was opened, because its files lack it.
+/// A part of a log that its data file lacked when the folder was opened.
 pub struct Cut {
-    /// The first of these files.
+    /// The file.
     pub file: FileId,
-    /// The base of the last chunk that is left, or else of the first that is lost.
+    /// The first offset that is lost.
     pub near: Offset,
-    /// The bytes that were dropped.
+    /// The bytes that are missing.
     pub bytes: u64,
 }
 
@@ -67,6 +70,8 @@ struct DataFile {
     log: LogId,
     size: u32,
     is_synced: bool,
+    /// True if it gets no more chunks, because the index has listed bytes beyond its end.
+    is_closed: bool,
 }
 
 /// Bytes for the end of a data file.
@@ -77,63 +82,6 @@ struct Addition {
 }
 
 impl Folder {
-    /// Opens a folder, which may be empty, and removes what unfinished operations have left. The only voter of a quorum
-    /// refuses a metadata log that is not whole: it would forget topics, and then delete their records.
-    pub fn open(mut files: Box<dyn Files>, is_only_voter: bool) -> Result<Folder, IoError> {
-        let mut sizes = SortedMap::new();
-        for (file, size) in files.list()? {
-            sizes.insert(file, size);
-        }
-        let last = sizes.keys().next_back().copied().filter(|last| *last >= FileId::FIRST_DATA);
-        let index = match sizes.get(&FileId::INDEX) {
-            Some(size) => Index::open(&mut *files, *size)?,
-            None if last.is_none() => Index::create(&mut *files)?,
-            None => {
-                return Err(IoError::Other("its index is missing; the files stay as they are".to_owned()));
-            }
-        };
-        for log in [LogId::METADATA, LogId::SNAPSHOTS].into_iter().filter(|_| is_only_voter) {
-            let is_short =
-                |extent: &Extent| sizes.get(&extent.file).is_none_or(|size| *size < extent.end.into());
-            if let Some(Extent { file, .. }) =
-                index.contents.chunks(log).iter().map(Extent::of).find(is_short)
-            {
-                return Err(IoError::Other(format!(
-                    "its file number {}, of the metadata log, is missing or too short; the files stay as they are",
-                    file.0
-                )));
-            }
-        }
-        let reserved = sizes.get(&FileId::RESERVE).copied().unwrap_or(0);
-        let mut folder = Folder {
-            space: reserve::found(&mut *files, reserved),
-            files,
-            index,
-            data: SortedMap::new(),
-            next_file: last.map_or(FileId::FIRST_DATA, |last| FileId(last.0 + 1)),
-            poisoned: SortedSet::new(),
-            refused_bytes: 0,
-            unused: Vec::new(),
-            cuts: Vec::new(),
-        };
-        for log in folder.index.contents.log_ids() {
-            folder.recover(log, &sizes)?;
-        }
-        for file in sizes.keys() {
-            if *file == FileId::NEXT_INDEX || (*file >= FileId::FIRST_DATA && !folder.data.contains_key(file))
-            {
-                folder.unused.push(*file);
-            }
-        }
-        folder.remove_unused();
-        Ok(folder)
-    }
-
-    /// What the opening has dropped.
-    pub fn take_cuts(&mut self) -> Vec<Cut> {
-        std::mem::take(&mut self.cuts)
-    }
-
     /// True while clients' records are refused.
     pub fn is_full(&self) -> bool {
         self.space.is_full()
@@ -152,6 +100,13 @@ impl Folder {
         for (io, op) in ops {
             let result = match &op {
                 IoOp::Read { log, from, bytes_max } => self.read(*log, *from, *bytes_max).map(IoResult::Read),
+                // Opening relies on it that a power cut takes at most one write of the metadata log from the index.
+                IoOp::Append { log: LogId::METADATA, .. }
+                    if logs.contains(&LogId::METADATA) && self.files.sync(FileId::INDEX).is_err() =>
+                {
+                    self.poisoned.insert(LogId::METADATA);
+                    Err(IoError::Poisoned)
+                }
                 _ => self.write(&op).map(|()| IoResult::Done),
             };
             if op.flushes() && result.is_ok() {
@@ -169,38 +124,15 @@ impl Folder {
                 self.poisoned.extend(log);
             }
         }
+        if !self.is_repaired {
+            return results;
+        }
         self.remove_unused();
-        self.index.tidy(&mut *self.files);
+        // Only the old entries tell that what is left was deleted on purpose.
+        if self.unused.is_empty() && self.overlong.is_empty() {
+            self.index.tidy(&mut *self.files);
+        }
         results
-    }
-
-    /// Notes the files of a log, and cuts the end that they lack.
-    fn recover(&mut self, log: LogId, sizes: &SortedMap<FileId, u64>) -> Result<(), IoError> {
-        let size_of = |file: FileId| sizes.get(&file).copied().unwrap_or(0) as u32;
-        let extents = self.index.contents.chunks(log);
-        for Extent { file, .. } in extents.iter().map(Extent::of) {
-            self.data.insert(file, DataFile { log, size: size_of(file), is_synced: false });
-            self.next_file = self.next_file.max(FileId(file.0 + 1));
-        }
-        let (mut cut, mut bytes) = (None, 0);
-        for extent in extents.iter().rev().map(Extent::of) {
-            let size = size_of(extent.file);
-            if extent.end <= size {
-                break;
-            }
-            cut = Some(extent);
-            bytes += u64::from(extent.end - size.max(extent.start));
-        }
-        let Some(extent) = cut else { return Ok(()) };
-        let mut whole = extent.read(&mut *self.files)?;
-        whole.retain(|placed| placed.end <= size_of(extent.file) && !placed.is_damaged);
-        let kept = extent.part(&whole);
-        self.cuts.push(Cut { file: extent.file, near: kept.map_or(extent.first, |kept| kept.last), bytes });
-        // The row of a segment that begins with the first lost chunk stays: the log ends there.
-        let rows_from = kept.map_or(extent.first, |kept| kept.last).plus(1);
-        let mut change = Change::deletion(log, extent.first..ALL.end, rows_from..ALL.end);
-        change.chunks.extend(kept.map(Extent::to_chunk));
-        self.with_reserve(&mut |folder| folder.commit(std::slice::from_ref(&change)), None)
     }
 
     fn read(&mut self, log: LogId, from: Offset, bytes_max: usize) -> Result<Vec<Chunk>, IoError> {
@@ -228,6 +160,7 @@ impl Folder {
     }
 
     fn write(&mut self, op: &IoOp) -> Result<(), IoError> {
+        self.repair()?;
         let result = match op {
             IoOp::Append { log, .. } if self.poisoned.contains(log) => Err(IoError::Poisoned),
             _ => self.with_reserve(&mut |folder| folder.write_once(op), Some(op)),
@@ -277,19 +210,35 @@ impl Folder {
         // Only the last change of an operation has chunks.
         let Some(change) = changes.last_mut() else { return Ok(()) };
         let (log, replaces) = (change.log, change.deletes());
+        let end_before = self.last_extent(log).map(|last| (last.file, last.end));
         self.place(change, &mut additions)?;
         let result = self
             .add(&additions, replaces || log.topic_id == TopicId::METADATA)
             .and_then(|()| self.commit(&changes));
         for Addition { file, at, bytes } in additions {
             if result.is_ok() {
-                self.data.insert(file, DataFile { log, size: at + bytes.len() as u32, is_synced: false });
+                self.data.insert(
+                    file,
+                    DataFile { log, size: at + bytes.len() as u32, is_synced: false, is_closed: false },
+                );
             } else {
                 // If the bytes stay, the index does not name them.
                 let _ = if at == 0 { self.files.remove(file) } else { self.files.truncate(file, at.into()) };
             }
         }
+        if replaces
+            && let Some(last) = self.last_extent(log)
+            && self.data.get(&last.file).is_some_and(|file| file.size > last.end)
+            && end_before.is_some_and(|before| before != (last.file, last.end))
+        {
+            self.overlong.retain(|(file, _)| *file != last.file);
+            self.overlong.push((last.file, last.end));
+        }
         result
+    }
+
+    fn last_extent(&self, log: LogId) -> Option<Extent> {
+        self.index.contents.last_chunk(log).as_ref().map(Extent::of)
     }
 
     fn add(&mut self, additions: &[Addition], syncs: bool) -> Result<(), IoError> {
@@ -323,13 +272,14 @@ impl Folder {
                 || change.rows.iter().any(|row| row.base == chunk.base);
             let previous = open.filter(|open| {
                 let is_last = !additions.is_empty()
-                    || self.data.get(&open.file).is_some_and(|file| file.size == open.end);
+                    || self.data.get(&open.file).is_some_and(|file| file.size == open.end && !file.is_closed);
                 is_last && !begins_segment && open.end < FILE_BYTES_MAX
             });
             let (file, start) =
-                previous.map_or((self.next_file, 0), |previous| (previous.file, previous.end));
+                previous.map_or((self.next_file, LABEL_BYTES), |previous| (previous.file, previous.end));
             if previous.is_none() {
                 self.next_file.0 += 1;
+                additions.push(Addition { file, at: 0, bytes: extent::label(log) });
             }
             let mut extent = Extent { first: chunk.base, last: chunk.base, file, start, end: start + size };
             match previous.filter(|previous| extent.end - previous.start <= EXTENT_BYTES_MAX) {
@@ -404,7 +354,15 @@ impl Folder {
     /// What can't be removed now is tried again after the next operation.
     fn remove_unused(&mut self) {
         // Or a power cut could bring back an index that names the files.
-        if !self.unused.is_empty() && self.files.sync(FileId::INDEX).is_ok() {
+        if !(self.unused.is_empty() && self.overlong.is_empty()) && self.files.sync(FileId::INDEX).is_ok() {
+            self.overlong.retain(|(file, size)| {
+                self.data.contains_key(file)
+                    && self
+                        .files
+                        .truncate(*file, (*size).into())
+                        .and_then(|()| self.files.sync(*file))
+                        .is_err()
+            });
             self.unused.retain(|file| self.files.remove(*file).is_err());
         }
     }

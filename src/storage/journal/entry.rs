@@ -14,8 +14,11 @@
 //!
 //! Numbers are big-endian. The database's version guards the format.
 
+use std::borrow::Cow;
+
 use bytes::{Buf, BufMut, Bytes};
 
+use crate::bit_flip::{corrected, with_flips};
 use crate::change::{Change, NONE};
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId, Uuid};
 use tabmq_log::io::{Chunk, SegmentRow};
@@ -60,15 +63,26 @@ pub fn encode<'a>(changes: &'a [Change]) -> Bytes {
     entry.into()
 }
 
-/// No changes if the list is damaged. Their logs then find a gap, as after the loss of any row.
+/// No changes if more than one bit of the list is damaged. Their logs then find a gap, as after the loss of any row.
 pub fn decode(entry: &Bytes) -> Vec<Change> {
-    changes_of(entry.clone()).unwrap_or_default()
+    let changes = |list: Cow<'_, [u8]>| changes_of(&mut &list[..], entry.slice(HEAD_BYTES + list.len()..));
+    list_of(entry).and_then(changes).unwrap_or_default()
 }
 
-fn changes_of(mut contents: Bytes) -> Option<Vec<Change>> {
-    let (size, sum) = (contents.try_get_u32().ok()? as usize, contents.try_get_u32().ok()?);
-    let list = contents.split_to(size.min(contents.len()));
-    let list = &mut Some(&list[..]).filter(|list| crc32c(list) == sum)?;
+/// True if the list needs no correction.
+pub fn is_intact(mut entry: &[u8]) -> bool {
+    let (Ok(size), Ok(sum)) = (entry.try_get_u32(), entry.try_get_u32()) else { return false };
+    entry.get(..size as usize).is_some_and(|list| crc32c(list) == sum)
+}
+
+fn list_of(mut entry: &[u8]) -> Option<Cow<'_, [u8]>> {
+    let (size, sum) = (entry.try_get_u32().ok()?, entry.try_get_u32().ok()?);
+    let mut lists = with_flips(size).filter_map(|size| entry.get(..size as usize));
+    let intact = lists.find(|list| crc32c(list) == sum);
+    intact.map(Cow::Borrowed).or_else(|| corrected(entry.get(..size as usize)?, sum))
+}
+
+fn changes_of(list: &mut &[u8], mut contents: Bytes) -> Option<Vec<Change>> {
     let mut changes = Vec::new();
     while !list.is_empty() {
         let topic_id = TopicId(Uuid::from_bytes(*list.split_off(..16)?.first_chunk()?));

@@ -28,6 +28,7 @@ use merging::Closed;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::{LogId, Offset, PartitionIndex, TopicId};
 use tabmq_log::io::{Chunk, Claim, IoError, IoOp};
+use tabmq_protocol::checksum::crc32c;
 
 /// Not a partition: the id under which the entries are stored, each as a chunk whose base is its number.
 pub const ENTRIES: LogId = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(2) };
@@ -109,6 +110,8 @@ struct State {
     damaged: Vec<(Offset, usize)>,
     /// True until a round has deleted them.
     has_damaged: bool,
+    /// Their bytes, which that round keeps as small values.
+    unreadable: Vec<bytes::Bytes>,
     round: Option<Round>,
     closed: Closed,
 }
@@ -215,6 +218,9 @@ impl Journal {
             let until = if empties { ALL.end } else { round.until };
             // Not from the start: LevelDB would walk over all the entries that it has deleted.
             commit.changes.push(Change::deletion(ENTRIES, self.state.borrow().first..until, NONE));
+            for bytes in &self.state.borrow().unreadable {
+                commit.meta.push((format!("set-aside/{:08x}", crc32c(bytes)), bytes.clone()));
+            }
         }
         let committed = self.commit(db, commit, if empties { Vec::new() } else { entry }).await;
         let state = &mut *self.state.borrow_mut();
@@ -229,6 +235,7 @@ impl Journal {
         }
         if is_last && !empties {
             (state.first, state.has_damaged) = (round.until, false);
+            state.unreadable.clear();
             state.bytes -= state.sizes.drain(..round.entries).sum::<usize>();
         }
         state.round = Some(round).filter(|_| !is_last);
@@ -286,6 +293,7 @@ impl State {
             if changes.is_empty() {
                 self.has_damaged = true;
                 self.damaged.push((stored.base, stored.bytes.len()));
+                self.unreadable.extend(Some(stored.bytes.clone()).filter(|bytes| !bytes.is_empty()));
             }
             for change in changes {
                 self.unmoved.apply(change);

@@ -1,8 +1,7 @@
 //! Replays the stored entries, and keeps the journal's rules if one of them is damaged.
 //!
-//! Besides its records, a damaged entry may have had the note of a move, or the first row of a log. Without the note, chunks
-//! that were moved would hide the later rows of their log. Without the row, the log begins anew, and would find its old chunks
-//! among the new ones. So both kinds of chunks are dropped, and a round deletes the entry before the next write.
+//! Besides its records, a damaged or missing entry may have had the note of a move. Without the note, chunks that were moved
+//! would hide the later rows of their log, so their copies are dropped. A round sets the entry aside before the next write.
 
 use std::slice;
 
@@ -16,25 +15,27 @@ use crate::database::{Database, Read};
 use tabmq_base::types::Offset;
 use tabmq_log::io::{Chunk, IoError};
 
+/// A smaller gap in the numbers means that entries are missing. A database may skip more numbers when it is opened.
+const GAP_MAX: i64 = 500;
+
 impl Journal {
     /// Adds the unmoved segment rows to those of the database.
     pub async fn complete(&self, db: &impl Database, inventory: &mut Inventory) -> Result<(), IoError> {
         self.replay(db).await?;
-        let state = &mut *self.state.borrow_mut();
+        let state = self.state.borrow();
         for log in state.unmoved.log_ids() {
+            // Also if the log has lost its only row.
+            let rows = inventory.rows.entry(log).or_default();
             for row in state.unmoved.contents(log).rows {
-                let rows = inventory.rows.entry(log).or_default();
                 rows.retain(|stored| stored.base != row.base);
                 rows.insert(rows.partition_point(|stored| stored.base < row.base), row);
-            }
-            if state.has_damaged && !inventory.rows.contains_key(&log) {
-                state.unmoved.apply(Change::deletion(log, ALL, ALL));
             }
         }
         Ok(())
     }
 
     /// The number and the size of each entry that was found damaged since the last call. Its changes are lost.
+    /// The size is 0 if the entry is missing, or was corrected.
     pub fn take_damaged(&self) -> Vec<(Offset, usize)> {
         std::mem::take(&mut self.state.borrow_mut().damaged)
     }
@@ -53,7 +54,12 @@ impl Journal {
                 if changes.is_empty() {
                     self.drop_moved(db, stored.base).await?;
                 }
-                self.state.borrow_mut().take_in(&stored, changes);
+                let state = &mut *self.state.borrow_mut();
+                if stored.base >= state.next && !changes.is_empty() && !entry::is_intact(&stored.bytes) {
+                    state.has_damaged = true;
+                    state.damaged.push((stored.base, 0));
+                }
+                state.take_in(&stored, changes);
             }
             self.state.borrow_mut().is_replayed |=
                 size_of(&found) < read.bytes_max || found.iter().all(|row| row.base < read.from);
@@ -81,10 +87,15 @@ impl Journal {
     }
 }
 
-/// The entries in these rows. An empty one stands for those that a bundle has lost with its end.
+/// The entries in these rows. An empty one stands for those of a missing row, or that a bundle has lost with its end.
 fn entries_in(rows: &[Chunk]) -> Vec<Chunk> {
-    let mut entries = Vec::new();
+    let mut entries: Vec<Chunk> = Vec::new();
     for row in rows {
+        if let Some(last) = entries.last().filter(|last| (2..GAP_MAX).contains(&(row.base.0 - last.base.0)))
+            && entry::is_intact(&last.bytes)
+        {
+            entries.push(Chunk { base: last.base.plus(1), bytes: Bytes::new() });
+        }
         let mut found = unbundle(slice::from_ref(row));
         if found.len() < count_of(row) {
             found.push(Chunk { base: row.base.plus(found.len() as i64), bytes: Bytes::new() });

@@ -1,3 +1,5 @@
+mod damage;
+
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
@@ -15,6 +17,7 @@ struct Disk {
     files: Image,
     /// The contents of each file at its last sync.
     synced: Image,
+    aside: Vec<Vec<u8>>,
     capacity: Option<usize>,
     fails_next_write: bool,
     /// If set, gets the files as they are at each step, and within each write.
@@ -101,6 +104,12 @@ impl Files for Shared {
             image.insert(to, bytes);
         }
         disk.step();
+        Ok(())
+    }
+
+    fn set_aside(&mut self, file: FileId) -> Result<(), IoError> {
+        let disk = &mut *self.0.borrow_mut();
+        disk.aside.extend(disk.files.remove(&file));
         Ok(())
     }
 
@@ -296,7 +305,7 @@ fn retention_frees_the_files_of_its_segments() {
         run(&mut folder, append(log, vec![chunk(base, 4)], vec![row(base)], false));
     }
     run(&mut folder, IoOp::DeleteBefore { log, before: Offset(2) });
-    assert_eq!(disk.data_bytes(), 20);
+    assert_eq!(disk.data_bytes(), LABEL_BYTES as usize + 20);
 }
 
 #[test]
