@@ -28,6 +28,7 @@ const SDK_LAYERS = [
   'outbox',
   'remote',
   'cluster',
+  'salvage',
   'tabs',
   'amqp',
   'node',

@@ -18,6 +18,7 @@ const BENCHMARKS = {
   stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 125, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   folder: { what: 'a data folder beside Apache Kafka (needs Java and Maven)', seconds: 70, prepares: true },
+  salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90 },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },

@@ -12,6 +12,8 @@ pub mod change;
 pub mod conformance;
 pub mod database;
 pub mod folder;
+#[doc(hidden)]
+pub mod formats;
 pub mod journal;
 pub mod memory;
 pub mod scheduler;

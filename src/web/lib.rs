@@ -12,6 +12,7 @@ mod host;
 pub mod indexed_db;
 mod names;
 mod packed;
+mod salvage;
 mod share;
 mod timer;
 mod topic_files;

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 
 const ITEM = /^pub (?:const fn|async fn|fn|struct|enum|trait|type|const|static) (\w+)/gm
-const MODULE = /(?<!#\[cfg\(test\)\]\n)^pub mod (\w+)/gm
+const MODULE = /(?<!#\[(?:cfg\(test\)|doc\(hidden\))\]\n)^pub mod (\w+)/gm
 /** An item in a macro. */
 const GENERATED = /^ {8}pub (?:fn|struct|enum) (\w+)/gm
 const MEMBER = /^ {4}(?:pub (?:const fn |async fn |fn |const )?(?=\w+[(<:])|(?=[A-Z]\w*(?:[,(]| [{=])))(\w+)/gm

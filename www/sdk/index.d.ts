@@ -742,6 +742,41 @@ export function checkTopicFiles(
   options?: Pick<ImportOptions, 'signal' | 'onProgress'>,
 ): Promise<{ partitions: number; records: number }>
 
+/**
+ * Writes everything that is readable of a stored cluster into a snapshot for `restore`, and lists what is missing. The
+ * cluster must not be open. Its data is not changed.
+ */
+export function salvage(options?: SalvageOptions & { write?: undefined }): Promise<SalvageReport & { file: Uint8Array }>
+export function salvage(options: SalvageOptions): Promise<SalvageReport>
+
+export interface SalvageOptions {
+  /** In a browser: the cluster's name. Default `'default'`. */
+  name?: string
+  /** In Node: the cluster's folder. */
+  dataDir?: string
+  /** Gets the .zip piece by piece, so that it need not fit into memory. A promise that it returns is awaited. */
+  write?: (bytes: Uint8Array) => unknown
+  /** `bytes`: the size of the .zip so far. */
+  onProgress?: (progress: { topic: string; bytes: number }) => void
+  signal?: AbortSignal
+  /** As for `createCluster`. */
+  wasmUrl?: string | URL
+}
+
+export interface SalvageReport {
+  /** The snapshot, unless `write` has got it. */
+  file?: Uint8Array
+  /** True if `missing` and `warnings` are empty. */
+  complete: boolean
+  topics: number
+  records: number
+  groups: number
+  /** The offsets that no replica has. `to` is exclusive, and null if the end of the log is lost. */
+  missing: { topic: string; partition: number; from: string; to: string | null }[]
+  /** What else is lost or uncertain, such as a topic's name. */
+  warnings: Coded[]
+}
+
 export interface RetryOptions {
   /** How often a failing handler is retried for a record before the consumer crashes. Default 5. */
   retries?: number

@@ -5,6 +5,7 @@ import { withOption } from '../kit/router.js'
 import { option } from '../app.js'
 import { explain, hasCode, t } from '../i18n/index.js'
 import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clusters.js'
+import { isEmbedded } from './embedded.js'
 
 /**
  * `far`: the page can't join a cluster in Node.
@@ -36,21 +37,22 @@ const CHOICES = {
   otherTab: ['reloaded', 'takeOver', 'another'],
   newer: ['update', 'another'],
   older: ['upgrade', 'another'],
-  full: ['start.full.1', 'again', 'memory', 'destroy'],
+  full: ['start.full.1', 'again', 'salvage', 'memory', 'destroy'],
   frame: ['memory', 'tab'],
-  storage: ['start.storage.1', 'start.storage.2', 'again', 'memory'],
+  storage: ['start.storage.1', 'start.storage.2', 'again', 'salvage', 'memory'],
   address: ['first'],
   locks: ['start.locks.1', 'memory'],
   files: ['start.files.1', 'again'],
-  brokers: ['again', 'another', 'destroy'],
+  brokers: ['again', 'salvage', 'another', 'destroy'],
 }
 
-/** What the buttons do. All others reload the page. @type {Record<string, (cluster: string) => unknown>} */
+/** What the buttons do. All others reload the page. A result is shown. @type {Record<string, (cluster: string) => unknown>} */
 const ACTIONS = {
   memory: () => location.assign(withOption('storage', 'memory')),
   takeOver: () => location.assign(withOption('takeOver', 'yes')),
   first: () => location.assign(location.pathname),
   another: async (cluster) => location.assign(addressOf(freeName(cluster, await known()))),
+  salvage: async (cluster) => (await import('./salvaged.js')).downloadSalvaged(cluster),
   upgrade(cluster) {
     allowUpgrade(cluster)
     location.reload()
@@ -64,7 +66,13 @@ const ACTIONS = {
 }
 
 class Failure extends View {
-  static properties = { error: { attribute: false }, cluster: {}, note: { state: true }, busy: { state: true } }
+  static properties = {
+    error: { attribute: false },
+    cluster: {},
+    note: { state: true },
+    busy: { state: true },
+    report: { state: true },
+  }
 
   constructor() {
     super()
@@ -72,20 +80,24 @@ class Failure extends View {
     this.cluster = ''
     this.note = ''
     this.busy = false
+    /** @type {unknown} */ this.report = ''
   }
 
   render() {
     const kind = option('join') || option('pipe') ? 'far' : kindOf(this.error)
     const { cluster } = this
-    const best = CHOICES[kind].find((name) => !name.includes('.'))
+    const isStored = !isEmbedded && option('storage') !== 'memory' && option('source') !== 'lab'
+    const choices = CHOICES[kind].filter((name) => name !== 'salvage' || isStored)
+    const best = choices.find((name) => !name.includes('.'))
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>
       ${kind === 'far' ? '' : html`<p>${t(`start.${kind}`, { cluster })}</p>`}
       ${kind === 'frame' || kind === 'older' ? '' : html`<p class="said">${explain(this.error)}</p>`}
       <h2>${t('start.whatToDo')}</h2>
       <ul class="choices">
-        ${CHOICES[kind].map((name) => html`<li class="inline">${this.#choice(name, name === best)}</li>`)}
+        ${choices.map((name) => html`<li class="inline">${this.#choice(name, name === best)}</li>`)}
       </ul>
+      <div class="report" role="status">${this.report}</div>
       <p class="note bad" role="status">${this.note}</p>
     </section>`
   }
@@ -115,7 +127,7 @@ class Failure extends View {
     if (!ACTIONS[name]) return location.reload()
     Object.assign(this, { busy: true, note: '' })
     try {
-      await ACTIONS[name](this.cluster)
+      this.report = (await ACTIONS[name](this.cluster)) ?? this.report
     } catch (error) {
       this.note = explain(error)
     }

@@ -3,6 +3,8 @@ import { createCluster, joinCluster } from '../../sdk/index.js'
 import { Latency, timed } from './latency.js'
 import { withReceipts } from './receipts.js'
 
+export { salvage as salvageLive } from '../../sdk/index.js'
+
 /**
  * @typedef {import('./cluster-source.js').ClusterSource} ClusterSource
  * @param {import('../../sdk/index.js').ClusterOptions} options

@@ -61,6 +61,7 @@ export {
   whole,
   wholeOf,
 } from './options.js'
+export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
 export { Value } from './value.js'
 export { DATABASE_VERSION, MESSAGES_VERSION, RELOAD_BOTH, RELOAD_OTHER, TAB_VERSION, otherScript } from './versions.js'

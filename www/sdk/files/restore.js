@@ -41,10 +41,14 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
  * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {Uint8Array} file @param {unknown} given
  * @param {import('./snapshot.js').HoldQueues} holdQueues
  * @param {import('../index.js').TopicSpec[]} startTopics the snapshot may replace those that never had a record
+ * @param {import('./unfinished.js').UnfinishedRestores} unfinished
  */
-export function restore(cluster, file, given, holdQueues, startTopics) {
+export function restore(cluster, file, given, holdQueues, startTopics, unfinished) {
   if (!(file instanceof Uint8Array)) throw new TabmqOptionError('file', 'must be a Uint8Array')
-  return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
+  return withAdmin(cluster, given, (tools) => unfinished.alone(() => run(tools), tools.signal))
+
+  /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */
+  async function run({ admin, signal, tell }) {
     const { manifest, files } = read(await unzipped(file, signal))
     const existing = new Set(await admin.listTopics())
     const both = new Set(manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
@@ -77,7 +81,9 @@ export function restore(cluster, file, given, holdQueues, startTopics) {
       compare(entry, index, files[topic], facts)
       topics.push({ ...entry, files: files[topic], facts })
     }
-    const write = async () => {
+    const began = Date.now()
+    const write = () => unfinished.recorded(admin, () => planOf(admin, topics, manifest.groups, began), change)
+    const change = async (/** @type {() => Promise<void>} */ commit) => {
       const restoring = new Restoring(cluster, admin, signal)
       try {
         await restoring.makeRoom(replaced)
@@ -85,9 +91,11 @@ export function restore(cluster, file, given, holdQueues, startTopics) {
           tell('writing', topic.topic, count + index, 2 * count)
           await restoring.topic(topic)
         }
-        await restoring.positions(manifest.positions)
+        await restoring.positions(manifest.positions, began)
         await restoring.groups(manifest.groups)
-        return await restoring.finish()
+        const summary = await restoring.finish()
+        await commit()
+        return summary
       } catch (error) {
         await restoring.undo(error)
         throw error
@@ -98,7 +106,24 @@ export function restore(cluster, file, given, holdQueues, startTopics) {
       await makeRoomForJournal(admin, isEmpty)
       return write()
     })
-  })
+  }
+}
+
+/** @param {Admin} admin @param {Topic[]} topics @param {GroupEntry[]} groups @param {number} began */
+async function planOf(admin, topics, groups, began) {
+  /** @type {import('./unfinished.js').Step[]} */
+  const steps = topics.map(({ topic, facts }) => ({
+    topic,
+    newest: facts.partitions.reduce((latest, { newest }) => Math.max(latest, newest), began),
+  }))
+  const existing = new Set((await admin.listGroups()).groups.map(({ groupId }) => groupId))
+  for (const { group, configs } of groups) {
+    const names = Object.keys(configs)
+    const own = names.length > 0 ? await ownConfigs(admin, GROUP, group) : {}
+    const before = Object.fromEntries(names.map((name) => [name, own[name] ?? null]))
+    steps.push({ group, isNew: !existing.has(group), configs: before })
+  }
+  return steps
 }
 
 /** The topics that never had a record. @param {Admin} admin @param {import('../index.js').TopicSpec[]} topics */
@@ -189,8 +214,8 @@ class Restoring {
     if (!offsetsKept) this.#summary.renumbered.push(topic)
   }
 
-  /** Deleting the journal undoes them. @param {import('./positions.js').Position[]} positions */
-  async positions(positions) {
+  /** Deleting the journal undoes them. @param {import('./positions.js').Position[]} positions @param {number} time of their records */
+  async positions(positions, time) {
     if (positions.length === 0) return
     /** @type {Map<string, string>} */
     const ids = new Map()
@@ -200,7 +225,7 @@ class Restoring {
       const id = ids.get(topic) ?? (await topicIdOf(this.#admin, topic))
       ids.set(topic, id)
       const offset = Number(this.#newOffsets.get(topic)?.(partition, position.offset))
-      records.push(recordOf({ ...position, offset }, id))
+      records.push({ ...recordOf({ ...position, offset }, id), timestamp: String(time) })
     }
     const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer()
     try {

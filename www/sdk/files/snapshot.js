@@ -17,6 +17,7 @@ import { ownConfigs, topicIdOf } from '../kafka/index.js'
 import { folderOf, written } from './manifest.js'
 import { positionsOf } from './positions.js'
 import { checkFiles, exportTopic } from './topic-files.js'
+import { RESTORE_TOPIC } from './unfinished.js'
 
 /** An export of a small topic mostly waits. */
 const TOPICS_AT_ONCE = 16
@@ -62,6 +63,7 @@ export async function withAdmin(cluster, given, work) {
 export function takeSnapshot(cluster, given, holdQueues) {
   return withAdmin(cluster, given, async ({ admin, signal, tell }) => {
     const ids = new Map((await admin.describeTopics()).topics.map(({ name, topicId }) => [name, topicId]))
+    checkNoRestore([...ids.keys()])
     // Offsets come before records. Then the file has all that a group has read, and all that it has made of that.
     await markersWritten(admin, signal ?? cluster.closed)
     const groups = await groupsOf(admin)
@@ -76,6 +78,7 @@ export function takeSnapshot(cluster, given, holdQueues) {
         ),
       ))
     const names = (await admin.listTopics()).sort()
+    checkNoRestore(names)
     /** @type {Record<string, Uint8Array>} */
     const files = {}
     /** @type {import('./manifest.js').TopicEntry[]} */
@@ -149,6 +152,17 @@ function exportEntry(cluster, { topic, id, signal }, grown) {
       )
     return { entry, own }
   })
+}
+
+/** A part of a restore must not be saved as a whole. @param {string[]} names of the topics */
+function checkNoRestore(names) {
+  if (names.includes(RESTORE_TOPIC))
+    throw new KafkaJSError(
+      coded(
+        'restoreUnderWay',
+        'A restore is under way or was interrupted. Wait for it, or delete the topic __tabmq_restore to keep its part.',
+      ),
+    )
 }
 
 /** @template T @param {() => T} work with the .zip */

@@ -268,7 +268,7 @@ function checkName(topic) {
 }
 
 /** @param {Uint8Array[]} pieces */
-function joined(pieces) {
+export function joined(pieces) {
   const whole = new Uint8Array(sum(pieces.map(({ length }) => length)))
   let at = 0
   for (const piece of pieces) {

@@ -79,6 +79,11 @@ Two commands connect a page with the world outside it; add --help to each:
 
     npx tabmq attach   lets clients on this machine reach a cluster that runs in a page
     npx tabmq pipe     lets a page reach a Kafka cluster
+
+If a data folder does not open:
+
+    npx tabmq salvage DIR OUT.zip
+                       writes what is readable into a snapshot, and lists what is missing
 `
 
 const OPTIONS = /** @type {const} */ ({

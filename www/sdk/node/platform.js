@@ -9,6 +9,7 @@ import { WASM_NAME, wasmFile, workerText } from '../platform/index.js'
 import { onmessage } from './ports.js'
 
 export { openFolder } from './folder/data-folder.js'
+export { readFolder } from './folder/read-folder.js'
 export { listen } from './listen.js'
 export { hangUp } from './ports.js'
 export { tcp } from './tcp.js'

@@ -121,6 +121,9 @@ export const newFaults = () => null
 /** Opens a data folder, in Node. @type {typeof import('../node/folder/data-folder.js').openFolder | undefined} */
 export const openFolder = undefined
 
+/** Reads a data folder, in Node. @type {typeof import('../node/folder/read-folder.js').readFolder | undefined} */
+export const readFolder = undefined
+
 /** Serves the page of tabmq, in Node. @type {typeof import('../node/ui.js').serveUi} */
 export async function serveUi() {
   throw new KafkaJSNonRetriableError('A page cannot serve another one: ui works in Node only')

@@ -13,6 +13,7 @@ export {
   openFolder,
   persist,
   prepared,
+  readFolder,
   serveUi,
   sortConfigs,
   startWorker,

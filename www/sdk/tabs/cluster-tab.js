@@ -8,6 +8,7 @@ import {
   brokerOf,
   by,
   check,
+  pointToSalvage,
   restored,
   text,
   whole,
@@ -16,7 +17,7 @@ import { asking, importAmqp, persist, serveUi, storageEstimate, storageRule } fr
 import { Feed, withMemberPairs } from '../events/index.js'
 import { PortSocket } from '../net/index.js'
 import { BatchReader, Handlers, Kafka, lend, watchRebalances } from '../kafka/index.js'
-import { exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
+import { UnfinishedRestores, exportTopic, importTopic, restore, takeSnapshot } from '../files/index.js'
 import { Upstream } from '../outbox/index.js'
 import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions, createStartTopics } from '../cluster/index.js'
 import { workerOn } from './client-hosts.js'
@@ -31,14 +32,16 @@ export async function createCluster(given = {}) {
   check({ signal }, { signal: abortSignal }).signal?.throwIfAborted()
   const feed = new Feed()
   const ownership = new Ownership(options, feed)
+  const isStored = options.storage === 'indexeddb' || options.dataDir !== undefined
   try {
     await asking(() => ownership.open(), signal)
-    const isStored = options.storage === 'indexeddb' || options.dataDir !== undefined
     const cluster = new ClusterTab(options.name, feed, ownership, isStored, options.topics)
+    await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
     await createStartTopics(cluster, options.topics, { signal })
     return cluster
   } catch (error) {
     ownership.close()
+    if (isStored) pointToSalvage(error, options)
     throw error
   }
 }
@@ -79,6 +82,7 @@ export class ClusterTab {
   #isStored
   #queueLink
   #startTopics
+  #unfinished
 
   /**
    * @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership
@@ -91,10 +95,19 @@ export class ClusterTab {
     this.#ownership = ownership
     this.name = name
     this.model = feed.model
+    this.#unfinished = new UnfinishedRestores(this, feed, this.#holdQueues, {
+      isRecorded: isStored || ownership instanceof Visit,
+      isShared: isStored && storageRule.default === 'indexeddb',
+    })
     const link = (this.#queueLink = ownership.queueLink = queueLink(this, feed, ownership))
     const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
     if (ownership instanceof Ownership)
       ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
+  }
+
+  /** @param {ClusterTab} cluster */
+  static undoUnfinishedRestore(cluster) {
+    return cluster.#unfinished.open()
   }
 
   get [QUEUE_LINK]() {
@@ -381,7 +394,7 @@ export class ClusterTab {
 
   /** Creates what a snapshot contains. @type {Api['restore']} */
   async restore(file, options = {}) {
-    return restore(this, file, options, this.#holdQueues, this.#startTopics)
+    return restore(this, file, options, this.#holdQueues, this.#startTopics, this.#unfinished)
   }
 
   /** Makes the cluster as it was at its start. @type {Api['reset']} */

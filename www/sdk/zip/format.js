@@ -43,44 +43,88 @@ export function zipSize(files) {
 /** Stores the files uncompressed. @param {[name: Uint8Array, data: Uint8Array][]} files less than 4 GiB together */
 export function zip(files) {
   const bytes = new Uint8Array(zipSize(files))
-  const view = new DataView(bytes.buffer)
+  const layout = new ZipLayout()
   let at = 0
-  const short = (/** @type {number[]} */ ...numbers) =>
-    numbers.forEach((one) => view.setUint16((at += 2) - 2, one, true))
-  const long = (/** @type {number[]} */ ...numbers) =>
-    numbers.forEach((one) => view.setUint32((at += 4) - 4, one, true))
   const put = (/** @type {Uint8Array} */ more) => bytes.set(more, (at += more.length) - more.length)
-  const now = dosTime(new Date())
-  const headers = files.map(([name, data]) => {
-    const local = at
+  for (const [name, data] of files) [layout.header(name, data), data].forEach(put)
+  put(layout.directory())
+  return bytes
+}
+
+/** Makes all of a .zip but the data of its files, which are stored uncompressed. */
+export class ZipLayout {
+  /** The bytes so far. */
+  size = 0
+  #now = dosTime(new Date())
+  /** @type {{ header: Uint8Array, at: number }[]} */ #files = []
+
+  get count() {
+    return this.#files.length
+  }
+
+  /** The bytes before the next file's data. @param {Uint8Array} name @param {Uint8Array} data less than 4 GiB */
+  header(name, data) {
+    const { bytes, short, long, put } = filling(LOCAL_BYTES + name.length)
     long(LOCAL)
-    short(PLAIN, UTF_8, STORED)
-    long(now, crc32(data), data.length, data.length)
+    short(this.size < ONES_32 ? PLAIN : ZIP_64, UTF_8, STORED)
+    long(this.#now, crc32(data), data.length, data.length)
     short(name.length, 0)
     put(name)
-    put(data)
-    return local
-  })
-  const directory = at
-  headers.forEach((local, index) => {
-    long(CENTRAL)
-    short(PLAIN)
-    put(bytes.subarray(local + 4, local + LOCAL_BYTES))
-    short(0, 0, 0)
-    long(0, local)
-    put(files[index][0])
-  })
-  const [count, end] = [files.length, at]
-  if (count >= ONES_16) {
-    long(END_64, END_64_BYTES - 12, 0)
-    short(ZIP_64, ZIP_64)
-    long(0, 0, count, 0, count, 0, end - directory, 0, directory, 0)
-    long(LOCATOR, 0, end, 0, 1)
+    this.#files.push({ header: bytes.slice(), at: this.size })
+    this.size += bytes.length + data.length
+    return bytes
   }
-  long(END, 0)
-  short(Math.min(count, ONES_16), Math.min(count, ONES_16))
-  long(end - directory, directory)
-  return bytes
+
+  /** The bytes after the last file. */
+  directory() {
+    const { count, size: start } = this
+    const extraBytes = (/** @type {number} */ at) => (at < ONES_32 ? 0 : 12)
+    const size = this.#files.reduce(
+      (sum, { header, at }) => sum + CENTRAL_BYTES - LOCAL_BYTES + header.length + extraBytes(at),
+      0,
+    )
+    const isLarge = count >= ONES_16 || start >= ONES_32
+    const { bytes, short, long, huge, put } = filling(size + END_BYTES + (isLarge ? END_64_BYTES + LOCATOR_BYTES : 0))
+    for (const { header, at } of this.#files) {
+      long(CENTRAL)
+      short(PLAIN)
+      put(header.subarray(4, LOCAL_BYTES - 2))
+      short(extraBytes(at), 0, 0, 0)
+      long(0, Math.min(at, ONES_32))
+      put(header.subarray(LOCAL_BYTES))
+      if (extraBytes(at) === 0) continue
+      short(EXTRA_64, 8)
+      huge(at)
+    }
+    if (isLarge) {
+      long(END_64, END_64_BYTES - 12, 0)
+      short(ZIP_64, ZIP_64)
+      huge(0, count, count, size, start)
+      long(LOCATOR, 0)
+      huge(start + size)
+      long(1)
+    }
+    long(END, 0)
+    short(Math.min(count, ONES_16), Math.min(count, ONES_16))
+    long(size, Math.min(start, ONES_32))
+    this.size += bytes.length
+    return bytes
+  }
+}
+
+/** New bytes, and functions that fill them from the start. @param {number} size */
+function filling(size) {
+  const bytes = new Uint8Array(size)
+  let at = 0
+  /** @param {number} width in bytes @returns {(...numbers: number[]) => void} */
+  const writing =
+    (width) =>
+    (...numbers) => {
+      for (let rest of numbers)
+        for (let left = width; left > 0; left--, rest = Math.floor(rest / 256)) bytes[at++] = rest
+    }
+  const put = (/** @type {Uint8Array} */ more) => bytes.set(more, (at += more.length) - more.length)
+  return { bytes, short: writing(2), long: writing(4), huge: writing(8), put }
 }
 
 /** @param {Date} time */

@@ -233,6 +233,18 @@ export default {
   'error.otherScript': '{script} has another version of tabmq than the page. Reload the page.',
   'error.newer': 'The cluster was written by a newer version of tabmq, and stays as it is: {cause}',
   'error.listDamaged': "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.",
+  'error.salvageOpen': "Cluster '{name}' is open. Export it under Share, or close it in all tabs.",
+  'error.salvageLarge': 'The file is too large to be imported at once. Unpack it, and import its topics one by one.',
+  'error.nothingStored': "No data of cluster '{name}' is stored here.",
+  'error.storedUnreadable': "{name} can't be read: {cause}",
+  'error.topicUnnamed': 'The name of a topic is lost. Its records are in {topic}.',
+  'error.queueUnnamed': 'The definition of a queue is lost. Its messages are in {queue}.',
+  'error.recordsUnindexed': 'Some records were found in a damaged or unfinished write. Later records may be lost.',
+  'error.brokerUnsound':
+    'The storage of broker {id} is damaged or missing. More records than those listed may be lost, and deleted ones may be back.',
+  'error.restoreUnfinished': 'An import was interrupted, so its topics are incomplete.',
+  'error.restoreUnderWay':
+    'An import is under way or was interrupted. Wait for it, or delete the topic __tabmq_restore to keep its part.',
   'error.notDeleted': "The data of {name} can't be deleted. Close the other tabs that have it open, and try again.",
   'error.dataDeleted':
     "The browser has deleted the data of cluster '{name}' while it was open: its site data was cleared, or a script has deleted its databases.",

@@ -233,6 +233,19 @@ export default {
   'error.otherScript': '{script}의 tabmq 버전이 페이지와 다릅니다. 페이지를 새로 고치세요.',
   'error.newer': '더 새로운 버전의 tabmq가 쓴 클러스터여서 그대로 둡니다. {cause}',
   'error.listDamaged': '{name} 클러스터의 브로커 목록이 손상되었습니다. 데이터는 그대로 둡니다.',
+  'error.salvageOpen': '{name} 클러스터가 열려 있습니다. 공유에서 내보내거나 모든 탭에서 닫으세요.',
+  'error.salvageLarge': '파일이 너무 커서 한 번에 가져올 수 없습니다. 압축을 풀고 토픽을 하나씩 가져오세요.',
+  'error.nothingStored': '{name} 클러스터의 데이터가 여기에 저장되어 있지 않습니다.',
+  'error.storedUnreadable': '{name}의 내용을 읽을 수 없습니다: {cause}',
+  'error.topicUnnamed': '토픽 이름 하나가 유실되었습니다. 그 레코드는 {topic} 토픽에 있습니다.',
+  'error.queueUnnamed': '큐 정의 하나가 유실되었습니다. 그 메시지는 {queue} 큐에 있습니다.',
+  'error.recordsUnindexed':
+    '손상되었거나 끝나지 않은 쓰기에서 일부 레코드를 찾았습니다. 그 뒤의 레코드는 유실되었을 수 있습니다.',
+  'error.brokerUnsound':
+    '브로커 {id}의 저장소가 손상되었거나 없습니다. 목록에 없는 레코드도 유실되었을 수 있고, 삭제한 레코드가 다시 나타날 수 있습니다.',
+  'error.restoreUnfinished': '가져오기가 중단되어 그 토픽이 불완전합니다.',
+  'error.restoreUnderWay':
+    '가져오기가 진행 중이거나 중단되었습니다. 끝날 때까지 기다리거나, 가져온 부분을 그대로 두려면 __tabmq_restore 토픽을 삭제하세요.',
   'error.notDeleted': '{name}의 데이터를 삭제할 수 없습니다. 이 데이터를 연 다른 탭을 닫고 다시 시도하세요.',
   'error.dataDeleted':
     '사이트 데이터가 지워졌거나 스크립트가 데이터베이스를 삭제해서, 열려 있던 {name} 클러스터의 데이터도 사라졌습니다.',

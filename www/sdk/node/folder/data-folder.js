@@ -9,7 +9,7 @@ import { LOCK_NAME, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
-const VERSION = 1
+export const VERSION = 1
 const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 const BROKER_NAME = /^broker-\d+$/

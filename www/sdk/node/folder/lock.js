@@ -5,7 +5,17 @@
 // one finds the other.
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, rmdirSync, symlinkSync, unlinkSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  rmdirSync,
+  symlinkSync,
+  unlinkSync,
+} from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +32,7 @@ const releaseAll = () => held.forEach((release) => release())
 
 /** @param {string} folder @returns {Promise<Attempt>} */
 export async function tryLock(folder) {
-  const name = `tabmq-${createHash('sha256').update(realpathSync.native(folder)).digest('hex').slice(0, 16)}`
+  const name = nameOf(folder)
   if (process.platform === 'win32') return lockByPipe(`\\\\.\\pipe\\${name}`)
   try {
     return await lockIn(folder)
@@ -33,6 +43,21 @@ export async function tryLock(folder) {
     return lockIn(join(tmpdir(), name))
   }
 }
+
+/** Who has the lock, if anyone does. It changes nothing in the folder. @param {string} folder */
+export async function holderOf(folder) {
+  const name = nameOf(folder)
+  if (process.platform === 'win32') return (await isAlive(`\\\\.\\pipe\\${name}`)) ? 'another cluster' : undefined
+  for (const place of [folder, join(tmpdir(), name)].filter(existsSync))
+    for (const lock of readdirSync(place).filter((name) => LOCK_NAME.test(name)))
+      if (await withShortPath(place, (short) => isAlive(join(short, lock))))
+        return `process ${LOCK_NAME.exec(lock)?.[1]}`
+  return undefined
+}
+
+/** For a lock outside the folder. @param {string} folder */
+const nameOf = (folder) =>
+  `tabmq-${createHash('sha256').update(realpathSync.native(folder)).digest('hex').slice(0, 16)}`
 
 /** @param {string} pipe @returns {Promise<Attempt>} */
 async function lockByPipe(pipe) {

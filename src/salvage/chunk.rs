@@ -1,0 +1,142 @@
+//! Finds the chunks in a part of a data file, and the undamaged batches in a chunk. Both searches go on after damage.
+
+use std::ops::Range;
+
+use bytes::{Buf, Bytes};
+use tabmq_base::types::Offset;
+use tabmq_log::io::Chunk;
+use tabmq_log::stored_batches;
+use tabmq_protocol::batch::{BatchHeader, MAGIC_AT, validate_stored};
+use tabmq_protocol::checksum::crc32c;
+
+/// The offsets that JavaScript can count. Any other one is damage.
+pub const OFFSETS: Range<Offset> = Offset::ZERO..Offset(1 << 52);
+/// The size of a chunk's head in a data file (`storage/folder/extent.rs`).
+pub const HEAD_BYTES: usize = 16;
+/// The end of a seal (`log/seal.rs`).
+const SEAL_MARK: &[u8] = b"SEAL";
+/// The size of each transaction marker.
+const MARKER_BYTES: usize = 78;
+/// Checksums that fail may cover a chunk this many times. A value that is full of batch headers would take quadratic time.
+const RECHECKS_MAX: usize = 16;
+
+/// A batch whose checksum is right.
+#[derive(Debug, Clone)]
+pub struct Batch {
+    pub header: BatchHeader,
+    pub bytes: Bytes,
+    /// True if a seal confirms the base offset and the leader epoch, which the checksum leaves out.
+    pub is_sealed: bool,
+    /// The end of the batch directly before it in its chunk, or else its own base. Compaction has removed the offsets between.
+    pub follows: Offset,
+}
+
+#[derive(Debug, Default)]
+pub struct Contents {
+    pub batches: Vec<Batch>,
+    /// The sealed headers of damaged batches that are known to be no transaction markers.
+    pub lost_records: Vec<BatchHeader>,
+    /// The log ended here or later, as far as unreadable bytes tell.
+    pub end_min: Offset,
+    pub is_damaged: bool,
+}
+
+impl Contents {
+    /// Adds a chunk, or several whose borders are lost. No batch is below its base. `must_be_sealed`: see `stored_batches`.
+    pub fn add(&mut self, chunk: &Chunk, must_be_sealed: bool) {
+        let Chunk { base, bytes } = chunk;
+        let is_intact = bytes.ends_with(SEAL_MARK) && stored_batches(chunk, true).all(|found| found.is_ok());
+        let (sums, sealed_to) = if is_intact { (Vec::new(), bytes.len()) } else { seals(bytes) };
+        let (first, mut budget) = (self.batches.len(), bytes.len().saturating_mul(RECHECKS_MAX));
+        let (mut at, mut read_to, mut next) = (0, 0, *base);
+        while at < bytes.len() && budget > 0 {
+            let Some((header, batch)) = batch_at(bytes, at) else {
+                at = if is_intact { bytes.len() } else { at + 1 };
+                continue;
+            };
+            let offsets = header.base_offset..header.next_offset();
+            let is_sealed = is_intact || sums.binary_search(&head_sum(&batch)).is_ok();
+            // A batch may also be the value of a record in a damaged one.
+            let belongs = is_sealed || offsets.start == next || (at >= sealed_to && offsets.start >= *base);
+            if belongs && validate_stored(&batch).is_ok() {
+                let follows = if at == read_to && at > 0 && is_sealed { next } else { offsets.start };
+                self.is_damaged |= at != read_to;
+                at += batch.len();
+                (read_to, next) = (at, offsets.end);
+                self.batches.push(Batch { header, bytes: batch, is_sealed, follows });
+            } else if is_sealed {
+                at += batch.len();
+                self.lost_records.extend(Some(header).filter(|_| batch.len() != MARKER_BYTES));
+            } else {
+                budget = budget.saturating_sub(if belongs { batch.len() } else { 0 });
+                at += 1;
+            }
+        }
+        let rest = &bytes[read_to..];
+        let is_bare = rest.is_empty() && read_to > 0 && !must_be_sealed;
+        if !is_bare && !is_seal_of(&self.batches[first..], rest) {
+            (self.end_min, self.is_damaged) = (self.end_min.max(next.plus(1)), true);
+        }
+    }
+}
+
+/// What looks like a batch at this position. Its checksum is not checked.
+pub fn batch_at(bytes: &Bytes, at: usize) -> Option<(BatchHeader, Bytes)> {
+    let header = BatchHeader::parse(&bytes[at..]).ok()?;
+    let size = header.size_in_bytes();
+    (size <= bytes.len() - at && OFFSETS.contains(&header.base_offset))
+        .then(|| (header, bytes.slice(at..at + size)))
+}
+
+fn head_sum(batch: &[u8]) -> [u8; 4] {
+    crc32c(&batch[..=MAGIC_AT]).to_be_bytes()
+}
+
+/// The checksums in all seals, sorted, and the position after the last seal.
+fn seals(bytes: &[u8]) -> (Vec<[u8; 4]>, usize) {
+    let (mut sums, mut end) = (Vec::new(), 0);
+    for (at, _) in bytes.windows(SEAL_MARK.len()).enumerate().filter(|(_, word)| *word == SEAL_MARK) {
+        let Some((count, before)) = bytes[end..at].as_rchunks::<4>().1.split_last() else { continue };
+        if let Some(first) = before.len().checked_sub(u32::from_be_bytes(*count) as usize) {
+            sums.extend(&before[first..]);
+            end = at + SEAL_MARK.len();
+        }
+    }
+    sums.sort_unstable();
+    (sums, end)
+}
+
+/// True if `rest`, which follows the batches, is their seal and hides no other batch. The seal may be damaged.
+fn is_seal_of(batches: &[Batch], rest: &[u8]) -> bool {
+    let (Some(first), Some(last)) = (batches.first(), batches.last()) else { return false };
+    let sums = &rest[..rest.len().saturating_sub(8)];
+    sums.ends_with(&head_sum(&last.bytes))
+        || (sums.len() == 4 * batches.len() && rest.ends_with(SEAL_MARK))
+        || (sums.len() <= 4 * batches.len() && rest.starts_with(&head_sum(&first.bytes)))
+}
+
+/// The base and the size of the chunk whose head `bytes` begin with.
+pub fn head_of(bytes: &[u8]) -> Option<(Offset, usize)> {
+    let mut head = bytes.get(..HEAD_BYTES)?;
+    let (base, size) = (Offset(head.get_i64()), head.get_u32() as usize);
+    let is_plausible = size > 0 && (Offset(-1)..OFFSETS.end).contains(&base);
+    (is_plausible && head.get_u32() == crc32c(&bytes[..12])).then_some((base, size))
+}
+
+/// The chunks in a part of a data file, each with the range that it takes. Bytes without a head get the base of the
+/// chunk before them, or else `first`.
+pub fn chunks_in(bytes: &Bytes, first: Offset) -> Vec<(Chunk, Range<usize>)> {
+    let (mut found, mut at, mut base) = (Vec::new(), 0, first);
+    while at < bytes.len() {
+        let contents = match head_of(&bytes[at..]) {
+            Some((own, size)) => {
+                base = own;
+                at + HEAD_BYTES..bytes.len().min((at + HEAD_BYTES).saturating_add(size))
+            }
+            None => at..(at..bytes.len()).find(|at| head_of(&bytes[*at..]).is_some()).unwrap_or(bytes.len()),
+        };
+        found.push((Chunk { base, bytes: bytes.slice(contents.clone()) }, at..contents.end));
+        at = contents.end;
+    }
+    found
+}

@@ -1,0 +1,117 @@
+//! The batches of a log that a consumer with `read_committed` gets.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use tabmq_base::types::{Offset, ProducerId};
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::{Record, decode_records};
+
+use crate::chunk::Batch;
+use crate::host::{Host, Stopped};
+use crate::merge::Merge;
+use crate::report::Gap;
+
+#[derive(Clone, Copy)]
+enum Uncommitted {
+    AbortedOrOpen,
+    /// A gap may have had its marker.
+    InDoubt,
+}
+
+/// The transactions that are left out, by producer and first offset, each with its end.
+type LeftOut = BTreeMap<(ProducerId, Offset), (Offset, Uncommitted)>;
+
+/// See the file's head.
+pub struct Committed<'a> {
+    pub merge: Merge<'a>,
+    /// The producers whose commit is decided, but may lack its markers.
+    committing: BTreeSet<ProducerId>,
+    /// Found when the first transaction comes, so that other logs are read only once.
+    left_out: Option<LeftOut>,
+}
+
+impl<'a> Committed<'a> {
+    pub fn new(merge: Merge<'a>, committing: &BTreeSet<ProducerId>) -> Self {
+        Committed { merge, committing: committing.clone(), left_out: None }
+    }
+
+    pub async fn next(&mut self, host: &impl Host) -> Result<Option<Batch>, Stopped> {
+        while let Some(batch) = self.merge.next(host).await? {
+            let (header, base) = (&batch.header, batch.header.base_offset);
+            if header.is_control() || header.record_count == 0 {
+                continue;
+            }
+            let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) else {
+                return Ok(Some(batch));
+            };
+            if self.left_out.is_none() {
+                self.left_out = Some(self.look_ahead(host, batch.clone()).await?);
+            }
+            let own = (producer, Offset::ZERO)..=(producer, base);
+            let latest = self.left_out.as_ref().and_then(|left_out| left_out.range(own).next_back());
+            match latest.map(|(_, found)| *found).filter(|(end, _)| base < *end) {
+                None => return Ok(Some(batch)),
+                Some((_, Uncommitted::InDoubt)) => self.lose(&batch),
+                Some((_, Uncommitted::AbortedOrOpen)) => {}
+            }
+        }
+        Ok(None)
+    }
+
+    /// Passes on each record that is left.
+    pub async fn replay(&mut self, host: &impl Host, take: &mut dyn FnMut(Record)) -> Result<(), Stopped> {
+        let start = self.merge.end;
+        while let Some(batch) = self.next(host).await? {
+            match decode_records(&batch.bytes) {
+                Ok(records) => {
+                    records.into_iter().filter(|record| record.offset >= start).for_each(&mut *take)
+                }
+                Err(_) => self.lose(&batch),
+            }
+        }
+        Ok(())
+    }
+
+    fn lose(&mut self, Batch { header, .. }: &Batch) {
+        let from = self.merge.gaps.pop_if(|gap| gap.to == Some(header.base_offset)).map(|gap| gap.from);
+        self.merge
+            .gaps
+            .push(Gap { from: from.unwrap_or(header.base_offset), to: Some(header.next_offset()) });
+    }
+
+    async fn look_ahead(&self, host: &impl Host, first: Batch) -> Result<LeftOut, Stopped> {
+        let (mut merge, mut next) = (self.merge.clone(), Some(first));
+        let (mut open, mut left_out) = (BTreeMap::<ProducerId, Range<Offset>>::new(), LeftOut::new());
+        let mut leave_out = |producer, offsets: Range<Offset>, why| {
+            left_out.insert((producer, offsets.start), (offsets.end, why));
+        };
+        while let Some(Batch { header, bytes, .. }) = next {
+            if let Some(producer) = header.producer_id.filter(|_| header.is_transactional()) {
+                let mut own = open.remove(&producer);
+                if let Some(offsets) = own.take_if(|offsets| offsets.end < merge.markers_lost_to) {
+                    leave_out(producer, offsets, Uncommitted::InDoubt);
+                }
+                if !header.is_control() {
+                    open.insert(
+                        producer,
+                        own.map_or(header.base_offset, |own| own.start)..header.next_offset(),
+                    );
+                } else if let Some(offsets) = own
+                    && !TxnMarker::read(&header, &bytes).is_some_and(|marker| marker.commit)
+                {
+                    leave_out(producer, offsets, Uncommitted::AbortedOrOpen);
+                }
+            }
+            next = merge.next(host).await?;
+        }
+        for (producer, offsets) in open {
+            if offsets.end < merge.markers_lost_to {
+                leave_out(producer, offsets, Uncommitted::InDoubt);
+            } else if !self.committing.contains(&producer) {
+                leave_out(producer, offsets, Uncommitted::AbortedOrOpen);
+            }
+        }
+        Ok(left_out)
+    }
+}

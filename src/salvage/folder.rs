@@ -1,0 +1,218 @@
+//! Surveys a broker's folder: what is readable of its index, and the parts of data files that the index does not name.
+//! `storage/folder/` describes the formats.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use bytes::{Buf, Bytes};
+use tabmq_base::types::{BrokerId, LogId, Offset, PartitionIndex, TopicId, Uuid};
+use tabmq_log::io::Chunk;
+use tabmq_protocol::checksum::crc32c;
+use tabmq_replica::HIGH_WATERMARK_CHECKPOINT_KEY;
+use tabmq_storage::SyncStorage;
+use tabmq_storage::formats::decode_entry;
+use tabmq_storage::memory::MemoryStorage;
+
+use crate::chunk::{Contents, HEAD_BYTES, chunks_in, head_of};
+use crate::host::{Blob, Host, Stopped, WHOLE};
+use crate::survey::{Place, Span, Standing, Survey};
+
+const ENTRY_HEAD_BYTES: usize = 12;
+const CHANGES: u8 = 0;
+const SMALL_VALUE: u8 = 1;
+/// The size of the label with which a data file names its log. Files of early releases have none.
+const LABEL_BYTES: u32 = 40;
+/// A span of this size gets no more chunks.
+const SPAN_BYTES: u32 = 512 << 10;
+
+/// A data file.
+#[derive(Debug, Clone, Copy, serde::Deserialize)]
+pub struct File {
+    /// The number in its name; `None` if a broker has set it aside.
+    pub number: Option<u32>,
+    /// Its size in bytes.
+    pub size: u32,
+    /// Its contents.
+    pub blob: Blob,
+}
+
+#[derive(Default)]
+struct Index {
+    contents: MemoryStorage,
+    /// Each file's log, and the end by the start of each extent that an entry has ever named.
+    history: BTreeMap<u32, (LogId, BTreeMap<u32, u32>)>,
+    high_watermarks: Bytes,
+    is_whole: bool,
+}
+
+impl Survey {
+    /// Adds a broker's folder.
+    pub async fn add_folder(
+        &mut self,
+        host: &impl Host,
+        broker: BrokerId,
+        index: Option<Blob>,
+        files: &[File],
+    ) -> Result<(), Stopped> {
+        let mut index = match index {
+            Some(blob) => Index::read(host.read(blob, WHOLE).await?),
+            None => Index::default(),
+        };
+        self.brokers.insert(broker);
+        self.sound.extend(index.is_whole.then_some(broker));
+        self.add_high_watermarks(&index.high_watermarks);
+        let blobs: BTreeMap<u32, Blob> =
+            files.iter().filter_map(|file| Some((file.number?, file.blob))).collect();
+        let mut live: BTreeMap<u32, BTreeMap<u32, u32>> = BTreeMap::new();
+        for (&log, rows) in &index.contents.inventory().rows {
+            rows.iter().for_each(|row| self.add_row(broker, log, row.clone()));
+            for chunk in index.contents.chunks(log) {
+                let Some((file, range, last)) = extent_of(&chunk) else { continue };
+                live.entry(file).or_default().insert(range.start, range.end);
+                let place =
+                    blobs.get(&file).map_or(Place::Memory(Bytes::new()), |blob| Place::File(*blob, range));
+                self.log(log).spans.push(Span {
+                    broker,
+                    first: chunk.base,
+                    last,
+                    standing: Standing::Indexed,
+                    place,
+                });
+            }
+        }
+        for file in files {
+            let live = file.number.and_then(|number| live.remove(&number)).unwrap_or_default();
+            let (log, named) = file.number.and_then(|number| index.history.remove(&number)).unzip();
+            let named = named.unwrap_or_default();
+            let label = label_of(&host.read(file.blob, 0..LABEL_BYTES).await?);
+            let mut spans = Vec::new();
+            for dead in outside(0..file.size, &live) {
+                let unnamed = outside(dead.clone(), &named);
+                for range in outside(dead, &unnamed.iter().map(|range| (range.start, range.end)).collect()) {
+                    spans.extend(spans_in(host, broker, file.blob, range, Standing::Deleted).await?);
+                }
+                for range in unnamed {
+                    spans.extend(spans_in(host, broker, file.blob, range, Standing::Unindexed).await?);
+                }
+            }
+            match log.or(label) {
+                Some(log) => self.log(log).spans.append(&mut spans),
+                None if spans.is_empty() => {}
+                None => self.orphans.push(spans),
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Index {
+    fn read(mut rest: Bytes) -> Index {
+        let mut index = Index { is_whole: !rest.is_empty(), ..Index::default() };
+        while !rest.is_empty() {
+            match entry_size(&rest) {
+                Some(size) => index.apply(rest.split_to(size).slice(ENTRY_HEAD_BYTES..)),
+                None => {
+                    index.is_whole = false;
+                    rest.advance(1);
+                }
+            }
+        }
+        index
+    }
+
+    fn apply(&mut self, mut body: Bytes) {
+        match body.get_u8() {
+            CHANGES => {
+                for change in decode_entry(&body) {
+                    for (file, range, _) in change.chunks.iter().filter_map(extent_of) {
+                        let (_, named) = self.history.entry(file).or_insert((change.log, BTreeMap::new()));
+                        let end = named.entry(range.start).or_default();
+                        *end = range.end.max(*end);
+                    }
+                    self.contents.apply(change);
+                }
+            }
+            SMALL_VALUE => {
+                let size = body.try_get_u32().unwrap_or_default() as usize;
+                if body.get(..size) == Some(HIGH_WATERMARK_CHECKPOINT_KEY.as_bytes()) {
+                    self.high_watermarks = body.slice(size..);
+                }
+            }
+            _ => self.is_whole = false,
+        }
+    }
+}
+
+/// The size of the index entry with which `bytes` begin, if it is whole.
+fn entry_size(bytes: &[u8]) -> Option<usize> {
+    let (mut head, rest) = bytes.split_at_checked(ENTRY_HEAD_BYTES)?;
+    let (body, sum) = (rest.get(..head.get_u32() as usize)?, head.get_u32());
+    (!body.is_empty() && head.get_u32() == crc32c(&bytes[..8]) && crc32c(body) == sum)
+        .then_some(ENTRY_HEAD_BYTES + body.len())
+}
+
+/// The file, the range in it, and the base of the last chunk.
+fn extent_of(chunk: &Chunk) -> Option<(u32, Range<u32>, Offset)> {
+    let mut bytes = chunk.bytes.get(..20)?;
+    Some((bytes.get_u32(), bytes.get_u32()..bytes.get_u32(), Offset(bytes.get_i64())))
+}
+
+fn label_of(bytes: &[u8]) -> Option<LogId> {
+    let (id, sum) = bytes.get(HEAD_BYTES..)?.split_first_chunk()?;
+    (sum == crc32c(id).to_be_bytes()).then(|| log_of(id))
+}
+
+/// Reads a topic id and a partition.
+pub fn log_of(bytes: &[u8; 20]) -> LogId {
+    let mut bytes = &bytes[..];
+    LogId { topic_id: TopicId(Uuid::from_u128(bytes.get_u128())), partition: PartitionIndex(bytes.get_i32()) }
+}
+
+/// The parts of `whole` that no range in `taken` has.
+fn outside(whole: Range<u32>, taken: &BTreeMap<u32, u32>) -> Vec<Range<u32>> {
+    let (mut parts, mut at) = (Vec::new(), whole.start);
+    for (&start, &end) in taken.range(..whole.end) {
+        parts.push(at..start);
+        at = at.max(end);
+    }
+    parts.push(at..whole.end);
+    parts.retain(|part| !part.is_empty());
+    parts
+}
+
+async fn spans_in(
+    host: &impl Host,
+    broker: BrokerId,
+    blob: Blob,
+    range: Range<u32>,
+    standing: Standing,
+) -> Result<Vec<Span>, Stopped> {
+    let bytes = host.read(blob, range.clone()).await?;
+    let mut spans: Vec<Span> = Vec::new();
+    for (mut chunk, at) in chunks_in(&bytes, Offset::ZERO) {
+        if head_of(&bytes[at.start..]).is_none() {
+            let mut contents = Contents::default();
+            contents.add(&chunk, true);
+            let Some(first) = contents.batches.first() else { continue };
+            chunk.base = first.header.base_offset;
+        }
+        let at = range.start + at.start as u32..range.start + at.end as u32;
+        match spans.last_mut() {
+            // The label.
+            _ if chunk.base < Offset::ZERO => {}
+            Some(Span { last, place: Place::File(_, open), .. })
+                if open.end - open.start < SPAN_BYTES && *last < chunk.base =>
+            {
+                (*last, open.end) = (chunk.base, at.end);
+            }
+            _ => spans.push(Span {
+                broker,
+                first: chunk.base,
+                last: chunk.base,
+                standing,
+                place: Place::File(blob, at),
+            }),
+        }
+    }
+    Ok(spans)
+}

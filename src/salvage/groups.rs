@@ -1,0 +1,45 @@
+//! The state of the coordinators: how far groups have read, and which commits are decided.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq_base::types::{PartitionIndex, ProducerId, TopicName};
+use tabmq_coordinator::schema::{GroupRecord, OffsetValue};
+use tabmq_coordinator::share::schema::ShareRecord;
+use tabmq_coordinator::transaction::schema::TxnRecord;
+use tabmq_coordinator::transaction::{Status, Transaction};
+use tabmq_coordinator::{ShareKey, ShareState};
+use tabmq_protocol::records::Record;
+
+/// The latest value of each key. `None` is a tombstone.
+#[derive(Default)]
+pub struct Coordinators {
+    pub offsets: BTreeMap<(String, TopicName, PartitionIndex), Option<OffsetValue>>,
+    pub shares: BTreeMap<ShareKey, Option<ShareState>>,
+    transactions: BTreeMap<String, Option<Transaction>>,
+}
+
+impl Coordinators {
+    pub fn apply_offset(&mut self, record: Record) {
+        if let Some(GroupRecord::Offset { group, topic, partition, value }) =
+            GroupRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref())
+        {
+            self.offsets.insert((group, topic, partition), value);
+        }
+    }
+
+    pub fn apply_share(&mut self, record: Record) {
+        let found = ShareRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
+        self.shares.extend(found.map(|found| (found.key, found.value)));
+    }
+
+    pub fn apply_transaction(&mut self, record: Record) {
+        let found = TxnRecord::decode(&record.key.unwrap_or_default(), record.value.as_ref());
+        self.transactions.extend(found.map(|found| (found.id, found.value)));
+    }
+
+    /// The producers that were told of their commit, whose markers may not be written yet.
+    pub fn committing(&self) -> BTreeSet<ProducerId> {
+        let decided = self.transactions.values().flatten().filter(|txn| txn.status == Status::PrepareCommit);
+        decided.map(|txn| txn.producer_id).collect()
+    }
+}

@@ -1,0 +1,130 @@
+//! Where the brokers have the chunks of each log, and what their segment rows say about it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use bytes::Bytes;
+use tabmq_base::types::{BrokerId, LogId, Offset};
+use tabmq_log::io::{Chunk, SegmentRow};
+use tabmq_log::{DecodedRow, decode_row};
+use tabmq_storage::formats::unbundle;
+
+use crate::chunk::{Contents, OFFSETS, chunks_in};
+use crate::host::{Blob, Host, Stopped, WHOLE};
+
+/// See the file's head.
+#[derive(Debug, Default)]
+pub struct Survey {
+    pub(crate) logs: BTreeMap<LogId, Log>,
+    /// Each has spans of one unknown log, ascending.
+    pub(crate) orphans: Vec<Vec<Span>>,
+    /// The brokers whose index or write-ahead log is whole, so that they know where their logs end.
+    pub(crate) sound: BTreeSet<BrokerId>,
+    pub(crate) brokers: BTreeSet<BrokerId>,
+}
+
+/// All replicas of a log.
+#[derive(Debug, Default)]
+pub struct Log {
+    pub spans: Vec<Span>,
+    pub rows: BTreeMap<BrokerId, BTreeMap<Offset, Bytes>>,
+    /// The highest checkpoint of the high watermark.
+    pub high_watermark: Offset,
+}
+
+/// Consecutive chunks of one replica, which are read at once.
+#[derive(Debug, Clone)]
+pub struct Span {
+    pub broker: BrokerId,
+    /// The base of the first chunk.
+    pub first: Offset,
+    /// The base of the last chunk, if it is known; else `first`.
+    pub last: Offset,
+    pub standing: Standing,
+    pub place: Place,
+}
+
+/// What the broker's index says about a span. Among copies of a batch, the least one counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Standing {
+    Indexed,
+    Unindexed,
+    Deleted,
+}
+
+#[derive(Debug, Clone)]
+pub enum Place {
+    File(Blob, Range<u32>),
+    Row(Blob),
+    Memory(Bytes),
+}
+
+impl Survey {
+    pub(crate) fn log(&mut self, id: LogId) -> &mut Log {
+        self.logs.entry(id).or_default()
+    }
+
+    pub(crate) fn add_row(&mut self, broker: BrokerId, log: LogId, row: SegmentRow) {
+        self.log(log).rows.entry(broker).or_default().insert(row.base, row.bytes);
+    }
+
+    /// Reads a broker's checkpoint (`replica/checkpoint.rs`).
+    pub(crate) fn add_high_watermarks(&mut self, text: &[u8]) {
+        for (log, offset) in String::from_utf8_lossy(text).lines().filter_map(|line| line.split_once(' ')) {
+            if let (Ok(log), Ok(offset)) = (log.parse(), offset.parse().map(Offset))
+                && OFFSETS.contains(&offset)
+            {
+                let known = &mut self.log(log).high_watermark;
+                *known = offset.max(*known);
+            }
+        }
+    }
+}
+
+impl Log {
+    /// The undamaged segment rows of each replica, ascending.
+    pub fn segments(&self) -> BTreeMap<BrokerId, Vec<DecodedRow>> {
+        let decode =
+            |(base, bytes): (&Offset, &Bytes)| decode_row(&SegmentRow { base: *base, bytes: bytes.clone() });
+        self.rows.iter().map(|(broker, rows)| (*broker, rows.iter().filter_map(decode).collect())).collect()
+    }
+
+    /// The log start offset.
+    pub fn start(&self) -> Offset {
+        self.segments().values().flatten().map(|row| row.log_start).max().unwrap_or_default()
+    }
+
+    pub fn live_spans(&self) -> impl Iterator<Item = &Span> {
+        self.spans.iter().filter(|span| span.standing != Standing::Deleted)
+    }
+}
+
+impl Span {
+    pub fn in_memory(broker: BrokerId, Chunk { base, bytes }: Chunk, standing: Standing) -> Span {
+        Span { broker, first: base, last: base, standing, place: Place::Memory(bytes) }
+    }
+
+    pub async fn chunks(&self, host: &impl Host) -> Result<Vec<Chunk>, Stopped> {
+        Ok(match &self.place {
+            Place::File(blob, range) => {
+                let bytes = host.read(*blob, range.clone()).await?;
+                chunks_in(&bytes, self.first).into_iter().map(|(chunk, _)| chunk).collect()
+            }
+            Place::Row(blob) => {
+                unbundle(&[Chunk { base: self.first, bytes: host.read(*blob, WHOLE).await? }])
+            }
+            Place::Memory(bytes) => vec![Chunk { base: self.first, bytes: bytes.clone() }],
+        })
+    }
+
+    pub async fn read(&self, host: &impl Host, must_be_sealed: bool) -> Result<Contents, Stopped> {
+        let mut contents = Contents::default();
+        for chunk in self.chunks(host).await? {
+            contents.add(&chunk, must_be_sealed);
+        }
+        if contents.batches.last().is_none_or(|batch| batch.header.base_offset < self.last) {
+            (contents.end_min, contents.is_damaged) = (contents.end_min.max(self.last.plus(1)), true);
+        }
+        Ok(contents)
+    }
+}

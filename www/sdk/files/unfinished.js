@@ -1,0 +1,213 @@
+// Undoes a restore whose process or tab has ended. Before it changes anything, a restore lists its topics and groups in the
+// topic `__tabmq_restore`, one JSON record each. At its end it adds `{ "done": true }`, and deletes that topic.
+import { ConfigResourceTypes, JOURNAL_TOPIC, TabmqSnapshotError, messageOf } from '../base/index.js'
+import { sleep } from '../platform/index.js'
+import { Admin, KEEP, askUntil, decodeBatches } from '../kafka/index.js'
+import { exportTopic } from './topic-files.js'
+
+export const RESTORE_TOPIC = '__tabmq_restore'
+/** Of each record, with the version of the format. */
+const KEY = 'tabmq restore 1'
+/** Whatever the brokers' defaults are, the topic takes its records and keeps them. */
+const CONFIGS = { 'min.insync.replicas': '1', 'max.message.bytes': '1048576' }
+const STEPS_AT_ONCE = 1000
+/** A tab that was just closed may keep its lock for this long, in ms. */
+const LOCK_WAIT_MS = 2000
+/** The longest wait for a broker to learn of a deletion, and the pause between two looks, in ms. */
+const [LEARN_MS, LOOK_MS] = [2000, 1]
+
+/**
+ * `newest`: no restored record of the topic has a later timestamp. `configs`: the group's values before the restore.
+ * @typedef {{ topic: string, newest: number } | { group: string, isNew: boolean, configs: Record<string, string | null> } |
+ *   { done: true }} Step
+ */
+
+export class UnfinishedRestores {
+  #cluster
+  #feed
+  #holdQueues
+  #isRecorded
+  #isShared
+  /** @type {Promise<unknown>} */ #last = Promise.resolve()
+
+  /**
+   * @param {import('../tabs/cluster-tab.js').ClusterTab} cluster @param {import('../events/feed.js').Feed} feed
+   * @param {import('./snapshot.js').HoldQueues} holdQueues
+   * @param {{ isRecorded: boolean, isShared: boolean }} kind `isRecorded`: the data outlives this tab or process.
+   *   `isShared`: other tabs may have the cluster open
+   */
+  constructor(cluster, feed, holdQueues, { isRecorded, isShared }) {
+    this.#cluster = cluster
+    this.#feed = feed
+    this.#holdQueues = holdQueues
+    this.#isRecorded = isRecorded
+    this.#isShared = isShared
+  }
+
+  get #isMarked() {
+    return this.#cluster.model.topics.has(RESTORE_TOPIC)
+  }
+
+  /** Undoes a restore that was interrupted before the cluster was opened, and from now on those of tabs that end. */
+  async open() {
+    if (this.#isShared)
+      this.#feed.watch((event) => {
+        const isCreation =
+          event.type === 'partitionChanged' && event.topic === RESTORE_TOPIC && event.partitionEpoch === 0
+        if (isCreation) this.#undoInTurn(true)
+      })
+    if (!this.#isMarked) return
+    let hasTurn = false
+    const undone = this.#undoInTurn(false, () => (hasTurn = true))
+    if (this.#isShared) await Promise.race([undone, sleep(LOCK_WAIT_MS, this.#cluster.closed)])
+    // Otherwise another tab is still restoring.
+    if (hasTurn || !this.#isShared) await undone
+  }
+
+  /** Runs a restore when no other one is under way or left over. @template T @param {() => Promise<T>} restore @param {AbortSignal} [signal] */
+  alone(restore, signal) {
+    return this.#inTurn(async () => {
+      if (this.#isMarked) await this.#undo(false)
+      return restore()
+    }, signal)
+  }
+
+  /**
+   * Runs `work` with its plan on record. If `work` fails, it has undone its changes, or its error is `leftOver`.
+   * @template T @param {Admin} admin @param {() => Promise<Step[]>} plan
+   * @param {(commit: () => Promise<void>) => Promise<T>} work calls `commit` as its last step
+   */
+  async recorded(admin, plan, work) {
+    if (!this.#isRecorded) return work(async () => {})
+    const steps = await plan()
+    const running = [...this.#cluster.model.brokers.values()].filter(({ state }) => state === 'running')
+    const configEntries = [...KEEP, ...Object.entries(CONFIGS).map(([name, value]) => ({ name, value }))]
+    const topics = [
+      { topic: RESTORE_TOPIC, numPartitions: 1, replicationFactor: Math.min(running.length, 3), configEntries },
+    ]
+    if (!(await admin.createTopics({ topics }))) throw new TabmqSnapshotError('topicsExist', { names: [RESTORE_TOPIC] })
+    const producer = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).producer({ allowAutoTopicCreation: false })
+    const write = (/** @type {Step[]} */ some) =>
+      producer.send({
+        topic: RESTORE_TOPIC,
+        acks: -1,
+        messages: some.map((step) => ({ key: KEY, value: JSON.stringify(step) })),
+      })
+    let isLeftOver = false
+    try {
+      while (steps.length > 0) await write(steps.splice(0, STEPS_AT_ONCE))
+      return await work(async () => void (await write([{ done: true }])))
+    } catch (error) {
+      isLeftOver = error?.why === 'leftOver'
+      throw error
+    } finally {
+      await producer.disconnect().catch(() => {})
+      // If the topic stays, the next start deletes it.
+      if (!isLeftOver) await this.#delete(admin, [RESTORE_TOPIC]).catch(() => {})
+    }
+  }
+
+  /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
+  #inTurn(work, signal = this.#cluster.closed) {
+    if (this.#isShared) return navigator.locks.request(`tabmq/${this.#cluster.name}/restore`, { signal }, work)
+    const turn = this.#last.then(work)
+    this.#last = turn.then(
+      () => {},
+      () => {},
+    )
+    return turn
+  }
+
+  /** Never rejects. @param {boolean} isRecent see `#undo` @param {() => void} [begins] */
+  async #undoInTurn(isRecent, begins) {
+    const name = `tabmq: a restore into the cluster '${this.#cluster.name}' was interrupted`
+    try {
+      const removed = await this.#inTurn(() => (begins?.(), this.#undo(isRecent)))
+      if (removed.length > 0)
+        console.warn(`${name}, so its topics were removed: ${removed.join(', ')}. Load the snapshot again.`)
+    } catch (error) {
+      if (!this.#cluster.closed.aborted) console.warn(`${name}, and its topics are incomplete: ${messageOf(error)}`)
+    }
+  }
+
+  /**
+   * Resolves with the topics that it has deleted. It keeps everything if a client has written to one of them.
+   * @param {boolean} isRecent the restore has just ended, so new records of `__queues` are the queue server's own
+   */
+  async #undo(isRecent) {
+    const admin = this.#cluster.kafka({ clientId: 'tabmq-snapshot' }).admin()
+    try {
+      const existing = new Set((await admin.describeTopics()).topics.map(({ name }) => name))
+      const steps = existing.has(RESTORE_TOPIC) ? await this.#read(admin) : null
+      if (!steps) return []
+      const topics = steps.flatMap((step) => ('topic' in step && existing.has(step.topic) ? step : []))
+      const names = topics.map(({ topic }) => topic)
+      for (const { topic, newest } of topics)
+        if (!(isRecent && topic === JOURNAL_TOPIC) && (await hasLater(admin, topic, newest))) {
+          const detail = `a client has written to ${topic} since. Delete that topic, or delete ${RESTORE_TOPIC} to keep them all`
+          throw new TabmqSnapshotError('leftOver', { names, detail })
+        }
+      const remove = () => this.#delete(admin, names)
+      await (names.includes(JOURNAL_TOPIC) ? this.#holdQueues('stop', remove) : remove())
+      await undoGroups(admin, steps, new Set(names))
+      await this.#delete(admin, [RESTORE_TOPIC])
+      return names
+    } finally {
+      await admin.disconnect().catch(() => {})
+    }
+  }
+
+  /** The steps to undo. Null if the topic is a program's own. @param {Admin} admin @returns {Promise<Step[] | null>} */
+  async #read(admin) {
+    // Unlike a fetch, this waits until a new leader knows its high watermark.
+    await admin.fetchTopicOffsets(RESTORE_TOPIC)
+    const logs = Object.entries(await exportTopic(this.#cluster, RESTORE_TOPIC, {})).filter(([path]) =>
+      path.endsWith('.log'),
+    )
+    const records = logs.flatMap(([, bytes]) => decodeBatches(bytes)).flatMap(({ messages }) => messages)
+    if (records.some(({ key }) => key?.text() !== KEY)) return null
+    /** @type {Step[]} */ const steps = records.map(({ value }) => JSON.parse(String(value?.text())))
+    return steps.some((step) => 'done' in step) ? [] : steps
+  }
+
+  /** Resolves when the running brokers know of it. @param {Admin} admin @param {string[]} topics */
+  async #delete(admin, topics) {
+    if (topics.length === 0) return
+    await admin.deleteTopics({ topics })
+    const gone = new Set(topics)
+    const learns = async (/** @type {{ host: string, port: number }} */ broker) => {
+      const signal = AbortSignal.timeout(LEARN_MS)
+      const own = Admin.ofBroker(admin, broker, signal)
+      const knows = async () =>
+        signal.aborted || (await own.describeTopics()).topics.every(({ name }) => !gone.has(name))
+      await askUntil(knows, LOOK_MS).catch(() => {})
+      await own.disconnect().catch(() => {})
+    }
+    await Promise.all((await admin.describeCluster()).brokers.map(learns))
+  }
+}
+
+/** True if the topic has a record with a later timestamp. @param {Admin} admin @param {string} topic @param {number} timestamp */
+async function hasLater(admin, topic, timestamp) {
+  // In this order, because the last records of the restore may still be on their way.
+  const ends = new Map((await admin.fetchTopicOffsets(topic)).map(({ partition, high }) => [partition, Number(high)]))
+  const found = await admin.fetchTopicOffsetsByTimestamp(topic, Math.min(timestamp + 1, Number.MAX_SAFE_INTEGER))
+  return found.some(({ partition, offset }) => Number(offset) < Number(ends.get(partition)))
+}
+
+/** A group stays if it has members, or offsets in other topics. @param {Admin} admin @param {Step[]} steps @param {Set<string>} deleted topics */
+async function undoGroups(admin, steps, deleted) {
+  const groups = steps.flatMap((step) => ('group' in step ? step : []))
+  if (groups.length === 0) return
+  const types = new Map((await admin.listGroups()).groups.map(({ groupId, protocolType }) => [groupId, protocolType]))
+  for (const { group: groupId, isNew, configs } of groups) {
+    const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+    if (configEntries.length > 0)
+      await admin.alterConfigs({ resources: [{ type: ConfigResourceTypes.GROUP, name: groupId, configEntries }] })
+    if (!isNew || !types.has(groupId)) continue
+    const offsets = await (types.get(groupId) === 'share'
+      ? admin.fetchShareOffsets({ groupId })
+      : admin.fetchOffsets({ groupId }))
+    if (offsets.every(({ topic }) => deleted.has(topic))) await admin.deleteGroups([groupId]).catch(() => {})
+  }
+}

@@ -1,0 +1,98 @@
+// Reads a data folder for `salvage`. It changes nothing, and so takes no lock: the folder may be read-only.
+import fs from 'node:fs'
+import { join, resolve } from 'node:path'
+import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { VERSION } from './data-folder.js'
+import { holderOf } from './lock.js'
+
+/** @typedef {import('../../salvage/salvage.js').Stored} Stored */
+
+/** No broker writes a larger file. */
+const FILE_BYTES_MAX = 256 << 20
+/** After an error of the disk, reading goes on at the next block. */
+const BLOCK_BYTES = 4096
+
+/** @template T @param {string} given its path @param {(stored: Stored) => Promise<T>} work */
+export async function readFolder(given, work) {
+  const path = resolve(given)
+  const refused = (/** @type {string} */ why) => new KafkaJSNonRetriableError(`The data folder ${path} ${why}.`)
+  const names = await fs.promises
+    .readdir(path)
+    .catch((error) => Promise.reject(refused(`can't be read: ${error.message}`)))
+  const ids = names.flatMap((name) => /^broker-(\d{1,9})$/.exec(name)?.[1] ?? [])
+  if (ids.length === 0) throw refused("has no broker's folder, such as broker-1")
+  async function checkClosed() {
+    const holder = await holderOf(path)
+    if (holder) throw refused(`is in use by ${holder}. Take a snapshot of its cluster, or close it`)
+  }
+  await checkClosed()
+  const reader = new FolderReader()
+  // No refusal: the number may be what is damaged, and each batch has a checksum.
+  const version = versionOf(path)
+  if (version > VERSION) reader.failures.set('tabmq.json', `it has version ${version}, so a newer tabmq may save more`)
+  for (const id of ids) reader.addBroker(Number(id), join(path, `broker-${id}`))
+  const result = await work(reader)
+  await checkClosed()
+  return result
+}
+
+/** @param {string} path */
+function versionOf(path) {
+  try {
+    return Number(JSON.parse(fs.readFileSync(join(path, 'tabmq.json'), 'utf8')).version)
+  } catch {
+    return VERSION
+  }
+}
+
+class FolderReader {
+  /** @type {Stored['brokers']} */ brokers = []
+  /** @type {Stored['failures']} */ failures = new Map()
+  /** @type {{ path: string, size: number }[]} */ #blobs = []
+  /** For all reads, because the garbage collector frees large buffers late. */
+  #buffer = new Uint8Array()
+
+  /** @param {number} id @param {string} folder */
+  addBroker(id, folder) {
+    /** @type {number | undefined} */ let index
+    const files = []
+    for (const name of this.#try(folder, () => fs.readdirSync(folder).sort()) ?? []) {
+      const [, number, aside] = /^([0-3]\d{9})\.log(\.\d+\.aside)?$/.exec(name) ?? []
+      const path = join(folder, name)
+      const stat = number || name === 'index' ? this.#try(path, () => fs.statSync(path)) : undefined
+      if (!stat?.isFile()) continue
+      const size = Math.min(stat.size, FILE_BYTES_MAX)
+      if (size < stat.size) this.failures.set(path, `only its first ${FILE_BYTES_MAX >> 20} MiB were searched`)
+      const blob = this.#blobs.push({ path, size }) - 1
+      if (number) files.push({ number: aside ? undefined : Number(number), size, blob })
+      else index = blob
+    }
+    this.brokers.push({ id, index, files })
+  }
+
+  /** Unreadable bytes are zeros. @param {number} blob @param {number} from @param {number} to */
+  read(blob, from, to) {
+    const { path, size } = this.#blobs[blob]
+    const file = this.#try(path, () => fs.openSync(path, 'r'))
+    if (file === undefined) return new Uint8Array()
+    const length = Math.max(0, Math.min(to, size) - from)
+    if (length > this.#buffer.length) this.#buffer = new Uint8Array(2 * length)
+    const bytes = this.#buffer.subarray(0, length).fill(0)
+    for (let at = 0; at < length;)
+      at +=
+        this.#try(path, () => fs.readSync(file, bytes, at, length - at, from + at)) ||
+        BLOCK_BYTES - ((from + at) % BLOCK_BYTES)
+    fs.closeSync(file)
+    return bytes
+  }
+
+  /** @template T @param {string} path @param {() => T} call */
+  #try(path, call) {
+    try {
+      return call()
+    } catch (error) {
+      this.failures.set(path, error)
+      return undefined
+    }
+  }
+}

@@ -1,0 +1,140 @@
+// Reads the databases of a cluster's brokers in whichever version they have, without writing or upgrading anything.
+// src/web/indexed_db/rows.rs and turns.rs describe the keys.
+import { DATABASE_VERSION, KafkaJSNonRetriableError, coded } from '../base/index.js'
+import { within } from '../platform/index.js'
+import { joined } from '../files/index.js'
+
+/** @typedef {import('./salvage.js').Stored} Stored */
+/** The rows of one value: several for a chunk in pieces. @typedef {{ database: IDBDatabase, store: string, keys: IDBValidKey[] }} Value */
+
+/** With the newest entries of the write-ahead log last. */
+const STORES = ['segments', 'chunks', 'journal', 'meta']
+/** The longest waits for the lock of a tab that was just closed, and for one request, in ms. */
+const [LOCK_WAIT_MS, REQUEST_WAIT_MS] = [2000, 60000]
+/** The brokers that are looked for in a browser that does not list its databases. */
+const IDS_TRIED = 64
+
+/**
+ * Holds the owner's lock meanwhile, so that no tab opens the cluster.
+ * @template T @param {string} name @param {(stored: Stored) => Promise<T>} work @returns {Promise<T>}
+ */
+export async function readDatabases(name, work) {
+  if (!navigator.locks) return withDatabases(name, work)
+  const waiting = new AbortController()
+  const timer = setTimeout(() => {
+    const why = coded('salvageOpen', "Cluster '{name}' is open. Take a snapshot of it, or close it in all tabs.", {
+      name,
+    })
+    waiting.abort(new KafkaJSNonRetriableError(why))
+  }, LOCK_WAIT_MS)
+  return navigator.locks.request(`tabmq/${name}`, { signal: waiting.signal }, () => {
+    clearTimeout(timer)
+    return withDatabases(name, work)
+  })
+}
+
+/** @template T @param {string} name @param {(stored: Stored) => Promise<T>} work */
+async function withDatabases(name, work) {
+  /** @type {IDBDatabase[]} */ const databases = []
+  /** @type {Value[]} */ const values = []
+  /** @type {Stored['brokers']} */ const brokers = []
+  /** @type {Stored['failures']} */ const failures = new Map()
+  /** @param {number} blob */
+  async function read(blob) {
+    const { database, store, keys } = values[blob]
+    const rows = database.transaction(store).objectStore(store)
+    const pieces = keys.map((key) => resultOf(rows.get(key)).catch((error) => void failures.set(database.name, error)))
+    return joined((await inTime(Promise.all(pieces))).filter((piece) => piece instanceof Uint8Array))
+  }
+  try {
+    for (const id of await brokersOf(name)) {
+      const failed = (/** @type {unknown} */ error) => void failures.set(`tabmq/${name}/${id}`, error)
+      const database = await openExisting(`tabmq/${name}/${id}`).catch(failed)
+      if (!database) continue
+      databases.push(database)
+      if (database.version > DATABASE_VERSION) throw newer(database)
+      brokers.push({ id, rows: await rowsOf(database, values, failed) })
+    }
+    if (brokers.length > 0) return await work({ brokers, read, failures })
+    const [failure] = failures.values()
+    throw (
+      failure ??
+      new KafkaJSNonRetriableError(coded('nothingStored', "No data of cluster '{name}' is stored here.", { name }))
+    )
+  } finally {
+    for (const database of databases) database.close()
+  }
+}
+
+/** @param {string} name */
+async function brokersOf(name) {
+  const prefix = `tabmq/${name}/`
+  const listed = await indexedDB.databases?.().catch(() => undefined)
+  if (!listed) return Array.from({ length: IDS_TRIED }, (_, at) => at + 1)
+  const ids = listed.map(({ name = '' }) => (name.startsWith(prefix) ? name.slice(prefix.length) : ''))
+  return ids.filter((id) => /^\d{1,9}$/.test(id)).map(Number)
+}
+
+/** Null if there is no such database. @param {string} name */
+function openExisting(name) {
+  const request = indexedDB.open(name)
+  let isNew = false
+  request.onupgradeneeded = () => {
+    isNew = true
+    request.transaction?.abort()
+  }
+  const opened = resultOf(request)
+  return inTime(opened).catch((error) => {
+    opened.then((late) => late.close()).catch(() => {})
+    if (isNew) return null
+    throw error
+  })
+}
+
+/** Adds the value of each row to `values`. @param {IDBDatabase} database @param {Value[]} values @param {(error: unknown) => undefined} failed */
+async function rowsOf(database, values, failed) {
+  /** @type {NonNullable<import('./salvage.js').StoredBroker['rows']>} */ const rows = []
+  for (const store of STORES.filter((store) => database.objectStoreNames.contains(store))) {
+    const keys = await inTime(resultOf(database.transaction(store).objectStore(store).getAllKeys())).catch(failed)
+    for (const key of keys ?? []) {
+      const [name, base, piece] = Array.isArray(key) ? key : [key]
+      const [isTurn, last] = [store === 'meta' && Array.isArray(key), rows.at(-1)]
+      if (!isTurn && piece && last?.store === store && last.name === name && last.base === base)
+        values[last.blob].keys.push(key)
+      else
+        rows.push({
+          store: isTurn ? 'turns' : store,
+          name: String(name),
+          base: Number.isSafeInteger(base) ? Number(base) : 0,
+          blob: values.push({ database, store, keys: [key] }) - 1,
+        })
+    }
+  }
+  return rows
+}
+
+/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
+const resultOf = (request) =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result)
+    request.onerror = (event) => {
+      // Or the other requests of the transaction would fail, too.
+      event.preventDefault()
+      reject(request.error)
+    }
+  })
+
+/** A frozen tab may keep a database locked. @template T @param {Promise<T>} request */
+const inTime = (request) =>
+  within(REQUEST_WAIT_MS, request, () => {
+    const seconds = REQUEST_WAIT_MS / 1000
+    return new KafkaJSNonRetriableError(coded('notReady', 'Storage has not answered within {seconds} s', { seconds }))
+  })
+
+/** @param {IDBDatabase} database */
+const newer = ({ name, version }) =>
+  new KafkaJSNonRetriableError(
+    coded('newer', 'The cluster was written by a newer version of tabmq. Salvage it with that version: {cause}', {
+      cause: `${name} has version ${version}`,
+    }),
+  )

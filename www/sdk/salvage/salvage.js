@@ -1,0 +1,98 @@
+// Writes the readable data of a closed cluster into a snapshot. src/salvage/ parses the stored bytes.
+import { salvageStored } from '../tabmq.js'
+import { JOURNAL_TOPIC, TabmqOptionError, abortSignal, anything, breaks, check, coded, func } from '../base/index.js'
+import { openModule, readFolder, storageRule } from '../platform/index.js'
+import { ZipWriter, checkSize } from '../zip/index.js'
+import { folderOf, joined, written } from '../files/index.js'
+import { checkOptions } from '../cluster/index.js'
+import { readDatabases } from './databases.js'
+
+/**
+ * A broker has either `rows`, or `files` and maybe an `index`. A blob is a number for `Stored.read`.
+ * @typedef {{ id: number, index?: number, files?: { number?: number, size: number, blob: number }[],
+ *   rows?: { store: string, name: string, base: number, blob: number }[] }} StoredBroker
+ */
+/**
+ * @typedef {Object} Stored
+ * @property {StoredBroker[]} brokers
+ * @property {(blob: number, from: number, to: number) => Uint8Array | Promise<Uint8Array>} read the result lasts until
+ *   the next call
+ * @property {Map<string, unknown>} failures the errors of what could not be read, by its name
+ */
+/** @typedef {import('../index.js').SalvageOptions} Options */
+/**
+ * @typedef {Pick<import('../files/manifest.js').Manifest, 'topics' | 'groups' | 'positions'> & { missing: { topic: string,
+ *   partition: number, from: number, to?: number }[], warnings: import('../events.js').Coded[] }} Found
+ */
+
+const OPTIONS = {
+  name: anything,
+  dataDir: anything,
+  wasmUrl: anything,
+  write: func,
+  signal: abortSignal,
+  onProgress: func,
+}
+
+/** @param {Options} [given] @returns {Promise<import('../index.js').SalvageReport>} */
+export async function salvage(given = {}) {
+  const { write, signal, onProgress, ...which } = check(given, OPTIONS)
+  const { name, dataDir, wasmUrl } = checkOptions(which, storageRule)
+  if (readFolder && !dataDir) throw new TabmqOptionError('dataDir', 'is required in Node')
+  signal?.throwIfAborted()
+  await openModule(wasmUrl)
+  /** @type {Uint8Array[]} */ const parts = []
+  const zip = new ZipWriter(write ?? ((bytes) => parts.push(bytes)))
+  const save = (/** @type {Stored} */ stored) => saveInto(zip, stored, name, { signal, onProgress })
+  const report = await (readFolder && dataDir ? readFolder(dataDir, save) : readDatabases(name, save))
+  return write ? report : { ...report, file: joined(parts) }
+}
+
+/** @param {ZipWriter} zip @param {Stored} stored @param {string} name @param {Options} options */
+async function saveInto(zip, stored, name, { signal, onProgress }) {
+  const pause = breaks(signal)
+  const io = {
+    /** @type {Stored['read']} */
+    read: (blob, from, to) => pause().then(() => stored.read(blob, from, to)),
+    /** @param {string} topic @param {string} path @param {Uint8Array<ArrayBuffer>} bytes */
+    async write(topic, path, bytes) {
+      await zip.add(folderOf(topic) + path, bytes)
+      onProgress?.({ topic, bytes: zip.size })
+      await pause()
+    },
+  }
+  /** @type {Found} */
+  const { missing, warnings, ...contents } = withoutMaps(await salvageStored(stored.brokers, io))
+  const manifest = written({ name, brokers: stored.brokers.length, ...contents })
+  for (const [path, bytes] of Object.entries(manifest)) await zip.add(path, bytes.slice())
+  await zip.end()
+  for (const [name, cause] of stored.failures)
+    warnings.push(coded('storedUnreadable', "{name} can't be read: {cause}", { name, cause }))
+  try {
+    checkSize(name, zip.size, zip.count)
+  } catch {
+    warnings.push(
+      coded(
+        'salvageLarge',
+        'The snapshot is too large to be restored at once. Unpack it, and import its topics one by one.',
+      ),
+    )
+  }
+  const topics = contents.topics.filter(({ topic }) => topic !== JOURNAL_TOPIC)
+  // The first batch may begin with deleted records.
+  const counts = topics.flatMap(({ partitions }) =>
+    partitions.map(({ start, end, records = 0 }) => Math.min(records, end - start)),
+  )
+  return {
+    complete: missing.length === 0 && warnings.length === 0,
+    topics: topics.length,
+    records: counts.reduce((sum, count) => sum + count, 0),
+    groups: contents.groups.length,
+    missing: missing.map(({ from, to, ...place }) => ({ ...place, from: String(from), to: to?.toString() ?? null })),
+    warnings,
+  }
+}
+
+/** @param {unknown} found */
+const withoutMaps = (found) =>
+  JSON.parse(JSON.stringify(found, (_, value) => (value instanceof Map ? Object.fromEntries(value) : value)))
