@@ -6,7 +6,7 @@ import { testIn } from '../../support/tiers.mjs'
 
 for (const [name, open] of Object.entries(BROWSERS)) {
   testIn(name)(
-    `in ${name} a handler stops its consumer, and its record is committed`,
+    `in ${name} a handler's record is committed, whether the handler or the program stops the consumer`,
     { timeout: 180_000 },
     async (t) => {
       const site = await startSite(t)
@@ -14,8 +14,8 @@ for (const [name, open] of Object.entries(BROWSERS)) {
       if (!browser) return
       const work = { module: 'stopping', call: 'inPage', options: { isV8: name === 'Chromium' } }
       const { inside, outside, afterClose } = await runPage(browser, site.url, work)
-      assert.deepEqual([inside, outside, afterClose], [['0,1,2,stopped,committed 3'], '0,committed 1', '3'])
-      assert.deepEqual(await runPage(browser, site.url, { module: 'stopping', call: 'inShareGroup' }), ['1', '1'])
+      assert.deepEqual([inside, outside, afterClose], [['0,1,2,stopped,committed 3'], ['0,committed 1'], '3'])
+      assert.deepEqual(await runPage(browser, site.url, { ...work, call: 'inShareGroup' }), ['1', '1', '1'])
     },
   )
 }

@@ -44,9 +44,9 @@ export async function withOrders({ createCluster }, options) {
 
 let groups = 0
 
-/** A member of a new group. Its stop would wait for a handler longer than any test. */
-export async function member(cluster, options = {}) {
-  const kafka = cluster.kafka({ requestTimeout: 3_600_000, logLevel: 0 })
+/** A member of a new group. By default, its stop would wait for a handler longer than any test. */
+export async function member(cluster, { requestTimeout = 3_600_000, ...options } = /** @type {any} */ ({})) {
+  const kafka = cluster.kafka({ requestTimeout, logLevel: 0 })
   const groupId = options.groupId ?? `group-${++groups}`
   const consumer = kafka.consumer({ groupId, ...options })
   await consumer.subscribe({ topic, fromBeginning: true })
@@ -79,7 +79,7 @@ export async function stopInside(cluster, { mode, wait, call, ...options }) {
 }
 
 /** The program stops a consumer whose handler works for `ms`. Returns what has happened, in order. */
-export async function stopOutside(cluster, { mode, ms }) {
+export async function stopOutside(cluster, { mode, ms, call = 'disconnect' }) {
   const { consumer, committed } = await member(cluster)
   const steps = []
   await new Promise((resolve) =>
@@ -89,52 +89,77 @@ export async function stopOutside(cluster, { mode, ms }) {
       steps.push(offset)
     }),
   )
-  await consumer.disconnect()
+  await consumer[call]()
   return [...steps, `committed ${await committed()}`].join()
 }
 
-/** In a page. Only V8 shows who awaits a call, so there the program may wait for a slow handler, too. */
+/** Only V8 shows who awaits a call. Elsewhere, a handler's call after an `await` takes the whole `requestTimeout`. */
+const patience = (isRecognized) => ({ requestTimeout: isRecognized ? 3_600_000 : 4000 })
+
+/** In a page. */
 export async function inPage({ isV8 }) {
   const sdk = await import('/sdk/index.js')
   const cluster = await withOrders(sdk)
   const cases = Object.keys(WAITS).flatMap((wait) =>
     Object.keys(MODES)
       .filter((mode) => mode !== 'loop' || (isV8 && wait !== 'through a callback'))
-      .map((mode) => ({ mode, wait, call: 'stop' })),
+      .map((mode) => ({
+        mode,
+        wait,
+        call: 'stop',
+        ...patience(isV8 || (mode === 'eachMessage' && ['directly', 'in a race'].includes(wait))),
+      })),
   )
   const inside = await Promise.all(cases.map((one) => stopInside(cluster, one)))
-  const outside = await stopOutside(cluster, { mode: 'eachMessage', ms: isV8 ? 1000 : 0 })
+  const outside = await Promise.all(
+    ['eachMessage', 'eachBatch'].flatMap((mode) =>
+      ['stop', 'disconnect'].map((call) => stopOutside(cluster, { mode, call, ms: 1500 })),
+    ),
+  )
   await cluster.close()
 
   const name = 'closed-by-handler'
   const stored = await withOrders(sdk, { name, storage: 'indexeddb' })
-  const { consumer, groupId } = await member(stored)
+  const { consumer, groupId } = await member(stored, patience(isV8))
   const closed = new Promise((resolve) => stored.closed.addEventListener('abort', resolve))
   await MODES.eachMessage(consumer, async (offset) => {
     await pause()
     if (offset !== '2') return
-    if (!isV8) await consumer.disconnect()
+    if (!isV8) await consumer.stop().then(() => consumer.disconnect())
     await stored.close()
   })
   await closed
   const again = await sdk.createCluster({ name })
   const afterClose = await committedBy(again, groupId)
   await again.destroy()
-  return { inside: [...new Set(inside)], outside, afterClose }
+  return { inside: [...new Set(inside)], outside: [...new Set(outside)], afterClose }
 }
 
-/** A share consumer's handler, and then its loop, stop it at their first record. Returns each group's start offset. */
-export async function inShareGroup() {
+/** A share consumer's handler, its loop, and then the program stop it at its first record. Returns each group's start offset. */
+export async function inShareGroup({ isV8 }) {
   const cluster = await withOrders(await import('/sdk/index.js'), { profile: 'lab' })
-  const kafka = cluster.kafka({ requestTimeout: 3_600_000, logLevel: 0 })
+  const kafka = cluster.kafka({ ...patience(isV8), logLevel: 0 })
   const offsets = []
-  for (const groupId of ['handler', 'loop']) {
+  for (const groupId of ['handler', 'loop', 'outside']) {
     const worker = kafka.shareConsumer({ groupId })
     await worker.subscribe({ topic, fromBeginning: true })
     const stopped = new Promise((resolve) => worker.on(worker.events.STOP, resolve))
     const stop = () => WAITS['after an await'](() => worker.stop())
     if (groupId === 'handler') await worker.run({ eachMessage: stop })
-    else
+    else if (groupId === 'outside') {
+      let isFinished = false
+      await new Promise((resolve) =>
+        worker.run({
+          async eachMessage() {
+            resolve(undefined)
+            await pause(1000)
+            isFinished = true
+          },
+        }),
+      )
+      await worker.stop()
+      if (!isFinished) throw new Error('stop has not waited for the handler')
+    } else
       for await (const { message } of worker) {
         await stop()
         await worker.acknowledge(message, 'accept')

@@ -155,6 +155,8 @@ export class Consumer {
       closed: shared.closed,
       stop: () => this.#runs.stop(),
       abandonLoop: () => this.#runs.current?.abandonLoop(),
+      // The Rust consumer still commits a record that is finished a few seconds later.
+      patienceMs: shared.client.requestTimeoutMs,
     })
   }
 

@@ -3,9 +3,10 @@
 //
 // Browsers have no AsyncLocalStorage. But V8's stack of an async function goes on with the functions that await it, so
 // each handler runs below a function whose name is its own. Other engines show only the calls since the last `await`.
+// There a stop counts as one from outside, and resolves in time for a handler that awaits it to finish its record.
 import { sleep } from '../../platform/index.js'
 
-/** How long a call waits for a handler that may be its caller, in ms. */
+/** How long a call waits for a handler that has made it, and may be awaiting it, in ms. */
 const DOUBT_MS = 500
 
 /**
@@ -27,10 +28,15 @@ export class Handlers {
   #parts
   /** True while the body of a loop begins a stop, and may go on to finish its record. */
   isLoopStopping = false
+  /** Resolves with false if the current stop takes all of `patienceMs`. @type {Promise<boolean> | null} */
+  #isInTime = null
+  /** True while a handler runs that has not reached its first `await`. */
+  #isCalling = false
 
   /**
-   * @param {{ closed: AbortSignal, stop: () => Promise<void>, abandonLoop: () => void }} parts closed: the cluster's;
-   *   abandonLoop: gives back the record that the body of a loop has
+   * @param {{ closed: AbortSignal, stop: () => Promise<void>, abandonLoop: () => void, patienceMs: number }} parts closed: the
+   *   cluster's; abandonLoop: gives back the record that the body of a loop has; patienceMs: how long a stop waits for a
+   *   handler if the engine does not show who has called it
    */
   constructor(parts) {
     this.#parts = parts
@@ -48,12 +54,25 @@ export class Handlers {
       async [frame](payload) {
         working.add(handler)
         try {
-          await handle(payload)
+          await handler.owner.call(handle, payload)
         } finally {
           working.delete(handler)
         }
       },
     }[frame]
+  }
+
+  /**
+   * Calls a handler. A stop that it begins before its first `await` is recognized in every engine.
+   * @template Payload, Result @param {(payload: Payload) => Result} handle @param {Payload} payload
+   */
+  call(handle, payload) {
+    this.#isCalling = true
+    try {
+      return handle(payload)
+    } finally {
+      this.#isCalling = false
+    }
   }
 
   /**
@@ -88,7 +107,7 @@ export class Handlers {
    */
   async settle(work) {
     const isOwn = (/** @type {Handler} */ { owner }) => owner === this
-    const isInside = callingHandlers().some(isOwn)
+    const isInside = this.#isCalling || callingHandlers().some(isOwn)
     const done = isInside ? this.#keepingLoop(work) : work()
     // After these, the stack has only the functions that await this one. The second is for a caller that returns it.
     await null
@@ -101,11 +120,24 @@ export class Handlers {
       // The handlers of two consumers may wait for each other, too.
       if (waiters.length > 0 && own().some(({ waits }) => waits > 0)) return this.#goOn(done)
       const isDoubtful = own().length > 0 && !(await hasAsyncStacks())
-      if (isDoubtful && !(await isSoon(done)) && own().length > 0) return this.#goOn(done)
+      if (isDoubtful) {
+        const isInTime = this.#endsInTime(done)
+        if (!(await (isInside ? isSoon(done) : isInTime)) && own().length > 0) return this.#goOn(done)
+      }
       await done
     } finally {
       for (const waiter of waiters) waiter.waits--
     }
+  }
+
+  /** All calls during one stop share a deadline, so a handler can await several. @param {Promise<void>} done */
+  #endsInTime(done) {
+    if (!this.#isInTime) {
+      const forget = () => (this.#isInTime = null)
+      done.then(forget, forget)
+      this.#isInTime = isSoon(done, this.#parts.patienceMs)
+    }
+    return this.#isInTime
   }
 
   /** @param {() => Promise<void>} stop */
@@ -182,11 +214,11 @@ async function hasAsyncStacks() {
   return probe[name]()
 }
 
-/** True if the work ends within `DOUBT_MS`. @param {Promise<unknown>} work */
-async function isSoon(work) {
+/** True if the work ends within `ms`. @param {Promise<unknown>} work */
+async function isSoon(work, ms = DOUBT_MS) {
   const ended = new AbortController()
   const end = () => ended.abort()
   work.then(end, end)
-  await sleep(DOUBT_MS, ended.signal)
+  await sleep(ms, ended.signal)
   return ended.signal.aborted
 }

@@ -277,12 +277,13 @@ export class ShareRun {
       stride = now - begun < 1 ? Math.min(2 * stride, STRIDE_MAX) : 1
       untimed = 0
     }
+    const { eachMessage = () => {} } = this.#parts.options
     for (let record; !this.#isStopping && (record = this.#waiting.shift());) {
       const { topic, partition, deliveryCount, delivery } = record
       /** @type {number | undefined} */ let outcome
       /** @type {unknown} */ let thrown
       try {
-        await this.#parts.options.eachMessage?.({
+        await this.#parts.handlers.call(eachMessage, {
           topic,
           partition,
           deliveryCount,

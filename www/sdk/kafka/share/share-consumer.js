@@ -28,6 +28,9 @@ const OPTIONS = {
   signal: abortSignal,
 }
 
+/** A stop releases unfinished records after `requestTimeout`. A handler that awaits it gets this long before that, in ms. */
+const FINISH_MS = 1000
+
 const SUBSCRIPTION = { topic: anything, topics: anything, fromBeginning: by(flag, false) }
 
 const RUN = {
@@ -58,8 +61,15 @@ export class ShareConsumer {
     this.#signal = options.signal
     this.#log = shared.log.namespace('ShareConsumer')
     this.#events = new ClientEvents(EVENTS, this.#log)
+    const { requestTimeoutMs } = shared.client
+    const patienceMs = requestTimeoutMs - Math.min(FINISH_MS, requestTimeoutMs / 4)
     // A loop can still acknowledge its record, so a stop waits for it.
-    this.#handlers = new Handlers({ closed: shared.closed, stop: () => this.#runs.stop(), abandonLoop() {} })
+    this.#handlers = new Handlers({
+      closed: shared.closed,
+      stop: () => this.#runs.stop(),
+      abandonLoop() {},
+      patienceMs,
+    })
     const common = { log: this.#log, events: this.#events }
     this.#runs = new Runs({
       ...common,
