@@ -17,7 +17,8 @@ import {
   fieldsOf,
 } from '../base/index.js'
 import { sleep, within } from '../platform/index.js'
-import { BatchReader, askAllUntil, decodeBatches, hasRecords, ownConfigs, topicIdOf } from '../kafka/index.js'
+import { BatchReader, askAllUntil, decodeBatches, hasRecords, topicIdOf } from '../kafka/index.js'
+import { createCopy } from './mirrored-configs.js'
 
 const VERSION = 1
 /** The most batches, each of another partition, in one transaction. */
@@ -34,13 +35,6 @@ const RENEW_MS = 3600_000
 const LEAVE_MS = 5000
 /** The errors that a producer gets when another one has its transactional id. */
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH']
-/** Configs that are a matter of the source's brokers, or that would change timestamps. */
-const NOT_COPIED = [
-  'min.insync.replicas',
-  'message.timestamp.type',
-  'leader.replication.throttled.replicas',
-  'follower.replication.throttled.replicas',
-]
 
 /**
  * @typedef {{ partition: number, messages: import('../index.js').KafkaMessage[], highWatermark: string }} Batch
@@ -130,22 +124,18 @@ export class MirroredTopic {
 
   /** Creates the topic if it is missing, and finds out where to go on. */
   async #begin() {
-    const { target, topic, id } = this.#parts
+    const { source, target, topic, id } = this.#parts
     this.#topicIds.source = await topicIdOf(this.#source, topic)
     // Before the topic is changed, and before a running copy is fenced.
     await this.#committed()
     const partitions = await partitionsOf(this.#source, topic)
-    const configs = Object.entries(await ownConfigs(this.#source, ConfigResourceTypes.TOPIC, topic))
-    const isNew = await this.#target.createTopics({
-      topics: [
-        {
-          topic,
-          numPartitions: partitions,
-          configEntries: configs
-            .filter(([name]) => !NOT_COPIED.includes(name))
-            .map(([name, value]) => ({ name, value })),
-        },
-      ],
+    const log = source.logger().namespace('Mirror')
+    const isNew = await createCopy({
+      source: this.#source,
+      target: this.#target,
+      topic,
+      numPartitions: partitions,
+      log,
     })
     // A broker may still have a deleted topic of this name, with its records and the group's offsets.
     if (isNew)
