@@ -867,6 +867,14 @@ export interface Message {
   /** Ms since the Unix epoch; a fraction is dropped. null and '' mean now. */
   timestamp?: string | number | null
 }
+type BytesInput = Bytes | ArrayBufferLike | ArrayBufferView
+type HeaderInput = BytesInput | BytesInput[] | undefined
+/** What `send` takes besides a `Message`: any buffer or view as bytes, and a Map, Headers or pairs as headers. */
+export interface MessageInput extends Omit<Message, 'key' | 'value' | 'headers'> {
+  key?: BytesInput
+  value: BytesInput
+  headers?: Record<string, HeaderInput> | Iterable<readonly [string, HeaderInput]>
+}
 /** One of `CompressionTypes`. */
 export type CompressionType = 0 | 1 | 2 | 3 | 4
 export interface SendOptions {
@@ -876,12 +884,12 @@ export interface SendOptions {
   compression?: CompressionType
   signal?: AbortSignal
 }
-export interface ProducerRecord extends SendOptions {
+export interface ProducerRecord<M = Message> extends SendOptions {
   topic: string
-  messages: Message[]
+  messages: M[]
 }
-export interface ProducerBatch extends SendOptions {
-  topicMessages?: { topic: string; messages: Message[] }[]
+export interface ProducerBatch<M = Message> extends SendOptions {
+  topicMessages?: { topic: string; messages: M[] }[]
 }
 export interface RecordMetadata {
   topicName: string
@@ -929,8 +937,8 @@ export interface ProducerOptions {
  * program that reads, transforms and writes does each step exactly once.
  */
 export interface Transaction {
-  send(record: ProducerRecord): Promise<RecordMetadata[]>
-  sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]>
+  send(record: ProducerRecord<MessageInput>): Promise<RecordMetadata[]>
+  sendBatch(batch: ProducerBatch<MessageInput>): Promise<RecordMetadata[]>
   /**
    * `offset`: the next one to read, as in `commitOffsets`. Pass the `consumer` that has read the records: if it has
    * lost their partition since, the call fails with ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID, and the transaction can
@@ -961,8 +969,8 @@ export interface Producer extends AsyncDisposable {
   isIdempotent(): boolean
   /** Needed only after `disconnect`. */
   connect(): Promise<void>
-  send(record: ProducerRecord): Promise<RecordMetadata[]>
-  sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]>
+  send(record: ProducerRecord<MessageInput>): Promise<RecordMetadata[]>
+  sendBatch(batch: ProducerBatch<MessageInput>): Promise<RecordMetadata[]>
   /**
    * Begins a transaction. The producer needs a `transactionalId` and has one transaction at a time. `send` of the
    * producer itself belongs to none.

@@ -1,7 +1,8 @@
 // Producers pack their records into a buffer that they pass on to each other. No record may get another's bytes.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createCluster } from '../../../dist/sdk/node.js'
+import { runInNewContext } from 'node:vm'
+import { Partitioners, createCluster } from '../../../dist/sdk/node.js'
 
 const TEXTS = [
   '',
@@ -42,4 +43,53 @@ test('texts of any kind arrive whole, from producers that send at once, around r
     consumer.run({ eachMessage }).catch(reject)
   })
   assert.deepEqual(new Map(read), new Map(sent))
+})
+
+test('headers and bytes of any shape are sent or refused, never dropped', async (t) => {
+  const topic = 'shapes'
+  const cluster = await createCluster({ topics: [topic, 'keys:50'] })
+  t.after(() => cluster.close())
+  const producer = cluster.kafka().producer()
+  const padded = new TextEncoder().encode('..hi..').buffer
+  const bytes = [
+    padded.slice(2, 4),
+    new DataView(padded, 2, 2),
+    new Uint16Array(padded, 2, 1),
+    ...runInNewContext('[Uint8Array.of(104, 105), Uint8Array.of(104, 105).buffer]'),
+  ]
+  const headers = [
+    new Map([['trace', 'hi']]),
+    new Map([['trace', ['hi']]]).entries(),
+    new Headers({ trace: 'hi' }),
+    new URLSearchParams('trace=hi'),
+    [['trace', 'hi']],
+    Object.assign(Object.create(null), { trace: 'hi' }),
+    ...runInNewContext("[new Map([['trace', 'hi']]), { trace: 'hi' }]"),
+  ]
+  const wrong = [
+    'trace',
+    7,
+    ['hi'],
+    [{ key: 'trace', value: 'hi' }],
+    new Map([[null, 'hi']]),
+    new Set(['hi']),
+    padded,
+    Promise.resolve({}),
+    new WeakMap(),
+    Object.create({ trace: 'hi' }),
+    { trace: 7 },
+  ]
+  for (const headers of wrong)
+    await assert.rejects(producer.send({ topic, messages: [{ value: '', headers }] }), /TabmqOptionError: headers/)
+  const messages = [
+    ...bytes.map((hi) => ({ key: hi, value: hi, headers: { trace: hi } })),
+    ...headers.map((headers) => ({ key: 'hi', value: 'hi', headers })),
+  ]
+  await producer.send({ topic, messages })
+  for await (const { message } of cluster.kafka().consumer({ topic, from: 'earliest' })) {
+    assert.equal(JSON.stringify([message.key, message.value, message.headers]), '["hi","hi",{"trace":"hi"}]')
+    if (Number(message.offset) === messages.length - 1) break
+  }
+  const legacy = cluster.kafka().producer({ createPartitioner: Partitioners.LegacyPartitioner })
+  assert.equal((await legacy.send({ topic: 'keys', messages })).length, 1, 'equal keys share a partition')
 })

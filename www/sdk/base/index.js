@@ -1,5 +1,6 @@
 // What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
 export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
+export { asBytes } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
 export {
@@ -8,8 +9,10 @@ export {
   ConfigResourceTypes,
   ConfigSource,
   JOURNAL_TOPIC,
+  NAMES_IN_FILES,
   QUEUE_LINK,
 } from './constants.js'
+export { entriesOf } from './entries.js'
 export {
   KafkaJSAggregateError,
   KafkaJSConnectionError,

@@ -7,6 +7,7 @@ import {
   TabmqOptionError,
   abortSignal,
   anything,
+  asBytes,
   by,
   check,
   offsetOf,
@@ -54,9 +55,10 @@ export class BatchReader {
   }
 }
 
-/** @param {any} bytes */
-function checked(bytes) {
-  if (!(bytes instanceof Uint8Array)) throw new TabmqOptionError('bytes', 'must be a Uint8Array')
+/** @param {unknown} given */
+function checked(given) {
+  const bytes = asBytes(given)
+  if (!bytes) throw new TabmqOptionError('bytes', 'must be a Uint8Array')
   return bytes
 }
 
@@ -77,7 +79,7 @@ export function decodeBatches(bytes) {
   return decode(checked(bytes)).map(({ bytes: packed, numbers, ...batch }) => {
     if (packed || batch.error) return { ...batch, messages: packed ? unpack(packed, numbers) : [] }
     // A copy: the caller may use its bytes for something else.
-    const stored = new Uint8Array(bytes.subarray(batch.at, batch.at + batch.size))
+    const stored = new Uint8Array(checked(bytes).subarray(batch.at, batch.at + batch.size))
     return {
       ...batch,
       get messages() {

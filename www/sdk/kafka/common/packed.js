@@ -1,6 +1,6 @@
 // Packs records for the Rust clients, and unpacks records from them: all bytes in one array, all numbers in another.
 // src/web/packed.rs has the other side, and describes the layout.
-import { TabmqOptionError, Value, givenPartitionOf, timeOf } from '../../base/index.js'
+import { TabmqOptionError, Value, asBytes, entriesOf, givenPartitionOf, timeOf } from '../../base/index.js'
 
 const utf8 = new TextEncoder()
 const fromUtf8 = new TextDecoder()
@@ -97,8 +97,8 @@ export class Calls {
   #piece(option, value) {
     if (value === null || value === undefined) return this.#numbers.push(-1)
     if (typeof value === 'string' && value.length < SHORT_TEXT && this.#ascii(value)) return
-    const piece = typeof value === 'string' ? utf8.encode(value) : value
-    if (!(piece instanceof Uint8Array)) throw new TabmqOptionError(option, 'must be a text, bytes or null')
+    const piece = typeof value === 'string' ? utf8.encode(value) : asBytes(value)
+    if (!piece) throw new TabmqOptionError(option, 'must be a text, bytes or null')
     this.#roomFor(piece.length).set(piece, this.#size)
     this.#size += piece.length
     this.#numbers.push(piece.length)
@@ -129,9 +129,9 @@ export class Calls {
   }
 }
 
-/** @param {Record<string, any>} headers @returns {[string, any][]} */
+/** @param {unknown} headers @returns {[string, any][]} */
 function flatten(headers) {
-  return Object.entries(headers).flatMap(([name, values]) =>
+  return entriesOf(headers, 'headers').flatMap(([name, values]) =>
     (Array.isArray(values) ? values : [values]).map((one) => /** @type {[string, any]} */ ([name, one])),
   )
 }

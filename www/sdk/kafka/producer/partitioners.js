@@ -1,6 +1,6 @@
 // Partitioners, which choose the partition of a record.
 import { partitionOfKey as hashed } from '../../tabmq.js'
-import { INT_MAX, KafkaJSNonRetriableError, TabmqOptionError, wholeOf } from '../../base/index.js'
+import { INT_MAX, KafkaJSNonRetriableError, TabmqOptionError, asBytes, wholeOf } from '../../base/index.js'
 import { needsModule } from '../../platform/index.js'
 import { LegacyPartitioner } from './legacy-partitioner.js'
 
@@ -33,8 +33,8 @@ const utf8 = new TextEncoder()
  */
 export function partitionOfKey(key, partitions) {
   wholeOf(partitions, 'partitions', 1, INT_MAX)
-  if (typeof key !== 'string' && !(key instanceof Uint8Array))
-    throw new TabmqOptionError('key', 'must be a text or bytes')
+  const bytes = typeof key === 'string' ? utf8.encode(key) : asBytes(key)
+  if (!bytes) throw new TabmqOptionError('key', 'must be a text or bytes')
   needsModule('partitionOfKey')
-  return hashed(typeof key === 'string' ? utf8.encode(key) : key, partitions)
+  return hashed(bytes, partitions)
 }

@@ -7,6 +7,7 @@ import {
   TabmqOptionError,
   abortSignal,
   anything,
+  asBytes,
   by,
   check,
   coded,
@@ -221,7 +222,8 @@ export class Producer {
     return {
       topic,
       messages,
-      choose: (/** @type {any} */ message) => this.#choose({ topic, partitionMetadata, message }),
+      choose: (/** @type {any} */ message) =>
+        this.#choose({ topic, partitionMetadata, message: withPlainKey(message) }),
     }
   }
 
@@ -288,4 +290,10 @@ export class Producer {
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
   }
+}
+
+/** A partitioner gets the bytes of a key as a Uint8Array, whatever held them. @param {{ key?: unknown }} message */
+function withPlainKey(message) {
+  const key = typeof message.key === 'object' ? asBytes(message.key) : null
+  return key && key !== message.key ? { ...message, key } : message
 }
