@@ -50,7 +50,14 @@ export type FromBroker =
   | { type: 'ended' }
   | { type: 'storageRecovered' }
   | { type: 'metrics'; report: import('./events/metrics.js').Report }
+  | { type: 'configs'; report: ConfigReport }
   | { type: 'events'; events: any[]; memoryBytes: number }
+
+/** The names of the dynamic configs and the entities with quotas: see src/web/host/config_report.rs. */
+export interface ConfigReport {
+  configs: [resourceType: number, name: string][]
+  quotas: [entityType: string, name: string | null][]
+}
 
 /**
  * `up`: brokers that accept connections. `silent`: brokers that were killed silently, and don't even refuse

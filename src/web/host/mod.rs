@@ -5,6 +5,7 @@
 mod clients;
 mod config;
 mod config_names;
+mod config_report;
 mod failures;
 mod faults;
 mod io;
@@ -35,6 +36,7 @@ use super::indexed_db::Reserve;
 use super::timer::Timer;
 use super::transport::{LinkFaults, PeerLink};
 use clients::Clients;
+use config_report::ConfigReport;
 use failures::Failures;
 use io::IoQueue;
 use page::{Page, report_panics};
@@ -67,6 +69,7 @@ struct Inner {
     failures: Cell<Failures>,
     peers: RefCell<SortedMap<BrokerId, Rc<PeerLink>>>,
     clients: Clients,
+    configs: ConfigReport,
     timer: Rc<Timer>,
     page: Page,
     metrics_scheduled: Cell<bool>,
@@ -107,6 +110,7 @@ impl BrokerHost {
             failures: Cell::default(),
             peers: RefCell::default(),
             clients: Clients::default(),
+            configs: ConfigReport::default(),
             timer: Timer::new(this, |inner: &Inner| inner.give(Input::Tick)),
             page: Page::new(post),
             metrics_scheduled: Cell::new(false),
@@ -268,6 +272,10 @@ impl Inner {
     fn carry_out(&self) {
         let now = clock::now();
         self.agree_on_sleep(now);
+        let names = self.configs.changed(now, &self.broker.borrow());
+        if let Some(names) = names {
+            self.page.post_report("configs", &names);
+        }
         loop {
             let output = self.broker.borrow_mut().poll_output();
             match output {

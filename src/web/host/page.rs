@@ -95,10 +95,14 @@ impl Page {
     }
 
     pub fn post_metrics(&self, metrics: &impl Serialize) {
-        // Metrics, like events, are plain objects.
+        self.post_report("metrics", metrics);
+    }
+
+    pub fn post_report(&self, kind: &str, report: &impl Serialize) {
+        // Reports, like events, are plain objects.
         let plain = serde_wasm_bindgen::Serializer::json_compatible();
-        if let Ok(report) = metrics.serialize(&plain) {
-            let message = message("metrics");
+        if let Ok(report) = report.serialize(&plain) {
+            let message = message(kind);
             let _ = Reflect::set(&message, &"report".into(), &report);
             self.post(&message);
         }

@@ -19,3 +19,5 @@ export const BATCH_BYTES_MAX = 100 << 20
 export const JOURNAL_TOPIC = '__queues'
 /** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */
 export const QUEUE_LINK = Symbol.for('tabmq.queueLink')
+/** The option of `createCluster` with which the command names the configs that come from its files. */
+export const NAMES_IN_FILES = Symbol.for('tabmq.namesInFiles')

@@ -22,6 +22,7 @@ const VERSION = 2
  * @property {number} next the lowest id that no broker has ever had
  * @property {number[]} gone brokers that have left, whose databases are still to be deleted
  * @property {Settings | null} settings null if no program has opened the cluster since they are stored
+ * @property {Record<string, string>} [fromFiles] the configs among them that `--config-file` has set
  */
 
 /** @typedef {import('./settings.js').Settings} Settings */
@@ -77,9 +78,14 @@ export class Catalog {
     return this.#stored.settings
   }
 
-  /** Stores the settings, if they have changed. @param {Settings} settings */
-  async keep(settings) {
-    if (JSON.stringify(settings) !== JSON.stringify(this.settings)) await this.#save({ ...this.#stored, settings })
+  get fromFiles() {
+    return this.#stored.fromFiles
+  }
+
+  /** Stores the settings, if they have changed. @param {Settings} settings @param {Stored['fromFiles']} fromFiles */
+  async keep(settings, fromFiles) {
+    const next = { ...this.#stored, settings, fromFiles }
+    if (JSON.stringify(next) !== JSON.stringify(this.#stored)) await this.#save(next)
   }
 
   /**

@@ -11,7 +11,7 @@ import { Decommission } from './decommission.js'
 import { ExternalListener } from './external-listener.js'
 import { checkLink } from './links.js'
 import { isReady, startAll, statesOf, untilFenced } from './opening.js'
-import { settle } from './settings.js'
+import { rereadFiles, settle } from './settings.js'
 import { checkReplicas } from './start-topics.js'
 import { warnOfStorage } from './storage-problems.js'
 import { Workers } from './workers.js'
@@ -89,8 +89,10 @@ export class Cluster {
       throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
     await this.#catalog.open(this.#options.brokers, (count) => checkReplicas(this.#options.topics ?? [], count))
     this.#catalog.watch(this.#dataDeleted, this.#closing.signal)
-    const { settings, store } = settle(this.#catalog.settings, { ...this.#options, config })
+    const { stored, fromFiles } = rereadFiles(this.#catalog, config, this.#options.namesInFiles)
+    const { settings, store } = settle(stored, { ...this.#options, config })
     this.#settings = settings
+    this.#workers.ignoredConfigs.checkStatic(settings.config)
     await within(
       READY_WAIT_MS,
       startAll(this.#workers, this.#catalog),
@@ -102,7 +104,7 @@ export class Cluster {
         ),
     )
     // Not earlier: a config that the brokers refuse must not be stored.
-    if (store) await this.#catalog.keep(settings)
+    if (store) await this.#catalog.keep(settings, fromFiles)
     warnOfStorage(this.#feed, this.#options, this.#closing.signal)
     const later = [...this.#workers.unanswered]
     await this.#until(

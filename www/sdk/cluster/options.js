@@ -1,5 +1,5 @@
 // The options of `createCluster`.
-import { TabmqOptionError, anything, by, check, flag, text, whole } from '../base/index.js'
+import { NAMES_IN_FILES, TabmqOptionError, anything, by, check, flag, text, whole } from '../base/index.js'
 import { configTexts, settle } from './settings.js'
 import { startTopics } from './start-topics.js'
 
@@ -57,7 +57,23 @@ export function checkOptions(given, storage) {
   if (options.memoryBytes && (options.dataDir || options.storage !== 'memory'))
     throw new TabmqOptionError('memoryBytes', 'is for a cluster in memory')
   const topics = startTopics(options.topics ?? [])
-  return { ...options, topics, config: configTexts(options.config), defaults: checkDefaults(options.defaults) }
+  warnOfIgnored(options, storage.default === 'memory')
+  /** @type {string[] | undefined} */ const namesInFiles = given[NAMES_IN_FILES]
+  return {
+    ...options,
+    namesInFiles,
+    topics,
+    config: configTexts(options.config),
+    defaults: checkDefaults(options.defaults),
+  }
+}
+
+/** @param {import('../base/options.js').OptionsOf<typeof CLUSTER>} options @param {boolean} isNode */
+function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubUrl }, isNode) {
+  if (storage !== 'memory') return
+  const ignored = { wait: wait && !dataDir, takeOver, ...(isNode && { tabs: tabs !== 'shared', workerUrl, hubUrl }) }
+  const names = Object.entries(ignored).flatMap(([name, isGiven]) => (isGiven ? name : []))
+  if (names.length > 0) console.warn(`tabmq: these options have no effect on this cluster: ${names.join(', ')}`)
 }
 
 /** @param {object | undefined} given @returns {import('./settings.js').Asked['defaults']} */

@@ -1,6 +1,6 @@
 // A cluster's settings: its profile and its broker configs. They are stored in its catalog, because they decide which
 // records are deleted, and whoever opens the cluster next may not know them.
-import { TabmqOptionError } from '../base/index.js'
+import { TabmqOptionError, entriesOf } from '../base/index.js'
 
 /** @typedef {import('../index.js').ClusterSettings} Settings */
 /**
@@ -33,6 +33,28 @@ export function settle(stored, { profile, config, defaults }) {
   }
 }
 
+/**
+ * As in Kafka, config files count anew at each start: they replace all that earlier files have set. A start without files
+ * keeps those configs, because it may only want to look at the data.
+ * @param {{ settings: Settings | null, fromFiles?: Record<string, string> }} catalog
+ * @param {Asked['config']} config @param {string[] | undefined} namesInFiles those of `config` that come from files
+ * @returns {{ stored: Settings | null, fromFiles?: Record<string, string> }} stored: the settings that still count
+ */
+export function rereadFiles({ settings, fromFiles }, config, namesInFiles) {
+  const all = Object.entries(settings?.config ?? {})
+  // An older release may have changed a value since, and left `fromFiles` as it was.
+  const isFromFile = (/** @type {string[]} */ [name, value]) => fromFiles?.[name] === value
+  if (!namesInFiles) {
+    const untouched = all.filter(isFromFile).filter(([name]) => !Object.hasOwn(config, name))
+    return { stored: settings, fromFiles: fromFiles && Object.fromEntries(untouched) }
+  }
+  const read = namesInFiles.flatMap((name) => (typeof config[name] === 'string' ? [[name, config[name]]] : []))
+  return {
+    stored: settings && { ...settings, config: Object.fromEntries(all.filter((entry) => !isFromFile(entry))) },
+    fromFiles: Object.fromEntries(read),
+  }
+}
+
 /** The names of the settings that a tab has asked for, and the cluster does not have. @param {Settings | null} stored @param {Asked} asked */
 export function unmet(stored, { profile, config }) {
   const names = Object.keys(config).filter((name) => config[name] !== (stored?.config[name] ?? null))
@@ -44,7 +66,7 @@ export function unmet(stored, { profile, config }) {
  * @param {Record<string, unknown>} config @returns {Asked['config']}
  */
 export function configTexts(config) {
-  const entries = Object.entries(config).map(([name, value]) => [name, value === null ? null : String(value)])
+  const entries = entriesOf(config, 'config').map(([name, value]) => [name, value === null ? null : String(value)])
   if (entries.flat().join('').length > CONFIG_CHARACTERS_MAX)
     throw new TabmqOptionError('config', 'must have at most 1,000,000 characters in all')
   return Object.fromEntries(entries)

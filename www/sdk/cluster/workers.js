@@ -5,6 +5,7 @@ import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, because, coded, ot
 import { startWorker, within } from '../platform/index.js'
 import { freeze } from '../broker/index.js'
 import { Connections } from './connections.js'
+import { IgnoredConfigs } from './ignored-configs.js'
 import { Links } from './links.js'
 
 /** The time in which a worker must open its storage, in ms. */
@@ -33,6 +34,7 @@ const crashOf = ({ reason, fenced, dataDeleted }) =>
 export class Workers {
   /** @type {Set<number>} Brokers whose storage did not answer when they last started. */
   unanswered = new Set()
+  ignoredConfigs = new IgnoredConfigs()
   links = new Links((id, message) => this.#workers.get(id)?.postMessage(message))
   /** @type {Map<number, BrokerWorker>} Workers that have announced themselves. */
   #workers = new Map()
@@ -187,6 +189,9 @@ export class Workers {
             break
           case 'metrics':
             this.#feed.emit({ type: 'metrics', broker: id, report: data.report })
+            break
+          case 'configs':
+            this.ignoredConfigs.checkDynamic(data.report)
             break
           case 'events':
             this.#memory.set(id, data.memoryBytes)

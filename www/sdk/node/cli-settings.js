@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { refuse } from './arguments.js'
 import { configsIn } from './config-file.js'
+import { configNamed } from './configs.js'
 
 const SETTINGS_BYTES_MAX = 1_000_000
 
@@ -18,8 +19,11 @@ export function contentsOf(flag, path, bytesMax = SETTINGS_BYTES_MAX) {
   }
 }
 
-/** The configs of `--config-file`, and over them those of `--config`. @param {string[]} paths @param {string[]} pairs */
-export function configOf(paths, pairs) {
+/**
+ * The configs of `--config-file`, and over them those of `--unset-config` and `--config`.
+ * @param {{ 'config-file'?: string[], config?: string[], 'unset-config'?: string[] }} flags
+ */
+export function configOf({ 'config-file': paths = [], config: pairs = [], 'unset-config': unset = [] }) {
   const given = pairs.map((pair) => {
     // What follows the name may be a secret.
     const shown = pair.replace(/[^\w.-].*/s, '…')
@@ -32,7 +36,30 @@ export function configOf(paths, pairs) {
       return refuse(`--config-file: ${path}: ${error.message}`, 2)
     }
   })
-  return Object.fromEntries([...read, ...given])
+  const overrides = [...unset.map((name) => [name, null]), ...given]
+  const overridden = overrides.map(([name]) => configNamed(String(name)))
+  const inFiles = read.filter(([name]) => !overridden.includes(configNamed(name)))
+  return {
+    configs: Object.fromEntries([...inFiles, ...overrides]),
+    namesInFiles: paths.length > 0 ? inFiles.map(([name]) => configNamed(name)) : undefined,
+  }
+}
+
+/**
+ * Names the settings that a data folder has kept from an earlier start.
+ * @param {import('../index.js').Cluster} cluster @param {object} configs of this start @param {string} [profile]
+ */
+export function warnOfKeptSettings({ settings }, configs, profile) {
+  const given = Object.keys(configs).map(configNamed)
+  const kept = Object.entries(settings?.config ?? {}).filter(([name]) => !given.includes(name))
+  if (kept.length > 0)
+    console.warn(
+      `tabmq: the data folder keeps these configs from an earlier start: ${kept.map((pair) => pair.join('=')).join(', ')}. To remove one, use --unset-config NAME`,
+    )
+  if (!profile && settings?.profile === 'lab')
+    console.warn(
+      'tabmq: the data folder keeps the profile lab from an earlier start. To change it, use --profile kafka',
+    )
 }
 
 /** Kafka, too, would start and then fail its clients. @param {import('../index.js').Cluster} cluster */

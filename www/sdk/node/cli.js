@@ -1,7 +1,7 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../index.js'
-import { isOfStorage, placeAt } from '../base/index.js'
+import { NAMES_IN_FILES, isOfStorage, placeAt } from '../base/index.js'
 import { publishedPort } from './advertised.js'
 import {
   FOR_PAGES,
@@ -17,7 +17,7 @@ import {
   refuse,
 } from './arguments.js'
 import { readDefinitions, refuseOpenGuest, startQueues } from './cli-queues.js'
-import { configOf, contentsOf, securityOf, warnOfFewBrokers } from './cli-settings.js'
+import { configOf, contentsOf, securityOf, warnOfFewBrokers, warnOfKeptSettings } from './cli-settings.js'
 import { configNamed } from './configs.js'
 import { openControlPort } from './control-port.js'
 import { controlRoutes } from './control-routes.js'
@@ -36,6 +36,8 @@ const HELP = `A Kafka-compatible cluster on this machine. Without --data-dir its
     --config K=V       a config of all brokers, with Kafka's name; can be repeated. A new topic has one replica, unless you
                        set default.replication.factor=3
     --config-file FILE the same from a server.properties, or from the KAFKA_... lines of a compose file; can be repeated
+    --unset-config NAME
+                       removes a config that the data folder has kept from an earlier start; can be repeated
     --topic NAME[:PARTITIONS[:REPLICAS]]
                        a topic that is there from the start, such as orders:3; can be repeated
     --data-dir DIR     keeps the data in this folder
@@ -93,6 +95,7 @@ const OPTIONS = /** @type {const} */ ({
   profile: { type: 'string' },
   config: { type: 'string', multiple: true },
   'config-file': { type: 'string', multiple: true },
+  'unset-config': { type: 'string', multiple: true },
   topic: { type: 'string', multiple: true },
   'data-dir': { type: 'string' },
   'memory-bytes': { type: 'string' },
@@ -121,6 +124,7 @@ const FOR_BROKERS = [
   'profile',
   'config',
   'config-file',
+  'unset-config',
   'topic',
   'data-dir',
   'memory-bytes',
@@ -142,7 +146,7 @@ const NO_SERVER = {
 }
 
 const values = read(OPTIONS, 'npx tabmq')
-const { brokers, port, host = '127.0.0.1', profile, config = [], ui, load, journal, help, version } = values
+const { brokers, port, host = '127.0.0.1', profile, ui, load, journal, help, version } = values
 if (help) {
   process.stdout.write(HELP)
   process.exit()
@@ -151,7 +155,7 @@ if (version) {
   console.log(JSON.parse(readFileSync(new URL('./package.json', import.meta.url), 'utf8')).version)
   process.exit()
 }
-const configs = configOf(values['config-file'] ?? [], config)
+const { configs, namesInFiles } = configOf(values)
 const security = securityOf(values)
 const controlPort =
   'control-port' in values ? portOf(String(values['control-port']), 'control-port', 'npx tabmq') : null
@@ -162,6 +166,8 @@ const snapshot = load === undefined ? null : contentsOf('--load', load, Infinity
 const definitions = values.definitions === undefined ? undefined : readDefinitions(values.definitions)
 const queuePorts = queuePortsOf(values, 'npx tabmq')
 if (definitions || journal !== undefined) queuePorts.amqpPort ??= AMQP_PORT
+if (values.origin && queuePorts.stompWsPort === undefined)
+  console.warn('tabmq: --origin has no effect without --stomp-ws-port')
 
 /** Closes the queue server's connections with a reason, and commits their acks. @type {(() => Promise<unknown>) | undefined} */
 let closeQueues
@@ -193,10 +199,12 @@ async function runCluster() {
     brokers: brokers === undefined ? undefined : number(brokers),
     profile: /** @type {any} */ (profile),
     config: configs,
+    ...{ [NAMES_IN_FILES]: namesInFiles },
     topics: values.topic,
     dataDir: values['data-dir'],
     memoryBytes: values['memory-bytes'] === undefined ? undefined : number(values['memory-bytes']),
   })
+  warnOfKeptSettings(cluster, configs, profile)
   warnOfFewBrokers(cluster)
   const loaded = snapshot && (await cluster.restore(snapshot).catch(unlessLoaded))
   const named = Object.fromEntries(Object.entries(configs).map(([name, value]) => [configNamed(name), value]))

@@ -26,6 +26,8 @@ const OPTIONS = {
 export async function listen(door, given) {
   const { port: asked, host, advertise, origins, users, tls, ...forQueues } = check(given, OPTIONS)
   const secured = checkSecurity({ users, tls })
+  if (origins.length > 0 && forQueues.stompWsPort === undefined)
+    console.warn('tabmq: origins has no effect without stompWsPort')
   const lastId = Math.max(...door.brokers().map(({ id }) => id))
   const { port, advertisedOf } = advertising({ advertise, port: asked }, door.config(), lastId)
   const hasQueues = Object.values(forQueues).some((option) => option !== undefined)

@@ -34,6 +34,8 @@ export function mechanismOf(given) {
   for (const [option, text] of Object.entries(texts))
     if (typeof text !== 'string' || !text || text.length > TEXT_MAX || text.includes('\0'))
       throw new TabmqOptionError(`sasl.${option}`, `must be a text of 1 to ${TEXT_MAX} characters, without NUL`)
+  if (authorizationIdentity && name !== 'PLAIN')
+    console.warn('tabmq: sasl.authorizationIdentity has no effect with SCRAM')
   return {
     name,
     logIn:
