@@ -34,6 +34,12 @@ impl AdminHost {
         Ok(reply.serialize(&plain)?)
     }
 
+    /// See `Admin::add_user`.
+    #[wasm_bindgen(js_name = addUser)]
+    pub fn add_user(&self) {
+        self.engine.machine.borrow_mut().add_user();
+    }
+
     /// The cluster was closed. Every call fails from now on, with this reason.
     pub fn end(&self, reason: &str) {
         self.engine.end(reason);

@@ -47,12 +47,19 @@ pub(super) enum Told<C: Client> {
     Answers(Vec<(CallId, Result<C::Reply, ClientError>)>),
 }
 
-/// A client, its connections, and the callers that wait for results.
-pub(super) struct Engine<C: Client> {
-    pub(super) machine: RefCell<C>,
+/// The functions of a client's owner. JavaScript's garbage collector can't see a cycle that passes through wasm, so the
+/// owner stays in memory until these are dropped.
+struct Owner<C: Client> {
     /// `connect(host, port)` returns a MessagePort that carries Kafka's protocol.
     connect: Function,
     tell: Box<dyn Fn(Told<C>)>,
+}
+
+/// A client, its connections, and the callers that wait for results.
+pub(super) struct Engine<C: Client> {
+    pub(super) machine: RefCell<C>,
+    /// `None` after `end`.
+    owner: RefCell<Option<Rc<Owner<C>>>>,
     ports: RefCell<SortedMap<ConnId, Port>>,
     /// Oldest first. Not a `SortedMap`: there may be thousands of calls, and the oldest are removed first.
     callers: RefCell<VecDeque<(CallId, Caller<C>)>>,
@@ -97,8 +104,7 @@ impl<C: Client + 'static> Engine<C> {
     pub(super) fn new(machine: C, connect: Function, tell: impl Fn(Told<C>) + 'static) -> Rc<Self> {
         Rc::new_cyclic(|this| Engine {
             machine: RefCell::new(machine),
-            connect,
-            tell: Box::new(tell),
+            owner: RefCell::new(Some(Rc::new(Owner { connect, tell: Box::new(tell) }))),
             ports: RefCell::default(),
             callers: RefCell::default(),
             next_call: Cell::new(u64::MAX),
@@ -162,12 +168,13 @@ impl<C: Client + 'static> Engine<C> {
         if self.told_at.replace(now) < now { self.turn() } else { self.timer.schedule(Some(now)) }
     }
 
-    /// The cluster was closed. Every pending and every later call fails with this reason.
+    /// The client or its cluster was closed. Every pending and every later call fails with this reason.
     pub(super) fn end(&self, reason: &str) {
         if self.ended.borrow_mut().replace(reason.to_owned()).is_some() {
             return;
         }
         self.timer.cancel();
+        self.owner.take();
         let ports = std::mem::take(&mut *self.ports.borrow_mut());
         drop(ports);
         let callers = std::mem::take(&mut *self.callers.borrow_mut());
@@ -183,6 +190,14 @@ impl<C: Client + 'static> Engine<C> {
         }
         self.machine.borrow_mut().handle(clock::now(), input);
         self.carry_out();
+    }
+
+    fn tell(&self, told: Told<C>) {
+        // Not borrowed during the call, which may end the client.
+        let owner = self.owner.borrow().clone();
+        if let Some(owner) = owner {
+            (owner.tell)(told);
+        }
     }
 
     fn take_caller(&self, id: CallId) -> Option<Caller<C>> {
@@ -219,7 +234,7 @@ impl<C: Client + 'static> Engine<C> {
                         None => answers.push((id, result)),
                     }
                 }
-                ClientOutput::Event(event) => (self.tell)(Told::Event(event)),
+                ClientOutput::Event(event) => self.tell(Told::Event(event)),
                 ClientOutput::Wait(deadline) => {
                     self.timer.schedule(deadline);
                     break;
@@ -227,12 +242,13 @@ impl<C: Client + 'static> Engine<C> {
             }
         }
         if !answers.is_empty() {
-            (self.tell)(Told::Answers(answers));
+            self.tell(Told::Answers(answers));
         }
     }
 
     fn open(&self, conn: ConnId, host: &str, port: u16) -> Result<(), JsValue> {
-        let opened = self.connect.call2(&JsValue::NULL, &host.into(), &port.into())?;
+        let owner = self.owner.borrow().clone().ok_or("the client has ended")?;
+        let opened = owner.connect.call2(&JsValue::NULL, &host.into(), &port.into())?;
         let port: MessagePort = opened.dyn_into()?;
         let this = self.this.clone();
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
@@ -354,6 +370,12 @@ impl ProducerHost {
             ProducerReply::Partitions(all) => all.iter().map(partition_object).collect::<Array>().into(),
             _ => Array::new().into(),
         })
+    }
+
+    /// See `Producer::add_user`.
+    #[wasm_bindgen(js_name = addUser)]
+    pub fn add_user(&self) {
+        self.engine.machine.borrow_mut().add_user();
     }
 
     /// See `Producer::unknown_topics`.

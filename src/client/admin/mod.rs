@@ -137,6 +137,14 @@ impl Admin {
         }
     }
 
+    /// Prepares this client for one more independent user. An idle client forgets its metadata, so that the new user sees
+    /// the cluster as it is now.
+    pub fn add_user(&mut self) {
+        if self.tasks.is_empty() {
+            self.net.forget_cluster();
+        }
+    }
+
     fn call(&mut self, now: Instant, id: CallId, call: AdminCall) {
         if matches!(call, AdminCall::Close) {
             self.closed = true;

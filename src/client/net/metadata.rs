@@ -8,7 +8,7 @@ use tabmq_protocol::messages::metadata_request::MetadataRequestTopic;
 use tabmq_protocol::messages::{self, MetadataRequest, MetadataResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::{Address, Net, Pace, RETRY};
+use super::{Address, Backoff, Net, Pace, RETRY};
 
 /// `metadata.max.age.ms`: the age at which metadata is refreshed, to find new partitions and brokers.
 const METADATA_AGE_MAX: Duration = Duration::from_secs(10);
@@ -81,6 +81,22 @@ impl Net {
         self.missing.remove(topic);
         self.topics.remove(topic);
         self.newest_epochs.retain(|tp, _| tp.topic != *topic);
+    }
+
+    /// Forgets all metadata and all pauses, as if the client were new. The connections stay open.
+    pub(crate) fn forget_cluster(&mut self) {
+        self.wanted.clear();
+        self.missing.clear();
+        self.topics.clear();
+        self.newest_epochs.clear();
+        self.brokers.clear();
+        self.lost.clear();
+        self.connections.values_mut().for_each(|connection| connection.refusals.clear());
+        self.controller = None;
+        self.asked_in_part = false;
+        self.asking = Backoff::default();
+        // The response to a request in flight would be too old.
+        (self.refreshing, self.refresh_at) = (None, None);
     }
 
     /// Requests metadata, unless a request is in flight. Later requests of a series wait longer.

@@ -132,6 +132,9 @@ impl Producer {
                     self.retry(now, &place, Attempt::Failed(error));
                 }
                 Some(error) => {
+                    if self.split_refused(&place, error).is_some() {
+                        continue;
+                    }
                     if let Some(batch) = self.pop_front(&place) {
                         let message = answer.error_message.as_ref().map(|message| message.as_str());
                         self.batch_failed(&place, batch, ClientError::protocol(error, message));

@@ -11,6 +11,7 @@ mod answers;
 mod identity;
 mod placing;
 mod sending;
+mod sharing;
 mod transaction;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -251,6 +252,8 @@ pub struct Producer {
     init_backoff: Backoff,
     /// True if the producer id must not get new sequence numbers.
     reset: bool,
+    /// True if calls come from independent users: see `sharing`.
+    shared: bool,
     transactions: Option<Transactions>,
 }
 
@@ -342,6 +345,7 @@ impl Producer {
             init_at: Instant::default(),
             init_backoff: Backoff::default(),
             reset: false,
+            shared: false,
         }
     }
 

@@ -176,6 +176,8 @@ impl Producer {
                 && batch.attempts == 0
                 // All calls of a batch end together, so their deadlines must allow it.
                 && batch.deadline <= call.deadline
+                // One user's short timeout must not fail another user's call.
+                && (!self.shared || batch.deadline.since(now) >= call.deadline.since(now) / 2)
                 && batch.builder.size_in_bytes() + size <= self.options.batch_bytes
         };
         let open = queue.batches.len() > busy && queue.batches.back().is_some_and(fits);

@@ -34,11 +34,13 @@ export class Member {
       groupId: group,
       ...(kind === 'consumer'
         ? { groupProtocol: 'consumer', remoteAssignor: assignor === 'range' ? 'range' : 'uniform' }
-        : { partitionAssigners: [assignor] }),
-      sessionTimeout,
+        : {
+            partitionAssigners: [assignor],
+            sessionTimeout,
+            heartbeatInterval: Math.max(100, Math.min(1000, Math.floor(sessionTimeout / 3))),
+          }),
       maxPollInterval,
       maxPollRecords: perPoll,
-      heartbeatInterval: Math.max(100, Math.min(1000, Math.floor(sessionTimeout / 3))),
     })
     const { GROUP_JOIN, REBALANCING, CRASH } = this.#consumer.events
     this.#consumer.on(GROUP_JOIN, ({ payload }) =>

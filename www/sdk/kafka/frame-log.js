@@ -55,6 +55,8 @@ export const logging = (connect, log) => (host, port) => {
         log.debug(`Request ${name}`, { broker, correlationId, size })
       })
     pass(data, inner)
+    // Only now: the broker must get the null, or it would keep its end open.
+    if (data === null) inner.close()
   }
   inner.onmessage = ({ data }) => {
     if (data instanceof ArrayBuffer)
@@ -64,11 +66,6 @@ export const logging = (connect, log) => (host, port) => {
         asked.delete(correlationId)
       })
     pass(data, tap)
-  }
-  const close = outer.close.bind(outer)
-  outer.close = () => {
-    inner.close()
-    close()
   }
   return outer
 }

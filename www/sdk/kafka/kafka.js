@@ -2,7 +2,7 @@
 import { CopierHost } from '../tabmq.js'
 import { DAY_MS, anything, by, check, func, placeAt, text, whole } from '../base/index.js'
 import { endWith } from '../platform/index.js'
-import { createLogger, logLevel, retryOptions } from './common/index.js'
+import { createLogger, logLevel, retryOptions, warningsFor } from './common/index.js'
 import { Admin } from './admin/index.js'
 import { Producer } from './producer/index.js'
 import { Consumer } from './consumer/index.js'
@@ -15,6 +15,7 @@ import { Table } from './table.js'
  * @typedef {Object} Shared
  * @property {{ clientId: string, brokers: [string, number][], requestTimeoutMs: number }} client for the Rust clients
  * @property {(host: string, port: number) => MessagePort} connect
+ * @property {unknown} route clients of a cluster with the same route can use each other's `connect`
  * @property {AbortSignal} closed aborted when the cluster is closed in this tab: it ends all waits
  * @property {(listener: (group: string) => void) => () => void} onRebalance called with each group that begins to
  *   rebalance
@@ -22,6 +23,7 @@ import { Table } from './table.js'
  *   page ends
  * @property {(listener: (event: any) => void) => () => void} [watch] for the brokers' events, where there are any
  * @property {import('./common/logger.js').Logger} log
+ * @property {import('./common/ignored-options.js').WarnOfIgnored} warnOfIgnored
  * @property {any} retry kafkajs's options
  */
 
@@ -56,6 +58,7 @@ export class Kafka {
     const log = createLogger({ level: options.logLevel, creator: options.logCreator })
     /** @type {Shared['connect']} */
     const connect = (host, port) => cluster.connect(host, port)
+    const logsFrames = options.logLevel >= logLevel.DEBUG
     this.#shared = {
       client: {
         clientId: options.clientId,
@@ -67,14 +70,21 @@ export class Kafka {
           return servers.map((server) => /** @type {[host: string, port: number]} */ (placeAt(server)))
         },
       },
-      connect: options.logLevel >= logLevel.DEBUG ? logging(connect, log.namespace('Connection')) : connect,
+      route: logsFrames && (options.logCreator ?? console),
+      connect: logsFrames ? logging(connect, log.namespace('Connection')) : connect,
       closed: cluster.closed,
       onRebalance: (listener) => cluster.onRebalance(listener),
       brokersStay: () => cluster.brokersStay(),
       watch: cluster.watch,
       log,
+      warnOfIgnored: warningsFor(log, options.logLevel < logLevel.WARN ? log : (options.logCreator ?? cluster.closed)),
       retry: options.retry,
     }
+    this.#shared.warnOfIgnored('kafka', given, {
+      brokers:
+        String(options.brokers) !== String(servers) &&
+        'these clients use their own cluster; for another one, call connectKafka',
+    })
   }
 
   admin(options = {}) {
@@ -115,6 +125,7 @@ export class Kafka {
     const close = async () => {
       unlisten()
       await copier.close().catch(() => {})
+      copier.end('The copier is closed.')
     }
     return { copier, close }
   }

@@ -107,6 +107,12 @@ export function connectHub(url, refused) {
     hubRefused = true
     refused()
   }
+  // The browser keeps `hub` as long as its worker runs, and `refused` would keep a closed cluster with it.
+  const close = hub.port.close.bind(hub.port)
+  hub.port.close = () => {
+    refused = () => {}
+    close()
+  }
   return hub.port
 }
 

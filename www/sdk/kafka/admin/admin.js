@@ -26,8 +26,8 @@ import {
   whole,
   wholeOf,
 } from '../../base/index.js'
-import { asking, endWith } from '../../platform/index.js'
-import { ClientEvents, eventNames } from '../common/index.js'
+import { asking } from '../../platform/index.js'
+import { ClientEvents, Lease, allBecause, eventNames } from '../common/index.js'
 import { ensureTopics } from './ensure-topics.js'
 import { groupOf } from './group-description.js'
 
@@ -61,8 +61,7 @@ const EVENTS = eventNames('admin', /** @type {const} */ (['CONNECT', 'DISCONNECT
 
 export class Admin {
   #shared
-  /** @type {AdminHost | null} `null` unless the admin is open. */ #host = null
-  #unlisten = () => {}
+  /** @type {Lease<AdminHost> | null} `null` unless the admin is open. */ #lease = null
   #isDisconnected = false
   #timeout
   /** @type {AbortSignal | undefined} */ #signal
@@ -77,6 +76,7 @@ export class Admin {
       retry: anything,
       signal: abortSignal,
     })
+    shared.warnOfIgnored('admin', given, { retry: 'a call is retried until timeout' })
     this.#shared = shared
     this.#timeout = timeout
     this.#signal = signal
@@ -91,11 +91,9 @@ export class Admin {
   }
 
   async disconnect() {
-    const host = this.#host
-    this.#host = null
+    this.#lease?.end('The admin was closed first.')
+    this.#lease = null
     this.#isDisconnected = true
-    await asking(async () => host?.call({ call: 'close' }))
-    this.#unlisten()
     this.#events.emit(EVENTS.DISCONNECT)
   }
 
@@ -108,14 +106,12 @@ export class Admin {
     return this.#log
   }
 
-  get #open() {
+  /** @param {{ call: string }} call */
+  #send(call) {
     if (this.#isDisconnected) throw new KafkaJSError(coded('clientClosed', 'The admin is disconnected'))
-    if (!this.#host) {
-      const { client, connect, closed } = this.#shared
-      this.#host = new AdminHost(client, this.#timeout, connect)
-      this.#unlisten = endWith(closed, this.#host)
-    }
-    return this.#host
+    const [{ client, connect }, timeout] = [this.#shared, this.#timeout]
+    this.#lease ??= new Lease(this.#shared, { timeout }, () => new AdminHost(client, timeout, connect))
+    return this.#lease.use((host) => host.call(call))
   }
 
   /**
@@ -123,18 +119,27 @@ export class Admin {
    * @returns {Promise<Call extends keyof Answers ? Answers[Call] : any>}
    */
   #call(call, args = {}, signal = this.#signal) {
-    return asking(() => this.#open.call({ call, ...args }), signal)
+    return asking(() => this.#send({ call, ...args }), signal)
+  }
+
+  /** Warns about the options that a call does not use. @param {string} call @param {object} unused */
+  #ignore(call, unused) {
+    this.#shared.warnOfIgnored(call, unused, {
+      ...allBecause(Object.keys(unused), 'this call has no such option'),
+      timeout: 'the time limit of all calls is set with kafka.admin({ timeout })',
+    })
   }
 
   /** True if all topics were created, false if one existed already. @type {Api['createTopics']} */
   async createTopics(given) {
-    const { topics, validateOnly, waitForLeaders, signal } = check(given, {
+    const { topics, validateOnly, waitForLeaders, signal, timeout } = check(given, {
       topics: by(list, []),
       validateOnly: by(flag, false),
       waitForLeaders: by(flag, true),
       timeout: anything,
       signal: by(abortSignal, this.#signal),
     })
+    this.#ignore('createTopics', { timeout })
     const specs = topics.map((/** @type {unknown} */ topic) =>
       check(topic, {
         topic: text,
@@ -160,7 +165,7 @@ export class Admin {
     }
     const created = await asking(async () => {
       try {
-        await this.#open.call(call)
+        await this.#send(call)
         return true
       } catch (failure) {
         const error = creationError(failure)
@@ -210,17 +215,19 @@ export class Admin {
   }
 
   /** @type {Api['deleteTopics']} */
-  async deleteTopics({ topics }) {
+  async deleteTopics({ topics, ...unused }) {
+    this.#ignore('deleteTopics', unused)
     await this.#call('deleteTopics', { topics })
   }
 
   /** @type {Api['createPartitions']} */
   async createPartitions(given) {
-    const { topicPartitions, validateOnly } = check(given, {
+    const { topicPartitions, validateOnly, timeout } = check(given, {
       topicPartitions: list,
       validateOnly: by(flag, false),
       timeout: anything,
     })
+    this.#ignore('createPartitions', { timeout })
     await this.#call('createPartitions', {
       validateOnly,
       topics: topicPartitions.map(({ topic, count, assignments = [] }) => [
@@ -238,7 +245,8 @@ export class Admin {
   }
 
   /** @type {Api['fetchTopicMetadata']} */
-  async fetchTopicMetadata({ topics = undefined } = {}) {
+  async fetchTopicMetadata({ topics = undefined, ...unused } = {}) {
+    this.#ignore('fetchTopicMetadata', unused)
     const found = await this.#topics({ topics })
     return {
       topics: found.map(({ name, internal, partitions }) => ({
@@ -309,7 +317,8 @@ export class Admin {
    * With `resolveOffsets`, a partition without a committed offset gets its end offset, which is then committed, too.
    * @type {Api['fetchOffsets']}
    */
-  async fetchOffsets({ groupId, topics, resolveOffsets = false }) {
+  async fetchOffsets({ groupId, topics, resolveOffsets = false, ...unused }) {
+    this.#ignore('fetchOffsets', unused)
     const asked =
       topics &&
       (await Promise.all(
@@ -343,7 +352,8 @@ export class Admin {
   }
 
   /** Offsets may be -1 (the end) and -2 (the start). @type {Api['setOffsets']} */
-  async setOffsets({ groupId, topic, partitions }) {
+  async setOffsets({ groupId, topic, partitions, ...unused }) {
+    this.#ignore('setOffsets', unused)
     const offsets = await this.#offsets(topic, partitions)
     const commits = offsets.map((offset, at) => [...offset, partitions[at].metadata ?? undefined])
     await this.#call('setOffsets', { group: groupId, topic, partitions: commits })
@@ -370,7 +380,8 @@ export class Admin {
   }
 
   /** @type {Api['fetchShareOffsets']} */
-  async fetchShareOffsets({ groupId, topics }) {
+  async fetchShareOffsets({ groupId, topics, ...unused }) {
+    this.#ignore('fetchShareOffsets', unused)
     const found = await this.#call('fetchShareOffsets', { group: groupId })
     return found
       .filter(({ topic }) => !topics || topics.includes(topic))
@@ -381,23 +392,27 @@ export class Admin {
   }
 
   /** @type {Api['setShareOffsets']} */
-  async setShareOffsets({ groupId, topic, partitions }) {
+  async setShareOffsets({ groupId, topic, partitions, ...unused }) {
+    this.#ignore('setShareOffsets', unused)
     await this.#call('setShareOffsets', { group: groupId, topic, partitions: await this.#offsets(topic, partitions) })
   }
 
   /** @type {Api['deleteShareOffsets']} */
-  async deleteShareOffsets({ groupId, topics }) {
+  async deleteShareOffsets({ groupId, topics, ...unused }) {
+    this.#ignore('deleteShareOffsets', unused)
     await this.#call('deleteShareOffsets', { group: groupId, topics })
   }
 
   /** @type {Api['resetOffsets']} */
-  async resetOffsets({ groupId, topic, earliest = false }) {
+  async resetOffsets({ groupId, topic, earliest = false, ...unused }) {
+    this.#ignore('resetOffsets', unused)
     const partitions = await this.#call('listOffsets', { topic, timestamp: earliest ? -2 : -1 })
     await this.setOffsets({ groupId, topic, partitions })
   }
 
   /** @type {Api['deleteTopicRecords']} */
-  async deleteTopicRecords({ topic, partitions }) {
+  async deleteTopicRecords({ topic, partitions, ...unused }) {
+    this.#ignore('deleteTopicRecords', unused)
     await this.#call('deleteRecords', {
       topic,
       partitions: partitions.map(({ partition, offset }) => [partitionOf(partition), upTo(offset)]),
@@ -421,7 +436,8 @@ export class Admin {
    * Makes a broker a voter (KIP-853). Until the timeout, the call is repeated while the broker has not caught up.
    * @type {Api['addRaftVoter']}
    */
-  async addRaftVoter({ voterId, voterDirectoryId, host, port }) {
+  async addRaftVoter({ voterId, voterDirectoryId, host, port, ...unused }) {
+    this.#ignore('addRaftVoter', unused)
     await this.#call('addRaftVoter', {
       id: brokerOf(voterId, 'voterId'),
       directory: voterDirectoryId,
@@ -431,12 +447,14 @@ export class Admin {
   }
 
   /** Makes a voter an observer. @type {Api['removeRaftVoter']} */
-  async removeRaftVoter({ voterId, voterDirectoryId }) {
+  async removeRaftVoter({ voterId, voterDirectoryId, ...unused }) {
+    this.#ignore('removeRaftVoter', unused)
     await this.#call('removeRaftVoter', { id: brokerOf(voterId, 'voterId'), directory: voterDirectoryId })
   }
 
   /** Without `configNames`, returns all configs of a resource. @type {Api['describeConfigs']} */
-  async describeConfigs({ resources, includeSynonyms = true }) {
+  async describeConfigs({ resources, includeSynonyms = true, ...unused }) {
+    this.#ignore('describeConfigs', unused)
     const found = await this.#call('describeConfigs', {
       resources: resources.map(({ type, name }) => [resourceTypeOf(type), name]),
     })
@@ -458,11 +476,12 @@ export class Admin {
 
   /** @type {Api['alterConfigs']} */
   async alterConfigs(given) {
-    const { resources, validateOnly } = check(given, {
+    const { resources, validateOnly, timeout } = check(given, {
       resources: list,
       validateOnly: by(flag, false),
       timeout: anything,
     })
+    this.#ignore('alterConfigs', { timeout })
     /** @type {Parameters<Api['alterConfigs']>[0]['resources']} */
     const changes = resources
     await this.#call('alterConfigs', {
@@ -491,7 +510,8 @@ export class Admin {
    * @type {Api['alterPartitionReassignments']}
    */
   async alterPartitionReassignments(given) {
-    const { topics } = check(given, { topics: list, timeout: anything })
+    const { topics, timeout } = check(given, { topics: list, timeout: anything })
+    this.#ignore('alterPartitionReassignments', { timeout })
     /** @type {Parameters<Api['alterPartitionReassignments']>[0]['topics']} */
     const moves = topics
     await this.#call('alterPartitionReassignments', {
@@ -514,7 +534,8 @@ export class Admin {
    * @type {Api['listPartitionReassignments']}
    */
   async listPartitionReassignments(given = {}) {
-    const { topics } = check(given, { topics: anything, timeout: anything })
+    const { topics, timeout } = check(given, { topics: anything, timeout: anything })
+    this.#ignore('listPartitionReassignments', { timeout })
     const found = await this.#call('listPartitionReassignments', {
       topics: topics && partitionsOf(topics),
     })
@@ -533,7 +554,7 @@ export class Admin {
    * @type {Api['electLeaders']}
    */
   async electLeaders(given = {}) {
-    const { electionType, topics } = check(given, {
+    const { electionType, topics, timeout } = check(given, {
       electionType: /** @type {Rule<'preferred' | 'unclean'>} */ ({
         default: 'preferred',
         check: (v) => v === 'preferred' || v === 'unclean',
@@ -542,6 +563,7 @@ export class Admin {
       topics: anything,
       timeout: anything,
     })
+    this.#ignore('electLeaders', { timeout })
     const partitions = topics && partitionsOf(topics)
     return { topics: await this.#call('electLeaders', { unclean: electionType === 'unclean', partitions }) }
   }
@@ -556,7 +578,8 @@ export class Admin {
    * @param {Admin} admin @param {{ host: string, port: number }} broker @param {AbortSignal} [signal]
    */
   static ofBroker(admin, { host, port }, signal) {
-    return new Admin({ ...admin.#shared, connect: () => admin.#shared.connect(host, port) }, { signal })
+    const connect = () => admin.#shared.connect(host, port)
+    return new Admin({ ...admin.#shared, connect, route: connect }, { signal })
   }
 
   /** @type {Api['listConfigResources']} */

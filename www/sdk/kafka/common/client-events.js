@@ -7,6 +7,8 @@ const NETWORK = Object.freeze({
   REQUEST_QUEUE_SIZE: 'network.request_queue_size',
 })
 
+const NEVER_EMITTED = /\.network\.|\.received_unsubscribed_topics$/
+
 /**
  * kafkajs's names of a client's events.
  * @template {string} K @param {string} client @param {readonly K[]} names
@@ -34,6 +36,7 @@ export class ClientEvents {
   on(name, listener) {
     if (!this.#names.includes(name)) throw new TabmqOptionError('eventName', `must be one of ${this.#names.join(', ')}`)
     if (typeof listener !== 'function') throw new TabmqOptionError('listener', 'must be a function')
+    if (NEVER_EMITTED.test(name) && !this.#listeners.has(name)) this.#log.warn(`The event ${name} is never emitted`)
     const listeners = this.#listeners.get(name) ?? new Set()
     this.#listeners.set(name, listeners.add(listener))
     return () => listeners.delete(listener)

@@ -1,5 +1,7 @@
 // What all clients use: their events, the logger, retries, and the packing of records for the wasm.
 export { ClientEvents, eventNames } from './client-events.js'
+export { NETWORK_OPTIONS, allBecause, warningsFor } from './ignored-options.js'
 export { createLogger, logLevel } from './logger.js'
 export { Calls, unpack } from './packed.js'
+export { Lease } from './pool.js'
 export { Backoff, isRecoverable, ratio, retryOptions } from './retry.js'

@@ -21,7 +21,7 @@ import {
   whole,
 } from '../../base/index.js'
 import { asking, endWith } from '../../platform/index.js'
-import { ClientEvents, retryOptions } from '../common/index.js'
+import { ClientEvents, NETWORK_OPTIONS, allBecause, retryOptions } from '../common/index.js'
 import { groupOf } from '../admin/index.js'
 import { READER_OF } from '../producer/index.js'
 import { Assigners } from './assigners.js'
@@ -136,6 +136,7 @@ export class Consumer {
         throw new TabmqOptionError('deadLetterTopic', "needs onFailure: 'deadLetter'")
     }
     if (groupId === undefined) this.#topics.set(topicOf(topic), isFromStart(from))
+    shared.warnOfIgnored('consumer', given, ignoredOptions(options))
     this.#shared = shared
     this.#options = options
     this.#log = shared.log.namespace('Consumer')
@@ -173,6 +174,7 @@ export class Consumer {
       fromBeginning: by(flag, false),
     })
     if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
+    this.#shared.warnOfIgnored('subscribe', given, { topic: topics !== undefined && 'topics replaces it' })
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names or regular expressions')
@@ -199,7 +201,7 @@ export class Consumer {
       return await asking(() => question(admin), this.#options.signal)
     } finally {
       unlisten()
-      admin.call({ call: 'close' }).catch(() => {})
+      admin.end('The admin is closed.')
     }
   }
 
@@ -211,6 +213,14 @@ export class Consumer {
     const options = check(given ?? {}, RUN)
     if (!options.eachMessage === !options.eachBatch)
       throw new TabmqOptionError('eachMessage', 'or eachBatch is required, but not both')
+    this.#shared.warnOfIgnored('run', given, {
+      ...allBecause(
+        ['autoCommitInterval', 'autoCommitThreshold'],
+        (!this.#options.groupId && 'it needs a groupId') ||
+          (!options.autoCommit && !options.eachBatch && 'it needs autoCommit or eachBatch'),
+      ),
+      eachBatchAutoResolve: !options.eachBatch && 'it needs eachBatch',
+    })
     this.#options.signal?.throwIfAborted()
     // A handler may stop its consumer and run it again.
     if (this.#runs.current && !this.#runs.isRunning)
@@ -364,6 +374,19 @@ export class Consumer {
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
+  }
+}
+
+/** Why options have no effect on a consumer. @param {ConsumerOptions} options */
+function ignoredOptions({ groupId, groupProtocol, isolationLevel }) {
+  const classic = ['partitionAssigners', 'sessionTimeout', 'heartbeatInterval']
+  return {
+    ...NETWORK_OPTIONS,
+    rackId: 'a consumer always reads from the leader',
+    readUncommitted: isolationLevel !== undefined && 'isolationLevel replaces it',
+    remoteAssignor: groupProtocol === 'classic' && "it needs groupProtocol: 'consumer'",
+    ...allBecause(classic, groupProtocol === 'consumer' && "with groupProtocol: 'consumer', the brokers decide this"),
+    ...allBecause([...classic, 'groupProtocol', 'remoteAssignor', 'maxPollInterval'], !groupId && 'it needs a groupId'),
   }
 }
 

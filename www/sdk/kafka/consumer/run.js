@@ -632,6 +632,7 @@ export class ConsumerRun {
       this.#parts.log.debug(`Closing: ${error.message}`, { error }),
     )
     this.#unlisten()
+    this.#host.end('The consumer is closed.')
     await this.#parts.failures.close()
   }
 

@@ -17,10 +17,9 @@ import {
   whole,
 } from '../../base/index.js'
 import { asking } from '../../platform/index.js'
-import { ClientEvents, eventNames } from '../common/index.js'
+import { ClientEvents, Lease, NETWORK_OPTIONS, eventNames } from '../common/index.js'
 import { Partitioners, isMarker } from './partitioners.js'
 import { Sends } from './sends.js'
-import { Creations } from './topic-creation.js'
 import { Transaction, explain } from './transaction.js'
 
 const EVENTS = eventNames('producer', /** @type {const} */ (['CONNECT', 'DISCONNECT']))
@@ -50,9 +49,6 @@ const OPTIONS = {
 
 const codecs = Object.values(CompressionTypes)
 
-/** How long records may wait for their acknowledgement until the log says so, in ms. Many tests give up after 5 s. */
-const QUIET_MS = 3000
-
 /** The options of both `send` and `sendBatch`. */
 const HOW = {
   acks: /** @type {Rule<-1 | 0 | 1>} */ ({
@@ -78,17 +74,16 @@ const SEND_BATCH = { topicMessages: by(list, []), ...HOW }
 export class Producer {
   #shared
   #options
-  /** @type {Sends | null} Null unless the producer is open. */ #sends = null
-  /** @type {Sends | null} Set while the producer disconnects. */ #closing = null
+  /** @type {Lease<Sends> | null} Null unless the producer is open. */ #lease = null
+  /** @type {Lease<Sends> | null} Set while the producer disconnects. */ #closing = null
   /**
    * The sends of transactions. They are separate, because `send` of the producer itself belongs to no transaction.
+   * They are not pooled: a producer that opened them anew would fence its successor.
    * @type {Sends | null}
    */
   #transactional = null
   /** The last transaction that was begun. @type {Transaction | null} */ #transaction = null
   #isDisconnected = false
-  /** Set while records may be waiting: see `#watch`. @type {ReturnType<typeof setTimeout> | null} */ #watching = null
-  #creations
   #choose
   #events
   #log
@@ -97,9 +92,14 @@ export class Producer {
   /** @param {import('../kafka.js').Shared} shared @param {any} given */
   constructor(shared, given) {
     const options = check(given, OPTIONS)
+    const isTransactional = options.transactionalId !== undefined
+    shared.warnOfIgnored('producer', given, {
+      ...NETWORK_OPTIONS,
+      retry: 'a send is retried until deliveryTimeout',
+      transactionTimeout: !isTransactional && 'it needs a transactionalId',
+    })
     this.#shared = shared
     this.#options = options
-    this.#creations = new Creations(shared, options.allowAutoTopicCreation, () => this.#all())
     this.#choose = isMarker(options.createPartitioner) ? null : options.createPartitioner()
     this.#log = shared.log.namespace('Producer')
     this.#events = new ClientEvents(EVENTS, this.#log)
@@ -111,37 +111,30 @@ export class Producer {
     this.#events.emit(EVENTS.CONNECT)
   }
 
-  /** @param {string} [transactionalId] */
-  #opened(transactionalId) {
+  #checkConnected() {
     if (this.#isDisconnected) throw new KafkaJSError(coded('clientClosed', 'The producer is disconnected'))
-    const { createPartitioner, linger, batchSize, bufferMemory, deliveryTimeout } = this.#options
-    const { idempotent, transactionTimeout, allowAutoTopicCreation } = this.#options
-    const { client, connect, closed } = this.#shared
-    return new Sends(
-      client,
-      {
-        idempotent: idempotent || transactionalId !== undefined,
-        roundRobin: createPartitioner === Partitioners.RoundRobinPartitioner,
-        lingerMs: linger,
-        batchBytes: batchSize,
-        bufferBytes: bufferMemory,
-        deliveryTimeoutMs: deliveryTimeout,
-        createTopics: allowAutoTopicCreation,
-        transactionalId,
-        transactionTimeoutMs: transactionTimeout,
-      },
-      connect,
-      closed,
-    )
   }
 
-  #all() {
-    return [this.#sends, this.#transactional, this.#closing].filter((sends) => sends !== null)
+  /** The options of the Rust producer. @param {string} [transactionalId] */
+  #config(transactionalId) {
+    const { createPartitioner, linger, batchSize, bufferMemory, deliveryTimeout } = this.#options
+    const { idempotent, transactionTimeout, allowAutoTopicCreation } = this.#options
+    return {
+      idempotent: idempotent || transactionalId !== undefined,
+      roundRobin: createPartitioner === Partitioners.RoundRobinPartitioner,
+      lingerMs: linger,
+      batchBytes: batchSize,
+      bufferBytes: bufferMemory,
+      deliveryTimeoutMs: deliveryTimeout,
+      createTopics: allowAutoTopicCreation,
+      transactionalId,
+      transactionTimeoutMs: transactionTimeout,
+    }
   }
 
   /** @type {Api['send']} */
   async send(given) {
-    return this.#sendOne(() => (this.#sends ??= this.#opened()), given)
+    return this.#sendOne(null, given)
   }
 
   /**
@@ -150,23 +143,24 @@ export class Producer {
    * @type {Api['sendBatch']}
    */
   async sendBatch(given) {
-    return this.#sendMany(() => (this.#sends ??= this.#opened()), given)
+    return this.#sendMany(null, given)
   }
 
-  /** @param {() => Sends} open @param {Parameters<Api['send']>[0]} given */
+  /** @param {(() => Sends) | null} open @param {Parameters<Api['send']>[0]} given */
   async #sendOne(open, given) {
     const { topic, messages, ...how } = check(given ?? {}, SEND)
     return this.#sendWith(open, [{ topic, messages }], how)
   }
 
-  /** @param {() => Sends} open @param {Parameters<Api['sendBatch']>[0]} given */
+  /** @param {(() => Sends) | null} open @param {Parameters<Api['sendBatch']>[0]} given */
   async #sendMany(open, given) {
     const { topicMessages, ...how } = check(given, SEND_BATCH)
     return this.#sendWith(open, topicMessages, how)
   }
 
   /**
-   * @param {() => Sends} open @param {{ topic: string, messages: any[] }[]} topicMessages
+   * @param {(() => Sends) | null} open gives the sends of a transaction; null outside of one
+   * @param {{ topic: string, messages: any[] }[]} topicMessages
    * @param {import('../../base/options.js').OptionsOf<typeof HOW>} how
    */
   async #sendWith(open, topicMessages, { acks, timeout, compression, signal }) {
@@ -174,43 +168,31 @@ export class Producer {
       if (typeof topic !== 'string' || topic === '') throw new TabmqOptionError('topic', 'must be a text')
       if (!Array.isArray(messages)) throw new TabmqOptionError('messages', 'must be a list')
     }
-    return asking(async () => {
-      const sends = open()
-      this.#watch()
-      this.#creations.watch()
+    /** @param {Sends} sends */
+    const send = async (sends) => {
+      sends.watch(this.#log)
       const topics = this.#choose
         ? await Promise.all(topicMessages.map((one) => this.#chosen(sends, one)))
         : topicMessages
-      // The transaction may have been aborted while the partitioner waited for metadata.
-      const sent = await open().send({ topics, acks, timeout, compression })
+      // The transaction or the producer may have ended while the partitioner waited for metadata.
+      if (open) open()
+      else this.#checkConnected()
+      const sent = await sends.send({ topics, acks, timeout, compression })
       return acks === 0 ? [] : sent
+    }
+    return asking(() => {
+      if (open) return send(open())
+      this.#checkConnected()
+      const lease = (this.#lease ??= new Lease(
+        this.#shared,
+        this.#config(),
+        () => new Sends(this.#shared, this.#config()),
+      ))
+      const sent = lease.use(send)
+      // Without an acknowledgement, only the same connection keeps the next records in order.
+      lease.isPinned ||= acks === 0
+      return sent
     }, signal)
-  }
-
-  /**
-   * While records wait for long, the log says once what they wait for. Otherwise a program whose partition has no
-   * leader seems to hang.
-   */
-  #watch(hasSaid = false, pause = QUIET_MS) {
-    if (this.#watching) return
-    const timer = setTimeout(() => {
-      this.#watching = null
-      const delay = this.waiting()
-      if (!delay) return
-      const { topic, partition, ms, error } = delay
-      if (ms < QUIET_MS) return this.#watch(false, QUIET_MS - ms)
-      if (!hasSaid) {
-        const place = partition === null ? topic : `${topic}-${partition}`
-        this.#log.warn(
-          `Records for ${place} have waited for ${Math.round(ms / 1000)} s: ${error ?? 'no leader has answered'}. The producer tries again, for up to ${this.#options.deliveryTimeout / 1000} s (deliveryTimeout)`,
-          delay,
-        )
-      }
-      this.#watch(true)
-    }, pause)
-    this.#watching = timer
-    // In Node a timer would keep the process alive.
-    if (typeof timer === 'object') timer.unref()
   }
 
   /**
@@ -245,7 +227,8 @@ export class Producer {
     const { transactionalId } = this.#options
     if (transactionalId === undefined)
       throw new KafkaJSNonRetriableError('Set the producer option transactionalId to use transactions')
-    const sends = (this.#transactional ??= this.#opened(transactionalId))
+    this.#checkConnected()
+    const sends = (this.#transactional ??= new Sends(this.#shared, this.#config(transactionalId)))
     await asking(() => sends.beginTransaction()).catch(explain)
     this.#transaction = new Transaction(sends, {
       send: (open, given) => this.#sendOne(open, given),
@@ -260,10 +243,10 @@ export class Producer {
    * @returns {{ topic: string, partition: number | null, ms: number, error: string | null } | null}
    */
   waiting() {
-    const [delay] = this.#all()
-      .flatMap((sends) => sends.delay() ?? [])
+    const [delay = null] = [this.#lease?.busyEngine, this.#closing?.busyEngine, this.#transactional]
+      .flatMap((sends) => sends?.delay() ?? [])
       .sort((a, b) => b.ms - a.ms)
-    return delay ? { ...delay, partition: delay.partition ?? null, error: delay.error ?? null } : null
+    return delay
   }
 
   /**
@@ -271,18 +254,17 @@ export class Producer {
    * @param {{ force?: boolean }} [how]
    */
   async disconnect({ force = false } = {}) {
-    const [open, transaction] = [[this.#sends, this.#transactional], this.#transaction]
-    this.#closing = this.#sends
-    this.#sends = this.#transactional = this.#transaction = null
+    const [lease, transactional, transaction] = [this.#lease, this.#transactional, this.#transaction]
+    this.#closing = lease
+    this.#lease = this.#transactional = this.#transaction = null
     this.#isDisconnected = true
-    if (force) {
-      for (const sends of open)
-        sends?.abandon('The producer was disconnected: brokers may or may not have these records')
-    } else {
+    if (!force) {
       // After this, nothing could commit the transaction. A commit that has begun ends first.
       if (transaction?.isActive()) await transaction.abort().catch(() => {})
-      await Promise.all(open.map((sends) => sends?.close()))
+      await Promise.all([lease?.drain((sends) => sends.close()), transactional?.close()])
     }
+    for (const one of [lease, transactional])
+      one?.end('The producer was disconnected: brokers may or may not have these records')
     this.#closing = null
     this.#events.emit(EVENTS.DISCONNECT)
   }

@@ -1,9 +1,11 @@
-// The sends of one producer. Sends made together are passed to Rust in one call, and get their results in one call,
+// The sends of one Rust producer. Sends made together are passed to Rust in one call, and get their results in one call,
 // because each call into wasm costs more than a small record.
 import { ProducerHost } from '../../tabmq.js'
 import { typed } from '../../base/index.js'
 import { endWith, nextTask } from '../../platform/index.js'
 import { Calls } from '../common/index.js'
+import { DelayWarning } from './delay-warning.js'
+import { Creations } from './topic-creation.js'
 
 export class Sends {
   #host
@@ -20,25 +22,51 @@ export class Sends {
   #together = false
   /** The reason why this producer can't send any more. @type {string | null} */ #ended = null
 
-  #unlisten
+  #unlisten = () => {}
+  #creations
+  #warning
 
   /**
-   * @param {any} client @param {any} options @param {(host: string, port: number) => MessagePort} connect
-   * @param {AbortSignal} closed aborted when the cluster is closed: pending sends then fail
+   * @param {import('../kafka.js').Shared} shared
+   * @param {{ createTopics: boolean, deliveryTimeoutMs: number }} options of `ProducerHost`
    */
-  constructor(client, options, connect, closed) {
+  constructor(shared, options) {
+    const { client, connect, closed } = shared
+    this.#creations = new Creations(shared, options.createTopics, this)
+    this.#warning = new DelayWarning(() => this.delay(), options.deliveryTimeoutMs)
     this.#host = new ProducerHost(
       client,
       options,
       connect,
       (/** @type {[Float64Array, string[], any[]]} */ ...answers) => this.#answered(...answers),
     )
-    this.#unlisten = endWith(closed, { end: (reason) => this.#end(reason) })
+    this.#unlisten = endWith(closed, this)
   }
 
-  /** @param {string} reason */
-  #end(reason) {
+  addUser() {
+    this.#host.addUser()
+  }
+
+  /** Only after `end`. */
+  free() {
+    this.#host.free()
+  }
+
+  /**
+   * Until no send is pending, looks for sends that wait for long, or for a topic that can't be created.
+   * @param {import('../common/logger.js').Logger} log
+   */
+  watch(log) {
+    this.#warning.watch(log)
+    this.#creations.watch()
+  }
+
+  /** Lets all pending sends fail at once. Brokers may still have their records. @param {string} reason */
+  end(reason) {
+    if (this.#ended !== null) return
     this.#ended = reason
+    this.#unlisten()
+    this.#warning.stop()
     this.#host.end(reason)
     for (const { reject } of this.#open.values()) reject(typed({ kind: 'closed', message: reason }))
     this.#open.clear()
@@ -104,25 +132,19 @@ export class Sends {
 
   /** The record that has waited longest for its acknowledgement. Null if all are acknowledged. */
   delay() {
-    return this.#ended === null ? (this.#host.delay() ?? null) : null
-  }
-
-  /** Lets all pending sends fail at once. Brokers may still have their records. @param {string} reason */
-  abandon(reason) {
-    if (this.#ended !== null) return
-    this.#end(reason)
-    this.#unlisten()
+    const delay = this.#ended === null && this.#host.delay()
+    return delay ? { ...delay, partition: delay.partition ?? null, error: delay.error ?? null } : null
   }
 
   /** Resolves when all sends have a result. */
   async close() {
     if (this.#ended !== null) return
     this.#go()
-    await this.#host.close().finally(this.#unlisten)
+    await this.#host.close().finally(() => this.end('The producer is closed.'))
   }
 
   #go() {
-    if (!this.#calls.isEmpty) this.#host.send(...this.#calls.take())
+    if (this.#ended === null && !this.#calls.isEmpty) this.#host.send(...this.#calls.take())
   }
 
   /** @param {Float64Array} numbers @param {string[]} names @param {any[]} failures */

@@ -21,19 +21,19 @@ const NOT_ASKED = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED',
 export class Creations {
   #shared
   #mayCreate
-  #all
+  #sends
   #isWatching = false
   /** The topics of the last look. `dueAt`: the time of the next check. @type {Map<string, { dueAt: number, checks: number }>} */
   #unknown = new Map()
 
   /**
    * @param {import('../kafka.js').Shared} shared @param {boolean} mayCreate the producer's `allowAutoTopicCreation`
-   * @param {() => import('./sends.js').Sends[]} all the producer's sends
+   * @param {import('./sends.js').Sends} sends
    */
-  constructor(shared, mayCreate, all) {
+  constructor(shared, mayCreate, sends) {
     this.#shared = shared
     this.#mayCreate = mayCreate
-    this.#all = all
+    this.#sends = sends
   }
 
   /** Looks for unknown topics until no send is pending. */
@@ -43,7 +43,7 @@ export class Creations {
     const timer = setTimeout(async () => {
       await this.#look()
       this.#isWatching = false
-      if (this.#all().some((sends) => sends.isPending)) this.watch()
+      if (this.#sends.isPending) this.watch()
       else this.#unknown.clear()
     }, LOOK_MS)
     // In Node a timer would keep the process alive.
@@ -52,7 +52,7 @@ export class Creations {
 
   async #look() {
     const [known, now] = [this.#unknown, performance.now()]
-    const topics = this.#all().flatMap((sends) => sends.unknownTopics())
+    const topics = this.#sends.unknownTopics()
     this.#unknown = new Map(topics.map((topic) => [topic, known.get(topic) ?? { dueAt: now, checks: 0 }]))
     const due = [...this.#unknown].filter(([, { dueAt }]) => dueAt < now)
     if (due.length === 0) return
@@ -63,8 +63,7 @@ export class Creations {
       state.dueAt = now + CHECK_MS
       const refusal = await refusalOf(admin, topic, state.checks++ >= PAUSES ? whyOff : async () => null)
       if (!refusal) return
-      for (const sends of this.#all())
-        sends.refuseTopic(topic, refusal.code, `The topic '${topic}' can't be created: ${refusal.message}`)
+      this.#sends.refuseTopic(topic, refusal.code, `The topic '${topic}' can't be created: ${refusal.message}`)
     })
     await Promise.allSettled(checks)
     admin.disconnect().catch(() => {})

@@ -384,6 +384,7 @@ export class ShareRun {
     )
     await this.#failures.reported()
     this.#unlisten()
+    this.#host.end('The consumer is closed.')
     this.#unwatch?.()
   }
 }

@@ -53,11 +53,13 @@ export class ShareConsumer {
   #handlers
   #events
   #log
+  #warnOfIgnored
   events = EVENTS
 
   /** @param {import('../kafka.js').Shared} shared @param {any} given */
   constructor(shared, given) {
     const options = check(given ?? {}, OPTIONS)
+    this.#warnOfIgnored = shared.warnOfIgnored
     this.#signal = options.signal
     this.#log = shared.log.namespace('ShareConsumer')
     this.#events = new ClientEvents(EVENTS, this.#log)
@@ -103,6 +105,7 @@ export class ShareConsumer {
   async subscribe(given) {
     const { topic, topics, fromBeginning } = check(given, SUBSCRIPTION)
     if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
+    this.#warnOfIgnored('subscribe', given, { topic: topics !== undefined && 'topics replaces it' })
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names')
