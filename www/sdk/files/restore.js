@@ -13,6 +13,7 @@ import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
 import { compare, folderOf, read } from './manifest.js'
 import { recordOf } from './positions.js'
+import { replaceableTopics } from './replaceable-topics.js'
 import { renumbering } from './segments.js'
 import { withAdmin } from './snapshot.js'
 import { FOREVER, checkFiles, neededConfigs, writeTopic } from './topic-files.js'
@@ -52,10 +53,7 @@ export function restore(cluster, file, given, holdQueues, startTopics, unfinishe
     const { manifest, files } = read(await unzipped(file, signal))
     const existing = new Set(await admin.listTopics())
     const both = new Set(manifest.topics.map(({ topic }) => topic).filter((topic) => existing.has(topic)))
-    const replaced = await unwritten(
-      admin,
-      startTopics.filter(({ topic }) => both.has(topic)),
-    )
+    const replaced = await unwritten(admin, await replaceableTopics(cluster, admin, startTopics, both))
     const taken = [...both].filter((name) => !replaced.some(({ topic }) => topic === name))
     if (taken.length) throw new TabmqSnapshotError('topicsExist', { names: taken })
     const busy = manifest.groups
