@@ -9,6 +9,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
+use tabmq_queues::audit::Place;
 use tabmq_queues::{ConsumerId, ConsumerSpec, Delivery, DeliveryId, Name, Outcome, Queues, SessionId};
 
 use crate::consumers::{Consumers, Unacked};
@@ -329,8 +330,18 @@ impl Channel {
                 self.set_prefetch(prefetch_count, global, context)?
             }
             Method::BasicConsume {
-                queue, consumer_tag: tag, no_ack, exclusive, nowait, arguments, ..
+                queue,
+                consumer_tag: tag,
+                no_local,
+                no_ack,
+                exclusive,
+                nowait,
+                arguments,
+                ..
             } => {
+                if no_local {
+                    context.queues.ignore_setting(Place::Consumer, "no-local", &"a consumer");
+                }
                 let spec = ConsumerSpec { tag, no_ack, exclusive, prefetch: self.prefetch.into(), arguments };
                 self.consume(&queue, spec, nowait, context)?;
             }

@@ -217,6 +217,9 @@ pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {
     policymaker(call, vhost)?;
     call.queues.vhost(vhost).ok_or_else(|| missing("vhost_not_found"))?;
     let policy = policy_of(Fields(&call.json()?))?;
+    if let Some(user) = call.caller.user.as_ref().filter(|_| !call.caller.is_administrator()) {
+        call.queues.permit_policy(vhost, user, &policy)?;
+    }
     Ok(Response::put(call.queues.put_policy(vhost, short("name", name)?, policy)?))
 }
 

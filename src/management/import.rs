@@ -13,7 +13,7 @@ use tabmq_queues::{ConnectionId, Destination, Error, Name, Options, Queues, Sess
 use crate::call::{Call, open_session};
 use crate::json::{Fields, invalid, wrong};
 use crate::response::{Reply, Response, bad_request};
-use crate::{accounts, bindings, topology};
+use crate::{accounts, audit, bindings, topology};
 
 type Load = fn(&mut Import, Fields) -> Result<(), Error>;
 
@@ -152,6 +152,7 @@ impl Import<'_> {
                 };
                 loaded
                     .map_err(|error| invalid(format!("{}: {}", label(name, at, item), one_line(&error))))?;
+                audit::fields(self.queues, name, item, &["type", "limits"], &label(name, at, item));
                 for sentence in self.ignored.iter_mut().skip(reported) {
                     *sentence = format!("{}: {sentence}", label(name, at, item));
                 }
@@ -181,7 +182,9 @@ impl Import<'_> {
         }
         for (name, value) in definitions.0.as_object().into_iter().flatten() {
             let is_known = LISTS.iter().any(|(list, _)| list == name) || UNSUPPORTED.contains(&&**name);
-            if !is_known && value.as_array().is_some_and(|items| !items.is_empty()) {
+            // The export of a single virtual host describes that host in `metadata`.
+            let is_section = value.is_array() || value.is_object() && name != "metadata";
+            if !is_known && is_section && audit::is_set(value) {
                 self.ignored.push(format!("{name}: tabmq knows no such list"));
             }
         }
@@ -201,7 +204,7 @@ impl Import<'_> {
     }
 
     fn report_limits(&mut self, fields: Fields) {
-        if fields.get("limits").and_then(Json::as_object).is_some_and(|limits| !limits.is_empty()) {
+        if fields.get("limits").is_some_and(audit::is_set) {
             self.ignored.push("its limits, which tabmq does not have".into());
         }
     }

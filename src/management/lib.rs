@@ -10,6 +10,7 @@
 mod json;
 
 mod accounts;
+mod audit;
 mod bindings;
 mod call;
 mod clients;

@@ -8,7 +8,7 @@ use crate::call::Call;
 use crate::message::delivery_json;
 use crate::response::{Reply, Response, not_found};
 use crate::transfer::{Transfer, move_back};
-use crate::{accounts, bindings, clients, export, import, jms, listing, scene, status, topology};
+use crate::{accounts, audit, bindings, clients, export, import, jms, listing, scene, status, topology};
 
 pub enum Answer {
     /// Nothing was changed.
@@ -27,6 +27,11 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
         "GET" => get(path, call).map(|found| listing::respond(found?, call.url).map(Answer::Read)),
         _ => change(method, path, call).map(|response| response.map(Answer::Changed)),
     };
+    if let (Some(Ok(_)), ("PUT", [list, ..]) | ("POST", [list @ "bindings", ..])) = (&answer, (method, path))
+        && let Ok(body) = call.json()
+    {
+        audit::fields(call.queues, list, &body, &[], &format_args!("a request to /api/{list}"));
+    }
     answer.unwrap_or_else(|| {
         let has_only_post = matches!(
             path,

@@ -5,6 +5,7 @@ mod endpoints;
 mod jms;
 mod logins;
 mod messages;
+mod topic_permissions;
 
 use serde_json::Value as Json;
 use tabmq_base::time::Instant;

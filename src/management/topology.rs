@@ -111,6 +111,11 @@ fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
     let counts = status::message_counts(queue.ready, queue.unacked);
     let mut json = merged(merged(queue_definition(vhost, queue), state), counts);
     if queue.settings.kind == QueueType::Quorum {
+        let (held, held_bytes) = queues.held_dead_letters(vhost, queue.name);
+        json["messages"] = (queue.ready + queue.unacked + held).into();
+        json["message_bytes"] = (queue.ready_bytes + queue.unacked_bytes + held_bytes).into();
+        json["messages_dlx"] = held.into();
+        json["message_bytes_dlx"] = held_bytes.into();
         json["delivery_limit"] = queue.settings.delivery_limit.map_or("unlimited".into(), Json::from);
     }
     if queue.settings.single_active {

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use tabmq_base::time::Duration;
 use tabmq_jms::limits::OBJECTS_MAX;
 use tabmq_jms::{Client, Context, Error, Exception, Login, Subscription, Verdict};
+use tabmq_queues::audit::Place;
 
 use crate::codec::{Broken, Reader};
 use crate::ids::{self, Id, MessageId};
@@ -172,12 +173,19 @@ impl OpenWire {
     fn subscribe(&mut self, from: &mut Reader, client: &mut Client, context: &mut Context) -> Handled {
         let (id, is_browser) = (Id::read(from, types::CONSUMER_ID)?.detached(), from.bool()?);
         let (parts, prefetch) = (ids::read_destination(from)?, from.int()?.max(0) as u32);
-        from.skip("ib")?;
+        let has_pending_limit = from.int()? > 0;
+        from.skip("b")?;
         let selector = from.text()?.unwrap_or_default();
         from.skip("s")?;
         let (durable, no_local, is_exclusive) = (from.text()?, from.bool()?, from.bool()?);
-        from.skip("b")?;
-        let priority = from.byte()? as i8;
+        let (is_retroactive, priority) = (from.bool()?, from.byte()? as i8);
+        for (option, is_set) in
+            [("maximumPendingMessageLimit", has_pending_limit), ("retroactive", is_retroactive)]
+        {
+            if is_set {
+                context.queues.ignore_setting(Place::OpenWire, option, &"an OpenWire consumer");
+            }
+        }
         if self.consumers.contains_key(&id) {
             return Ok(Ok(()));
         }

@@ -27,6 +27,7 @@ pub fn throw_panics() {
 pub struct QueueServer {
     server: Server,
     sink: Sink,
+    warnings_taken: usize,
 }
 
 #[wasm_bindgen]
@@ -43,7 +44,7 @@ impl QueueServer {
     ) -> Self {
         let bootstrap = hosts.into_iter().zip(ports).collect();
         let options = Options { bootstrap, seed: seed as u64, cache_bytes };
-        Self { server: Server::new(instant(now), options), sink }
+        Self { server: Server::new(instant(now), options), sink, warnings_taken: 0 }
     }
 
     /// A connection to a broker is open.
@@ -129,6 +130,14 @@ impl QueueServer {
     /// Why the state stays `loading`, if a broker has told.
     pub fn obstacle(&self) -> Option<String> {
         self.server.obstacle()
+    }
+
+    /// The next warning for the console, such as one of a setting without effect.
+    #[wasm_bindgen(js_name = nextWarning)]
+    pub fn next_warning(&mut self) -> Option<String> {
+        let warning = self.server.queues()?.warnings().get(self.warnings_taken)?;
+        self.warnings_taken += 1;
+        Some(warning.clone())
     }
 
     /// Acts on all inputs since the last turn. Returns the time of the next `tick`, if one is needed.

@@ -9,8 +9,11 @@
 pub mod access;
 mod age;
 mod arguments;
+#[doc(hidden)]
+pub mod audit;
 mod calls;
 pub mod codec;
+mod dead_letters;
 pub mod death;
 mod entry;
 mod error;
@@ -33,9 +36,11 @@ pub mod settings;
 mod spec;
 mod state;
 mod store;
+mod stream_filter;
 mod value;
 mod vhost;
 mod view;
+mod warnings;
 
 pub use access::{Permission, PortUsers, User};
 pub use error::{Error, ErrorKind};

@@ -28,6 +28,24 @@ pub enum Target {
     Stream,
 }
 
+impl Target {
+    /// False for the `unsupported_policies` of RabbitMQ's queue types.
+    fn supports(self, key: &str) -> bool {
+        match key {
+            _ if self == Self::Exchange => true,
+            "queue-mode" | "queue-master-locator" => self == Self::Classic,
+            "ha-mode" | "ha-params" | "ha-sync-mode" => self == Self::Classic,
+            "ha-promote-on-shutdown" | "ha-promote-on-failure" => self == Self::Classic,
+            "delivery-limit" | "dead-letter-strategy" | "target-group-size" => self == Self::Quorum,
+            "max-in-memory-length" | "max-in-memory-bytes" => self == Self::Quorum,
+            "max-age" | "stream-max-segment-size-bytes" | "initial-cluster-size" => self == Self::Stream,
+            "expires" | "message-ttl" | "max-length" | "overflow" => self != Self::Stream,
+            "dead-letter-exchange" | "dead-letter-routing-key" => self != Self::Stream,
+            _ => true,
+        }
+    }
+}
+
 const APPLY_TO: [&str; 6] = ["all", "exchanges", "queues", "classic_queues", "quorum_queues", "streams"];
 
 impl Policy {
@@ -70,25 +88,37 @@ impl Policy {
         self.pattern.matches(name)
     }
 
-    /// The policy that applies to a queue or exchange, of those of its virtual host.
-    pub fn choose<'a>(
-        policies: impl IntoIterator<Item = (&'a Name, &'a Policy), IntoIter: DoubleEndedIterator>,
-        target: Target,
-        name: &str,
-    ) -> Option<(&'a Name, &'a Policy)> {
-        let applies = |policy: &Policy| match policy.apply_to.as_str() {
+    /// True if `apply_to` includes this target.
+    pub(crate) fn is_for(&self, target: Target) -> bool {
+        match self.apply_to.as_str() {
             "exchanges" => target == Target::Exchange,
             "queues" => target != Target::Exchange,
             "classic_queues" => target == Target::Classic,
             "quorum_queues" => target == Target::Quorum,
             "streams" => target == Target::Stream,
             _ => true,
-        };
+        }
+    }
+
+    /// A key that keeps the whole policy off this type of queue.
+    pub(crate) fn unsupported_key(&self, target: Target) -> Option<&str> {
+        let mut keys = self.definition.0.iter().filter_map(|(key, _)| std::str::from_utf8(key).ok());
+        keys.find(|key| !target.supports(key))
+    }
+
+    /// The policy that applies to a queue or exchange, of those of its virtual host. A queue skips a policy that has a key of
+    /// another queue type.
+    pub fn choose<'a>(
+        policies: impl IntoIterator<Item = (&'a Name, &'a Policy), IntoIter: DoubleEndedIterator>,
+        target: Target,
+        name: &str,
+    ) -> Option<(&'a Name, &'a Policy)> {
         let mut best: Option<(&Name, &Policy)> = None;
         // Of those with the same priority the last one wins, so the others need not be matched.
         for (key, policy) in policies.into_iter().rev() {
             if best.is_none_or(|(_, best)| policy.priority > best.priority)
-                && applies(policy)
+                && policy.is_for(target)
+                && policy.unsupported_key(target).is_none()
                 && policy.fits(name)
             {
                 best = Some((key, policy));
@@ -112,7 +142,7 @@ fn is_valid(key: &str, value: &Value) -> Option<bool> {
         "overflow" => one_of(&["drop-head", "reject-publish", "reject-publish-dlx"]),
         "dead-letter-strategy" => one_of(&["at-most-once", "at-least-once"]),
         "max-age" => value.as_str().and_then(crate::age::parse).is_some(),
-        // These concern RabbitMQ's own storage and cluster. They are accepted, so that its files of definitions load.
+        // These concern RabbitMQ's own storage and cluster. They are accepted so that its definitions load; see `audit`.
         "queue-mode"
         | "queue-version"
         | "queue-master-locator"

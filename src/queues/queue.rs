@@ -6,6 +6,7 @@ use bytes::Bytes;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
 
+use crate::dead_letters::DeadLetters;
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::id_map::IdMap;
 use crate::jms::Filter;
@@ -129,6 +130,9 @@ pub(crate) struct Queue {
     pub held: IdMap<Entry>,
     pub held_bytes: u64,
     pub leaving: VecDeque<Leaving>,
+    pub dead: DeadLetters,
+    /// The dead letters that wait for room here: the bytes of each body, and the queue that holds it.
+    pub awaited_by: BTreeSet<(u32, QueueId)>,
 
     /// Oldest first.
     pub consumers: BTreeSet<ConsumerId>,
@@ -172,6 +176,8 @@ impl Queue {
             held: IdMap::default(),
             held_bytes: 0,
             leaving: VecDeque::new(),
+            dead: DeadLetters::default(),
+            awaited_by: BTreeSet::new(),
 
             consumers: BTreeSet::new(),
             turns: BTreeMap::new(),
@@ -217,10 +223,15 @@ impl Queue {
         if self.is_quorum() { (priority > 4).into() } else { priority.min(self.settings.max_priority) }
     }
 
-    /// True if the ready messages, with so many more, are beyond a length limit.
+    /// The messages and bytes that count towards the length limits: the ready ones, and the dead letters that it holds.
+    pub fn length(&self) -> (u64, u64) {
+        (self.ready.len() + self.dead.count(), self.ready.bytes() + self.dead.bytes)
+    }
+
+    /// True if the queue, with so many more messages, is beyond a length limit.
     pub fn exceeds_limit(&self, messages: u64, bytes: u64) -> bool {
-        self.settings.max_length.is_some_and(|most| self.ready.len() + messages > most)
-            || self.settings.max_bytes.is_some_and(|most| self.ready.bytes() + bytes > most)
+        self.settings.max_length.is_some_and(|most| self.length().0 + messages > most)
+            || self.settings.max_bytes.is_some_and(|most| self.length().1 + bytes > most)
     }
 
     /// True if it is too full for a publish with such a body.

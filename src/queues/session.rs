@@ -11,6 +11,7 @@ use crate::jms::fields;
 use crate::mutation::{Mutation, mutated};
 use crate::search::Search;
 use crate::store::Mark;
+use crate::stream_filter::StreamFilter;
 use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
 
 /// Dispatch of a backlog pauses while a session has this many outputs, or this many bytes of bodies in them.
@@ -50,6 +51,7 @@ pub(crate) struct Consumer {
     pub unacked: u32,
     /// Of a stream: the records that were asked for and have not come.
     pub credit: u32,
+    pub stream_filter: Option<StreamFilter>,
 }
 
 impl Consumer {
@@ -57,6 +59,7 @@ impl Consumer {
         Self {
             kind: ConsumerKind::Plain,
             search: Search::default(),
+            stream_filter: StreamFilter::of(&spec.arguments),
             session,
             queue,
             spec,

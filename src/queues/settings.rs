@@ -22,6 +22,7 @@ pub enum Overflow {
 }
 
 /// The settings of a queue. Of a limit in both the arguments and the policy the lower counts; of anything else, the argument.
+/// As in RabbitMQ, the policy wins for a quorum queue's overflow and for a stream's retention.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct QueueSettings {
     /// `x-queue-type`.
@@ -116,15 +117,16 @@ impl QueueSettings {
                 .flatten()
         };
         let limit = |key| both(key).filter_map(|value| u64::try_from(value.as_integer()?).ok()).min();
-        let text = |key| both(key).find_map(Value::as_str);
-        let max_bytes = limit("max-length-bytes");
+        let text = |key| chosen_text(kind, key, arguments, policy);
+        let consumer_timeout = limit("consumer-timeout").map(Duration::from_millis);
         if kind == QueueType::Stream {
-            let max_age = both("max-age").filter_map(|value| age::parse(value.as_str()?)).min();
+            let size = |key| both(key).rev().find_map(|value| u64::try_from(value.as_integer()?).ok());
             return Self {
                 kind,
-                max_bytes,
-                max_age,
-                segment_bytes: limit("stream-max-segment-size-bytes"),
+                consumer_timeout,
+                max_bytes: size("max-length-bytes"),
+                max_age: text("max-age").and_then(age::parse),
+                segment_bytes: size("stream-max-segment-size-bytes"),
                 ..Self::default()
             };
         }
@@ -137,7 +139,7 @@ impl QueueSettings {
             dead_letter_exchange: text("dead-letter-exchange").map(Name::from),
             dead_letter_key: text("dead-letter-routing-key").map(|key| key.to_owned().into()),
             max_length: limit("max-length"),
-            max_bytes,
+            max_bytes: limit("max-length-bytes"),
             overflow: match text("overflow") {
                 Some("reject-publish") => Overflow::RejectPublish,
                 Some("reject-publish-dlx") if kind == QueueType::Classic => Overflow::RejectPublishDlx,
@@ -148,11 +150,34 @@ impl QueueSettings {
             delivery_limit: limit("delivery-limit")
                 .or((!is_unlimited).then_some(20))
                 .filter(|_| kind == QueueType::Quorum),
-            consumer_timeout: limit("consumer-timeout").map(Duration::from_millis),
+            consumer_timeout,
             max_age: None,
             segment_bytes: None,
-            source_topic: text("kafka-topic").map(Name::from),
+            source_topic: arguments.get("x-kafka-topic").and_then(Value::as_str).map(Name::from),
         }
+    }
+
+    /// True if a queue with these settings holds each dead letter until its targets have taken it.
+    pub(crate) fn is_at_least_once(&self, arguments: &Table, policy: Option<&Policy>) -> bool {
+        self.kind == QueueType::Quorum
+            && self.overflow == Overflow::RejectPublish
+            && self.dead_letter_exchange.is_some()
+            && chosen_text(self.kind, "dead-letter-strategy", arguments, policy) == Some("at-least-once")
+    }
+}
+
+/// The value of a policy key or of its argument, whichever has precedence.
+pub(crate) fn chosen_text<'a>(
+    kind: QueueType,
+    key: &str,
+    arguments: &'a Table,
+    policy: Option<&'a Policy>,
+) -> Option<&'a str> {
+    let of_argument = arguments.get(format!("x-{key}")).and_then(Value::as_str);
+    let of_policy = policy.and_then(|policy| policy.definition.get(key)?.as_str());
+    match (kind, key) {
+        (QueueType::Quorum, "overflow") | (QueueType::Stream, _) => of_policy.or(of_argument),
+        _ => of_argument.or(of_policy),
     }
 }
 

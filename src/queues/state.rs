@@ -11,6 +11,7 @@ use crate::queue::Queue;
 use crate::session::{Connection, Consumer, Pending, Session};
 use crate::store::{Loading, Mark, Store};
 use crate::vhost::Vhost;
+use crate::warnings::Warnings;
 use crate::{
     ConnectionId, ConsumerId, Counters, DropReason, Event, MessageId, Name, Options, Output, ReaderId,
     SessionId, TopicRequest, User,
@@ -30,6 +31,7 @@ pub struct Queues {
     pub(crate) sessions: BTreeMap<SessionId, Box<Session>>,
     pub(crate) consumers: BTreeMap<ConsumerId, Consumer>,
     pub(crate) agenda: Agenda,
+    pub(crate) warnings: Warnings,
     pub(crate) topics: Topics,
     pub(crate) jms: crate::jms::State,
     pub(crate) rewrite: Option<Rewrite>,
@@ -52,6 +54,7 @@ impl Queues {
             sessions: BTreeMap::new(),
             consumers: BTreeMap::new(),
             agenda: Agenda::default(),
+            warnings: Warnings::default(),
             topics: Topics::default(),
             jms: Default::default(),
             rewrite: None,
@@ -99,6 +102,8 @@ pub(crate) struct Agenda {
     /// Those that wait for a commit, a read or a topic.
     pub waiting_queues: BTreeSet<QueueId>,
     pub waiting_sessions: SortedSet<SessionId>,
+    /// Queues whose dead letters are routed again when the topology changes.
+    pub holding_dead_letters: BTreeSet<QueueId>,
     /// Outputs of no session.
     pub outputs: VecDeque<Output>,
     /// Those that wait for nothing.
@@ -175,6 +180,8 @@ pub(crate) struct Appending {
 
     /// The entry that it replaces, which the journal keeps until the streams have it.
     pub origin: Option<(QueueId, Entry)>,
+    /// The `at-least-once` dead letter that it is a copy of.
+    pub held_letter: Option<(QueueId, MessageId)>,
 }
 
 /// The work with Kafka's topics.

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use tabmq_base::time::Duration;
 use tabmq_jms::{Client, ConsumerNumber, Context, Error, Link, Login, Sending, Subscription, Verdict};
 
+use crate::audit::audit;
 use crate::frame::{Frame, Version};
 use crate::message;
 use crate::server::{AckMode, Reply, Stomp, Subscriber};
@@ -17,6 +18,20 @@ const SUBSCRIPTION_NAME: &str = "activemq.subscriptionName";
 
 impl Stomp {
     pub(crate) fn handle(
+        &mut self,
+        frame: &Frame,
+        reply: &mut Reply,
+        link: &mut Link,
+        client: &mut Client,
+        context: &mut Context,
+    ) -> Result<(), Error> {
+        let has_login = client.lacks_password();
+        self.execute(frame, reply, link, client, context)?;
+        audit(frame, has_login, context.queues);
+        Ok(())
+    }
+
+    fn execute(
         &mut self,
         frame: &Frame,
         reply: &mut Reply,

@@ -5,6 +5,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod audit;
 mod commands;
 mod destinations;
 pub mod frame;

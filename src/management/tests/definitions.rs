@@ -115,3 +115,24 @@ fn policies_are_applied_once_and_have_a_limit() {
     Server::loading(server.journal, 0)
         .check(r#"GET exchanges/%2F/amq.topic?columns=policy => 200 {"policy":"p0"}"#);
 }
+
+#[test]
+fn a_field_that_nothing_reads_warns_and_an_export_has_none() {
+    let mut server = Server::new();
+    server.check(&format!("POST definitions {} => 204", sample()));
+    let export = server.get("definitions");
+    let mut server = Server::new();
+    server.check(&format!("POST definitions {export} => 204"));
+    assert_eq!(server.queues.warnings(), [""; 0]);
+    server.check(
+        r#"POST definitions {"queues":[{"name":"q","autoDelete":true,"exclusive":false}]} => 204
+        PUT vhosts/v {"tracing":true} => 201
+        PUT queues/v/q {"type":"quorum"} => 201
+        POST definitions {"vhosts":[{"name":"v","limits":[{"max-queues":1}]}]} => 200
+        POST definitions/v {"limits":{"max-queues":1}} => 200
+        POST definitions {"topic_permissions":[{}]} => 200
+        POST definitions {"global_parameters":[{}]} => 200"#,
+    );
+    let names = Vec::from_iter(server.queues.warnings().iter().filter_map(|it| it.split('\'').nth(1)));
+    assert_eq!(names, ["autoDelete", "tracing", "type"]);
+}

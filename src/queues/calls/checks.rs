@@ -129,7 +129,20 @@ impl Queues {
         vhost.permit(&state.client, Access::Read, resource)?;
         let queue = self.lookup(resource.vhost, &name).ok_or_else(|| not_found(resource))?;
         check_owner(queue, session)?;
+        // Within `/`, the declarer has passed the topic on, as with a binding. A right in another virtual host says nothing of topics.
+        if let Some(topic) = queue.settings.source_topic.as_ref().filter(|_| resource.vhost != "/") {
+            self.permit_topic(&state.client, topic)?;
+        }
         Ok(queue)
+    }
+
+    /// Refuses a client that may not read a topic. Topics are streams of `/`, whichever virtual host the client uses.
+    pub(super) fn permit_topic(&self, client: &Client, topic: &str) -> Result<(), Error> {
+        let permission = self.permission("/", &client.user);
+        if client.is_checked && !permission.is_some_and(|it| it.allows(Access::Read, topic)) {
+            return Err(Access::Read.refused("queue", topic, "/", &client.user));
+        }
+        Ok(())
     }
 
     /// Makes a session's barriers wait for a definition, which another session may have made.

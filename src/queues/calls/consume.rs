@@ -27,15 +27,18 @@ impl Queues {
         spec.arguments = detach(&spec.arguments)?;
         if queue == REPLY_TO {
             let queue = self.add_reply_queue(session, &spec)?;
+            self.audit_consumer(queue, &spec, false);
             return Ok(self.add_consumer(session, queue, ConsumerSpec { exclusive: false, ..spec }, 0));
         }
         let queue = self.readable(session, queue)?;
         let settings =
             ConsumerSettings::new(self.now, queue.resource(), queue.settings.kind, &spec.arguments)?;
+        let asks_exclusive = spec.exclusive;
         // Only classic queues know exclusive consumers.
         spec.exclusive &= queue.settings.kind == QueueType::Classic;
         check_consumer(queue, self.scope(session)?.0, &spec)?;
         let (queue, topic) = (queue.id, queue.topic().cloned());
+        self.audit_consumer(queue, &spec, asks_exclusive);
         let consumer = self.add_consumer(session, queue, spec, settings.priority);
         if let Some(topic) = topic {
             self.open_reader(ReaderId(consumer.0), topic, settings.offset, Some(session));

@@ -5,6 +5,7 @@ use super::checks::{
     refuse, unsupported,
 };
 use crate::access::Access;
+use crate::audit::Place;
 use crate::entry::{Entry, QueueId};
 use crate::jms::{Filter, Notice};
 use crate::queue::{Queue, Role};
@@ -140,7 +141,9 @@ impl Queues {
                 return Err(locked(queue));
             }
             QueueSettings::check_equivalent(resource, &queue.spec, &spec)?;
-            return Ok(queue.id);
+            let (id, current) = (queue.id, queue.spec.arguments.clone());
+            self.audit_redeclaration(resource, current, &spec.arguments);
+            return Ok(id);
         }
         let kind = QueueSettings::check(resource, &spec)?;
         Filter::of(&spec.arguments)?;
@@ -151,10 +154,11 @@ impl Queues {
         }
         if let Some(topic) = argument("x-kafka-topic") {
             Self::check_source(resource, topic)?;
-            vhost.permit(&client, Access::Read, queue_named(&client.vhost, topic))?;
+            self.permit_topic(&client, topic)?;
         }
         if let Some(topic) = existing.map(|queue| queue.id) {
             if kind == QueueType::Stream {
+                self.audit_arguments(Place::Queue, &spec.arguments, &resource);
                 self.declare_topic(topic, Some(spec));
                 return Ok(topic);
             }
@@ -186,6 +190,7 @@ impl Queues {
         if let Some(vhost) = self.vhosts.get_mut(&queue.vhost).filter(|_| !queue.is_delay()) {
             vhost.queues.insert(queue.name.clone(), id);
         }
+        self.audit_arguments(Place::Queue, &queue.spec.arguments, &queue.resource());
         self.notify_queue(&queue, Notice::Added);
         self.queues.insert(id, Box::new(queue));
         self.apply_queue_policy(id);
@@ -193,6 +198,7 @@ impl Queues {
 
     pub(super) fn apply_queue_policy(&mut self, id: QueueId) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
+        self.agenda.touch(queue);
         if let Some(vhost) =
             self.vhosts.get(&queue.vhost).filter(|_| queue.role != Role::Reply && !queue.is_delay())
         {
@@ -202,10 +208,16 @@ impl Queues {
             if settings.expires != queue.settings.expires {
                 queue.used_at = self.now;
             }
+            queue.dead.is_enabled =
+                settings.is_at_least_once(&queue.spec.arguments, policy.map(|(_, policy)| policy));
             queue.settings = settings;
             queue.policy = policy.map(|(name, _)| name.clone());
+            if !queue.dead.is_enabled {
+                self.release_dead_letters(id);
+            }
+            self.audit_queue(id);
         }
-        self.agenda.touch(queue);
+        self.topology_changed();
     }
 
     /// Writes a queue's definition, if it is durable.
@@ -246,7 +258,15 @@ impl Queues {
         leaving.iter().filter(|it| it.is_leased).for_each(|it| self.store.end_lease(it.entry.message));
         let entries =
             leaving.into_iter().map(|it| it.entry).chain(queue.held.drain()).chain(queue.ready.drain());
+        queue
+            .dead
+            .window
+            .iter()
+            .filter(|it| it.is_leased)
+            .for_each(|it| self.store.end_lease(it.entry.message));
+        let entries = entries.chain(queue.dead.entries.drain());
         self.drop_entries(&queue, entries, DropReason::Deleted);
+        self.topology_changed();
 
         self.close_topics(&queue, session);
     }

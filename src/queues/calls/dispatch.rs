@@ -22,7 +22,7 @@ pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// calls together. The rest follows when the clock has moved, so that other clients get their turns.
 pub(super) const ROUTED_ON_MAX: usize = 4096;
 /// So many bytes of a body count as one more copy.
-const ROUTED_ON_BYTES: usize = 8 << 10;
+pub(super) const ROUTED_ON_BYTES: usize = 8 << 10;
 /// The most copies, and bytes of their bodies, that one message may become in one round of a cycle of dead letters.
 const CYCLE_COPIES_MAX: (usize, usize) = (10_000, 256 << 20);
 /// No message is routed on while this many bytes wait for a commit or a stream, or a backlog that expires would fill memory.
@@ -90,9 +90,15 @@ impl Queues {
         let deadline = queue.deadline();
         self.agenda.advance_timer(Timer::Queue(id), &mut queue.timer, deadline);
         let (has_leaving, has_source) = (!queue.leaving.is_empty(), queue.source.is_some());
-        if has_leaving {
+        let is_awaited = !queue.awaited_by.is_empty();
+        if queue.dead.is_enabled {
+            self.forward_dead_letters(id);
+        } else if has_leaving {
             self.route_leaving(id);
             self.store_deaths(id);
+        }
+        if is_awaited {
+            self.offer_room(id);
         }
         if has_source {
             self.ask_source(id);
@@ -248,17 +254,23 @@ impl Queues {
         self.store.remove_entry(id, entry);
     }
 
+    /// False while dead letters and due messages wait for writes, or for the list of topics.
+    pub(super) fn may_route_on(&self) -> bool {
+        let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
+        unwritten <= UNWRITTEN_BYTES_MAX && !self.topics.is_listing
+    }
+
     /// Routes a queue's dead letters or due messages on, in order, as far as they are in memory.
     fn route_leaving(&mut self, id: QueueId) {
-        while let Some(queue) = self.queues.get_mut(&id)
+        while let may_route_on = self.may_route_on()
+            && let Some(queue) = self.queues.get_mut(&id)
             && let Some(next) = queue.leaving.front_mut()
         {
             if self.agenda.routed_on >= ROUTED_ON_MAX {
                 return self.agenda.defer(queue);
             }
-            let unwritten = self.store.journal.uncommitted_bytes() + self.topics.appending_bytes;
             let message = next.entry.message;
-            let fetched = if unwritten > UNWRITTEN_BYTES_MAX || self.topics.is_listing {
+            let fetched = if !may_route_on {
                 None
             } else if next.is_leased {
                 self.store.redeem(message)
@@ -345,7 +357,9 @@ impl Queues {
             is_dead_letter,
             is_jms: entry.is_jms,
             has_too_many_copies: is_dead_letter
-                && route.as_ref().is_some_and(|route| self.multiplies(&message, &route.queues)),
+                && route
+                    .as_ref()
+                    .is_some_and(|route| self.multiplies(&message, message.body.len(), &route.queues)),
             ..Origin::default()
         };
         if mutated(Mutation::DeadLetterInTwoBatches) {
@@ -379,7 +393,7 @@ impl Queues {
 
     /// True if a dead letter is in a cycle whose copies would exceed `CYCLE_COPIES_MAX`. With N queues that are bound to their own
     /// dead-letter exchange, each copy enters all in which it has not died, which gives N! in the end.
-    fn multiplies(&self, letter: &Message, route: &[QueueId]) -> bool {
+    pub(super) fn multiplies(&self, letter: &Message, body_bytes: usize, route: &[QueueId]) -> bool {
         let (mut visited, mut new) = (0, 0);
         for queue in
             route.iter().filter_map(|id| self.queues.get(id)).filter(|queue| queue.makes_dead_letters())
@@ -390,7 +404,7 @@ impl Queues {
         let copies = earlier.fold(new, usize::saturating_mul);
         visited > 0
             && new > 1
-            && (copies > CYCLE_COPIES_MAX.0 || copies.saturating_mul(letter.body.len()) > CYCLE_COPIES_MAX.1)
+            && (copies > CYCLE_COPIES_MAX.0 || copies.saturating_mul(body_bytes) > CYCLE_COPIES_MAX.1)
     }
 }
 

@@ -6,9 +6,11 @@ use super::checks::{
     check_length, check_new_name, check_owner, clean, detach, exchange_named, not_found, queue_named, refuse,
 };
 use crate::access::Access;
+use crate::audit::Place;
 use crate::entry::QueueId;
 use crate::policy::Target;
 use crate::queue::{Queue, Role};
+use crate::routing::ExchangeKind;
 use crate::settings::{ExchangeSettings, QueueType, Resource};
 use crate::store::record;
 use crate::vhost::Exchange;
@@ -36,7 +38,9 @@ impl Queues {
             (None, None) => return Err(not_found(resource)),
             (Some(_), None) => {}
             (Some(exchange), Some(spec)) => {
-                ExchangeSettings::check_equivalent(resource, &exchange.spec, &spec)?
+                ExchangeSettings::check_equivalent(resource, &exchange.spec, &spec)?;
+                let current = exchange.spec.arguments.clone();
+                self.audit_redeclaration(resource, current, &spec.arguments);
             }
             (None, Some(mut spec)) => {
                 let settings = ExchangeSettings::new(resource, &spec, None)?;
@@ -92,6 +96,10 @@ impl Queues {
         let is_stored = is_durable && exchange.spec.durable;
         self.check_destination(session, &client.vhost, &binding.destination)?;
         exchange.bindings.check(&binding)?;
+        if exchange.settings.kind != ExchangeKind::Headers && !binding.arguments.0.is_empty() {
+            let owner = format!("a binding from {}", exchange_named(&client.vhost, &source));
+            self.warnings.ignored(Place::Binding, "arguments", &owner);
+        }
         if let Destination::Queue(name) = &binding.destination
             && let Some(topic) = self.lookup(&client.vhost, name).filter(|queue| !queue.is_declared())
         {
@@ -172,6 +180,8 @@ impl Queues {
         mut exchange: Exchange,
         delayed: QueueId,
     ) {
+        self.audit_exchange(exchange_named(vhost, &name), &exchange);
+        self.topology_changed();
         if exchange.settings.is_delayed {
             exchange.delayed = Some(delayed);
             let spec = QueueSpec { durable: exchange.spec.durable, ..QueueSpec::default() };
@@ -193,6 +203,7 @@ impl Queues {
     }
 
     pub(super) fn insert_binding(&mut self, vhost: &str, source: Name, binding: Binding) {
+        self.topology_changed();
         if let Some(vhost) = self.vhosts.get_mut(vhost)
             && vhost.exchanges.get_mut(&source).is_some_and(|it| it.bindings.insert(binding.clone()))
         {
@@ -202,6 +213,7 @@ impl Queues {
 
     /// True if that was the last binding of an auto-delete exchange.
     fn remove_binding(&mut self, vhost_name: &str, source: Name, binding: Binding) -> bool {
+        self.topology_changed();
         let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return false };
         let is_last = match vhost.exchanges.get_mut(&source) {
             Some(exchange) => {
@@ -226,6 +238,7 @@ impl Queues {
 
     /// Removes the bindings to a queue, or an exchange with all its bindings; then each auto-delete exchange that loses its last.
     pub(super) fn remove_destination(&mut self, vhost_name: &str, first: Destination) {
+        self.topology_changed();
         let mut doomed = vec![first];
         while let Some(destination) = doomed.pop() {
             let Some(vhost) = self.vhosts.get_mut(vhost_name) else { return };

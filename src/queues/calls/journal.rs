@@ -146,7 +146,7 @@ impl Queues {
         found.extend(messages.iter().map(|id| (*id, Vec::new())));
         let (Some(first), Some(last)) = (messages.first(), messages.last()) else { return found };
         for queue in self.queues.values() {
-            for entries in queue.ready.levels().chain([&queue.held]) {
+            for entries in queue.ready.levels().chain([&queue.held, &queue.dead.entries]) {
                 for entry in entries.iter_from(first.0).take_while(|entry| entry.message <= *last) {
                     if let Some(entries) = found.get_mut(&entry.message) {
                         entries.push((queue.id, entry));

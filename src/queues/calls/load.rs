@@ -85,6 +85,7 @@ impl Queues {
                 vhost.permissions.insert(user, permission);
             }
             Definition::Policy { vhost, name, policy } => {
+                self.audit_policy(&vhost, &name, &policy);
                 let Some(vhost) = self.vhosts.get_mut(&vhost) else { return Ok(false) };
                 vhost.policies.insert(name, policy);
             }

@@ -101,6 +101,17 @@ impl Queues {
         Ok(is_new)
     }
 
+    /// Refuses a policy with which this user could dead-letter the records of a topic that the user may not read.
+    #[doc(hidden)]
+    pub fn permit_policy(&self, vhost: &str, user: &str, policy: &Policy) -> Result<(), Error> {
+        let client = Client { user: user.into(), is_checked: true, ..Client::default() };
+        let fed = self.topics.sources.values().filter_map(|id| self.queues.get(id));
+        fed.filter(|queue| vhost != "/" && *queue.vhost == *vhost)
+            .filter(|queue| policy.is_for(queue.settings.kind.target()) && policy.fits(&queue.name))
+            .filter_map(|queue| queue.settings.source_topic.as_ref())
+            .try_for_each(|topic| self.permit_topic(&client, topic))
+    }
+
     /// Like `put_policy`, for many policies: the existing queues and exchanges wait for `apply_policies`.
     pub fn store_policy(&mut self, vhost: &str, name: &str, mut policy: Policy) -> Result<bool, Error> {
         let policies = &self.vhost_mut(vhost)?.policies;
@@ -109,6 +120,7 @@ impl Queues {
         }
         policy.definition = detach(&policy.definition)?;
         self.define(record::POLICY, &[vhost, name], record::policy(&policy))?;
+        self.audit_policy(vhost, name, &policy);
         Ok(self.vhost_mut(vhost)?.policies.insert(name.into(), policy).is_none())
     }
 
@@ -155,9 +167,11 @@ impl Queues {
         }
         let queues = vhost.queues.values().filter_map(|id| self.queues.get(id));
         let concerned = queues.filter(|queue| is_concerned(&queue.name, queue.policy.as_deref()));
-        for queue in Vec::from_iter(concerned.map(|queue| queue.id)) {
+        for (queue, before) in Vec::from_iter(concerned.map(|queue| (queue.id, queue.settings.clone()))) {
             self.apply_queue_policy(queue);
+            self.audit_retention(queue, &before);
         }
+        self.topology_changed();
     }
 
     fn vhost_mut(&mut self, name: &str) -> Result<&mut Vhost, Error> {

@@ -38,6 +38,8 @@ pub(super) struct Origin {
     pub has_too_many_copies: bool,
     /// A record of `x-kafka-topic`. It counts as persistent, and is never refused, since it comes only once.
     pub is_record: bool,
+    /// The caller has checked the length limits.
+    pub has_room: bool,
     pub is_jms: bool,
     /// Of a scheduled message.
     pub due: Option<Instant>,
@@ -327,7 +329,7 @@ fn admit(queue: &Queue, message: &Message, origin: Origin) -> Admission {
         Admission::Drop(DropReason::Cycle)
     } else if origin.has_too_many_copies && queue.makes_dead_letters() {
         Admission::Drop(DropReason::TooManyCopies)
-    } else if origin.is_record || !queue.refuses(message.body.len()) {
+    } else if origin.is_record || origin.has_room || !queue.refuses(message.body.len()) {
         Admission::Enqueue
     } else if queue.settings.overflow == Overflow::RejectPublishDlx
         && queue.settings.dead_letter_exchange.is_some()

@@ -12,8 +12,8 @@ use crate::state::{Appending, Confirm, Purpose, Timer};
 use crate::store::{Mark, Store, record};
 use crate::vhost::Route;
 use crate::{
-    ConsumerId, DeliveryId, DropReason, Error, ErrorKind, Message, MessageId, Name, QueueSpec, Queues,
-    ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
+    ConsumerId, DeliveryId, DropReason, Error, ErrorKind, Message, MessageId, Name, QueueSettings, QueueSpec,
+    Queues, ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
 };
 
 /// `max.message.bytes` of a stream's topic: room for the largest body and its properties.
@@ -69,7 +69,10 @@ impl Queues {
         match purpose {
             Purpose::Create(queue, topic) => self.topic_created(queue, topic, session, result),
             Purpose::Append(message, stream) => {
-                if let Some(stream) = self.queues.get(&stream).filter(|_| result.is_err()) {
+                let letter = self.topics.appending.get(&message).and_then(|it| it.held_letter);
+                let is_held =
+                    letter.is_some_and(|it| self.letter_appended(it, stream, result.as_ref().err()));
+                if let Some(stream) = self.queues.get(&stream).filter(|_| result.is_err() && !is_held) {
                     self.trace.dropped(stream, message, DropReason::TopicRefused);
                 }
                 self.appended(message, result.is_err());
@@ -187,6 +190,7 @@ impl Queues {
             let role = Role::Stream { topic: topic.clone(), is_declared: false, owns_topic: false };
             let id = QueueId(self.next_id());
             self.insert_queue(Queue::new(self.now, id, "/".into(), topic, role, QueueType::Stream, spec));
+            self.audit_retention(id, &QueueSettings::default());
         }
     }
 
@@ -259,6 +263,9 @@ impl Queues {
                     self.await_definition(session, &key);
                 }
             }
+            (Ok(false), _) if matches!(queue.role, Role::Stream { owns_topic: false, .. }) => {
+                self.audit_retention(id, &QueueSettings::default());
+            }
             (Err(why), Some(session)) => {
                 let text = format!("cannot create the topic of {}: {why}", queue.resource());
                 self.remove_queue(id, None);
@@ -324,6 +331,7 @@ impl Queues {
             session: None,
             confirm: None,
             origin: None,
+            held_letter: None,
         };
         self.topics.appending.insert(id, appending);
         for (stream, topic) in topics {
@@ -391,10 +399,14 @@ impl Queues {
             return;
         };
         consumer.credit = consumer.credit.saturating_sub(1);
+        if consumer.stream_filter.as_ref().is_some_and(|filter| !filter.matches(message)) {
+            return self.ask_stream(id);
+        }
         consumer.unacked += 1;
         queue.counters.delivered += 1;
         self.counters.delivered += 1;
-        let (message_id, deadline) = (MessageId(delivery.0), self.now + CONSUMER_TIMEOUT);
+        let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
+        let (message_id, deadline) = (MessageId(delivery.0), self.now + timeout);
         session.held.insert(Held {
             id: delivery,
             queue: queue_id,
@@ -444,10 +456,11 @@ impl Queues {
         // A queue that would refuse messages leaves them in the topic. It takes one at a time if their sizes matter.
         let limit = |limit: Option<u64>| limit.filter(|_| queue.settings.overflow != Overflow::DropHead);
         let (max_length, max_bytes) = (limit(queue.settings.max_length), limit(queue.settings.max_bytes));
-        if queue.ready.bytes() >= max_bytes.unwrap_or(u64::MAX).min(SOURCE_WINDOW.1) {
+        let (length, bytes) = queue.length();
+        if bytes >= max_bytes.unwrap_or(u64::MAX).min(SOURCE_WINDOW.1) {
             return;
         }
-        let room = max_length.unwrap_or(u64::MAX).min(SOURCE_WINDOW.0).saturating_sub(queue.ready.len());
+        let room = max_length.unwrap_or(u64::MAX).min(SOURCE_WINDOW.0).saturating_sub(length);
         let room = room.min(if max_bytes.is_some() { 1 } else { CREDIT_MAX.into() }) as u32;
         let Some(source) = &mut queue.source else { return };
         let records = room.saturating_sub(source.credit);

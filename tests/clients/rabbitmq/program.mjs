@@ -7,12 +7,22 @@ import management from './cases/management.mjs'
 import queueTypes from './cases/queue-types.mjs'
 import queues from './cases/queues.mjs'
 import routing from './cases/routing.mjs'
+import settings from './cases/settings.mjs'
 import { Connection } from './probe.mjs'
 
 /** RabbitMQ's answers, so that `make test-more` needs no RabbitMQ. `UPDATE=1 make compare` writes them. */
 export const RECORDING = new URL('answers.txt', import.meta.url)
 
-export const CASES = { ...connection, ...routing, ...queues, ...deadLetters, ...queueTypes, ...management, ...delayed }
+export const CASES = {
+  ...connection,
+  ...routing,
+  ...queues,
+  ...deadLetters,
+  ...queueTypes,
+  ...management,
+  ...delayed,
+  ...settings,
+}
 
 /**
  * @param {{ amqpUrl: string, managementUrl: string, crash: () => Promise<void>, alarm: () => Promise<() => Promise<void>> }} broker

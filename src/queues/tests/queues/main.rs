@@ -2,6 +2,7 @@
 
 #![cfg(not(target_arch = "wasm32"))]
 
+mod at_least_once;
 mod consumers;
 mod dead_letters;
 mod definitions;
@@ -10,4 +11,5 @@ mod journal;
 mod loading_gives_the_durable_state;
 mod memory;
 mod routing;
+mod settings;
 mod streams;

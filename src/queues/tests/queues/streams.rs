@@ -9,7 +9,7 @@ fn stream() -> [(&'static str, Value); 1] {
 }
 
 /// The requests as text, and the id or reader of each.
-fn requests(h: &mut Harness) -> (String, Vec<u64>) {
+pub fn requests(h: &mut Harness) -> (String, Vec<u64>) {
     let (lines, ids): (Vec<_>, _) = std::iter::from_fn(|| h.pop_topic_request())
         .map(|request| match request {
             TopicRequest::Create { id, topic, .. } => (format!("create {topic}"), id),
@@ -24,7 +24,7 @@ fn requests(h: &mut Harness) -> (String, Vec<u64>) {
     (lines.join(", "), ids)
 }
 
-fn answer(h: &mut Harness, expected: &str, result: Result<bool, String>) {
+pub fn answer(h: &mut Harness, expected: &str, result: Result<bool, String>) {
     let (lines, ids) = requests(h);
     assert_eq!(lines, expected);
     ids.into_iter().for_each(|id| h.topic_done(id, result.clone()));

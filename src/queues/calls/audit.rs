@@ -1,0 +1,180 @@
+//! Finds the accepted settings that have no effect, and warns of them. `crate::audit` has the table.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
+use crate::audit::Place;
+use crate::entry::QueueId;
+use crate::jms::SELECTOR;
+use crate::settings::{Overflow, QueueType, Resource, chosen_text};
+use crate::stream_filter::{FILTER, MATCH_UNFILTERED};
+use crate::vhost::Exchange;
+use crate::{ConsumerSpec, Policy, QueueSettings, Queues, Table, Value};
+
+fn named(table: &Table) -> impl Iterator<Item = (Cow<'_, str>, &Value)> {
+    table.0.iter().map(|(name, value)| (String::from_utf8_lossy(name), value))
+}
+
+/// False for a value that passes RabbitMQ's checks, but can't be used.
+fn is_usable(name: &str, value: &Value) -> bool {
+    let is_text = |value: &Value| matches!(value, Value::Text(_));
+    match (name, value) {
+        ("x-delivery-limit", _) => value.as_integer().is_some(),
+        ("x-consumer-timeout", _) => value.as_integer().is_some_and(|ms| ms >= 0),
+        ("x-stream-max-segment-size-bytes" | "stream-max-segment-size-bytes", _) => {
+            value.as_integer().is_some_and(|bytes| (1 << 20..1 << 31).contains(&bytes))
+        }
+        (SELECTOR, _) => value.as_str().is_some(),
+        (FILTER, Value::Array(values)) => values.iter().all(is_text),
+        (FILTER, _) => is_text(value),
+        (MATCH_UNFILTERED, _) => matches!(value, Value::Bool(_)),
+        _ => true,
+    }
+}
+
+/// A setting's name as the user wrote it: that of the argument if there is one, or else the policy key.
+fn as_given<'a>(argument: &'a str, arguments: &Table) -> &'a str {
+    if arguments.get(argument).is_some() { argument } else { argument.trim_start_matches("x-") }
+}
+
+impl Queues {
+    /// All warnings so far, oldest first: settings without effect, and dead letters that are stuck. The list is bounded.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings.texts
+    }
+
+    /// Warns if a setting is unknown, or never has an effect.
+    #[doc(hidden)]
+    pub fn audit_setting(&mut self, place: Place, name: &str, owner: &dyn Display) {
+        self.warnings.audit(place, name, owner);
+    }
+
+    /// Warns that this use of a setting has no effect.
+    #[doc(hidden)]
+    pub fn ignore_setting(&mut self, place: Place, name: &str, owner: &dyn Display) {
+        self.warnings.ignored(place, name, owner);
+    }
+
+    pub(super) fn audit_arguments(&mut self, place: Place, arguments: &Table, owner: &dyn Display) {
+        for (name, value) in named(arguments) {
+            if name.starts_with("x-") {
+                self.audit_value(place, &name, value, owner);
+            } else {
+                // The table's other names are policy keys and flags.
+                self.warnings.unknown(place, &name, owner);
+            }
+        }
+    }
+
+    fn audit_value(&mut self, place: Place, name: &str, value: &Value, owner: &dyn Display) {
+        if is_usable(name, value) {
+            self.warnings.audit(place, name, owner);
+        } else {
+            self.warnings.ignored(place, name, owner);
+        }
+    }
+
+    /// A second declaration changes nothing, but only some arguments have to be equal.
+    pub(super) fn audit_redeclaration(&mut self, resource: Resource, current: Table, received: &Table) {
+        let current = BTreeMap::from_iter(current.0);
+        for (name, value) in received.0.iter().filter(|(name, _)| name != "x-queue-type") {
+            if !current.get(name).is_some_and(|own| own.is_equivalent(value)) {
+                let name = String::from_utf8_lossy(name);
+                let text = format_args!(
+                    "ignored '{name}' of {resource}. It keeps the arguments of its first declaration."
+                );
+                self.warnings.add("changed arguments", name.to_string(), text);
+            }
+        }
+    }
+
+    pub(super) fn audit_exchange(&mut self, resource: Resource, exchange: &Exchange) {
+        for (name, _) in named(&exchange.spec.arguments) {
+            if name == "x-delayed-type" && !exchange.settings.is_delayed {
+                self.warnings.ignored(Place::Exchange, &name, &resource);
+            } else {
+                self.warnings.audit(Place::Exchange, &name, &resource);
+            }
+        }
+    }
+
+    pub(super) fn audit_consumer(&mut self, id: QueueId, spec: &ConsumerSpec, asks_exclusive: bool) {
+        let Some(queue) = self.queues.get(&id) else { return };
+        let owner = format!("a consumer of {}", queue.resource());
+        if asks_exclusive && !spec.exclusive {
+            self.warnings.ignored(Place::Consumer, "exclusive", &owner);
+        }
+        if queue.settings.single_active && spec.arguments.get("x-priority").is_some() {
+            self.warnings.ignored(Place::Consumer, "x-priority", &owner);
+        }
+        self.audit_arguments(Place::Consumer, &spec.arguments, &owner);
+    }
+
+    pub(super) fn audit_policy(&mut self, vhost: &str, name: &str, policy: &Policy) {
+        let (owner, apply_to) = (Resource { what: "policy", name, vhost }, &policy.apply_to);
+        for (key, value) in named(&policy.definition) {
+            let place = if key == "alternate-exchange" { Place::Exchange } else { Place::Queue };
+            let fits_both = apply_to == "all" || key.starts_with("federation-");
+            if fits_both || (apply_to == "exchanges") == (place == Place::Exchange) {
+                self.audit_value(place, &key, value, &owner);
+            } else {
+                let text = format_args!("ignored '{key}' of {owner}. The policy applies only to {apply_to}.");
+                self.warnings.add("misplaced policy keys", key.to_string(), text);
+            }
+        }
+    }
+
+    /// Looks at a queue's arguments and policy together, and at the policies that its type has ruled out.
+    pub(super) fn audit_queue(&mut self, id: QueueId) {
+        let Some(queue) = self.queues.get(&id).filter(|queue| queue.is_declared()) else { return };
+        let Some(vhost) = self.vhosts.get(&queue.vhost) else { return };
+        let (settings, arguments, resource) = (&queue.settings, &queue.spec.arguments, queue.resource());
+        let chosen = queue.policy.as_ref().and_then(|name| vhost.policies.get(name));
+        let asks = |key, word| chosen_text(settings.kind, key, arguments, chosen) == Some(word);
+        for (name, is_ignored) in [
+            ("x-overflow", asks("overflow", "reject-publish-dlx") && settings.overflow == Overflow::DropHead),
+            (
+                "x-dead-letter-strategy",
+                asks("dead-letter-strategy", "at-least-once") && !queue.dead.is_enabled,
+            ),
+            (
+                "x-dead-letter-routing-key",
+                settings.dead_letter_key.is_some() && settings.dead_letter_exchange.is_none(),
+            ),
+        ] {
+            if is_ignored {
+                self.warnings.ignored(Place::Queue, as_given(name, arguments), &resource);
+            }
+        }
+        let (target, kind) = (settings.kind.target(), settings.kind.as_str());
+        for (name, policy) in &vhost.policies {
+            if chosen.is_none_or(|chosen| policy.priority > chosen.priority)
+                && policy.is_for(target)
+                && let Some(key) = policy.unsupported_key(target)
+                && policy.fits(&queue.name)
+            {
+                let text = format_args!(
+                    "policy '{name}' does not apply to {resource}, because a {kind} queue does not support '{key}'."
+                );
+                self.warnings.add("skipped policies", format!("{kind} {} {name}", queue.vhost), text);
+            }
+        }
+    }
+
+    /// Warns of a stream's retention settings that differ from `applied`, since its topic exists already.
+    pub(super) fn audit_retention(&mut self, id: QueueId, applied: &QueueSettings) {
+        let Some(queue) = self.queues.get(&id).filter(|it| it.settings.kind == QueueType::Stream) else {
+            return;
+        };
+        for (name, differs) in [
+            ("x-max-age", queue.settings.max_age != applied.max_age),
+            ("x-max-length-bytes", queue.settings.max_bytes != applied.max_bytes),
+            ("x-stream-max-segment-size-bytes", queue.settings.segment_bytes != applied.segment_bytes),
+        ] {
+            if differs {
+                self.warnings.ignored(Place::Queue, as_given(name, &queue.spec.arguments), &queue.resource());
+            }
+        }
+    }
+}
