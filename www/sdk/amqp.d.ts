@@ -17,7 +17,7 @@ export function openQueues(options: JournalOptions): Promise<Queues>
  */
 export function webSocketFactory(source: Cluster | Queues): () => InstanceType<WebSocketClass>
 
-/** What a connection speaks. Only AMQP asks for a password. */
+/** What a connection speaks. */
 export type Protocol = 'amqp' | 'stomp' | 'openwire'
 
 export interface QueuesOptions {

@@ -163,6 +163,16 @@ testMore('a server that runs out of memory starts again with its durable message
   assert.deepEqual(await counts(queues), { orders: 1 })
 })
 
+testMore('cacheBytes decides whether a backlog stays in memory', async (t) => {
+  const wasmUrl = await wasmWithMemory(t, 12 << 20)
+  async function fill(/** @type {number} */ cacheBytes) {
+    const channel = await channelOf(t, (await openShop(t, ONE_BROKER, { wasmUrl, cacheBytes })).queues)
+    for (let count = 0; count < 56; count++) await publish(channel, 'orders', ['x'.repeat(1 << 18)])
+  }
+  await fill(1 << 20)
+  await assert.rejects(fill(64 << 20), /channel closed/)
+})
+
 testMore('a server whose journal is deleted starts again, empty', async (t) => {
   const { cluster, queues } = await openShop(t)
   const channel = await channelOf(t, queues)

@@ -24,7 +24,10 @@ testMore('the command loads definitions in each encoding, and closes its clients
     child.kill(signal)
     assert.match(String(await connected.closed), /320 \(CONNECTION-FORCED\)/)
     assert.deepEqual(await closed, [0, null])
-    assert.equal(printed.err, `tabmq: warning: ${path}: ignored parameters[0] 'copy': tabmq has no shovel\n`)
+    assert.deepEqual(printed.err.trimEnd().split('\n').sort(), [
+      `tabmq: warning: ${path}: ignored parameters[0] 'copy': tabmq has no shovel`,
+      "tabmq: warning: ignored 'x-label' of queue 'orders' in vhost '/'. tabmq does not know this setting.",
+    ])
   }
 })
 

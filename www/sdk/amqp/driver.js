@@ -170,6 +170,7 @@ export class Driver {
       const at = now()
       for (const input of inputs) input(this.#server, at)
       this.#schedule(this.#server.turn(at) ?? Infinity)
+      for (let text; (text = this.#server.nextWarning());) this.#post({ type: 'warning', text })
       if (!this.#brokers.wasReached) this.#tellObstacle()
     } catch (error) {
       this.#end({ cause: 'crashed', reason: this.#reasonOf(error) })

@@ -159,5 +159,6 @@ export type FromWorker =
   | { type: 'connectBroker'; conn: number; host: string; port: number; end: MessagePort }
   | { type: 'closeBroker'; conn: number }
   | { type: 'paused' }
+  | { type: 'warning'; text: string }
   /** The last message. All connections of clients are closed. */
   | ({ type: 'ended' } & Ending)

@@ -4,6 +4,7 @@ import { mechanismOf } from '../sasl/index.js'
 
 /** The most characters of a request's body, and of definitions. */
 const BODY_LENGTH_MAX = 32 << 20
+const CACHE_BYTES = 16 << 20
 
 /** @template T @typedef {import('../base/options.js').Rule<T>} Rule */
 
@@ -28,7 +29,7 @@ const ssl = {
 
 const COMMON = {
   definitions,
-  cacheBytes: by(whole(1 << 20, 1 << 30), 16 << 20),
+  cacheBytes: by(whole(1 << 20, 1 << 30), CACHE_BYTES),
   timeout: by(whole(100, DAY_MS), 60000),
   signal: abortSignal,
   wasmUrl: url,
@@ -43,6 +44,13 @@ export function checkOptions(given) {
     ...options,
     definitions: options.definitions === undefined ? undefined : jsonOf(options.definitions, 'definitions'),
   }
+}
+
+/** The options of a later `openQueues` that come too late for the server. @param {Options} first @param {Options} later */
+export function lateOptions(first, later) {
+  const names = /** @type {const} */ (['cacheBytes', 'wasmUrl', 'workerUrl'])
+  const given = names.filter((name) => later[name] !== undefined && later[name] !== CACHE_BYTES)
+  return given.filter((name) => String(later[name]) !== String(first[name]))
 }
 
 /** @param {unknown} given @returns {{ journal: import('./messages.js').Journal, options: Options }} */

@@ -1,11 +1,12 @@
 // The object that `openQueues` gives: the queue server as a tab uses it, in whichever tab it runs.
-import { KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
+import { DEFINE_QUEUES, KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
 import { stayAlive } from '../platform/index.js'
 import { Connections } from './connections.js'
-import { checkRequest } from './options.js'
+import { checkRequest, lateOptions } from './options.js'
 import { PORTS, importing, reasonOf } from './protocol.js'
 import { loadTimer } from './load-progress.js'
 import { Route } from './route.js'
+import { warnOnce } from './warnings.js'
 import { webSocketClass } from './websocket.js'
 
 /** The most characters of a connection's name. */
@@ -18,7 +19,7 @@ export class Queues {
   WebSocket = webSocketClass(() => this.connect())
   #link
   #route
-  #timeout
+  #options
   #connections = new Connections()
   #lastConnection = 0
   /** @type {StateChange} */ #change = { state: 'loading', reason: undefined }
@@ -32,7 +33,7 @@ export class Queues {
   /** @param {import('./messages.js').Link} link @param {import('./options.js').Options} options */
   constructor(link, options) {
     this.#link = link
-    this.#timeout = options.timeout
+    this.#options = options
     this.#route = new Route(link, options, {
       greet: () => {
         this.#hello()
@@ -54,6 +55,8 @@ export class Queues {
     link.closed.throwIfAborted()
     options.signal?.throwIfAborted()
     const queues = (link.queues ??= new Queues(link, options))
+    for (const name of lateOptions(queues.#options, options))
+      warnOnce(link, `ignored '${name}' of openQueues. The queues are already open with another value.`)
     queues.#users++
     try {
       await queues.#loaded(options)
@@ -124,7 +127,7 @@ export class Queues {
 
   async start() {
     await this.#command('start')
-    await this.#loaded({ timeout: this.#timeout })
+    await this.#loaded({ timeout: this.#options.timeout })
   }
 
   close() {
@@ -142,14 +145,23 @@ export class Queues {
     if (response.status >= 300) throw this.#public(new KafkaJSNonRetriableError(`${type}: ${reasonOf(response)}`))
   }
 
+  /** Imports definitions now and, unless they are refused, after each reset. @param {string} body */
+  async [DEFINE_QUEUES](body) {
+    const response = await this.request(importing(body))
+    if (response.status >= 300) return response
+    this.#definitions.add(body)
+    if (this.#route.hasHost) this.#route.post({ type: 'definitions', body })
+    return response
+  }
+
   /** @param {string} body */
   async #define(body) {
-    const response = await this.request(importing(body))
+    const response = await this[DEFINE_QUEUES](body)
     if (response.status === 503)
       throw this.#public(new TabmqStartError(`The definitions were not imported: ${reasonOf(response)}`))
     if (response.status >= 300) throw this.#public(new TabmqOptionError('definitions', reasonOf(response)))
-    this.#definitions.add(body)
-    if (this.#route.hasHost) this.#route.post({ type: 'definitions', body })
+    const { ignored = [] } = JSON.parse(response.body || '{}')
+    for (const sentence of ignored) warnOnce(this.#link, `definitions: ignored ${sentence}`)
   }
 
   /** Waits while the server loads. @param {{ timeout: number, signal?: AbortSignal | undefined }} options */

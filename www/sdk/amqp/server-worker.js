@@ -2,6 +2,7 @@
 import { otherScript } from '../base/index.js'
 import { compile, startWorker, stayAlive } from '../platform/index.js'
 import { QUEUES_VERSION, unavailable } from './protocol.js'
+import { warnOnce } from './warnings.js'
 
 /** The time in which a worker must end its server before it is terminated, in ms. */
 const END_WAIT_MS = 1000
@@ -90,6 +91,8 @@ export class ServerWorker {
       case 'closeBroker':
         this.#brokers.get(message.conn)?.close()
         return void this.#brokers.delete(message.conn)
+      case 'warning':
+        return warnOnce(this.#link, message.text)
       case 'paused':
         return this.#pauses.shift()?.()
       case 'ended':

@@ -21,3 +21,5 @@ export const JOURNAL_TOPIC = '__queues'
 export const QUEUE_LINK = Symbol.for('tabmq.queueLink')
 /** The option of `createCluster` with which the command names the configs that come from its files. */
 export const NAMES_IN_FILES = Symbol.for('tabmq.namesInFiles')
+/** The method of the queues with which the command imports `--definitions`. */
+export const DEFINE_QUEUES = Symbol.for('tabmq.defineQueues')

@@ -11,6 +11,7 @@ export {
   JOURNAL_TOPIC,
   NAMES_IN_FILES,
   QUEUE_LINK,
+  DEFINE_QUEUES,
 } from './constants.js'
 export { entriesOf } from './entries.js'
 export {

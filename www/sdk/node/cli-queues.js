@@ -1,5 +1,6 @@
 // The queue server of `npx tabmq`: on the command's cluster, or with `--journal` on another.
 import { readFileSync } from 'node:fs'
+import { DEFINE_QUEUES } from '../base/index.js'
 import { importAmqp } from '../platform/index.js'
 import { refuse } from './arguments.js'
 import { isLoopback } from './hosts.js'
@@ -55,10 +56,11 @@ async function onJournal({ journal, ...access }) {
 
 /** @param {Queues} queues @param {Definitions} definitions */
 async function load(queues, { path, text }) {
-  const { status, body } = await queues
-    .api('POST', '/api/definitions', text)
-    .catch((error) => refuse(`--definitions: ${path}: ${error.message}`, 2))
-  const { reason, ignored = [] } = /** @type {{ reason?: string, ignored?: string[] }} */ (body ?? {})
+  const inner = /** @type {import('../amqp/queues.js').Queues} */ (/** @type {unknown} */ (queues))
+  const { status, body } = await inner[DEFINE_QUEUES](text).catch((error) =>
+    refuse(`--definitions: ${path}: ${error.message}`, 2),
+  )
+  const { reason, ignored = [] } = /** @type {{ reason?: string, ignored?: string[] }} */ (JSON.parse(body || '{}'))
   if (status >= 300) refuse(`--definitions: ${path}: ${reason}`, status === 400 ? 2 : 1)
   for (const sentence of ignored) console.error(`tabmq: warning: ${path}: ignored ${sentence}`)
 }
