@@ -129,7 +129,7 @@ fn a_field_that_nothing_reads_warns_and_an_export_has_none() {
         PUT vhosts/v {"tracing":true} => 201
         PUT queues/v/q {"type":"quorum"} => 201
         POST definitions {"vhosts":[{"name":"v","limits":[{"max-queues":1}]}]} => 200
-        POST definitions/v {"limits":{"max-queues":1}} => 200
+        POST definitions/v {"queues":[],"limits":{"max-queues":1}} => 200
         POST definitions {"topic_permissions":[{}]} => 200
         POST definitions {"global_parameters":[{}]} => 200"#,
     );

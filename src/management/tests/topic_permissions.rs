@@ -34,7 +34,7 @@ fn each_way_to_read_a_topic_needs_the_read_permission_in_the_default_host() {
             r#"PUT policies/team/p {"pattern":"fed","definition":{"message-ttl":0,"dead-letter-exchange":"amq.fanout"}}"#,
         ] {
             let (status, body) = server.request(request);
-            let is_refused = body.to_string().contains("read access to queue 'payroll' in vhost '/' refused");
+            let is_refused = status == 401 && body.to_string().contains("refused");
             let may = read == Some("^payroll$");
             assert_eq!((status < 300, is_refused), (may, !may), "{read:?} {request}: {body}");
         }
