@@ -12,11 +12,11 @@ use tabmq::protocol::batch::batches;
 use tabmq::protocol::records::BatchOptions;
 use tabmq::sim::storage::FaultyStorage;
 use tabmq::time::{Duration, Instant};
-use tabmq::types::{LeaderEpoch, LogId, Offset, ProducerEpoch, ProducerId};
+use tabmq::types::{LeaderEpoch, LogId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicId, Uuid};
 
 use super::script::{Script, placed, seal};
 
-const ID: LogId = LogId::METADATA;
+const ID: LogId = LogId { topic_id: TopicId(Uuid::from_u128(7)), partition: PartitionIndex(0) };
 const NOW: Instant = Instant(1_000_000);
 /// The position of the checksum in a batch.
 const CRC: std::ops::Range<usize> = 17..21;
@@ -152,6 +152,8 @@ fn damaged(script: &mut Script<'_>) {
     if !(sparse || rows_lost && !chunks_gone.is_empty()) {
         for (base, (next, _)) in stored.range(start..) {
             let cut = reports.iter().any(|report| report.end < *next);
+            // A damaged last chunk may not tell how many offsets it had.
+            let cut = cut || (*base >= end && log.holes().last().is_some_and(|hole| hole.end == end));
             // Storage that has lost its newest chunks looks like storage that never had them.
             let newest = *base >= end && chunks_gone.iter().any(|gone| *gone <= *base && *gone >= end);
             let refused =

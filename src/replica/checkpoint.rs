@@ -3,6 +3,7 @@
 //! ```text
 //! 0                                  format version
 //! <log id> <high watermark>          one line a log; the log id is <topic id>-<partition>
+//! crc <number>                       CRC-32C of the lines above; optional
 //! ```
 //!
 //! Kafka's file of the same name has topic names. Topic ids keep a topic that is deleted and created again from finding the
@@ -17,6 +18,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::io::{IoOp, IoResult};
+use tabmq_protocol::checksum::crc32c;
 
 use super::replicas::{Chore, IoFor, Replicas};
 
@@ -74,7 +76,9 @@ impl Checkpoint {
         replicas.chores.cancel(&Chore::Checkpoint);
         self.is_old = false;
         for partition in replicas.partitions.values() {
-            self.written.insert(partition.id, partition.high_watermark);
+            // A restarted broker takes a log that ends below this offset for damaged.
+            self.written
+                .insert(partition.id, partition.high_watermark.min(partition.log.durable_end_offset()));
         }
         let (key, value) = (HIGH_WATERMARK_CHECKPOINT_KEY.to_owned(), encode(&self.written));
         replicas.ios.submit(turn, IoFor::Checkpoint, IoOp::WriteMeta { key, value, flush: false });
@@ -87,7 +91,8 @@ fn encode(high_watermarks: &SortedMap<LogId, Offset>) -> Bytes {
         // Writing to a String never fails.
         let _ = writeln!(text, "{log} {offset}");
     }
-    Bytes::from(text)
+    let sum = crc32c(text.as_bytes());
+    Bytes::from(format!("{text}crc {sum}\n"))
 }
 
 /// Skips lines that can't be read: a high watermark that is unknown starts at the log start offset and rises again as
@@ -95,7 +100,10 @@ fn encode(high_watermarks: &SortedMap<LogId, Offset>) -> Bytes {
 fn decode(bytes: &[u8]) -> SortedMap<LogId, Offset> {
     let Ok(text) = std::str::from_utf8(bytes) else { return SortedMap::new() };
     let mut lines = text.lines();
-    if lines.next() != Some(VERSION) {
+    let is_damaged = text
+        .rsplit_once("crc ")
+        .is_some_and(|(above, sum)| sum.trim().parse() != Ok(crc32c(above.as_bytes())));
+    if is_damaged || lines.next() != Some(VERSION) {
         return SortedMap::new();
     }
     lines
@@ -116,6 +124,18 @@ mod tests {
         let log = LogId { topic_id: TopicId::METADATA, partition: PartitionIndex(3) };
         let all = SortedMap::from([(LogId::METADATA, Offset(7)), (log, Offset(0))]);
         assert_eq!(decode(&encode(&all)), all);
+    }
+
+    #[test]
+    fn a_flipped_bit_gives_no_wrong_high_watermark() {
+        let all = SortedMap::from([(LogId::METADATA, Offset(1234))]);
+        let whole = encode(&all);
+        for bit in 0..whole.len() * 8 {
+            let mut bytes = whole.to_vec();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            let found = decode(&bytes);
+            assert!(found.is_empty() || found == all, "bit {bit}");
+        }
     }
 
     #[test]

@@ -90,7 +90,8 @@ impl ReplicaManager {
             space: None,
         };
         let replicas = &mut manager.replicas;
-        for (id, found) in recovered.logs {
+        for (id, mut found) in recovered.logs {
+            found.note_stored(manager.checkpoint.high_watermark(id));
             manager.stored.recover(replicas, turn, id, found);
         }
         replicas.chores.set(Chore::CheckIsrs, turn.now + replicas.isr_check_interval());

@@ -67,7 +67,7 @@ impl StoredLogs {
         high_watermark: Offset,
     ) -> Partition {
         let id = spec.log_id();
-        let found = self.strays.remove(&id).unwrap_or_else(|| {
+        let mut found = self.strays.remove(&id).unwrap_or_else(|| {
             self.incarnations += 1;
             let (mut log, _, _) =
                 PartitionLog::recover(id, log_config(spec), LogOpening::default(), turn.now);
@@ -80,6 +80,20 @@ impl StoredLogs {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
             let event = |reason| ClusterEvent::LogRecovered { topic, partition, end, bytes_cut, reason };
             turn.fx.event_because(reason.coded(), event);
+        }
+        // With other replicas, the log may have been truncated on purpose since the checkpoint, and is filled again.
+        if spec.replicas.len() == 1 {
+            found.log.expect_end(high_watermark);
+        }
+        let missing_end = Some(found.log.log_end_offset()..high_watermark).filter(|end| !end.is_empty());
+        for hole in found.log.holes().iter().chain(&missing_end) {
+            let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
+            turn.fx.event(ClusterEvent::LogDamaged {
+                topic,
+                partition,
+                from: hole.start,
+                to: Some(hole.end),
+            });
         }
         Partition::new(spec, found.incarnation, found.log, high_watermark)
     }

@@ -198,7 +198,7 @@ impl Inner {
     }
 
     /// Reports the damage that the storage has found, and no log can: entries of the journal that do not say any more
-    /// whose records they had, and the ends that a folder's files lack.
+    /// whose records they had, and a folder's files that belong to no known log.
     pub(super) fn tell_damage(&self) {
         let tell = |topic: &str, end, bytes_cut, why: Coded| {
             let (topic, partition, reason) = (TopicName::from(topic), PartitionIndex(0), why.text.clone());
@@ -213,9 +213,10 @@ impl Inner {
                 }
             }
             Store::Folder(folder) => {
-                for cut in folder.borrow_mut().take_cuts() {
-                    let why = format!("its file number {} is missing or too short", cut.file.0);
-                    tell("(folder)", cut.near, cut.bytes, Coded::other(&why));
+                for (file, size) in folder.borrow_mut().take_set_aside() {
+                    let why =
+                        format!("the index does not list its file number {}, which is set aside", file.0);
+                    tell("(folder)", Default::default(), size, Coded::other(&why));
                 }
             }
             Store::Memory(_) => {}

@@ -1,6 +1,7 @@
 //! A broker's storage: its database, its folder, or this worker's memory.
 
 mod files;
+mod metadata;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -11,17 +12,17 @@ use wasm_bindgen_futures::JsFuture;
 
 use tabmq_base::coded;
 use tabmq_base::coded::Coded;
-use tabmq_base::types::LogId;
 use tabmq_log::Opened;
 use tabmq_log::io::{IoError, IoId, IoOp, IoResult};
 use tabmq_storage::bounded::BoundedMemory;
 use tabmq_storage::folder::Folder;
-use tabmq_storage::{Inventory, Storage, open_logs};
+use tabmq_storage::{Inventory, Storage, open_logs_with};
 
 use crate::args::field;
 use crate::clock;
 use crate::indexed_db::{IndexedDb, Reserve};
 use files::BrokerFiles;
+use metadata::StoredMetadata;
 
 /// The default of `memoryBytes`. A wasm has 4 GiB, of which requests and the broker's state need a part.
 const MEMORY_BYTES: f64 = 3.0 * 1024.0 * 1024.0 * 1024.0;
@@ -53,22 +54,27 @@ impl Store {
             };
             Store::IndexedDb(Box::new(db.map_err(not_opened)?))
         } else if files.is_object() {
-            let folder = Folder::open(Box::new(files.unchecked_into::<BrokerFiles>()), is_only_voter);
+            let folder = Folder::inspect(Box::new(files.unchecked_into::<BrokerFiles>()), is_only_voter);
             Store::Folder(Box::new(folder.map_err(not_opened)?.into()))
         } else {
             let memory = MEMORY.with(Rc::clone);
             memory.borrow_mut().bytes_max = number("memoryBytes").unwrap_or(MEMORY_BYTES) as u64;
             Store::Memory(memory)
         };
-        let opened = open_logs(&store, clock::now())
+        let mut metadata = is_only_voter.then(StoredMetadata::default);
+        let mut note =
+            |log, chunks: &[_]| metadata.iter_mut().for_each(|metadata| metadata.note(log, chunks));
+        let mut opened = open_logs_with(&store, clock::now(), &mut note)
             .await
             .map_err(|error| coded!("storageNotRead", "storage can't be read").because(error.coded()))?;
-        // For the reason that `Folder::open` gives.
-        let has_fault = opened.logs.get(&LogId::METADATA).is_some_and(|log| log.has_fault());
-        if has_fault && is_only_voter {
+        if metadata.is_some_and(|metadata| metadata.is_damaged(&opened)) {
             store.close();
             let why = "its metadata log is damaged; the data stays as it is";
             return Err(not_opened(IoError::Other(why.to_owned())));
+        }
+        if let Store::Folder(folder) = &store {
+            folder.borrow_mut().repair().map_err(not_opened)?;
+            folder.borrow_mut().tell_logs(&mut opened);
         }
         Ok((store, opened))
     }

@@ -14,12 +14,12 @@ use tabmq_storage::Inventory;
 use tabmq_storage::change::Change;
 use tabmq_storage::database::{Commit, Database, Read};
 
-use super::connection::{Connection, Mode, store_in};
+use super::connection::{Connection, Mode, store_in, thrown};
 use super::inline::Inline;
 use super::listing::Listing;
-use super::migrations::{JOURNAL, META, SEGMENTS};
+use super::migrations::{CHUNKS, JOURNAL, META, SEGMENTS};
 use super::reading::{Reading, RowSize, text};
-use super::rows::{bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
+use super::rows::{between_logs, bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
 
 /// The stores of one database.
@@ -68,6 +68,33 @@ impl Stores {
             Turns::begin(&self.connection, epoch).await?;
         }
         Ok(inventory)
+    }
+
+    /// Adds the logs that have chunks, but have lost their only row. They would begin anew, and overwrite these chunks.
+    pub async fn add_logs_without_rows(&self, inventory: &mut Inventory) -> Result<(), IoError> {
+        let mut known: Vec<String> = inventory.rows.keys().map(LogId::to_string).collect();
+        known.extend([String::new(), char::MAX.to_string()]);
+        known.sort_unstable();
+        let mut gaps: Vec<(String, &String)> = known.iter().cloned().zip(&known[1..]).collect();
+        while !gaps.is_empty() {
+            let requests = |transaction: &IdbTransaction| {
+                let chunks = transaction.object_store(CHUNKS)?;
+                let first_in = |(after, before): &(String, &String)| {
+                    chunks.get_key(&between_logs(after, before).map_err(|error| text(&error))?.into())
+                };
+                gaps.iter().map(first_in).collect::<Result<Vec<_>, _>>()
+            };
+            let requests = self.connection.transact(&[CHUNKS], Mode::Read, requests).await?;
+            for ((after, before), request) in std::mem::take(&mut gaps).into_iter().zip(requests) {
+                if let Some((log, _)) = log_key(&request.result().map_err(|error| thrown(&error))?) {
+                    inventory.rows.entry(log).or_default();
+                    gaps.extend(
+                        Some((log.to_string(), before)).filter(|(log, _)| *log > after && log < before),
+                    );
+                }
+            }
+        }
+        Ok(())
     }
 }
 

@@ -95,6 +95,7 @@ impl Storage for IndexedDb {
     async fn inventory(&self) -> Result<Inventory, IoError> {
         let mut inventory = self.stores.inventory().await?;
         self.journal.complete(&self.stores, &mut inventory).await?;
+        self.stores.add_logs_without_rows(&mut inventory).await?;
         Ok(inventory)
     }
 }

@@ -28,7 +28,8 @@ use super::migrations::{CHUNKS, JOURNAL};
 
 /// How chunks are split: the sizes to which it applies, the size of each piece but the last, and the most pieces.
 const SPLITS: [(Range<usize>, usize, usize); 2] =
-    [(64 << 10..192 << 10, 60 << 10, 4), (768 << 10..1280 << 10, 512 << 10, 2)];
+    [(64 << 10..192 << 10, 60 << 10, PIECES_MAX), (768 << 10..1280 << 10, 512 << 10, 2)];
+const PIECES_MAX: usize = 4;
 /// The largest offset: a JavaScript number is exact up to here.
 pub const OFFSET_MAX: Offset = Offset((1 << 53) - 1);
 
@@ -72,6 +73,11 @@ pub fn page(
 ) -> Result<KeyRange, IoError> {
     let end = key_of(log, until.unwrap_or(OFFSET_MAX));
     keys(last.unwrap_or(&key_of(log, from)), last.is_some(), &end, until.is_some())
+}
+
+/// The keys of the logs whose texts are between these two.
+pub fn between_logs(after: &str, before: &str) -> Result<KeyRange, IoError> {
+    keys(&Array::of2(&after.into(), &f64::MAX.into()), true, &Array::of1(&before.into()), true)
 }
 
 fn keys(from: &JsValue, without_from: bool, to: &JsValue, without_to: bool) -> Result<KeyRange, IoError> {
@@ -123,7 +129,8 @@ fn in_buffer(split: usize, bytes: &[u8]) -> JsValue {
     })
 }
 
-/// Assembles chunks from rows, which must come in the order of their keys. If a piece is missing, the chunk ends before it.
+/// Assembles chunks from rows, which must come in the order of their keys. Zeros stand for what a piece lacks, so that the
+/// later pieces keep their positions.
 #[derive(Default)]
 pub struct Assembly {
     chunks: Vec<Chunk>,
@@ -133,9 +140,7 @@ pub struct Assembly {
 /// A chunk that is not complete yet.
 struct Open {
     base: Offset,
-    found: usize,
-    pieces: usize,
-    bytes: Vec<u8>,
+    pieces: Vec<Bytes>,
 }
 
 impl Assembly {
@@ -148,21 +153,30 @@ impl Assembly {
             return self.chunks.push(Chunk { base, bytes: bytes_of(value) });
         };
         let (piece, pieces) = (piece as usize, pieces as usize);
-        if piece == 0 {
+        if self.open.as_ref().is_some_and(|open| open.base != base || open.pieces.len() != pieces) {
             self.close();
-            self.open = Some(Open { base, found: 0, pieces, bytes: Vec::new() });
         }
-        if let Some(open) = self.open.as_mut().filter(|open| open.base == base && open.found == piece) {
-            open.bytes.extend_from_slice(&bytes_of(value));
-            open.found += 1;
-            if open.found == open.pieces {
-                self.close();
-            }
+        let open = self
+            .open
+            .get_or_insert_with(|| Open { base, pieces: vec![Bytes::new(); pieces.min(PIECES_MAX)] });
+        if let Some(place) = open.pieces.get_mut(piece) {
+            *place = bytes_of(value);
+        }
+        if piece >= pieces.saturating_sub(1) {
+            self.close();
         }
     }
 
     fn close(&mut self) {
-        self.chunks.extend(self.open.take().map(|open| Chunk { base: open.base, bytes: open.bytes.into() }));
+        let Some(Open { base, pieces }) = self.open.take() else { return };
+        // All but the last have the same size.
+        let size = pieces.iter().rev().skip(1).map(Bytes::len).max().unwrap_or(0);
+        let mut bytes = Vec::with_capacity(pieces.iter().map(Bytes::len).sum());
+        for (at, piece) in pieces.iter().enumerate() {
+            bytes.resize(at * size, 0);
+            bytes.extend_from_slice(piece);
+        }
+        self.chunks.push(Chunk { base, bytes: bytes.into() });
     }
 
     /// True if the last chunk lacks pieces.

@@ -23,7 +23,7 @@ for (const [what, how] of /** @type {const} */ ([
   ['gone', 'remove'],
 ])) {
   testMore(
-    `a chunk of the log's end that is ${what}: the log is cut there, told where, and goes on`,
+    `a chunk of the log's end that is ${what}: the hole is reported, and the records after it are served`,
     { timeout: 120_000 },
     async (t) => {
       const { page } = await start(t)
@@ -37,27 +37,19 @@ for (const [what, how] of /** @type {const} */ ([
           tools[how](store, row)
         })
         const { cluster: again, events } = await tools.watched(options)
-        const told = events.filter(({ type }) => type === 'logRecovered')
+        const [told] = await tools.toldOf(events, 'logDamaged')
         const before = await tools.readFrom(again, 'orders', 0)
-        await tools.fill(again, 'orders', 1000, 1010)
-        const after = await tools.readFrom(again, 'orders', 0)
+        await tools.fill(again, 'orders', 300, 310)
+        const after = await tools.readFrom(again, 'orders', told.to)
         await again.close()
         return { at, told, before, after }
       }, how)
-      const [{ topic, partition, end, bytesCut, reason }, ...more] = outcome.told
-      assert.deepEqual([topic, partition, more], ['orders', 0, []])
+      const { topic, partition, from, to } = outcome.told
+      assert.deepEqual([topic, partition], ['orders', 0])
       // Some batches of the chunk may be intact.
-      assert.ok(
-        end >= outcome.at && end < outcome.at + 60 && end < 300,
-        `cut at ${end}, the chunk begins at ${outcome.at}`,
-      )
-      assert.ok(bytesCut > 0, `${bytesCut} bytes cut`)
-      assert.match(reason, how === 'remove' ? /the next batch begins at \d+/ : /a batch is corrupt/)
-      assert.deepEqual([outcome.before.error, outcome.before.high, outcome.before.found], [null, end, numbers(0, end)])
-      assert.deepEqual(outcome.after.found, [
-        ...numbers(0, end),
-        ...numbers(1000, 1010).map(([number]) => [number - 1000 + end, number]),
-      ])
+      assert.ok(from >= outcome.at && from < to && to <= outcome.at + 30, `${from} to ${to} of chunk ${outcome.at}`)
+      assert.deepEqual([outcome.before.error, outcome.before.found], ['CORRUPT_MESSAGE', numbers(0, from)])
+      assert.deepEqual([outcome.after.error, outcome.after.found], [null, numbers(to, 310)])
     },
   )
 }
@@ -201,8 +193,9 @@ testMore('the page says on its timeline what was damaged', { timeout: 120_000 },
     await tools.damage(2, (store, rows) => tools.cut(store, rows.at(-1)))
   })
   await page.goto(`${site.url}/?name=test#/network`)
-  await until('the cut is on the timeline', async () =>
-    /[Bb]roker 2\s*recovered orders-0: truncated at offset \d+ \([\d.]+ kB lost\), a batch is corrupt/.test(
+  // It is a torn write unless the high watermark was stored in time.
+  await until('the damage is on the timeline', async () =>
+    /[Bb]roker 2\s*(recovered orders-0: truncated at offset \d+ \([\d.]+ kB lost\), a batch is corrupt|cannot read orders-0 from offset \d+ to 99)/.test(
       await page.textContent('tabmq-timeline'),
     ),
   )

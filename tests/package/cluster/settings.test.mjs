@@ -122,7 +122,10 @@ for (const names of [['tabmq/shop/1'], ['tabmq/shop'], ['tabmq/shop', 'tabmq/sho
       return { acked, closed: cluster.closed.reason?.name }
     }, names)
     assert.deepEqual(outcome, { acked: false, closed: 'TabmqStorageDeletedError' })
+    const warned =
+      names.length === 1 && page.waitForEvent('console', (line) => /were deleted|lost its catalog/.test(line.text()))
     await reopen({ profile: 'lab' })
+    await warned
     await page.evaluate(() =>
       globalThis.cluster
         .kafka()
@@ -147,6 +150,7 @@ testMore('a cluster whose catalog alone was deleted opens with its brokers and r
     return [cluster.brokers().length, (await cluster.kafka().admin().fetchTopicOffsets('t'))[0].high]
   })
   assert.deepEqual(found, [3, '1'])
+  assert.equal(await page.evaluate(() => globalThis.cluster.settings.config['log.retention.ms']), '-1')
 })
 
 testMore('a second tab of the page opens, whichever events were the last ones', LONG, async (t) => {

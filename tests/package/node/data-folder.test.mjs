@@ -104,11 +104,12 @@ testMore(
   },
 )
 
-testMore('a torn last write costs only its own record, in the index as in a data file', async (t) => {
+testMore('a torn last write costs no earlier record, in the index as in a data file', async (t) => {
   const dataDir = scratch(t)
   const pathOf = (/** @type {string} */ value) =>
     join(dataDir, String(contentsOf(dataDir).findLast(([, bytes]) => bytes.includes(value))?.[0]))
   const tears = [
+    // Only the seal is lost.
     () => fs.truncateSync(pathOf('the last'), fs.statSync(pathOf('the last')).size - 7),
     () => fs.appendFileSync(pathOf('the last'), 'half a chunk'),
     () => fs.appendFileSync(join(dataDir, 'broker-1/index'), 'half an entry of the index'),
@@ -117,7 +118,7 @@ testMore('a torn last write costs only its own record, in the index as in a data
   const expected = []
   for (const tear of tears) {
     for (const value of ['whole', 'the last']) await sendTo(cluster.kafka().producer(), 'orders', value)
-    expected.push('whole', ...(tear === tears[0] ? [] : ['the last']))
+    expected.push('whole', 'the last')
     await cluster.close()
     tear()
     cluster = await open(t, { dataDir, ...ONE })
@@ -132,7 +133,13 @@ testMore('a damaged metadata log of the only voter is refused, and no topic is d
   await first.close()
   const [name, whole] = contentsOf(dataDir).find(([name, bytes]) => name.endsWith('.log') && bytes.includes('orders'))
   const flipped = (at) => whole.map((byte, index) => (index === at ? byte ^ 1 : byte))
-  for (const bytes of [flipped(3), flipped(200), flipped(whole.length - 20), whole.subarray(0, -1), null]) {
+  for (const bytes of [
+    flipped(60),
+    flipped(whole.indexOf('orders')),
+    flipped(whole.length - 20),
+    whole.subarray(0, -1),
+    null,
+  ]) {
     if (bytes) fs.writeFileSync(join(dataDir, name), bytes)
     else fs.rmSync(join(dataDir, name))
     const before = contentsOf(dataDir)
@@ -144,25 +151,6 @@ testMore('a damaged metadata log of the only voter is refused, and no topic is d
   }
   fs.writeFileSync(join(dataDir, name), whole)
   assert.deepEqual(await textsOf(await open(t, { dataDir, ...ONE }), 'orders'), ['kept'])
-})
-
-testMore('records that a damaged or missing file has cost get a warning', async (t) => {
-  const [dataDir, warn] = [scratch(t), t.mock.method(console, 'warn', () => {})]
-  let cluster = await open(t, { dataDir, ...ONE })
-  for (const { damage, words } of [
-    {
-      damage: (path, bytes) => fs.writeFileSync(path, bytes.fill(0, bytes.indexOf('apples'))),
-      words: /has cut orders-0 at offset 0/,
-    },
-    { damage: (path) => fs.rmSync(path), words: /has cut a log near offset 0: its file number \d+ is missing/ },
-  ]) {
-    await sendTo(cluster.kafka().producer(), 'orders', 'apples')
-    await cluster.close()
-    const [name, bytes] = contentsOf(dataDir).findLast(([, bytes]) => bytes.includes('apples'))
-    damage(join(dataDir, name), bytes)
-    cluster = await open(t, { dataDir, ...ONE })
-    await until('the warning', () => warn.mock.calls.some((call) => words.test(call.arguments[0])))
-  }
 })
 
 testMore('the same command starts again on its folder, and a refused one leaves no cluster', async (t) => {

@@ -52,13 +52,44 @@ export class Catalog {
     const catalog =
       this.#epoch === null
         ? current(this.#name, this.#folder?.catalog)
-        : ((await read(this.#name)) ?? (await rebuilt(this.#name)))
+        : ((await read(this.#name)) ?? (await this.#rebuild()))
     check(catalog?.brokers.length ?? asked ?? 1)
     if (!catalog) return this.#save(newCluster(Array.from({ length: asked ?? 1 }, (_, index) => index + 1)))
     checkBrokers(this.#name, asked, catalog.brokers.length, catalog.created)
     this.#stored = catalog
+    await this.#checkVoters()
     // A database that can't be deleted now is deleted when the cluster is opened again.
     await this.deleteGone().catch(() => {})
+  }
+
+  /** Without the lost settings, the default retention would delete records that were meant to stay. */
+  async #rebuild() {
+    const catalog = await rebuilt(this.#name)
+    if (!catalog) return null
+    console.warn(
+      `tabmq: cluster '${this.#name}' has lost its catalog with its settings. It opens with the brokers that are left, and with log.retention.ms=-1 unless you set it.`,
+    )
+    await this.#save({ ...catalog, settings: { profile: 'kafka', config: { 'log.retention.ms': '-1' } } })
+    return this.#stored
+  }
+
+  /** Voters that have all lost their storage would begin a new cluster, and the other brokers would delete their logs. */
+  async #checkVoters() {
+    const [name, folder, { brokers, voters, settings }] = [this.#name, this.#folder, this.#stored]
+    // The settings are stored when the brokers have opened their storage for the first time.
+    if (!settings) return
+    if (folder && !voters.some((id) => folder.hasBroker(id))) throw folder.lacks(voters)
+    if (this.#epoch === null) return
+    for (const id of voters) if (await exists(databaseOf(name, id))) return
+    if ((await storedBrokers(name)).some((id) => brokers.includes(id) && !voters.includes(id)))
+      throw new TabmqStartError(
+        coded(
+          'metadataGone',
+          "Cluster '{name}' has lost the databases with its metadata. Its other data stays as it is.",
+          { name },
+        ),
+      )
+    console.warn(`tabmq: the databases of the brokers of cluster '${name}' were deleted. It starts without its topics.`)
   }
 
   get clusterId() {
@@ -180,10 +211,10 @@ async function read(name) {
 
 /** @param {string} name @param {string | null | undefined} text as stored @returns {Stored | null} */
 function current(name, text) {
-  if (!text) return null
+  if (text === null || text === undefined) return null
   const catalog = parsed(text)
   if (catalog?.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
-  if (!(catalog?.version >= 1) || !Array.isArray(catalog.brokers) || !Array.isArray(catalog.voters))
+  if (!catalog || !isPlausible(catalog))
     throw new TabmqStartError(
       coded('listDamaged', "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.", {
         name,
@@ -192,6 +223,29 @@ function current(name, text) {
   const { brokers } = catalog
   const added = { created: brokers.length, next: Math.max(...brokers) + 1, gone: [], settings: null }
   return { ...added, ...catalog, version: VERSION }
+}
+
+/** @param {Stored} catalog as parsed */
+function isPlausible({ version, clusterId, brokers, voters, gone = [], next = Infinity, settings }) {
+  const areIds = (/** @type {number[]} */ ids) =>
+    Array.isArray(ids) &&
+    new Set(ids).size === ids.length &&
+    ids.every((id) => Number.isInteger(id) && id > 0 && id < next)
+  const hasSettings = version === 1 || settings === null || Boolean(settings?.profile && settings.config)
+  return (
+    version >= 1 &&
+    typeof clusterId === 'string' &&
+    hasSettings &&
+    [brokers, voters, gone].every(areIds) &&
+    voters.some((id) => brokers.includes(id)) &&
+    !gone.some((id) => brokers.includes(id))
+  )
+}
+
+/** True also if the browser does not tell. @param {string} database */
+async function exists(database) {
+  const databases = await indexedDB.databases?.().catch(() => undefined)
+  return databases?.some(({ name }) => name === database) ?? true
 }
 
 /**

@@ -27,6 +27,7 @@ import {
   coded,
 } from '../base/index.js'
 import { checkPlatform, closedHere, closingForMany, openFolder, openModule, within } from '../platform/index.js'
+import { damageWarner } from '../events/index.js'
 import {
   Cluster,
   READY_WAIT_MS,
@@ -136,7 +137,7 @@ export class Ownership {
     await checkPlatform(storage)
     this.#module = await openModule(wasmUrl)
     if (dataDir) this.#options.folder = await openFolder?.(dataDir, this.closed, wait)
-    if (this.#options.folder) this.#feed.watch(this.#options.folder.listener)
+    if (dataDir || storage !== 'memory') this.#feed.watch(damageWarner())
     if (storage === 'memory') return this.#own(null)
     this.#presence = new Presence(this.#name, (message) => this.#heard(message))
     this.#host = hostOf(this.#presence.id)

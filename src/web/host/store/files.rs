@@ -25,6 +25,8 @@ extern "C" {
     fn js_remove(this: &BrokerFiles, file: u32) -> Result<(), JsValue>;
     #[wasm_bindgen(method, catch, js_name = rename)]
     fn js_rename(this: &BrokerFiles, from: u32, to: u32) -> Result<(), JsValue>;
+    #[wasm_bindgen(method, catch, js_name = setAside)]
+    fn js_set_aside(this: &BrokerFiles, file: u32) -> Result<(), JsValue>;
     #[wasm_bindgen(method, catch, js_name = sync)]
     fn js_sync(this: &BrokerFiles, file: u32) -> Result<(), JsValue>;
     #[wasm_bindgen(method, js_name = freeBytes)]
@@ -56,6 +58,10 @@ impl Files for BrokerFiles {
 
     fn rename(&mut self, from: FileId, to: FileId) -> Result<(), IoError> {
         self.js_rename(from.0, to.0).map_err(io_error)
+    }
+
+    fn set_aside(&mut self, file: FileId) -> Result<(), IoError> {
+        self.js_set_aside(file.0).map_err(io_error)
     }
 
     fn sync(&mut self, file: FileId) -> Result<(), IoError> {

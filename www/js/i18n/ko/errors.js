@@ -232,6 +232,7 @@ export default {
   'error.scriptNotLoaded': '스크립트를 불러오지 못함',
   'error.otherScript': '{script}의 tabmq 버전이 페이지와 다릅니다. 페이지를 새로 고치세요.',
   'error.newer': '더 새로운 버전의 tabmq가 쓴 클러스터여서 그대로 둡니다. {cause}',
+  'error.metadataGone': '{name} 클러스터의 메타데이터가 든 데이터베이스가 없어졌습니다. 나머지 데이터는 그대로 둡니다.',
   'error.listDamaged': '{name} 클러스터의 브로커 목록이 손상되었습니다. 데이터는 그대로 둡니다.',
   'error.salvageOpen': '{name} 클러스터가 열려 있습니다. 공유에서 내보내거나 모든 탭에서 닫으세요.',
   'error.salvageLarge': '파일이 너무 커서 한 번에 가져올 수 없습니다. 압축을 풀고 토픽을 하나씩 가져오세요.',

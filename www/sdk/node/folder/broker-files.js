@@ -70,6 +70,17 @@ export class BrokerFiles {
     })
   }
 
+  /** @param {number} file */
+  setAside(file) {
+    this.#call(() => {
+      const path = this.#path(file)
+      let count = 1
+      while (fs.existsSync(`${path}.${count}.aside`)) count++
+      this.#close(file)
+      fs.renameSync(path, `${path}.${count}.aside`)
+    })
+  }
+
   /** @param {number} from @param {number} to */
   rename(from, to) {
     this.#call(() => {

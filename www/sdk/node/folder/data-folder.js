@@ -1,9 +1,9 @@
 // The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each broker.
 // docs/STORAGE.md describes it.
+import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
-import { warnOfDamage } from './damage.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
@@ -42,8 +42,6 @@ export async function openFolder(given, closed, waits) {
 }
 
 export class DataFolder {
-  /** For the events of the cluster. */
-  listener = warnOfDamage
   #path
   #closed
   /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
@@ -67,7 +65,8 @@ export class DataFolder {
     try {
       const file = fs.openSync(next, 'w')
       try {
-        fs.writeFileSync(file, `${JSON.stringify({ format: 'tabmq', version: VERSION, catalog }, null, 2)}\n`)
+        const stored = { format: 'tabmq', version: VERSION, checksum: checksumOf(catalog), catalog }
+        fs.writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
         fs.fsyncSync(file)
       } finally {
         fs.closeSync(file)
@@ -77,6 +76,20 @@ export class DataFolder {
     } catch (error) {
       throw unusable(this.#path, error)
     }
+  }
+
+  /** True if a broker has an index or a data file. @param {number} id */
+  hasBroker(id) {
+    const path = this.#pathOf(id)
+    return fs.existsSync(path) && fs.readdirSync(path).some((name) => name === 'index' || name.endsWith('.log'))
+  }
+
+  /** The error for a cluster that can't start without these brokers. @param {number[]} ids */
+  lacks(ids) {
+    const names = ids.map((id) => `broker-${id}`).join(', ')
+    return new TabmqStartError(
+      `The data folder ${this.#path} has lost the files of ${names}. It stays as it is. Put them back, or empty the folder to start a new cluster.`,
+    )
   }
 
   /** Takes a broker's folder from its last thread, for the next. @param {number} id */
@@ -160,8 +173,13 @@ function readCatalog(path) {
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
   if (stored?.format !== 'tabmq' || stored.version !== VERSION || !stored.catalog)
     throw refused(`has a ${FILE} that is damaged, or not a cluster's`)
+  if ('checksum' in stored && stored.checksum !== checksumOf(stored.catalog))
+    throw refused(`has a ${FILE} that is damaged (if you have edited it, remove its line "checksum")`)
   return JSON.stringify(stored.catalog)
 }
+
+/** A changed digit in a setting could make retention delete records. @param {object} catalog */
+const checksumOf = (catalog) => createHash('sha256').update(JSON.stringify(catalog)).digest('hex').slice(0, 16)
 
 /** @param {string} text */
 function parsed(text) {
