@@ -49,20 +49,26 @@ impl Contents {
         let (sums, sealed_to) = if is_intact { (Vec::new(), bytes.len()) } else { seals(bytes) };
         let (first, mut budget) = (self.batches.len(), bytes.len().saturating_mul(RECHECKS_MAX));
         let (mut at, mut read_to, mut next) = (0, 0, *base);
+        let mut previous_sum = None::<usize>;
         while at < bytes.len() && budget > 0 {
             let Some((header, batch)) = batch_at(bytes, at) else {
                 at = if is_intact { bytes.len() } else { at + 1 };
                 continue;
             };
             let offsets = header.base_offset..header.next_offset();
-            let is_sealed = is_intact || sums.binary_search(&head_sum(&batch)).is_ok();
+            // A damaged offset can make a head equal to another one of its chunk, so the order of the sums counts.
+            let sum = sum_of(&sums, &batch, at).filter(|sum| match previous_sum {
+                Some(previous) if at == read_to => sum.at == previous + 4,
+                _ => at > 0 || sum.is_first,
+            });
+            let is_sealed = is_intact || sum.is_some();
             // A batch may also be the value of a record in a damaged one.
             let belongs = is_sealed || offsets.start == next || (at >= sealed_to && offsets.start >= *base);
             if belongs && validate_stored(&batch).is_ok() {
                 let follows = if at == read_to && at > 0 && is_sealed { next } else { offsets.start };
                 self.is_damaged |= at != read_to;
                 at += batch.len();
-                (read_to, next) = (at, offsets.end);
+                (read_to, next, previous_sum) = (at, offsets.end, sum.map(|sum| sum.at));
                 self.batches.push(Batch { header, bytes: batch, is_sealed, follows });
             } else if is_sealed {
                 at += batch.len();
@@ -92,13 +98,32 @@ fn head_sum(batch: &[u8]) -> [u8; 4] {
     crc32c(&batch[..=MAGIC_AT]).to_be_bytes()
 }
 
+/// A checksum in a seal.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Sum {
+    value: [u8; 4],
+    at: usize,
+    is_first: bool,
+}
+
+/// The first sum behind the position of a batch that fits its head.
+fn sum_of<'a>(sums: &'a [Sum], batch: &[u8], at: usize) -> Option<&'a Sum> {
+    let value = head_sum(batch);
+    sums.get(sums.partition_point(|sum| (sum.value, sum.at) < (value, at))).filter(|sum| sum.value == value)
+}
+
 /// The checksums in all seals, sorted, and the position after the last seal.
-fn seals(bytes: &[u8]) -> (Vec<[u8; 4]>, usize) {
+fn seals(bytes: &[u8]) -> (Vec<Sum>, usize) {
     let (mut sums, mut end) = (Vec::new(), 0);
     for (at, _) in bytes.windows(SEAL_MARK.len()).enumerate().filter(|(_, word)| *word == SEAL_MARK) {
         let Some((count, before)) = bytes[end..at].as_rchunks::<4>().1.split_last() else { continue };
         if let Some(first) = before.len().checked_sub(u32::from_be_bytes(*count) as usize) {
-            sums.extend(&before[first..]);
+            let sum = |n: usize| Sum {
+                value: before[n],
+                at: at - 4 * (before.len() + 1 - n),
+                is_first: n == first,
+            };
+            sums.extend((first..before.len()).map(sum));
             end = at + SEAL_MARK.len();
         }
     }

@@ -61,7 +61,10 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
-    pub async fn finish(self, host: &impl Host) -> Result<PartitionEntry, Stopped> {
+    pub async fn finish(mut self, host: &impl Host) -> Result<PartitionEntry, Stopped> {
+        if self.entry.bytes == 0 {
+            [self.base, self.entry.start, self.entry.end] = [self.log_start; 3];
+        }
         self.write_log(host).await?;
         self.write(host, "leader-epoch-checkpoint", NO_EPOCHS).await?;
         Ok(self.entry)

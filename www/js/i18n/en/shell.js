@@ -87,7 +87,7 @@ export default {
   'start.files': 'Part of the page could not be loaded, or this browser is too old.',
   'start.files.1':
     'Update the browser, or check the network connection. The page needs WebAssembly and module workers.',
-  'start.brokers': 'The brokers did not start in time. The stored data is still there.',
+  'start.brokers': 'The brokers did not start. The stored data is still there.',
   'start.address': 'The address of this page has a name that no cluster can have.',
   'start.first.text': 'Without a name in the address, the page opens its first cluster.',
   'start.first.do': 'Open the first cluster',
