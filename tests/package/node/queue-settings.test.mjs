@@ -34,7 +34,7 @@ test('POST /reset restores --definitions, and a snapshot with their stream still
   const flags = ['--brokers', '1', '--port', '0', '--control-port', '0', '--definitions', file]
   const { amqpUrl, managementUrl, printed } = await serving(t, ...flags)
   const control = /control port is at (\S+)/.exec(printed.out)?.[1]
-  const post = async (/** @type {string} */ path, /** @type {ArrayBuffer=} */ body) => {
+  const post = async (/** @type {string} */ path, /** @type {ArrayBuffer | null} */ body = null) => {
     const response = await fetch(new URL(path, control), { method: 'POST', body })
     assert.ok(response.ok, await response.text())
   }
