@@ -4,13 +4,15 @@
 use std::collections::VecDeque;
 
 use tabmq_base::event::ClusterEvent;
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::Instant;
-use tabmq_base::types::{LeaderEpoch, Offset};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
 use tabmq_controller::{Controller, Decision, Moment};
 use tabmq_effects::{Reply, ReplyToken, Turn};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions};
 use tabmq_protocol::{ControllerRequest, ErrorCode, Response};
 
+use super::log_queries::LogQuery;
 use super::{Asked, Broker};
 
 const NOT_CONTROLLER: &str = "This broker is not the active controller.";
@@ -23,6 +25,7 @@ pub struct ControlPlane {
     active: Option<LeaderEpoch>,
     /// In order of their end offsets.
     parked: VecDeque<Parked>,
+    pub(super) log_queries: SortedMap<BrokerId, LogQuery>,
 }
 
 /// A decision that is appended, but not committed.
@@ -44,7 +47,7 @@ struct Waiting {
 
 impl ControlPlane {
     pub(super) fn new(controller: Controller) -> Self {
-        Self { controller, active: None, parked: VecDeque::new() }
+        Self { controller, active: None, parked: VecDeque::new(), log_queries: SortedMap::new() }
     }
 
     pub(super) fn is_active(&self) -> bool {
@@ -91,8 +94,8 @@ impl Broker {
         }
     }
 
-    /// Serves a request that only the active controller can serve.
-    pub(super) fn serve_controller(&mut self, asked: Asked, request: ControllerRequest) {
+    /// Lets the controller decide on a request, or refuses it if the controller is not active.
+    pub(super) fn decide(&mut self, asked: Asked, request: ControllerRequest) {
         let Asked { now, token, version, client } = asked;
         let refusal = request.refuse(version, ErrorCode::NotController, NOT_CONTROLLER);
         if !self.control.is_active() {
@@ -106,7 +109,7 @@ impl Broker {
 
     /// Appends a decision's records. Its response and its events wait until the records are committed. A decision without
     /// records may be based on earlier decisions, so it waits for their records.
-    fn commit(&mut self, now: Instant, reply: Option<(ReplyToken, Response)>, decision: Decision) {
+    pub(super) fn commit(&mut self, now: Instant, reply: Option<(ReplyToken, Response)>, decision: Decision) {
         let Decision { records, response, events } = decision;
         let reply = match (reply, response) {
             (Some((token, refusal)), Some(response)) => Some(Waiting { token, response, refusal }),

@@ -55,6 +55,9 @@ impl Broker {
         if caller_of(body.key()) == Caller::Client {
             return self.fx.replies.push_back((token, Reply::Close(ErrorCode::InvalidRequest)));
         }
+        if let Request::OffsetForLeaderEpoch(question) = &body {
+            return self.fx.reply(token, self.replicas.log_ends(question));
+        }
         self.serve_here(Asked { now, token, version, client: None }, body);
     }
 

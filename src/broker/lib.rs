@@ -20,6 +20,7 @@ mod endpoints;
 mod faults;
 mod forward;
 mod lifecycle;
+mod log_queries;
 mod markers;
 mod metadata;
 mod metrics;
@@ -29,6 +30,7 @@ mod quotas;
 mod repeats;
 mod replay;
 mod shares;
+mod shutdown;
 mod sleep;
 mod verifier;
 
@@ -241,7 +243,9 @@ impl Broker {
         let mut turn = Turn { now, fx: &mut fx };
         let quorum = Quorum::open(&mut turn, &config, &mut recovered, Rng::new(rng.next_u64()));
         let replicas_rng = Rng::new(rng.next_u64());
-        let replicas = ReplicaManager::new(&config, recovered, replicas_rng, &mut turn);
+        let mut replicas = ReplicaManager::new(&config, recovered, replicas_rng, &mut turn);
+        let is_intact = replicas.check_storage(quorum.log_end_offset() > Offset::ZERO);
+        let clean_shutdown = clean_shutdown.filter(|_| is_intact);
         let mut broker = Self {
             connections: Connections::new(config.socket_request_max_bytes() as usize),
             control: ControlPlane::new(Controller::new(&config, Rng::new(rng.next_u64()))),
@@ -287,6 +291,9 @@ impl Broker {
 
     /// Takes one input. Bytes from outside never cause a panic; a broken invariant of this code does.
     pub fn handle(&mut self, now: Instant, input: Input) {
+        if self.ignores(&input) {
+            return;
+        }
         if let Input::Frame { .. } = &input {
             self.metrics.frame_in();
         }
@@ -363,7 +370,7 @@ impl Broker {
     }
 
     fn replicas_completed(&mut self, now: Instant, results: Vec<(IoId, IoResult)>) {
-        if !results.is_empty() {
+        if !results.is_empty() && !self.lifecycle.is_halted() {
             self.notice_pause(now);
             self.replicas.handle_ios(&mut Turn { now, fx: &mut self.fx }, results);
             self.settle(now);
@@ -390,7 +397,7 @@ impl Broker {
     pub fn poll_output(&mut self) -> Output {
         self.outputs.pop_front().unwrap_or_else(|| {
             self.fx.forget_codes();
-            self.wake_at = self.next_deadline();
+            self.wake_at = self.next_deadline().filter(|_| !self.lifecycle.is_halted());
             Output::Wait(self.wake_at)
         })
     }
@@ -434,6 +441,10 @@ impl Broker {
 
     /// Performs the work that is due, and then delivers the contents of `Effects` until nothing is left.
     fn settle(&mut self, now: Instant) {
+        if self.lifecycle.is_halted() {
+            self.carry_out(now);
+            return;
+        }
         for (broker, id) in self.connections.expire(now) {
             self.peer_answered(now, broker, id, Err(PeerError::TimedOut));
         }
@@ -464,15 +475,7 @@ impl Broker {
             self.lifecycle.tick(turn, &self.config, controller, self.replayed);
             self.forwarder.tick(turn, controller);
             self.producer_ids.tick(turn, &self.config, controller, epoch);
-            if self.lifecycle.has_stopped() && !self.stopped {
-                self.stopped = true;
-                self.replicas.shut_down(turn);
-                self.quorum.resign(turn);
-                // Submitted last, because it confirms that everything before it is in storage.
-                let value = self.lifecycle.clean_shutdown().unwrap_or_default();
-                let op = IoOp::WriteMeta { key: CLEAN_SHUTDOWN_KEY.to_owned(), value, flush: true };
-                turn.fx.submit(StorageUser::Lifecycle, op);
-            }
+            self.finish_shutdown(now);
             let came_back = self.carry_out(now);
             if !self.serve_waiting(now) && !came_back {
                 break;
@@ -586,6 +589,9 @@ impl Broker {
 
     /// Passes a peer's response to the part that sent the request.
     fn peer_answered(&mut self, now: Instant, from: BrokerId, id: RequestId, result: PeerResult) {
+        if self.is_log_query(from, id) {
+            return self.log_query_ended(now, from, &result);
+        }
         let turn = &mut Turn { now, fx: &mut self.fx };
         match id.asker {
             Asker::Quorum => self.quorum.handle_response(turn, id, from, result),

@@ -39,6 +39,9 @@ pub struct Lifecycle {
     fenced: bool,
     want_shut_down: bool,
     stopped: bool,
+    halted: bool,
+    /// True if the heartbeat in flight was sent before this broker had caught up.
+    beats_again: bool,
     in_flight: Option<RequestId>,
     next_at: Instant,
 }
@@ -56,6 +59,8 @@ impl Lifecycle {
             fenced: true,
             want_shut_down: false,
             stopped: false,
+            halted: false,
+            beats_again: false,
             in_flight: None,
             next_at: now,
         }
@@ -89,7 +94,16 @@ impl Lifecycle {
         self.next_at = now;
     }
 
-    /// True when the controller has let this broker stop.
+    /// Stops without asking the controller.
+    pub fn halt(&mut self) {
+        (self.stopped, self.halted) = (true, true);
+    }
+
+    pub fn is_halted(&self) -> bool {
+        self.halted
+    }
+
+    /// True when the controller has let this broker stop, or it has halted.
     pub fn has_stopped(&self) -> bool {
         self.stopped
     }
@@ -108,6 +122,7 @@ impl Lifecycle {
 
     /// Sends the next heartbeat at once: this broker has replayed its registration, so the controller can unfence it.
     pub fn caught_up(&mut self, now: Instant) {
+        self.beats_again = self.in_flight.is_some();
         if self.fenced && self.in_flight.is_none() {
             self.next_at = now;
         }
@@ -185,6 +200,9 @@ impl Lifecycle {
                     turn.fx.event(ClusterEvent::BrokerState { state });
                 }
                 self.next_at = turn.now + config.broker_heartbeat_interval().min(self.pace());
+                if std::mem::take(&mut self.beats_again) && self.fenced {
+                    self.next_at = turn.now;
+                }
                 self.stopped = self.want_shut_down && response.should_shut_down;
             }
             Ok(Response::BrokerHeartbeat(response)) => {

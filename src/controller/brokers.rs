@@ -10,6 +10,7 @@ use tabmq_protocol::messages::{
 };
 use tabmq_protocol::{ErrorCode, StrBytes};
 
+use super::partitions::Leaving;
 use super::record::MetadataRecord;
 use super::{Controller, Decision, Moment};
 
@@ -60,8 +61,12 @@ impl Controller {
             decision.response = Some(BrokerRegistrationResponse::default().with_broker_epoch(epoch).into());
             return decision;
         }
-        // A broker that names its last epoch had a controlled shutdown, so its logs are complete (KIP-966).
-        let clean = same && known.is_some_and(|broker| broker.fenced && broker.in_controlled_shutdown);
+        // A broker that names its last epoch had a clean shutdown (KIP-966).
+        let leaving = match known.filter(|_| same) {
+            Some(broker) if broker.fenced && broker.in_controlled_shutdown => Leaving::Intact,
+            Some(_) => Leaving::Halted,
+            None => Leaving::Unclean,
+        };
         let epoch = BrokerEpoch(log_end.0);
         let record = MetadataRecord::RegisterBroker {
             id,
@@ -76,7 +81,7 @@ impl Controller {
         // The previous incarnation may have led with records that this one has lost. Other replicas take over, in new
         // leader epochs.
         if !mutated(Mutation::KeepLeadershipAcrossRestart) {
-            self.leave_partitions(id, !clean, &mut decision);
+            self.leave_partitions(id, leaving, &mut decision);
         }
         self.heard(now, id);
         decision.response = Some(BrokerRegistrationResponse::default().with_broker_epoch(epoch.0).into());
@@ -91,9 +96,12 @@ impl Controller {
                 BrokerHeartbeatResponse::default().with_error_code(error.code()).with_is_fenced(true);
             return Decision { response: Some(response.into()), ..Decision::default() };
         }
+        let is_first = self.sessions.get(&id).is_none_or(|session| !session.heard);
         self.heard(now, id);
         let mut decision = Decision::default();
-        let caught_up = request.current_metadata_offset >= request.broker_epoch;
+        // A recovery needs the broker's replicas, which it opens only after the record of its registration.
+        let caught_up =
+            request.current_metadata_offset >= request.broker_epoch + i64::from(!self.recoveries.is_empty());
         let (fenced, stopping) = self
             .image
             .broker(id)
@@ -101,14 +109,17 @@ impl Controller {
         if request.want_shut_down {
             if !stopping {
                 self.change_registration(id, None, true, &mut decision);
-                self.leave_partitions(id, false, &mut decision);
+                self.leave_partitions(id, Leaving::Intact, &mut decision);
             }
         } else if fenced && !request.want_fence && caught_up {
             self.change_registration(id, Some(false), false, &mut decision);
             self.join_partitions(id, &mut decision);
         } else if !fenced && request.want_fence {
             self.fence(id, &mut decision);
+        } else if is_first && self.image.is_active(id) {
+            self.join_partitions(id, &mut decision);
         }
+        self.recover_partitions(now, &mut decision);
         // Heartbeats are frequent, so only that of a broker that wants to stop searches all partitions.
         let leads = || self.image.partitions().any(|(_, _, _, state)| state.leader == Some(id));
         let should_shut_down = request.want_shut_down && !leads();
@@ -140,7 +151,7 @@ impl Controller {
             }
             Some(epoch) => {
                 self.sessions.remove(&id);
-                self.leave_partitions(id, true, &mut decision);
+                self.leave_partitions(id, Leaving::Unclean, &mut decision);
                 self.decide(MetadataRecord::UnregisterBroker { id, epoch }, &mut decision);
             }
         }
@@ -174,7 +185,7 @@ impl Controller {
         self.sessions.remove(&id);
         if self.image.broker(id).is_some_and(|broker| !broker.fenced) {
             self.change_registration(id, Some(true), false, decision);
-            self.leave_partitions(id, false, decision);
+            self.leave_partitions(id, Leaving::Intact, decision);
         }
     }
 

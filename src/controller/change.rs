@@ -6,15 +6,18 @@
 //!
 //! 1. the ISR;
 //! 2. while the ISR is empty, the eligible leader replicas (ELR);
-//! 3. while both are empty, the last known leader (KIP-966), which may have lost records since.
+//! 3. of the replicas that left these two by a restart (the last known ELR), those with the best log: see `recovery`.
 //!
 //! Any other replica can become leader only where the topic allows unclean elections.
 
 use tabmq_base::mutation::{Mutation, mutated};
+use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{BrokerId, PartitionIndex, TopicId};
 
+use super::brokers::Session;
 use super::partition::{PartitionChange, PartitionState};
 use super::record::MetadataRecord;
+use super::recovery::needs_recovery;
 
 /// The kind of an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,14 +46,16 @@ pub(super) struct Change<'a> {
     before: &'a PartitionState,
     pub(super) rules: Rules,
     acceptable: &'a dyn Fn(BrokerId) -> bool,
+    sessions: &'a SortedMap<BrokerId, Session>,
     election: Election,
     pub(super) replicas: Vec<BrokerId>,
     pub(super) removing: Vec<BrokerId>,
     pub(super) adding: Vec<BrokerId>,
     pub(super) isr: Vec<BrokerId>,
     /// A broker that may have lost records because of an unclean shutdown.
-    pub(super) unclean_shutdown: Option<BrokerId>,
+    unclean_shutdown: Option<BrokerId>,
     elr: Vec<BrokerId>,
+    last_known_elr: Vec<BrokerId>,
 }
 
 impl<'a> Change<'a> {
@@ -59,18 +64,21 @@ impl<'a> Change<'a> {
         before: &'a PartitionState,
         rules: Rules,
         acceptable: &'a dyn Fn(BrokerId) -> bool,
+        sessions: &'a SortedMap<BrokerId, Session>,
     ) -> Self {
         Self {
             before,
             rules,
             acceptable,
-            election: if rules.unclean { Election::Unclean } else { Election::Online },
+            sessions,
+            election: Election::Online,
             replicas: before.replicas.clone(),
             removing: before.removing.clone(),
             adding: before.adding.clone(),
             isr: before.isr.clone(),
             unclean_shutdown: None,
             elr: before.elr.clone(),
+            last_known_elr: before.last_known_elr.clone(),
         }
     }
 
@@ -86,6 +94,27 @@ impl<'a> Change<'a> {
         self
     }
 
+    /// Removes a broker that may have lost records from the ISR and the ELR.
+    pub(super) fn without_unclean(mut self, id: BrokerId) -> Self {
+        // The other members may have ended together with it. If one of them became leader, the metadata would say that
+        // this one alone has all records.
+        if self.isr.contains(&id) && !self.isr.iter().any(|other| *other != id && self.is_heard(*other)) {
+            self.isr.clear();
+        }
+        self.unclean_shutdown = Some(id);
+        self.without(id)
+    }
+
+    /// Makes the replicas with the best log the ISR. Unless that log `is_complete`, the others will lose records to it.
+    pub(super) fn recovered(mut self, isr: Vec<BrokerId>, is_complete: bool) -> Self {
+        self.isr = isr;
+        if !is_complete {
+            self.elr.clear();
+            self.last_known_elr.clear();
+        }
+        self
+    }
+
     /// The record of the change; `None` if nothing changes.
     pub(super) fn record(self, topic: TopicId, partition: PartitionIndex) -> Option<MetadataRecord> {
         let change = self.build();
@@ -95,6 +124,10 @@ impl<'a> Change<'a> {
     fn build(mut self) -> PartitionChange {
         let before = self.before;
         self.complete_reassignment();
+        // Without the feature, the ELR exists only during a recovery.
+        let has_elr = self.rules.elr;
+        let recovers = self.unclean_shutdown.is_some() && self.isr.is_empty() && self.replicas.len() > 1;
+        self.rules.elr |= recovers || before.isr.is_empty();
         self.keep_eligible();
         let (elected, unclean) = self.elected();
         let mut change =
@@ -104,29 +137,29 @@ impl<'a> Change<'a> {
         {
             if unclean {
                 self.isr = vec![leader];
-                self.elr.clear();
             } else if self.isr.is_empty() {
                 self.isr = vec![leader];
                 self.elr.retain(|id| *id != leader);
             }
         }
-        if self.meets_min_isr() {
+        self.keep_last_known(elected);
+        if self.meets_min_isr() || unclean || (!has_elr && elected.is_some()) {
             // A new leader may have fewer records than the old one, so the followers must compare their logs with it in
             // a new epoch.
             self.elr.clear();
+            self.last_known_elr.clear();
         }
         // A removed replica must see that its leader epoch is over.
         if change.leader.is_none() && before.replicas.iter().any(|id| !self.replicas.contains(id)) {
             change.leader = Some(before.leader);
         }
-        let last_known = self.last_known(elected);
         let changed = |now: Vec<BrokerId>, then: &[BrokerId]| (now != then).then_some(now);
         // Without ELR the last in-sync replica stays in the ISR, because it alone has every committed record.
         if !self.isr.is_empty() || self.rules.elr {
             change.isr = changed(self.isr, &before.isr);
         }
         change.elr = changed(self.elr, &before.elr);
-        change.last_known_elr = changed(last_known, &before.last_known_elr);
+        change.last_known_elr = changed(self.last_known_elr, &before.last_known_elr);
         change.replicas = changed(self.replicas, &before.replicas);
         change.removing = changed(self.removing, &before.removing);
         change.adding = changed(self.adding, &before.adding);
@@ -190,16 +223,20 @@ impl<'a> Change<'a> {
         if let Some(leader) = current.or_else(|| replicas.clone().find(|id| self.may_lead(*id))) {
             return (Some(leader), false);
         }
-        if let [last] = *self.before.last_known_elr
+        if let [last] = *self.replicas
             && self.rules.elr
             && self.isr.is_empty()
             && self.elr.is_empty()
-            && self.replicas.contains(&last)
+            && self.last_known_elr.contains(&last)
             && (self.acceptable)(last)
         {
             return (Some(last), true);
         }
-        let unclean = self.election == Election::Unclean || mutated(Mutation::UncleanWithoutLeave);
+        // A recovery elects the best replica, and not just any.
+        let recovers = self.unclean_shutdown.is_some() || needs_recovery(self.before);
+        let by_config = self.election == Election::Online && self.rules.unclean && !recovers;
+        let unclean =
+            by_config || self.election == Election::Unclean || mutated(Mutation::UncleanWithoutLeave);
         match replicas.clone().find(|id| unclean && (self.acceptable)(*id)) {
             Some(leader) => (Some(leader), true),
             None => (None, false),
@@ -207,19 +244,28 @@ impl<'a> Change<'a> {
     }
 
     fn may_lead(&self, id: BrokerId) -> bool {
-        let has_all = self.isr.contains(&id) || (self.isr.is_empty() && self.elr.contains(&id));
+        let has_all =
+            self.isr.contains(&id) || (self.isr.is_empty() && self.elr.contains(&id) && self.is_heard(id));
         (has_all || mutated(Mutation::ElectOutOfSync)) && (self.acceptable)(id)
     }
 
-    /// The last leader, from the moment the ISR is empty until a new leader is elected.
-    fn last_known(&self, elected: Option<BrokerId>) -> Vec<BrokerId> {
+    /// True if this controller has heard from the broker's registered incarnation.
+    fn is_heard(&self, id: BrokerId) -> bool {
+        self.sessions.get(&id).is_some_and(|session| session.heard)
+    }
+
+    /// Notes the last leader when the ISR becomes empty, and each replica that would be eligible if it had not restarted.
+    fn keep_last_known(&mut self, elected: Option<BrokerId>) {
         let before = self.before;
-        if elected.is_some() || !self.rules.elr {
-            return Vec::new();
+        let last_leader = before.leader.or(before.isr.last().copied()).filter(|_| self.isr.is_empty());
+        for id in last_leader.into_iter().chain(self.unclean_shutdown) {
+            if !self.last_known_elr.contains(&id) {
+                self.last_known_elr.push(id);
+            }
         }
-        if !self.isr.is_empty() || before.isr.is_empty() {
-            return before.last_known_elr.clone();
-        }
-        before.leader.or(before.isr.last().copied()).into_iter().collect()
+        self.last_known_elr.retain(|id| {
+            let is_known = elected.is_some() && (self.isr.contains(id) || self.elr.contains(id));
+            self.rules.elr && self.replicas.contains(id) && !is_known
+        });
     }
 }

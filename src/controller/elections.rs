@@ -86,7 +86,9 @@ impl Controller {
             return Err(ErrorCode::ElectionNotNeeded);
         }
         let acceptable = |id: BrokerId| self.image.is_active(id);
-        let record = Change::of(state, self.rules(topic), &acceptable).elect(election).record(id, partition);
+        let record = Change::of(state, self.rules(topic), &acceptable, &self.sessions)
+            .elect(election)
+            .record(id, partition);
         let record = record.ok_or(match election {
             Election::Preferred => ErrorCode::PreferredLeaderNotAvailable,
             Election::Unclean | Election::Online => ErrorCode::EligibleLeadersNotAvailable,

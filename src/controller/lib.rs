@@ -3,6 +3,7 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
+mod best_log;
 mod brokers;
 mod change;
 mod configs;
@@ -18,6 +19,7 @@ mod producer_ids;
 mod quotas;
 mod reassignments;
 mod record;
+mod recovery;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -28,7 +30,7 @@ use tabmq_base::event::ClusterEvent;
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::time::{Duration, Instant, earliest};
-use tabmq_base::types::{BrokerId, Offset, PartitionIndex, TopicName};
+use tabmq_base::types::{BrokerId, LogId, Offset, PartitionIndex, TopicName};
 use tabmq_protocol::Response;
 
 use brokers::Session;
@@ -38,6 +40,7 @@ use mutations::Bucket;
 pub use partition::{PartitionChange, PartitionState};
 pub use quotas::{QuotaEntity, QuotaValue};
 pub use record::{MetadataRecord, Resource};
+use recovery::{Recovery, needs_recovery};
 pub use tabmq_base::types::check_topic_name;
 
 /// A decision of the controller: records to append, a response, and events. The response and the events are sent when
@@ -72,6 +75,8 @@ pub struct Controller {
     rng: Rng,
     image: MetadataImage,
     sessions: SortedMap<BrokerId, Session>,
+    /// The partitions whose leader is elected by comparing logs.
+    recoveries: SortedMap<LogId, Recovery>,
     balance_at: Option<Instant>,
     /// True from the activation until every feature has a level.
     begins: bool,
@@ -89,6 +94,7 @@ impl Controller {
             rng,
             image: MetadataImage::default(),
             sessions: SortedMap::new(),
+            recoveries: SortedMap::new(),
             balance_at: None,
             begins: false,
             follows_configs: false,
@@ -106,6 +112,11 @@ impl Controller {
             .filter(|(_, broker)| !broker.fenced)
             .map(|(id, _)| (id, Session { ends_at: now + timeout, heard: false }))
             .collect();
+        self.recoveries = image
+            .partitions()
+            .filter(|(.., state)| needs_recovery(state))
+            .map(|(topic_id, _, partition, _)| (LogId { topic_id, partition }, Recovery::default()))
+            .collect();
         self.begins = true;
         // The previous controller may have ended after it changed configs, but before it applied them to the topics.
         self.follows_configs = !image.is_empty();
@@ -116,6 +127,7 @@ impl Controller {
     /// Stops being the active controller, and forgets decisions that are not committed.
     pub fn deactivate(&mut self) {
         self.sessions.clear();
+        self.recoveries.clear();
         self.image = MetadataImage::default();
         self.balance_at = None;
         self.begins = false;
@@ -158,6 +170,7 @@ impl Controller {
             topics.iter().for_each(|topic| self.follow_configs(topic, &mut decision));
         }
         self.fence_silent(now - self.image.session_grace(), &mut decision);
+        self.recover_partitions(now, &mut decision);
         if self.balance_at.is_some_and(|at| at <= now) {
             self.balance_at = Some(now + self.balance_interval());
             self.balance_leaders(&mut decision);
@@ -179,9 +192,17 @@ impl Controller {
 
     /// Adds a record to a decision and replays it in the controller's image.
     fn decide(&mut self, record: MetadataRecord, decision: &mut Decision) {
-        let mut changes = Changes::default();
         let unclean = self.elects_uncleanly(&record);
+        self.decide_election(record, unclean, decision);
+    }
+
+    /// As `decide`, where the caller knows whether the record's new leader may lack committed records.
+    fn decide_election(&mut self, record: MetadataRecord, unclean: bool, decision: &mut Decision) {
+        let mut changes = Changes::default();
         self.image.replay(&record, &mut changes);
+        if let MetadataRecord::PartitionChange { topic, partition, .. } = record {
+            self.track_recovery(LogId { topic_id: topic, partition });
+        }
         if let Some(event) = self.event_of(&record, &changes, unclean) {
             decision.events.push(event);
         }

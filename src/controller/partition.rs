@@ -16,7 +16,8 @@ pub struct PartitionState {
     /// The eligible leader replicas (KIP-966): those that left the ISR when it fell below `min.insync.replicas`.
     /// Nothing was committed since, so they have every committed record and may lead while the ISR is empty.
     pub elr: Vec<BrokerId>,
-    /// The last known leader (KIP-966), kept while neither ISR nor `elr` has a replica that may lead.
+    /// The last known ELR (KIP-966): replicas that would be eligible if they had not restarted, and the last leader of a
+    /// partition that has none.
     pub last_known_elr: Vec<BrokerId>,
     /// The leader; `None` while no replica may lead.
     pub leader: Option<BrokerId>,
@@ -41,7 +42,7 @@ pub struct PartitionChange {
     pub adding: Option<Vec<BrokerId>>,
     /// The new eligible leader replicas.
     pub elr: Option<Vec<BrokerId>>,
-    /// The new last known leader.
+    /// The new last known ELR.
     pub last_known_elr: Option<Vec<BrokerId>>,
 }
 

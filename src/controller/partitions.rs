@@ -17,19 +17,32 @@ use super::partition::PartitionState;
 use super::record::{MetadataRecord, Resource};
 use super::{Controller, Decision, Moment};
 
+/// How a broker came to leave its partitions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Leaving {
+    /// It has all its records, and becomes eligible.
+    Intact,
+    /// It has restarted after a clean shutdown that the controller did not see. Its storage may have changed meanwhile,
+    /// so its logs are compared with other replicas where there are any.
+    Halted,
+    /// It may have lost records.
+    Unclean,
+}
+
 impl Controller {
-    /// Removes an inactive broker from every ISR and leadership. With `unclean` the broker may have lost records, and
-    /// does not become eligible either. Without ELR, the last in-sync replica stays in the ISR, because it alone has
-    /// every acknowledged record; the partition then has no leader.
-    pub(super) fn leave_partitions(&mut self, id: BrokerId, unclean: bool, decision: &mut Decision) {
+    /// Removes an inactive broker from every ISR and leadership. Without ELR, the last in-sync replica stays in the
+    /// ISR, because it alone has every acknowledged record; the partition then has no leader.
+    pub(super) fn leave_partitions(&mut self, id: BrokerId, how: Leaving, decision: &mut Decision) {
         let concerned = |state: &PartitionState| {
-            state.isr.contains(&id) || state.leader == Some(id) || (unclean && state.elr.contains(&id))
+            state.isr.contains(&id)
+                || state.leader == Some(id)
+                || (how != Leaving::Intact && state.elr.contains(&id))
         };
         let acceptable = |other: BrokerId| other != id && self.image.is_active(other);
-        let changes = self.changes(concerned, &acceptable, |change| {
-            let mut change = change.without(id);
-            change.unclean_shutdown = unclean.then_some(id);
-            change
+        let changes = self.changes(concerned, &acceptable, |change| match how {
+            Leaving::Intact => change.without(id),
+            Leaving::Halted if change.replicas.len() == 1 => change.without(id),
+            Leaving::Halted | Leaving::Unclean => change.without_unclean(id),
         });
         self.decide_all(changes, decision);
     }
@@ -47,10 +60,13 @@ impl Controller {
         let Some((id, found)) = self.image.topic_named(topic) else { return };
         let rules = self.rules(topic);
         let acceptable = |other: BrokerId| self.image.is_active(other);
-        let concerned =
-            found.partitions.iter().filter(|(_, state)| state.leader.is_none() || !state.elr.is_empty());
+        let concerned = found.partitions.iter().filter(|(_, state)| {
+            state.leader.is_none() || !state.elr.is_empty() || !state.last_known_elr.is_empty()
+        });
         let changes = concerned
-            .filter_map(|(partition, state)| Change::of(state, rules, &acceptable).record(id, *partition))
+            .filter_map(|(partition, state)| {
+                Change::of(state, rules, &acceptable, &self.sessions).record(id, *partition)
+            })
             .collect();
         self.decide_all(changes, decision);
     }
@@ -66,7 +82,9 @@ impl Controller {
             let mut rules = None;
             for (partition, state) in topic.partitions.iter().filter(|(_, state)| concerned(state)) {
                 let rules = *rules.get_or_insert_with(|| self.rules(&topic.name));
-                changes.extend(make(Change::of(state, rules, acceptable)).record(id, *partition));
+                changes.extend(
+                    make(Change::of(state, rules, acceptable, &self.sessions)).record(id, *partition),
+                );
             }
         }
         changes
@@ -130,7 +148,7 @@ impl Controller {
             && let Some((of, state)) = found
         {
             let acceptable = |id: BrokerId| self.image.is_active(id);
-            let mut change = Change::of(state, self.rules(&of.name), &acceptable);
+            let mut change = Change::of(state, self.rules(&of.name), &acceptable, &self.sessions);
             change.isr = isr;
             if let Some(record) = change.record(topic, partition) {
                 self.decide(record, decision);

@@ -85,7 +85,7 @@ impl Controller {
             .get(&index)
             .ok_or_else(|| unknown(format!("Unable to find partition {topic}:{index}.")))?;
         let acceptable = |id: BrokerId| self.image.is_active(id);
-        let mut change = Change::of(state, self.rules(topic), &acceptable);
+        let mut change = Change::of(state, self.rules(topic), &acceptable, &self.sessions);
         match &asked.replicas {
             None => cancel(state, &mut change)?,
             Some(replicas) => {

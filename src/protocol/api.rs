@@ -326,7 +326,7 @@ apis! {
     Replicas ReplicaRequest {
         2 ListOffsets 1..=11 from any error each;
         21 DeleteRecords 0..=2 from client error each within timeout_ms;
-        23 OffsetForLeaderEpoch 2..=4 from client error each;
+        23 OffsetForLeaderEpoch 2..=4 from any error each;
         34 AlterReplicaLogDirs 1..=2 from client error each;
         35 DescribeLogDirs 1..=5 from client error code;
         61 DescribeProducers 0..=0 from client error each;

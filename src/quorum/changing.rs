@@ -154,6 +154,31 @@ impl Role {
             // The next tick tries again.
             let _ = self.append_voters(node, turn, voters);
         }
+        self.replace_lost_voter(node, turn);
+    }
+
+    /// Lets a voter that has lost its storage vote with the new one, once that has caught up.
+    ///
+    /// The lost storage may have voted for a later leader. So the unchanged voters first commit a record without it,
+    /// which shows that no such leader was elected, or can be.
+    fn replace_lost_voter(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
+        let Ok(leadership) = self.can_change_voters(node) else { return };
+        let new_storage = node.voters.ids().find_map(|id| {
+            let replica = leadership.replicas.get(&id)?;
+            let is_new = !node.voters.votes(id, replica.directory);
+            (is_new && replica.end >= node.high_watermark).then_some((id, *replica))
+        });
+        let Some((id, replica)) = new_storage else { return };
+        let mut voters = node.voters.list(node.own_voter());
+        if replica.seen_before.is_some_and(|end| end <= node.high_watermark) {
+            voters
+                .iter_mut()
+                .filter(|voter| voter.id == id)
+                .for_each(|voter| voter.directory = replica.directory);
+        }
+        if let (Ok(end), Role::Leader(leadership)) = (self.append_voters(node, turn, voters), self) {
+            leadership.replicas.entry(id).or_default().seen_before = Some(end);
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::time::Duration;
-use tabmq_base::types::{BrokerId, LeaderEpoch, Offset};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
 use tabmq_effects::{Call, PeerResult, Turn};
 use tabmq_protocol::Serve;
 use tabmq_protocol::control::{ControlRecord, control_batch, leader_change};
@@ -26,6 +26,7 @@ impl Role {
             // Storage is failing, so this node could not store a vote for itself. It tries again later.
             return self.detach(node, turn.now);
         }
+        node.count_lost_voters();
         let leader = node.leader;
         let candidacy = Candidacy::new(node, turn.now, leader);
         self.enter(node, Role::Prospective(candidacy));
@@ -93,6 +94,8 @@ impl Role {
         }
         let theirs = (LeaderEpoch(asked.last_offset_epoch), Offset(asked.last_offset));
         let up_to_date = theirs >= node.durable_position() || mutated(Mutation::VoteForShorterLog);
+        // Damaged metadata is better than none.
+        let up_to_date = up_to_date && !(node.restart.is_damaged && theirs.1 == Offset::ZERO);
         self.see_epoch(node, turn, epoch);
         if asked.pre_vote {
             // A node that hears its leader grants no pre-vote.
@@ -141,19 +144,23 @@ impl Role {
         if learned || !current {
             return;
         }
-        let (majority, voters) = (node.majority(), node.voters.ids().len());
+        let (needed, voters) = (node.votes_needed(), node.voters.ids().len());
         let backoff = 1 + node.rng.below(node.config.quorum_election_backoff_max().as_millis() as u64);
         let Some(candidacy) = self.canvass(purpose) else { return };
         match answer.vote_granted {
             true => candidacy.granted.insert(from),
             false => candidacy.rejected.insert(from),
         };
-        let granted = candidacy.granted.len() >= majority;
-        let lost = candidacy.rejected.len() > voters - majority;
+        if answer.error_code == ErrorCode::InvalidVoterKey.code() {
+            node.restart.lost_voters.insert(from);
+        }
+        let granted = purpose == Purpose::PreVote && node.wins_pre_vote(candidacy, turn.now);
+        let lost = candidacy.rejected.len() > voters - needed;
         match purpose {
             // The node was paused: votes from before the pause may be out of date.
             Purpose::PreVote if candidacy.ends_at <= turn.now => {}
             Purpose::PreVote if granted => self.become_candidate(node, turn),
+            Purpose::PreVote if node.has_lost_majority() => self.start_election(node, turn),
             Purpose::PreVote if lost => self.lose_pre_vote(node, turn),
             Purpose::PreVote => {}
             _ => {
@@ -186,7 +193,7 @@ impl Role {
     /// Leads if a majority has granted its vote and this node's own vote is durable.
     pub(super) fn lead_if_elected(&mut self, node: &mut Node, turn: &mut Turn<'_>) {
         let Role::Candidate(candidacy) = self else { return };
-        if candidacy.granted.len() < node.majority() || !node.state_is_stored() {
+        if candidacy.granted.len() < node.votes_needed() || !node.state_is_stored() {
             return;
         }
         let granted: Vec<BrokerId> = candidacy.granted.iter().copied().collect();
@@ -199,7 +206,14 @@ impl Role {
             let voters = node.voters.list(node.own_voter());
             let records = [ControlRecord::KraftVersion(1), ControlRecord::Voters(voters)];
             batch.extend_from_slice(&control_batch(timestamp, &records));
+        } else if !node.restart.replaced_voters.is_empty() {
+            // Each new storage then announces its directory id, as in a new cluster.
+            let mut voters = node.voters.list(node.own_voter());
+            let replaced = voters.iter_mut().filter(|voter| node.restart.replaced_voters.contains(&voter.id));
+            replaced.for_each(|voter| voter.directory = Uuid::nil());
+            batch.extend_from_slice(&control_batch(timestamp, &[ControlRecord::Voters(voters)]));
         }
+        node.end_restart(turn);
         if self.append(node, turn, &batch.into()).is_ok() {
             for voter in node.voters.others(node.id) {
                 send_begin_epoch(node, turn, voter);
@@ -213,8 +227,18 @@ impl Role {
             Role::Candidate(candidacy) => (candidacy, Purpose::Vote),
             _ => return,
         };
+        let granted = purpose == Purpose::PreVote && node.wins_pre_vote(candidacy, turn.now);
         match purpose {
+            // A majority has agreed, and the node still waits for the others.
+            Purpose::PreVote
+                if candidacy.ends_at <= turn.now
+                    && candidacy.granted.len() >= node.votes_needed()
+                    && node.restart.is_fresh =>
+            {
+                self.start_election(node, turn)
+            }
             Purpose::PreVote if candidacy.ends_at <= turn.now => self.lose_pre_vote(node, turn),
+            Purpose::PreVote if granted => self.become_candidate(node, turn),
             _ if candidacy.ends_at <= turn.now => self.start_election(node, turn),
             _ => {
                 for voter in candidacy.due_again(turn.now) {

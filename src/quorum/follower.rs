@@ -116,6 +116,9 @@ impl Following {
             return;
         }
         self.was_answered(node, turn.now);
+        if node.end_restart(turn) {
+            return self.fetch(node, turn);
+        }
         let (snapshot, diverging) = (&partition.snapshot_id, &partition.diverging_epoch);
         if snapshot.end_offset >= 0 && snapshot.epoch >= 0 {
             let id = SnapshotId { end: Offset(snapshot.end_offset), epoch: LeaderEpoch(snapshot.epoch) };

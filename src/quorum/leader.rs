@@ -51,6 +51,8 @@ pub(super) struct Replica {
     pub(super) log_end: Offset,
     /// The high watermark in the last response to the replica.
     pub(super) told: Offset,
+    /// For a voter's new storage: the end of a record that was appended after its first fetch.
+    pub(super) seen_before: Option<Offset>,
 }
 
 impl Replica {

@@ -33,6 +33,7 @@
 //! | `follower`, `fetching`, `transfer` | a follower: its fetches from the leader, of records and of snapshots |
 //! | `epochs` | how a leader begins and ends its epoch |
 //! | `snapshot`, `snapshots`, `replay` | snapshots, and what the broker replays |
+//! | `stored`, `restart` | damaged or lost storage, and the first election after a restart |
 //! | `recheck` | the check after a pause |
 
 // Unit tests run natively only.
@@ -54,11 +55,13 @@ mod outbox;
 mod recheck;
 mod replay;
 mod requests;
+mod restart;
 mod role;
 mod serving;
 mod snapshot;
 mod snapshots;
 mod state;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod transfer;
@@ -131,7 +134,7 @@ impl Quorum {
         node.name_directory(turn);
         // The role is chosen after `name_directory`, because the directory id decides whether this node votes.
         *role = Role::first(node, turn.now);
-        if node.voters.ids().len() == 1 && node.is_voter() {
+        if node.voters.ids().len() == 1 && node.is_voter() && node.may_start_election() {
             // The only voter needs no one else's vote.
             role.start_election(node, turn);
         }

@@ -1,27 +1,25 @@
 //! The state that all parts of the quorum share: this node's epoch and vote, the leader, the voters and the metadata
 //! log. Each part owns the work that waits for it, and is called with `&mut Node` and `&mut Turn`.
 
-use tabmq_base::config::{BrokerConfig, METADATA_TOPIC};
-use tabmq_base::event::ClusterEvent;
+use tabmq_base::config::BrokerConfig;
 use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::rng::Rng;
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::{Duration, Instant};
-use tabmq_base::types::{BrokerId, LeaderEpoch, LogId, Offset, PartitionIndex, TopicName, Uuid};
+use tabmq_base::types::{BrokerId, LeaderEpoch, Offset, Uuid};
 use tabmq_effects::{Asker, Lane, Reply, ReplyToken, Turn};
-use tabmq_log::io::{Claim, IoOp};
-use tabmq_log::{LogConfig, Opened, PartitionLog};
+use tabmq_log::io::IoOp;
+use tabmq_log::{Opened, PartitionLog};
 use tabmq_protocol::control::Voter;
 use tabmq_protocol::{Request, Response, StrBytes, messages};
 
 use super::ios::{IoFor, Ios};
 use super::outbox::{Held, Outbox, Purpose};
+use super::restart::Restart;
 use super::snapshots::Snapshots;
+use super::stored::Stored;
 use super::voters::{Voters, find};
 use super::{QUORUM_STATE_KEY, QuorumState};
-
-/// The newest bytes of the metadata log stay in memory, up to this many; older ones are read from storage.
-const TAIL_BYTES: usize = 16 * 1024 * 1024;
 
 /// The check after a pause (`recheck`), while it is under way.
 #[derive(Debug, Clone)]
@@ -52,57 +50,26 @@ pub(super) struct Node {
     /// When to write to the storage again; set while it fails.
     pub(super) storage_retry_at: Option<Instant>,
     pub(super) recheck: Option<Recheck>,
+    pub(super) restart: Restart,
     /// When to send the next UpdateRaftVoter.
     pub(super) update_voter_at: Instant,
 }
 
 impl Node {
     /// Opens the logs and the state that storage holds, and removes them from `recovered`.
-    ///
-    /// # Panics
-    /// If the log's beginning is missing, or the snapshot that replaces it is damaged.
     pub(super) fn open(turn: &mut Turn<'_>, config: &BrokerConfig, recovered: &mut Opened, rng: Rng) -> Self {
-        let state = recovered.meta.remove(QUORUM_STATE_KEY);
+        let Stored { state, snapshots, log, ops, voters, is_damaged } = Stored::take(turn, config, recovered);
         let mut ios = Ios::default();
-        let snapshots = recovered.logs.remove(&LogId::SNAPSHOTS).unwrap_or_default().into_stored();
-        let snapshots = Snapshots::open(turn, &mut ios, config, snapshots);
-        let mut stored = recovered.logs.remove(&LogId::METADATA).unwrap_or_default();
-        let mut voters = Voters::read(&config.voters, &stored.control_batches(), snapshots.latest());
-        // The log has a single segment that never rolls. Snapshots shorten it.
-        let log_config = LogConfig {
-            segment_bytes: u64::MAX / 2,
-            segment_ms: Duration::MAX,
-            // A decision is one batch. The controller limits its size.
-            max_message_bytes: usize::MAX,
-            tail_bytes: TAIL_BYTES,
-            flush: true,
-            claim: Claim::Whole,
-            ..LogConfig::default()
-        };
-        let (log, ops, reports) = PartitionLog::recover(LogId::METADATA, log_config, stored, turn.now);
-        for report in reports {
-            turn.fx.event_because(report.reason.coded(), |reason| ClusterEvent::LogRecovered {
-                topic: TopicName::from(METADATA_TOPIC),
-                partition: PartitionIndex(0),
-                end: report.end,
-                bytes_cut: report.bytes_cut,
-                reason,
-            });
-        }
+        snapshots.delete_outdated(turn, &mut ios);
         for op in ops {
             ios.submit(turn, IoFor::Log, op);
         }
-        voters.truncate(log.log_end_offset());
-        let (start, snapshot) = (log.log_start_offset(), snapshots.start());
-        assert!(
-            start <= snapshot.map_or(Offset::ZERO, |id| id.end),
-            "the metadata log begins at {start}, and no snapshot replaces what was before"
-        );
+        let restart = Restart::new(config.has_run || log.log_end_offset() > Offset::ZERO, is_damaged);
         let mut node = Self {
             id: config.node_id,
             config: config.clone(),
             rng,
-            state: state.and_then(|bytes| QuorumState::decode(&bytes)).unwrap_or_default(),
+            state,
             leader: None,
             voters,
             log,
@@ -112,6 +79,7 @@ impl Node {
             ios,
             storage_retry_at: None,
             recheck: None,
+            restart,
             update_voter_at: turn.now,
         };
         node.begin_log_at_snapshot();
@@ -164,7 +132,8 @@ impl Node {
     /// without it.
     pub(super) fn may_start_election(&self) -> bool {
         let open = self.voters.latest().is_some_and(|(offset, _)| offset >= self.high_watermark);
-        self.is_voter() || (open && self.voters.leaves_out(self.id, self.state.directory))
+        !self.restart.is_damaged
+            && (self.is_voter() || (open && self.voters.leaves_out(self.id, self.state.directory)))
     }
 
     /// Counts a voter's response, which names `epoch`: it was sent after the pause, from the storage that the voter votes

@@ -16,12 +16,13 @@ use super::{FETCH_BYTES, topic_name};
 /// Asks a voter for its vote, or only for its epoch. A pre-vote changes no state.
 pub(super) fn send_vote(node: &mut Node, turn: &mut Turn<'_>, voter: BrokerId, purpose: Purpose) {
     let (last_epoch, last_offset) = node.durable_position();
+    let is_replaced = purpose != Purpose::Epoch && node.restart.replaced_voters.contains(&voter);
     let partition = vote_request::PartitionData::default()
         .with_partition_index(0)
         .with_replica_epoch(node.state.epoch.0)
         .with_replica_id(messages::BrokerId(node.id.0))
         .with_replica_directory_id(node.state.directory)
-        .with_voter_directory_id(node.voters.directory(voter).unwrap_or_default())
+        .with_voter_directory_id(node.voters.directory(voter).filter(|_| !is_replaced).unwrap_or_default())
         .with_last_offset_epoch(last_epoch.0)
         .with_last_offset(last_offset.0)
         .with_pre_vote(purpose != Purpose::Vote);

@@ -13,7 +13,7 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{LogId, Offset};
 use tabmq_effects::Turn;
 use tabmq_log::io::{Chunk, Claim, IoId, IoOp, IoResult, RecoveredLog, SegmentRow};
-use tabmq_log::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX};
+use tabmq_log::{APPEND_BYTES_MAX, CHUNK_BYTES_MAX, PartitionLog};
 
 use super::ios::{IoFor, Ios};
 use super::snapshot::{read_row, row};
@@ -50,6 +50,8 @@ pub(super) struct Snapshots {
     start: Option<SnapshotId>,
     /// The byte position of the next snapshot in storage.
     next_base: Offset,
+    /// The byte position of the snapshot that was opened, if storage had older ones.
+    outdated_before: Option<Offset>,
     writing: Option<Writing>,
     /// Bytes of the log that were replayed since the last snapshot.
     bytes_since: u64,
@@ -64,17 +66,10 @@ pub(super) struct Snapshots {
 }
 
 impl Snapshots {
-    /// Opens the snapshots that storage holds.
-    ///
-    /// # Panics
-    /// If the snapshot in force is damaged: the log can't be read without it.
-    pub(super) fn open(
-        turn: &mut Turn<'_>,
-        ios: &mut Ios,
-        config: &BrokerConfig,
-        recovered: RecoveredLog,
-    ) -> Snapshots {
-        let mut snapshots = Snapshots {
+    /// A node without a snapshot.
+    pub(super) fn none(config: &BrokerConfig, now: Instant) -> Snapshots {
+        Snapshots {
+            outdated_before: None,
             kept: VecDeque::new(),
             start: None,
             next_base: Offset::ZERO,
@@ -82,10 +77,15 @@ impl Snapshots {
             bytes_since: 0,
             bytes_max: config.metadata_max_record_bytes_between_snapshots().unsigned_abs(),
             interval: config.metadata_max_snapshot_interval(),
-            made_at: turn.now,
+            made_at: now,
             retry_at: None,
-        };
-        let Some(row) = recovered.rows.last() else { return snapshots };
+        }
+    }
+
+    /// Opens the snapshots that storage holds; `None` if the one in force is damaged.
+    pub(super) fn open(config: &BrokerConfig, now: Instant, recovered: RecoveredLog) -> Option<Snapshots> {
+        let mut snapshots = Snapshots::none(config, now);
+        let Some(row) = recovered.rows.last() else { return Some(snapshots) };
         let mut bytes = BytesMut::new();
         for chunk in recovered.tail.iter().filter(|chunk| chunk.base >= row.base) {
             if chunk.base == row.base.plus(bytes.len() as i64) {
@@ -96,19 +96,36 @@ impl Snapshots {
             let size = usize::try_from(size).ok().filter(|size| *size <= bytes.len())?;
             Some((Snapshot::read(id, bytes.freeze().slice(..size))?, start))
         });
-        let Some((snapshot, start)) = found else {
-            panic!(
-                "the snapshot of the metadata log is damaged: restore it, or start this broker with an empty storage"
-            )
-        };
+        let (snapshot, start) = found?;
         snapshots.next_base = row.base.plus(snapshot.bytes.len() as i64);
         snapshots.start = Some(start);
         snapshots.kept.push_back(snapshot);
-        if recovered.rows.len() > 1 {
-            let op = IoOp::DeleteBefore { log: LogId::SNAPSHOTS, before: row.base };
-            ios.submit(turn, IoFor::Snapshots, op);
+        snapshots.outdated_before = (recovered.rows.len() > 1).then_some(row.base);
+        Some(snapshots)
+    }
+
+    /// True if the log continues the snapshot that was opened, or begins at offset 0 without one.
+    pub(super) fn fit(&self, log: &PartitionLog) -> bool {
+        let (start, id) =
+            (self.start.unwrap_or_default(), self.latest().map(|found| found.id).unwrap_or_default());
+        // A fetched snapshot replaces the whole log. The node's own was made from records that the log still has.
+        let has_records = start.end < id.end
+            && start.epoch <= id.epoch
+            && id.end <= log.log_end_offset()
+            && log.epoch_at(id.end.plus(-1)) == Some(id.epoch);
+        log.log_start_offset() <= start.end && (start == id || has_records)
+    }
+
+    /// Deletes the older snapshots that opening found.
+    pub(super) fn delete_outdated(&self, turn: &mut Turn<'_>, ios: &mut Ios) {
+        if let Some(before) = self.outdated_before {
+            ios.submit(turn, IoFor::Snapshots, IoOp::DeleteBefore { log: LogId::SNAPSHOTS, before });
         }
-        snapshots
+    }
+
+    /// Deletes the stored snapshots, of which none is in use.
+    pub(super) fn delete_stored(&self, turn: &mut Turn<'_>, ios: &mut Ios) {
+        ios.submit(turn, IoFor::Snapshots, IoOp::DeleteLog { log: LogId::SNAPSHOTS });
     }
 
     /// The snapshot in force.

@@ -49,6 +49,11 @@ impl Checkpoint {
         self.written.get(&log).copied().unwrap_or_default()
     }
 
+    /// The logs with their checkpointed high watermarks.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (LogId, Offset)> {
+        self.written.iter().map(|(log, offset)| (*log, *offset))
+    }
+
     /// A high watermark has moved.
     pub(super) fn moved(&mut self) {
         self.is_old = true;

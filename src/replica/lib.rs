@@ -40,6 +40,7 @@ mod leader;
 mod list_offsets;
 mod local;
 mod log_config;
+mod log_ends;
 mod manager;
 mod markers;
 mod pacing;

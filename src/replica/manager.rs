@@ -65,6 +65,8 @@ pub struct ReplicaManager {
     touched_logs: Vec<LogId>,
     /// The size of the storage, if the host knows it.
     space: Option<Space>,
+    /// True from a start without the earlier storage until the replicas of that time are open.
+    has_lost_storage: bool,
 }
 
 impl ReplicaManager {
@@ -88,6 +90,7 @@ impl ReplicaManager {
             progress: SortedMap::new(),
             touched_logs: Vec::new(),
             space: None,
+            has_lost_storage: false,
         };
         let replicas = &mut manager.replicas;
         for (id, mut found) in recovered.logs {
@@ -98,6 +101,15 @@ impl ReplicaManager {
         replicas.chores.set(Chore::Retention, turn.now + config.log_retention_check_interval());
         replicas.chores.set(Chore::Clean, turn.now + config.log_cleaner_backoff());
         manager
+    }
+
+    /// True if opening has found no sign of lost records. Call it right after `new`. `has_metadata`: whether the storage
+    /// had a metadata log.
+    #[doc(hidden)]
+    pub fn check_storage(&mut self, has_metadata: bool) -> bool {
+        self.has_lost_storage =
+            self.replicas.config.has_run && !has_metadata && self.stored.strays().is_empty();
+        has_metadata && self.stored.are_intact(self.checkpoint.iter())
     }
 
     // --- metadata, configs and state from the broker ---
@@ -154,7 +166,8 @@ impl ReplicaManager {
     fn assign(&mut self, turn: &mut Turn<'_>, spec: &PartitionSpec) {
         let id = spec.log_id();
         if !self.replicas.partitions.contains_key(&id) {
-            let partition = self.stored.open(turn, spec, self.checkpoint.high_watermark(id));
+            let mut partition = self.stored.open(turn, spec, self.checkpoint.high_watermark(id));
+            partition.damage.has_lost_end |= self.has_lost_storage;
             self.replicas.partitions.insert(id, partition);
         }
         let Some(transition) = self.replicas.assign(turn, spec) else { return };
@@ -182,6 +195,7 @@ impl ReplicaManager {
     /// Deletes the logs in storage that belong to no partition: their topics were deleted while this broker was down.
     /// Call it once, when the metadata log has been replayed up to this broker's registration.
     pub fn remove_strays(&mut self, turn: &mut Turn<'_>) {
+        self.has_lost_storage = false;
         for log in self.stored.strays() {
             self.remove(turn, log);
         }

@@ -13,10 +13,11 @@ use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, TopicPartition};
 use tabmq_effects::Effects;
 use tabmq_log::io::Claim;
-use tabmq_log::{AppendError, AppendInfo, Damaged, NewRecords, PartitionLog};
+use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog};
 use tabmq_protocol::ErrorCode;
 
 use super::cleaning::Cleaning;
+use super::damage::Damage;
 use super::directory::is_internal;
 use super::leader::{FollowerFetch, Leader};
 use super::spec::{PartitionSpec, RoleChange};
@@ -84,10 +85,7 @@ pub(super) struct Partition {
     acks_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed ones.
     segments_told: Option<(Offset, usize, u64)>,
-    /// The offset in the last event about damage. Readers may find the same damage many times.
-    damage_told: Option<Offset>,
-    /// The damaged offset, while this broker waits for another leader.
-    damaged_at: Option<Offset>,
+    pub(super) damage: Damage,
 }
 
 impl Partition {
@@ -95,10 +93,12 @@ impl Partition {
     pub(super) fn new(
         spec: &PartitionSpec,
         incarnation: u64,
-        log: PartitionLog,
+        mut log: PartitionLog,
         high_watermark: Offset,
     ) -> Self {
-        let high_watermark = high_watermark.min(log.log_end_offset()).max(log.log_start_offset());
+        let damage = Damage::at_opening(&mut log, high_watermark, spec.replicas.len());
+        let intact_end = damage.first_offset.unwrap_or(log.log_end_offset());
+        let high_watermark = high_watermark.min(intact_end).max(log.log_start_offset());
         Self {
             id: spec.log_id(),
             tp: spec.tp.clone(),
@@ -117,24 +117,8 @@ impl Partition {
             led_told: None,
             acks_told: None,
             segments_told: None,
-            damage_told: None,
-            damaged_at: None,
+            damage,
         }
-    }
-
-    /// A reader has found damage. True if another replica should lead because of it.
-    pub(super) fn found_damaged(&mut self, damaged: Damaged, fx: &mut Effects) -> bool {
-        let Damaged { at, next } = damaged;
-        if self.damage_told.replace(at) != Some(at) {
-            let TopicPartition { topic, partition } = self.tp.clone();
-            fx.event(ClusterEvent::LogDamaged { topic, partition, from: at, to: next });
-        }
-        let steps_aside = self.leading().is_some() && self.isr.len() > 1;
-        if steps_aside {
-            self.damaged_at = Some(at);
-            self.role = Role::Offline;
-        }
-        steps_aside
     }
 
     /// Takes the role in `spec`. The caller has checked that `spec` is not older than the current state.
@@ -143,6 +127,10 @@ impl Partition {
         let new_epoch = fresh || spec.leader_epoch > self.leader_epoch;
         let changed = new_epoch || spec.leader != self.leader;
         let led = matches!(self.role, Role::Leader(_)).then_some(self.leader_epoch);
+        if self.leader.is_none() {
+            self.damage.is_shared = self.damage.first_offset.is_some() && spec.isr.len() > 1;
+        }
+        self.damage.is_shared &= spec.isr.contains(&node_id);
         // If an epoch was missed, another broker may have led in it, and followers may have truncated records that this
         // leader counts as theirs.
         let next = fresh || spec.leader_epoch <= self.leader_epoch.next();
@@ -157,12 +145,15 @@ impl Partition {
         self.leader = spec.leader;
         self.leader_epoch = spec.leader_epoch;
         self.partition_epoch = spec.partition_epoch;
+        self.damage.has_lost_end &= !self.isr.contains(&node_id);
         let mut cut = None;
         match spec.leader {
             // Stays offline until a new epoch.
-            Some(leader) if leader == node_id && self.damaged_at.is_some() && !new_epoch => {}
+            Some(leader)
+                if leader == node_id && self.damage.first_offset.is_some() && led.is_none() && !new_epoch => {
+            }
             Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, next),
-            Some(_) => cut = self.follow(),
+            Some(_) => cut = self.follow(node_id),
             None => self.role = Role::Offline,
         }
         let leads = matches!(self.role, Role::Leader(_));
@@ -176,8 +167,6 @@ impl Partition {
     }
 
     fn lead(&mut self, now: Instant, node_id: BrokerId, new_epoch: bool, next: bool) {
-        // Elected despite the damage: no other replica is in sync any more.
-        self.damaged_at = None;
         let followers = self.replicas.iter().copied().filter(|id| *id != node_id);
         let end = self.log.log_end_offset();
         match &mut self.role {
@@ -191,14 +180,16 @@ impl Partition {
         }
     }
 
-    fn follow(&mut self) -> Option<(Offset, Offset)> {
+    fn follow(&mut self, node_id: BrokerId) -> Option<(Offset, Offset)> {
         if mutated(Mutation::TruncateToHighWatermark) {
             self.log.truncate_to(self.high_watermark);
         }
         if !matches!(self.role, Role::Follower { .. }) {
             self.role = Role::Follower { leader_high_watermark: self.high_watermark };
         }
-        let at = self.damaged_at.take()?;
+        // A member of the ISR may have the only good copy of later records.
+        let at = self.damage.first_offset.take_if(|_| !self.isr.contains(&node_id))?;
+        self.damage.has_lost_end = true;
         let from = self.log.log_end_offset();
         let to = self.log.truncate_to(at);
         self.log_cut();

@@ -54,6 +54,13 @@ impl StoredLogs {
         self.strays.insert(id, Stray { log, incarnation, reports });
     }
 
+    /// True if no log that was found is damaged, or ends below its high watermark.
+    pub(super) fn are_intact(&self, mut high_watermarks: impl Iterator<Item = (LogId, Offset)>) -> bool {
+        let end = |log| self.strays.get(&log).map_or(Offset::ZERO, |stray| stray.log.log_end_offset());
+        self.strays.values().all(|stray| stray.log.damaged_from().is_none())
+            && high_watermarks.all(|(log, offset)| offset <= end(log))
+    }
+
     /// The logs that belong to no known partition.
     pub(super) fn strays(&self) -> Vec<LogId> {
         self.strays.keys().copied().collect()

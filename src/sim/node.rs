@@ -102,6 +102,7 @@ impl Node {
 
     /// Starts a new incarnation of the broker with the contents of its storage.
     pub(super) fn start(&mut self, seed: u64, now: Instant) {
+        self.config.has_run |= self.incarnation > 0;
         self.incarnation += 1;
         self.told_full = false;
         let found = self.storage.recovered();

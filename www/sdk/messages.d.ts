@@ -28,6 +28,8 @@ export type ToBroker =
   | { type: 'freeze'; state: Int32Array }
   /** Asks for a controlled shutdown. The response is `stopped`. */
   | { type: 'shutDown' }
+  /** See broker/halt.js. */
+  | { type: 'halt'; state: Int32Array }
   /** Ends the broker at once. The response is `ended`, when its storage is closed. */
   | { type: 'end' }
 

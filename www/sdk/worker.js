@@ -2,14 +2,16 @@
 // messages to it. Messages sent before `ready` would be lost, so the page sends none.
 import init, { BrokerHost, onGarbage, useFaultOrders } from './tabmq.js'
 import { MESSAGES_VERSION, because, countGarbage, otherScript } from './base/index.js'
-import { Reserve, answerPulse, faultOrders, headroom, standStill } from './broker/index.js'
+import { Reserve, answerPulse, confirmHalt, faultOrders, headroom, standStill } from './broker/index.js'
 
 const post = (/** @type {import('./messages.js').FromBroker} */ message) => {
   self.postMessage(message)
+  if (halting && (message.type === 'stopped' || message.type === 'crashed')) confirmHalt(halting)
   // Afterwards, because the broker is in the middle of a turn.
   if (grow && message.type === 'events') queueMicrotask(grow)
 }
 /** @type {(() => void) | undefined} */ let grow
+/** @type {Int32Array | undefined} */ let halting
 let host
 
 self.onmessage = async ({ data: message, ports }) => {
@@ -59,6 +61,10 @@ self.onmessage = async ({ data: message, ports }) => {
       break
     case 'shutDown':
       host.shutDown()
+      break
+    case 'halt':
+      halting = data.state
+      host.halt()
       break
     case 'end':
       host.end()

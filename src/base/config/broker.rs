@@ -25,6 +25,8 @@ pub struct BrokerConfig {
     pub port: u16,
     /// `broker.rack`.
     pub rack: Option<String>,
+    /// True if this broker was started before, so that an empty storage means lost data and not a new broker.
+    pub has_run: bool,
     profile: Profile,
     fixed: SortedMap<&'static str, String>,
     own: SortedMap<String, String>,
@@ -166,6 +168,7 @@ impl BrokerConfig {
             host: format!("broker-{node_id}"),
             port: 9092,
             rack: None,
+            has_run: false,
             profile,
             fixed: SortedMap::new(),
             own: SortedMap::new(),

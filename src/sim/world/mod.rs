@@ -328,11 +328,9 @@ impl World {
 
     /// Crashes a broker and removes its storage. The next start gives it the same id and an empty storage.
     pub fn lose_storage(&mut self, id: BrokerId) {
-        if self.nodes.get(&id).is_some_and(|node| node.broker.is_some()) {
-            self.crash(id);
-            if let Some(node) = self.nodes.get_mut(&id) {
-                node.lose_storage();
-            }
+        self.crash(id);
+        if let Some(node) = self.nodes.get_mut(&id) {
+            node.lose_storage();
         }
     }
 
@@ -415,6 +413,11 @@ impl World {
     /// Asks a broker for a controlled shutdown. It stops when the controller allows it.
     pub fn stop(&mut self, id: BrokerId) {
         self.give(id, Input::ShutDown);
+    }
+
+    /// Shuts a broker down as `Broker::halt` does.
+    pub fn halt(&mut self, id: BrokerId) {
+        self.turn(id, Broker::halt);
     }
 
     /// Cuts the link from one broker to another in one direction, or heals it. Messages on a cut link are lost without

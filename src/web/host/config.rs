@@ -23,6 +23,7 @@ impl FromJs for BrokerConfig {
         broker.cluster_id = field(value, "clusterId")?;
         broker.host = field(value, "host")?;
         broker.port = field(value, "port")?;
+        broker.has_run = field(value, "hasRun").unwrap_or_default();
         let configs: Object = Reflect::get(value, &"config".into()).unwrap_or_default().into();
         for (name, value) in Vec::<(String, String)>::from_js(&Object::entries(&configs))? {
             broker.set(&name, &value).map_err(|error| Misfit::new(error.to_string()))?;

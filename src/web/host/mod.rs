@@ -221,6 +221,11 @@ impl BrokerHost {
         self.inner.give(Input::ShutDown);
     }
 
+    /// Shuts down cleanly together with the other brokers. Posts `{ type: 'stopped' }` when it is done.
+    pub fn halt(&self) {
+        self.inner.turn(Broker::halt);
+    }
+
     /// Simulates a crash in a worker that must not be terminated: one whose storage is in memory, or whose browser does not
     /// clean up after it (see `webkit`). The broker stops at once. When its current transaction has ended, closes the
     /// database and posts `{ type: 'ended' }`.

@@ -12,6 +12,7 @@ mod error_codes;
 mod every_api;
 mod internal_topics;
 mod quotas;
+mod restart_of_all;
 mod share_backlog;
 mod share_fetch;
 mod share_idle;

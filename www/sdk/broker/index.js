@@ -1,6 +1,7 @@
 // The JavaScript beside a broker's wasm, in its worker. The page uses it to freeze a broker and to free its space.
 export { ENDLESS, FAULTS_MAX, FaultSlots, faultOrders } from './faults.js'
 export { freeze, standStill, thaw } from './freeze.js'
+export { confirmHalt, haltAll } from './halt.js'
 export { headroom } from './memory-growth.js'
 export { answerPulse } from './ping.js'
 export { Reserve, released, withReserve } from './storage-reserve.js'

@@ -31,6 +31,7 @@ export class Cluster {
   #dataDeleted
   #host
   #faults = newFaults()
+  /** The brokers that ran before the cluster was opened this time. @type {number[]} */ #earlierBrokers = []
   /** All that were given, also those without an effect on the brokers. @type {import('./settings.js').Asked['config']} */
   #config = {}
   /** Aborted with the reason when the brokers are ended. It ends all waits. */
@@ -68,11 +69,13 @@ export class Cluster {
       configOf: (id) => ({
         ...brokerConfig(id, this.#catalog, this.#settings, epoch, options.memoryBytes),
         faults: this.#faults?.buffer,
+        hasRun: this.#earlierBrokers.includes(id) || this.#workers.hasRun(id),
       }),
       isVoter: (id) => this.#catalog.voters.includes(id),
       fenced,
       dataDeleted,
     })
+    options.folder?.beforeExit(() => this.#workers.haltAll())
     this.#listener = new ExternalListener(this.#workers, feed, this.#closing.signal, loadQueues, () => this.#config)
   }
 
@@ -88,6 +91,8 @@ export class Cluster {
     if (unknown.length > 0)
       throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
     await this.#catalog.open(this.#options.brokers, (count) => checkReplicas(this.#options.topics ?? [], count))
+    // Settings are stored once the brokers have started.
+    if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers
     this.#catalog.watch(this.#dataDeleted, this.#closing.signal)
     const { stored, fromFiles } = rereadFiles(this.#catalog, config, this.#options.namesInFiles)
     const { settings, store } = settle(stored, { ...this.#options, config })
@@ -352,6 +357,7 @@ export class Cluster {
   /** Ends the brokers. Their data stays. */
   end() {
     if (this.#closing.signal.aborted) return
+    if (this.#options.folder) this.#workers.haltAll()
     this.#closing.abort(new KafkaJSNonRetriableError(coded('brokersEnded', 'The brokers were ended in this tab')))
     this.#workers.endAll()
   }

@@ -3,7 +3,7 @@
 import { keepsWhatWorkersLeave } from '../tabmq.js'
 import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, because, coded, otherScript } from '../base/index.js'
 import { startWorker, within } from '../platform/index.js'
-import { freeze } from '../broker/index.js'
+import { freeze, haltAll } from '../broker/index.js'
 import { Connections } from './connections.js'
 import { IgnoredConfigs } from './ignored-configs.js'
 import { Links } from './links.js'
@@ -91,6 +91,11 @@ export class Workers {
   /** True if the broker's worker has announced itself, and has not ended. @param {number} id */
   isUp(id) {
     return this.#workers.has(id)
+  }
+
+  /** True if the broker has reported an event since the cluster was opened. @param {number} id */
+  hasRun(id) {
+    return this.#memory.has(id)
   }
 
   /** @param {number} id */
@@ -276,6 +281,11 @@ export class Workers {
     this.links.forget(id)
     this.#memory.delete(id)
     this.#silent.delete(id)
+  }
+
+  /** Shuts all running brokers down cleanly. Only in Node. */
+  haltAll() {
+    haltAll([...this.#workers.values()])
   }
 
   endAll() {

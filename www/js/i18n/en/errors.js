@@ -219,6 +219,8 @@ export default {
   'error.storageRefused': 'The browser refuses storage (private mode, or no space left): {cause}',
   'error.corrupt': 'a batch is corrupt: {cause}',
   'error.gap': 'the next batch begins at {found}',
+  'error.metadataDamaged': 'its metadata is damaged, so it fetches it from the other brokers',
+  'error.storageEmpty': 'its storage is empty, so it fetches its data from the other brokers',
   'error.epochBack': 'leader epoch {found} follows {latest}',
   'error.journalEntry': 'an entry of the journal is unreadable',
   'error.segmentRow': 'the row of segment {base} is unreadable',

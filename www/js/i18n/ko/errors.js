@@ -219,6 +219,8 @@ export default {
   'error.storageRefused': '브라우저가 저장소 사용을 거부합니다(비공개 모드이거나 공간 부족). {cause}',
   'error.corrupt': '배치가 손상됨: {cause}',
   'error.gap': '다음 배치가 {found}에서 시작함',
+  'error.metadataDamaged': '메타데이터가 손상되어 다른 브로커에서 다시 가져옴',
+  'error.storageEmpty': '저장소가 비어 있어 다른 브로커에서 데이터를 다시 가져옴',
   'error.epochBack': '리더 에포크 {latest} 다음에 {found}{이/가} 나옴',
   'error.journalEntry': '저널의 항목 하나를 읽을 수 없음',
   'error.segmentRow': '세그먼트 {base}의 정보를 읽을 수 없음',

@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
 import { newLease, revoke } from './lease.js'
-import { LOCK_NAME, tryLock } from './lock.js'
+import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
@@ -134,6 +134,13 @@ export class DataFolder {
   /** @param {number} id */
   #pathOf(id) {
     return join(this.#path, `broker-${id}`)
+  }
+
+  /** Calls `write` if the process exits while the folder is open. @param {() => void} write */
+  beforeExit(write) {
+    if (this.#closed.aborted) return
+    lastWrites.add(write)
+    this.#closed.addEventListener('abort', () => lastWrites.delete(write))
   }
 
   /** @param {number} id */

@@ -28,7 +28,9 @@ const PATH_BYTES_MAX = 80
 
 /** The locks of this process, which are released when it exits. @type {Set<() => void>} */
 const held = new Set()
-const releaseAll = () => held.forEach((release) => release())
+/** The last writes under these locks. @type {Set<() => void>} */
+export const lastWrites = new Set()
+const releaseAll = () => [...lastWrites, ...held].forEach((step) => step())
 
 /** @param {string} folder @returns {Promise<Attempt>} */
 export async function tryLock(folder) {

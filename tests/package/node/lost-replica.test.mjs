@@ -1,0 +1,58 @@
+// Three brokers shut down, the folders of some are deleted, and the rest refill them.
+import assert from 'node:assert/strict'
+import fs from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { open, sendTo, tabmq, until } from '../../support/node.mjs'
+import { testMore } from '../../support/tiers.mjs'
+import { scratch, valuesOf } from './folder-tools.mjs'
+import { client } from './queue-tools.mjs'
+
+const cleanShutdowns = (dataDir) =>
+  fs.readFileSync(join(dataDir, 'broker-1', 'index'), 'latin1').split('clean-shutdown').length - 1
+
+test('records, offsets and queues survive while any one broker keeps its folder', async (t) => {
+  const dataDir = scratch(t)
+  const warn = t.mock.method(console, 'warn', () => {})
+  const channelOf = async (cluster) => (await client(t, (await cluster.listen({ amqpPort: 0 })).amqpUrl)).channel
+  let cluster = await open(t, { dataDir, topics: ['orders:1:3'] })
+  await sendTo(cluster.kafka().producer(), 'orders', 'a', 'b')
+  const partitions = [{ partition: 0, offset: '1' }]
+  await cluster.kafka().admin().setOffsets({ groupId: 'shipping', topic: 'orders', partitions })
+  const channel = await channelOf(cluster)
+  await channel.assertQueue('jobs', { durable: true })
+  channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
+  await channel.waitForConfirms()
+
+  for (const deleted of [[3], [1, 2]]) {
+    const admin = cluster.kafka().admin()
+    await until('all replicas are in sync, and all brokers vote', async () => {
+      const { topics } = await admin.fetchTopicMetadata({ topics: ['orders', '__queues', '__consumer_offsets'] })
+      const isInSync = topics.flatMap((topic) => topic.partitions).every(({ isr }) => isr.length === 3)
+      return isInSync && (await admin.describeQuorum()).observers.length === 0
+    })
+    await cluster.close()
+    assert.ok(cleanShutdowns(dataDir) > 0)
+    for (const id of deleted) fs.rmSync(join(dataDir, `broker-${id}`), { recursive: true })
+
+    cluster = await open(t, { dataDir })
+    assert.deepEqual((await valuesOf(cluster, 'orders')).map(String), ['a', 'b'])
+    const [committed] = await cluster.kafka().admin().fetchOffsets({ groupId: 'shipping' })
+    assert.equal(committed.partitions[0].offset, '1')
+    assert.equal((await (await channelOf(cluster)).checkQueue('jobs')).messageCount, 1)
+    const warnings = warn.mock.calls.map((call) => call.arguments[0]).join('\n')
+    for (const id of deleted) assert.match(warnings, new RegExp(`broker ${id}.*storage is empty`))
+  }
+})
+
+testMore('Ctrl-C and SIGTERM are clean shutdowns', async (t) => {
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
+    const dataDir = scratch(t)
+    const { child, printed, closed } = tabmq(t, '--data-dir', dataDir, '--port', '0')
+    await until('the command is ready', () => /^ready$/m.test(printed.out))
+    assert.equal(cleanShutdowns(dataDir), 0)
+    child.kill(signal)
+    assert.deepEqual(await closed, [0, null])
+    assert.equal(cleanShutdowns(dataDir), 1)
+  }
+})
