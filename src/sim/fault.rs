@@ -32,15 +32,16 @@ pub enum FaultKind {
     Crash { broker: BrokerId, seed: u64 },
     /// The broker crashes after this many more storage operations, before it gets the result of the last one.
     CrashAfterIos { broker: BrokerId, ios: u64, seed: u64 },
-    /// All brokers crash at once, as in a closed tab.
+    /// All brokers crash at once, as in a closed tab. In a run, the seed may also shut them down cleanly, damage the
+    /// storage of one, and delay their starts: see `outage`.
     CrashAll { seed: u64 },
     /// All brokers except this one crash at once.
     CrashOthers { but: BrokerId, seed: u64 },
-    /// The broker's machine loses power, and writes that were not flushed may be lost. Happens only while all other
-    /// brokers have every record; otherwise it is a crash. No other fault begins until the broker is out of every ISR.
+    /// The broker's machine loses power, and writes that were not flushed may be lost. Happens only while the
+    /// cluster can do without its records; otherwise it is a crash.
     PowerLoss { broker: BrokerId, seed: u64 },
     /// The broker crashes and its storage is lost: it starts again with its id only. Happens only while the cluster can
-    /// do without its records; otherwise it is a crash. No other fault begins until the broker is out of every ISR.
+    /// do without its records; otherwise it is a crash.
     LoseStorage { broker: BrokerId, seed: u64 },
     /// A controlled shutdown.
     Stop { broker: BrokerId },
@@ -95,7 +96,7 @@ impl fmt::Display for Fault {
             FaultKind::CrashAfterIos { broker, ios, .. } => {
                 write!(f, "{} crashes after {ios} more storage operations", Named(broker))
             }
-            FaultKind::CrashAll { .. } => write!(f, "all brokers crash"),
+            FaultKind::CrashAll { .. } => write!(f, "all brokers end"),
             FaultKind::CrashOthers { but, .. } => write!(f, "all brokers except {} crash", Named(but)),
             FaultKind::PowerLoss { broker, .. } => write!(f, "{} loses power", Named(broker)),
             FaultKind::LoseStorage { broker, .. } => write!(f, "{} loses its storage", Named(broker)),

@@ -23,6 +23,7 @@ pub mod invariants;
 mod journaled;
 mod membership;
 mod node;
+mod outage;
 mod queue;
 mod records;
 mod relay;

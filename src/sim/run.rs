@@ -11,6 +11,7 @@ use tabmq_broker::Broker;
 
 use super::fault::{self, Fault, VOTERS};
 use super::invariants::{Checker, Violation, all_caught_up, metadata_caught_up};
+use super::outage;
 use super::schedule::Schedule;
 use super::workload::{CONSUMERS, Workload};
 use super::world::{Latencies, World};
@@ -55,6 +56,7 @@ impl Plan {
         faults.extend(fault::draw_contest(seed, brokers, span));
         faults.extend(fault::draw_return(seed, brokers, span));
         faults.extend(fault::draw_loss(seed, brokers, span));
+        faults.extend(outage::draw(seed, brokers, span));
         faults.sort_by_key(|fault| fault.at_ms);
         Plan { seed, brokers, latencies, span, faults }
     }

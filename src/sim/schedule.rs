@@ -1,17 +1,18 @@
 //! Begins and ends the faults of a run at their times, and weakens those that no cluster could survive at that moment.
 
-use tabmq_base::time::{Duration, Instant};
+use std::collections::{BTreeMap, BTreeSet};
+
+use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::BrokerId;
 use tabmq_broker::Broker;
 
 use super::fault::{Fault, FaultKind, VOTERS};
 use super::invariants::{Checker, metadata_caught_up};
+use super::outage::Outage;
 use super::world::World;
 
 /// A broker notices every pause that is at least this long: a session in the profile `lab`.
 const LONG_PAUSE: Duration = Duration::from_secs(1);
-/// A loss of power needs this much time without any other fault before it.
-const QUIET: Duration = Duration::from_secs(1);
 
 /// The clients of a run, as far as faults concern them.
 pub trait Affected {
@@ -37,17 +38,24 @@ pub struct Schedule {
     faults: Vec<Fault>,
     /// By time, the latest first.
     due: Vec<Due>,
-    active: Vec<usize>,
-    /// The last time at which a fault began or ended, except for faults of consumers.
-    disturbed_at: Instant,
+    /// The outages that have begun, by the numbers of their faults.
+    outages: BTreeMap<usize, Outage>,
+    /// The brokers that start after an outage, by time.
+    restarts: BTreeSet<(Instant, BrokerId)>,
     /// What has happened, for the trace.
     pub told: Vec<(Instant, String)>,
 }
 
 impl Schedule {
     /// A schedule that has not started.
-    pub fn new(faults: Vec<Fault>, now: Instant) -> Self {
-        Self { faults, due: Vec::new(), active: Vec::new(), disturbed_at: now, told: Vec::new() }
+    pub fn new(faults: Vec<Fault>, _now: Instant) -> Self {
+        Self {
+            faults,
+            due: Vec::new(),
+            outages: BTreeMap::new(),
+            restarts: BTreeSet::new(),
+            told: Vec::new(),
+        }
     }
 
     /// Counts the times of the faults from `begin`.
@@ -65,11 +73,16 @@ impl Schedule {
 
     /// When the next fault begins or ends; `None` when all are over.
     pub fn next_at(&self) -> Option<Instant> {
-        self.due.last().map(|due| due.at)
+        earliest(self.due.last().map(|due| due.at), self.restarts.first().map(|(at, _)| *at))
     }
 
     /// Begins or ends one fault. Returns false if none is due.
     pub fn advance(&mut self, world: &mut World, checker: &mut Checker, clients: &mut impl Affected) -> bool {
+        if let Some((_, id)) = self.restarts.first().copied().filter(|(at, _)| *at <= world.now()) {
+            self.restarts.pop_first();
+            world.start(id);
+            return true;
+        }
         let due = self.due.pop_if(|due| due.at <= world.now());
         due.map(|due| self.change(due, world, checker, clients)).is_some()
     }
@@ -83,17 +96,16 @@ impl Schedule {
                 if due.begins {
                     clients.kill_consumer(world, *index, *silent);
                 }
-                return;
             }
-            _ if due.begins && checker.losses.in_sight(world) => {
-                self.told.push((
-                    world.now(),
-                    "the fault is skipped: a broker that lost writes is in an ISR".to_owned(),
-                ));
-                return;
+            FaultKind::CrashAll { seed } if due.begins => {
+                let can_spare =
+                    |world: &World, id| self.may_lose_storage(id, world, checker, clients.is_idle());
+                let outage = Outage::begin(world, *seed, can_spare);
+                self.outages.insert(due.fault, outage);
             }
+            FaultKind::CrashAll { .. } => self.end_outage(due.fault, world, checker),
             FaultKind::PowerLoss { broker, seed } | FaultKind::LoseStorage { broker, seed }
-                if due.begins && !self.can_spare(&fault.kind, world, clients.is_idle()) =>
+                if due.begins && !self.can_spare(&fault.kind, world, checker, clients.is_idle()) =>
             {
                 self.told.push((
                     world.now(),
@@ -110,8 +122,6 @@ impl Schedule {
                 checker.loses_storage(world, *broker);
                 fault.kind.begin(world);
             }
-            // It was skipped, and its end would crash the broker.
-            FaultKind::Stop { .. } if !due.begins && !self.active.contains(&due.fault) => return,
             FaultKind::Pause { broker } if !due.begins => {
                 if world.paused_for(*broker).is_some_and(|paused| paused >= LONG_PAUSE) {
                     checker.stale_leaders.comes_back(world, *broker);
@@ -121,57 +131,59 @@ impl Schedule {
             kind if due.begins => kind.begin(world),
             kind => kind.end(world),
         }
-        self.disturbed_at = world.now();
-        match due.begins {
-            true => self.active.push(due.fault),
-            false => self.active.retain(|number| *number != due.fault),
+    }
+
+    fn end_outage(&mut self, fault: usize, world: &mut World, checker: &mut Checker) {
+        let Some(mut outage) = self.outages.remove(&fault) else { return };
+        if let Some(id) = outage.settle(world) {
+            checker.loses_storage(world, id);
+            let what = outage.damage(world, id);
+            self.told.push((world.now(), format!("the storage of broker {id} is damaged: {what}")));
         }
+        self.restarts.extend(outage.restarts(world));
     }
 
     /// True if the cluster can survive this loss now.
-    fn can_spare(&self, kind: &FaultKind, world: &World, is_idle: bool) -> bool {
+    fn can_spare(&self, kind: &FaultKind, world: &World, checker: &Checker, is_idle: bool) -> bool {
         match kind {
-            FaultKind::PowerLoss { .. } => self.may_lose_power(world),
-            FaultKind::LoseStorage { broker, .. } => self.may_lose_storage(*broker, world, is_idle),
+            FaultKind::PowerLoss { broker, .. } => self.may_lose_records(*broker, world, checker),
+            FaultKind::LoseStorage { broker, .. } => self.may_lose_storage(*broker, world, checker, is_idle),
             _ => true,
         }
     }
 
-    /// True if all other brokers have every record, so that this one may lose acknowledged writes.
-    fn may_lose_power(&self, world: &World) -> bool {
-        let quiet = self.active.is_empty() && world.now().since(self.disturbed_at) > QUIET;
-        quiet && metadata_caught_up(world).is_none()
+    /// True if earlier losses are repaired, and another replica of each partition has every committed record.
+    fn may_lose_records(&self, id: BrokerId, world: &World, checker: &Checker) -> bool {
+        let (ids, losses) = (world.ids(), &checker.losses);
+        let is_repaired =
+            losses.is_empty() || (!losses.in_sight(world) && metadata_caught_up(world).is_none());
+        // Damage to older records stays until they are read.
+        let mut storages = ids.iter().filter_map(|id| world.storage(*id));
+        let has_damage =
+            storages.any(|storage| storage.log_ids().into_iter().any(|log| storage.was_damaged(log)));
+        let newest = ids.iter().filter_map(|id| world.broker(*id)).max_by_key(|broker| broker.replayed());
+        let spared =
+            newest.filter(|broker| broker.replayed() >= checker.metadata_told()).is_some_and(|broker| {
+                broker.image().partitions().all(|(.., state)| {
+                    let mut complete = state.isr.iter().chain(&state.elr).chain(&state.last_known_elr);
+                    !state.replicas.contains(&id) || complete.any(|other| *other != id)
+                })
+            });
+        is_repaired && !has_damage && spared && self.outages.is_empty()
     }
 
-    /// True if a broker may register anew without a further fault, which counts as a loss of its records. A leader whose
-    /// write has failed does so when a follower stays away. (In Kafka, the failed write itself ends the broker.)
-    fn may_step_aside(&self, world: &World) -> bool {
-        let has_begun = |number| !self.due.iter().any(|due| due.begins && due.fault == number);
-        let mut faults = self.faults.iter().enumerate();
-        faults.any(|(number, fault)| matches!(fault.kind, FaultKind::FailDisk { .. }) && has_begun(number))
-            && !self.may_lose_power(world)
-    }
-
-    /// True if the broker may lose its storage. Of each partition, another running replica has every committed record.
-    /// The other voters are a majority without it, and all know its directory id. No other fault ends a broker in the
-    /// meantime.
-    fn may_lose_storage(&self, id: BrokerId, world: &World, is_idle: bool) -> bool {
-        let ids = world.ids();
-        let brokers = || ids.iter().filter_map(|id| world.broker(*id));
+    /// As `may_lose_records`, and the quorum can tell the new storage from the lost one: all brokers know its directory
+    /// id, and the voters are not being changed.
+    fn may_lose_storage(&self, id: BrokerId, world: &World, checker: &Checker, is_idle: bool) -> bool {
         let others_elect = |broker: &Broker| {
             let (voter, voters) = (broker.quorum().voter_directory(id), broker.quorum().voters().len());
-            voter.is_none_or(|directory| !directory.is_nil() && voters >= VOTERS)
+            broker.is_running() && voter.is_none_or(|directory| !directory.is_nil() && voters >= VOTERS)
         };
-        let newest = brokers().max_by_key(|broker| broker.replayed()).map(Broker::image);
-        let spared = newest.is_some_and(|image| {
-            image.partitions().all(|(.., state)| {
-                let mut complete = state.isr.iter().chain(&state.elr);
-                !state.replicas.contains(&id) || complete.any(|other| *other != id && image.is_active(*other))
-            })
-        });
-        let ends =
-            self.active.iter().filter_map(|at| self.faults.get(*at)).any(|fault| fault.kind.ends_brokers());
-        let all_run = ids.len() == brokers().filter(|broker| broker.is_running()).count();
-        all_run && !ends && !self.may_step_aside(world) && spared && brokers().all(others_elect) && is_idle
+        let has_contest =
+            self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::ContestVoters { .. }));
+        world.ids().into_iter().all(|id| world.broker(id).is_some_and(others_elect))
+            && is_idle
+            && !has_contest
+            && self.may_lose_records(id, world, checker)
     }
 }

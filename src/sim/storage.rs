@@ -50,6 +50,8 @@ pub struct FaultyStorage {
     deletions_refused: bool,
     quota: Option<Quota>,
     writes: u64,
+    /// The chunks that `replace_chunk` has stored, each with the one that it replaced.
+    replaced: Vec<(LogId, Chunk, Chunk)>,
 }
 
 impl Deref for FaultyStorage {
@@ -251,6 +253,40 @@ impl FaultyStorage {
     /// The stored epoch, vote and directory id of the quorum.
     pub fn quorum_state(&self) -> QuorumState {
         self.meta(QUORUM_STATE_KEY).and_then(|bytes| QuorumState::decode(bytes)).unwrap_or_default()
+    }
+
+    /// Changes the contents from outside, while no broker runs.
+    pub(super) fn tamper(&mut self, op: IoOp) {
+        self.stored.execute(op);
+        self.reset_journal();
+        self.model_power_loss();
+    }
+
+    /// Stores a damaged chunk in place of the one with its base.
+    pub(super) fn replace_chunk(&mut self, log: LogId, chunk: Chunk) {
+        let original = self.stored.read(log, chunk.base, 0).into_iter().next();
+        self.replaced.extend(original.map(|original| (log, chunk.clone(), original)));
+        self.tamper(IoOp::Append {
+            log,
+            chunks: vec![chunk],
+            rows: Vec::new(),
+            flush: true,
+            claim: Claim::None,
+        });
+    }
+
+    /// Reads a log as it was written. The checks read all records, while a broker finds damage only where it reads.
+    pub(super) fn read_as_written(&self, log: LogId, from: Offset) -> Vec<Chunk> {
+        let mut chunks = self.stored.read(log, from, usize::MAX / 2);
+        for (_, damaged, original) in self.replaced.iter().filter(|(of, ..)| *of == log) {
+            chunks.iter_mut().filter(|chunk| *chunk == damaged).for_each(|chunk| chunk.clone_from(original));
+        }
+        chunks
+    }
+
+    /// True if a chunk of this log was ever replaced by a damaged one.
+    pub(super) fn was_damaged(&self, log: LogId) -> bool {
+        self.replaced.iter().any(|(of, ..)| *of == log)
     }
 
     /// Replaces the bytes of a stored chunk, like a torn or rotten write. False if there is no chunk at `base`.

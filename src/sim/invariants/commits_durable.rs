@@ -25,6 +25,8 @@ struct Seen {
     high_watermark: Offset,
     /// The voters, or the in-sync replicas.
     counted: Vec<BrokerId>,
+    /// Those of them that have lost records, which this broker can't know yet.
+    unaware_of: Vec<BrokerId>,
 }
 
 impl CommitsDurable {
@@ -44,7 +46,11 @@ impl CommitsDurable {
                 world.broker(look.broker).map(|broker| broker.quorum().voters().collect()).unwrap_or_default()
             }
         };
-        let now = Seen { leads: look.leads.is_some(), high_watermark: look.high_watermark, counted };
+        let may_miss =
+            |id: &BrokerId| world.broker(look.broker).is_some_and(|own| losses.may_miss(*id, own.image()));
+        let unaware_of = counted.iter().copied().filter(may_miss).collect();
+        let now =
+            Seen { leads: look.leads.is_some(), high_watermark: look.high_watermark, counted, unaware_of };
         let before = self.replicas.insert((look.broker, look.id), now.clone()).unwrap_or_else(|| now.clone());
         if now.high_watermark <= before.high_watermark || !(now.leads || before.leads) {
             return Ok(());
@@ -56,7 +62,8 @@ impl CommitsDurable {
             };
             end >= look.high_watermark
         };
-        let exempt = |id: BrokerId| taken_off(id) || losses.may_miss(id, look.id);
+        let exempt =
+            |id: BrokerId| taken_off(id) || before.unaware_of.contains(&id) || now.unaware_of.contains(&id);
         let wrong = |counted: &[BrokerId]| -> Option<String> {
             let (name, broker, end) = (look.name(), look.broker, look.high_watermark);
             let without = counted.iter().copied().filter(|id| !has(*id));
@@ -109,7 +116,7 @@ fn voter_end(world: &World, leader: BrokerId, voter: BrokerId) -> Offset {
 }
 
 /// The end of a log in a broker's storage.
-pub(super) fn stored_end(world: &World, broker: BrokerId, log: LogId) -> Offset {
+pub(crate) fn stored_end(world: &World, broker: BrokerId, log: LogId) -> Offset {
     world.storage(broker).map_or(Offset::ZERO, |storage| end_in(storage, log))
 }
 

@@ -50,7 +50,7 @@ impl IsrMembers {
             let end = history.log(log).map(|log| log.end()).unwrap_or_default();
             for id in &state.isr {
                 let has = stored_end(world, *id, log);
-                if has < end && !losses.may_miss(*id, log) {
+                if has < end && !losses.may_miss(*id, image) {
                     let what = format!(
                         "broker {id} is in the ISR of {name} with records up to {has}, but {end} is committed"
                     );

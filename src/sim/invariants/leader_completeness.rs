@@ -24,7 +24,7 @@ impl LeaderCompleteness {
         let (Some(committed), Some(epoch)) = (history.log(look.id), look.leads) else { return Ok(()) };
         let end = committed.end_before(epoch);
         let mut at = look.log.log_start_offset();
-        let bytes = read(at, end);
+        let bytes = read(at, look.log.damaged_from().map_or(end, |damaged| damaged.min(end)));
         for (header, _) in batches(&bytes).map_while(Result::ok) {
             let found = BatchMark::from(&header);
             if committed.batch(found.base) != Some(&found) {

@@ -1,64 +1,54 @@
-//! Brokers whose stored records a fault has removed. Until the cluster has noticed the loss, missing records on such a
-//! broker are no violation.
+//! Brokers whose stored records a fault has removed. Until such a broker has registered again, the cluster can't know of
+//! the loss, and missing records on it are no violation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use tabmq_base::types::{BrokerEpoch, BrokerId, LogId};
+use tabmq_base::types::{BrokerEpoch, BrokerId};
 use tabmq_broker::Broker;
 use tabmq_controller::MetadataImage;
 
 use super::World;
 
-/// See the file's head.
+/// The losses of a run.
 #[derive(Debug, Clone, Default)]
 pub struct Losses {
-    by_broker: BTreeMap<BrokerId, Loss>,
-}
-
-#[derive(Debug, Clone)]
-struct Loss {
-    /// The broker epoch at the time of the loss.
-    epoch: BrokerEpoch,
-    /// The partitions whose ISR the broker has not left since the loss.
-    logs: BTreeSet<LogId>,
+    /// The last broker epoch in which each broker ran.
+    epochs: BTreeMap<BrokerId, BrokerEpoch>,
+    /// The same at the time of a loss.
+    lost_in: BTreeMap<BrokerId, BrokerEpoch>,
 }
 
 impl Losses {
-    /// Notes that a broker is about to lose records of these logs.
-    pub(super) fn happens(&mut self, world: &World, broker: BrokerId, logs: BTreeSet<LogId>) {
-        let known = world.broker(broker).and_then(|running| running.image().broker(broker));
-        let epoch = known.map(|known| known.epoch).unwrap_or_default();
-        self.by_broker.insert(broker, Loss { epoch, logs });
-    }
-
-    /// True while a broker may lack records of a log although it counts as in sync.
-    pub(super) fn may_miss(&self, broker: BrokerId, log: LogId) -> bool {
-        self.by_broker.get(&broker).is_some_and(|loss| loss.logs.contains(&log))
-    }
-
-    /// Takes the ISR that a partition's leader knows. A broker that has registered again and is not in the ISR has to
-    /// catch up, so its loss no longer matters. (Before that, the leader may add the broker to the ISR once more,
-    /// because of a fetch from before the loss.)
-    pub(super) fn isr_is(&mut self, log: LogId, isr: &[BrokerId], image: &MetadataImage) {
-        for (broker, loss) in &mut self.by_broker {
-            let registered = image.broker(*broker).is_some_and(|known| known.epoch > loss.epoch);
-            if registered && !isr.contains(broker) {
-                loss.logs.remove(&log);
-            }
+    /// Notes a broker's epoch.
+    pub(super) fn replayed(&mut self, id: BrokerId, broker: &Broker) {
+        if let Some(registered) = broker.image().broker(id) {
+            let known = self.epochs.entry(id).or_default();
+            *known = registered.epoch.max(*known);
         }
     }
 
-    /// True while a broker that lost writes counts as in sync. The cluster survives one such broker, with acks=all and
-    /// a `min.insync.replicas` of 2. If the other replicas fail as well, this broker may become leader (KIP-966's last
-    /// known leader).
-    pub fn in_sight(&self, world: &World) -> bool {
-        let images = || world.ids().into_iter().filter_map(|id| world.broker(id)).map(Broker::image);
-        self.by_broker.iter().any(|(broker, loss)| {
-            loss.logs.iter().any(|log| {
-                images()
-                    .filter_map(|image| image.partition(log.topic_id, log.partition))
-                    .any(|state| state.isr.contains(broker))
-            })
-        })
+    /// Notes that a broker is about to lose records.
+    pub(super) fn happens(&mut self, world: &World, id: BrokerId) {
+        let known = images(world).filter_map(|image| Some(image.broker(id)?.epoch));
+        self.lost_in.insert(id, known.chain(self.epochs.get(&id).copied()).max().unwrap_or_default());
     }
+
+    /// True if the broker has lost records, and this metadata is from before its next registration.
+    pub(super) fn may_miss(&self, id: BrokerId, image: &MetadataImage) -> bool {
+        self.lost_in.get(&id).is_some_and(|lost| image.broker(id).is_none_or(|known| known.epoch <= *lost))
+    }
+
+    /// True while a running broker does not know of a loss yet.
+    pub fn in_sight(&self, world: &World) -> bool {
+        self.lost_in.keys().any(|id| images(world).any(|image| self.may_miss(*id, image)))
+    }
+
+    /// True if no broker has lost records so far.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lost_in.is_empty()
+    }
+}
+
+fn images(world: &World) -> impl Iterator<Item = &MetadataImage> {
+    world.ids().into_iter().filter_map(|id| world.broker(id)).map(Broker::image)
 }

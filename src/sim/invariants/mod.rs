@@ -4,6 +4,7 @@
 mod accepted_is_final;
 mod acked_records_kept;
 mod commits_durable;
+mod compacted_logs_complete;
 mod consumers_see_committed;
 mod dead_letters;
 mod elections_needed;
@@ -62,6 +63,8 @@ pub use progress::{all_caught_up, metadata_caught_up};
 pub use transactions_whole::{Ended, TransactionsWhole};
 
 use commits_durable::CommitsDurable;
+pub(super) use commits_durable::stored_end;
+use compacted_logs_complete::CompactedLogsComplete;
 use elections_needed::ElectionsNeeded;
 use epochs_monotonic::EpochsMonotonic;
 use high_watermark_monotonic::HighWatermarkMonotonic;
@@ -171,9 +174,9 @@ pub struct Checker {
     pub losses: Losses,
     watches: BTreeMap<(BrokerId, LogId), Watch>,
     seen: BTreeMap<BrokerId, Seen>,
-    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only repeat it. Also
-    /// compacted logs.
+    /// Logs with a violation. The Lab goes on after one, and further checks of the log would only repeat it.
     unchecked: BTreeSet<LogId>,
+    compacted: CompactedLogsComplete,
     one_leader: OneLeader,
     log_matching: LogMatching,
     leader_completeness: LeaderCompleteness,
@@ -231,6 +234,7 @@ impl Checker {
             seen.quorum = glance;
         }
         let (replayed, image) = (broker.replayed(), broker.image());
+        self.losses.replayed(id, broker);
         self.images.replayed(id, replayed, image)?;
         self.reassignments.replayed(replayed, image)?;
         if let Some(snapshot) = quorum.latest_snapshot() {
@@ -285,9 +289,6 @@ impl Checker {
             leads: (status.role == "leader").then_some(status.leader_epoch),
         };
         if self.unchecked.contains(&look.id) {
-            if look.leads.is_some() {
-                self.losses.isr_is(look.id, &status.isr, broker.image());
-            }
             return Ok(());
         }
         self.epochs.partition(&look, status.leader_epoch)?;
@@ -343,6 +344,12 @@ impl Checker {
             watch.agreed = watch.matched;
             watch.last = None;
             self.log_matching.forget(look.broker, look.id);
+            // A replica that has found damage leaves the ISR, and then fetches committed records again.
+            if storage.was_damaged(look.id) && status.is_some_and(|status| !status.isr.contains(&look.broker))
+            {
+                self.high_watermark.forget(look.broker, look.id);
+                self.transactions.forget(look.broker, look.id);
+            }
         }
         watch.life = look.life;
         watch.truncations = look.log.truncations();
@@ -351,7 +358,7 @@ impl Checker {
         watch.high_watermark = look.high_watermark;
         watch.leads = look.leads;
         if !unchanged {
-            self.look_at_log(world, storage, look, status, elected)?;
+            self.look_at_log(world, storage, look, elected)?;
         }
         let known = status.map(|status| status.partition_epoch).unwrap_or_default();
         let taken_off = |id| self.reassignments.took_off(look.id, id, known);
@@ -364,12 +371,14 @@ impl Checker {
         world: &World,
         storage: &FaultyStorage,
         look: &Look<'_>,
-        status: Option<&ReplicaStatus>,
         elected: bool,
     ) -> Checked {
         self.one_leader.look(world, look)?;
         self.stale_leaders.look(look)?;
         self.high_watermark.look(look)?;
+        if self.compacted.has(look.id) {
+            return self.compacted.look(look, elected);
+        }
         self.match_batches(storage, look)?;
         let new = self.commit(storage, look)?;
         if let Some(tp) = look.tp {
@@ -380,16 +389,13 @@ impl Checker {
             self.leader_completeness
                 .elected(look, &self.history, &mut |from, to| read(look.log, storage, from, to))?;
         }
-        if let (Some(_), Some(status), Some(broker)) = (look.leads, status, world.broker(look.broker)) {
-            self.losses.isr_is(look.id, &status.isr, broker.image());
-        }
         Ok(())
     }
 
     /// Compares the new batches of a replica with batches of the same epoch on other replicas.
     fn match_batches(&mut self, storage: &FaultyStorage, look: &Look<'_>) -> Checked {
         let Some(watch) = self.watches.get_mut(&(look.broker, look.id)) else { return Ok(()) };
-        let end = look.log.durable_end_offset();
+        let end = look.log.damaged_from().unwrap_or(look.log.durable_end_offset());
         if watch.matched >= end {
             return Ok(());
         }
@@ -444,18 +450,16 @@ impl Checker {
         self.isr_members.newest()
     }
 
-    /// Call this before a replica is compacted. The checks of logs compare batches, and compaction changes those on each
-    /// replica at its own time.
+    /// Call this before a replica is compacted. From then on its offsets are checked, but not its batches.
     pub fn compacts(&mut self, log: LogId) {
-        self.unchecked.insert(log);
+        self.compacted.add(log);
     }
 
     /// Call this before a broker loses the writes that it has not flushed.
     pub fn loses_power(&mut self, world: &World, broker: BrokerId) {
         let watched = self.watches.keys().filter(|(id, _)| *id == broker).map(|(_, log)| *log);
-        let logs: BTreeSet<LogId> = watched.chain(self.unchecked.iter().copied()).collect();
-        logs.iter().for_each(|log| self.log_matching.forget(broker, *log));
-        self.losses.happens(world, broker, logs);
+        watched.for_each(|log| self.log_matching.forget(broker, log));
+        self.losses.happens(world, broker);
     }
 
     /// Call this before a broker loses its storage.
@@ -474,7 +478,7 @@ pub fn read(log: &PartitionLog, storage: &FaultyStorage, from: Offset, to: Offse
             ReadOutcome::Batches(bytes) => bytes,
             ReadOutcome::OutOfRange => break,
             ReadOutcome::NeedsIo(_) => {
-                let chunks = storage.read(log.id(), at, usize::MAX / 2);
+                let chunks = storage.read_as_written(log.id(), at);
                 log.supply(&chunks, at, to, usize::MAX / 2, true).unwrap_or_default()
             }
         };

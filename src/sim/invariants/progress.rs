@@ -16,6 +16,10 @@ pub fn metadata_caught_up(world: &World) -> Option<String> {
         if *replayed.get_or_insert(broker.replayed()) != broker.replayed() {
             return Some(format!("broker {id} has replayed {} of the metadata", broker.replayed()));
         }
+        let quorum = broker.quorum();
+        if quorum.voter_directory(id).is_some_and(|known| !known.is_nil() && known != quorum.directory()) {
+            return Some(format!("broker {id} is a voter with a storage that it has lost"));
+        }
         for (_, topic, partition, state) in broker.image().partitions() {
             if state.leader.is_none() || state.isr.len() != state.replicas.len() {
                 let name = &topic.name;

@@ -1,0 +1,138 @@
+//! An outage of the whole cluster (`FaultKind::CrashAll`): all brokers crash or shut down cleanly, the storage of one is
+//! damaged or wiped, and they start again in any order.
+
+use bytes::Bytes;
+
+use tabmq_base::rng::Rng;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, LogId, Offset};
+use tabmq_log::io::IoOp;
+use tabmq_quorum::QUORUM_STATE_KEY;
+use tabmq_replica::HIGH_WATERMARK_CHECKPOINT_KEY;
+
+use super::fault::{Fault, FaultKind, draw_contest};
+use super::invariants::stored_end;
+use super::storage::FaultyStorage;
+use super::world::World;
+
+/// The share of seeds without a contest of voters that have an outage of their own.
+const OUTAGES_ONE_IN: u64 = 3;
+
+/// Draws an outage with its own generator, so that it does not change the seed's other faults.
+pub(super) fn draw(seed: u64, brokers: usize, span: Duration) -> Option<Fault> {
+    let mut rng = Rng::new(seed ^ 0x007a_6e50);
+    (rng.below(OUTAGES_ONE_IN) == 0 && draw_contest(seed, brokers, span).is_none()).then(|| Fault {
+        at_ms: rng.below(span.as_millis() as u64),
+        for_ms: 50 + rng.below(200),
+        kind: FaultKind::CrashAll { seed: rng.next_u64() },
+    })
+}
+
+/// An outage that has begun.
+#[derive(Debug, Clone)]
+pub(super) struct Outage {
+    rng: Rng,
+    victim: Option<BrokerId>,
+    /// The number of all brokers' starts at the beginning.
+    starts: u64,
+}
+
+impl Outage {
+    /// Ends all brokers. `can_spare`: true for a broker without whose storage the cluster still has everything.
+    pub(super) fn begin(
+        world: &mut World,
+        seed: u64,
+        can_spare: impl Fn(&World, BrokerId) -> bool,
+    ) -> Outage {
+        let (mut rng, ids) = (Rng::new(!seed), world.ids());
+        let victim = pick(&mut rng, &ids).filter(|id| can_spare(world, *id));
+        match rng.below(2) {
+            0 => FaultKind::CrashAll { seed }.begin(world),
+            _ => ids.iter().for_each(|id| world.halt(*id)),
+        }
+        Outage { rng, victim, starts: starts(world) }
+    }
+
+    /// Ends the brokers that are still shutting down. Returns the one to damage, unless a broker has run meanwhile.
+    pub(super) fn settle(&self, world: &mut World) -> Option<BrokerId> {
+        world.ids().into_iter().for_each(|id| world.crash(id));
+        self.victim.filter(|_| starts(world) == self.starts)
+    }
+
+    /// Damages a broker's storage, and says how.
+    pub(super) fn damage(&mut self, world: &mut World, id: BrokerId) -> String {
+        let rng = &mut self.rng;
+        if rng.below(3) == 0 {
+            world.lose_storage(id);
+            return "all of it is deleted".to_owned();
+        }
+        // A voter can't notice that its last records are gone. A majority without them then elects a leader, if the
+        // voter that has them stays away.
+        let end = |id| stored_end(world, id, LogId::METADATA);
+        let spares_metadata = world.ids().into_iter().any(|other| end(other) < end(id));
+        let Some(storage) = world.storage_mut(id) else { return String::new() };
+        let mut done = Vec::new();
+        for log in storage.log_ids() {
+            if rng.below(2) == 0 && !(spares_metadata && log == LogId::METADATA) {
+                done.extend(damage_log(storage, log, rng).map(|what| format!("{log} {what}")));
+            }
+        }
+        for key in [QUORUM_STATE_KEY, HIGH_WATERMARK_CHECKPOINT_KEY] {
+            if rng.below(4) == 0 {
+                storage.tamper(IoOp::WriteMeta { key: key.to_owned(), value: Bytes::new(), flush: true });
+                done.push(format!("{key} is emptied"));
+            }
+        }
+        done.join("; ")
+    }
+
+    /// When each broker starts again: all at once, in quick succession, or more than a session apart.
+    pub(super) fn restarts(&mut self, world: &World) -> Vec<(Instant, BrokerId)> {
+        let spread_ms = pick(&mut self.rng, &[1, 300, 3000]).unwrap_or(1);
+        let at = |id| (world.now() + Duration::from_millis(self.rng.below(spread_ms)), id);
+        world.ids().into_iter().map(at).collect()
+    }
+}
+
+fn damage_log(storage: &mut FaultyStorage, log: LogId, rng: &mut Rng) -> Option<String> {
+    let mut chunk = pick(rng, &storage.chunks(log))?;
+    let (base, at) = (chunk.base, rng.below(chunk.bytes.len() as u64) as usize);
+    match rng.below(4) {
+        0 => {
+            storage.tamper(IoOp::DeleteLog { log });
+            Some("is deleted".to_owned())
+        }
+        1 => {
+            let (from, to) = (base.max(storage.last_base(log)?), Offset(i64::MAX));
+            storage.tamper(IoOp::Rewrite {
+                log,
+                from,
+                to,
+                chunks: Vec::new(),
+                rows: Vec::new(),
+                gone: Vec::new(),
+            });
+            Some(format!("loses its chunks from {from} on"))
+        }
+        2 => {
+            chunk.bytes.truncate(at);
+            storage.replace_chunk(log, chunk);
+            Some(format!("keeps {at} bytes of the chunk at {base}"))
+        }
+        _ => {
+            let mut bytes = chunk.bytes.to_vec();
+            *bytes.get_mut(at)? ^= 1 << rng.below(8);
+            chunk.bytes = bytes.into();
+            storage.replace_chunk(log, chunk);
+            Some(format!("has a flipped bit in byte {at} of the chunk at {base}"))
+        }
+    }
+}
+
+fn starts(world: &World) -> u64 {
+    world.ids().into_iter().map(|id| world.incarnation(id)).sum()
+}
+
+fn pick<T: Clone>(rng: &mut Rng, among: &[T]) -> Option<T> {
+    among.get(rng.below(among.len().max(1) as u64) as usize).cloned()
+}
