@@ -32,10 +32,13 @@ const LIVE = [
   [await linkOf('d79f899/files/lesson.link'), '#/lessons/own', 'h1:has-text("Mine")'],
   ['#/lab', '#/lab', 'tabmq-lab tabmq-picture'],
   [await linkOf('d79f899/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
+  [await linkOf('3576a2af/files/lesson.link'), '#/lessons/own', 'h1:has-text("Mine")'],
+  [await linkOf('3576a2af/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
   ['#/code', '#/code', '.cm-content'],
   ['#/share', '#/share', '[data-do=export]'],
   [await linkOf('6da9f85/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("readers")'],
   [await linkOf('d79f899/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("payments")'],
+  [await linkOf('3576a2af/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("payments")'],
 ]
 
 testMore('each released address leads to its subject, and Back leaves it', { timeout: 240_000 }, async (t) => {

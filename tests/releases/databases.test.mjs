@@ -23,13 +23,14 @@ async function withDatabases(t, databases) {
 
 for (const commit of RELEASES)
   testMore(
-    `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases`,
+    `a cluster of ${commit} opens whole, has every feature, and is then refused by the first releases`,
     LONG,
     async (t) => {
-      const { contents, databases } = await storedBy(commit)
+      const { contents, jobs, databases } = await storedBy(commit)
       const { page } = await withDatabases(t, databases)
       await inTab(page, 'shop', 'open')
       assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
+      if (jobs) assert.deepEqual(await inTab(page, 'shop-queues', 'take', 10), jobs)
       assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
       assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
       await page.reload()

@@ -38,7 +38,7 @@ const CONSUMER = {
   fromBeginning: true,
 }
 
-for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f899: true })) {
+for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f899: true, '3576a2af': true })) {
   test(`the snapshot and the exported topics of ${release} are restored whole`, async (t) => {
     const cluster = await open(t)
     const snapshot = await fileOf(release, 'snapshot.zip')
@@ -78,7 +78,7 @@ for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f
       links: [{ from: 1, to: 2, cut: false, delayMs: 10, lossRatio: 0 }],
       down: [],
       demo: false,
-      shown: '',
+      shown: release === '3576a2af' ? 'clicks' : '',
     })
     assert.deepEqual(
       topics.filter(({ topic }) => ['clicks', 'orders'].includes(topic)),
@@ -94,25 +94,26 @@ for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f
 
 const lab = readFile(new URL('../../dist/lab/lab_bg.wasm', import.meta.url)).then((module) => initSync({ module }))
 /** The texts of a file and of a link. */
-const textsOf = async (name) => [
-  await textOf(new File([await fileOf('d79f899', `${name}.json`)], name)),
-  unpacked(await inLink('d79f899', name)),
+const textsOf = async (name, release = 'd79f899') => [
+  await textOf(new File([await fileOf(release, `${name}.json`)], name)),
+  unpacked(await inLink(release, name)),
 ]
 const call = (run, name) => JSON.parse(run.call(JSON.stringify({ [name]: {} })))
 
-test('the Lab plays the script and the lesson of d79f899, from a file and from a link', async () => {
-  await lab
-  for (const text of await textsOf('script')) {
-    const { until = 0, digest: _, ...script } = JSON.parse(text)
-    const run = new LabRun(text)
-    assert.deepEqual([call(run, 'script'), call(run, 'clock').now, script.commands.length], [script, until, 4])
-  }
-  for (const text of await textsOf('lesson'))
-    assert.deepEqual(
-      JSON.parse(playLesson(text)).map(({ answers }) => answers),
-      JSON.parse(text).runs.map(({ answer }) => [answer]),
-    )
-})
+for (const release of ['d79f899', '3576a2af'])
+  test(`the Lab plays the script and the lesson of ${release}, from a file and from a link`, async () => {
+    await lab
+    for (const text of await textsOf('script', release)) {
+      const { until = 0, digest: _, ...script } = JSON.parse(text)
+      const run = new LabRun(text)
+      assert.deepEqual([call(run, 'script'), call(run, 'clock').now, script.commands.length], [script, until, 4])
+    }
+    for (const text of await textsOf('lesson', release))
+      assert.deepEqual(
+        JSON.parse(playLesson(text)).map(({ answers }) => answers),
+        JSON.parse(text).runs.map(({ answer }) => [answer]),
+      )
+  })
 
 test('any number of a script or a lesson may be absurd: the Lab says where', async () => {
   await lab

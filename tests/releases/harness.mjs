@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
 import { fromRoot, startSite } from '../support/browser.mjs'
 
-export const RELEASES = ['6da9f85', 'd79f899']
+export const RELEASES = ['6da9f85', 'd79f899', '3576a2af']
 
 export const databasesOf = (commit) => new URL(`${commit}/databases.json.gz`, import.meta.url)
 
-/** `{ contents, databases }`, as make-databases.mjs has kept them. */
+/** `{ contents, jobs, databases }`, as make-databases.mjs has kept them. */
 export const storedBy = async (commit) => JSON.parse(gunzipSync(await readFile(databasesOf(commit))).toString())
 
 /** Serves a build. `deploy` replaces it by another one, for pages that are opened afterwards. */

@@ -1,6 +1,7 @@
 // Lets a release fill a cluster in Chromium, and keeps its databases beside what they must contain:
 //
 //   node tests/releases/make-databases.mjs COMMIT DIST
+import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
@@ -14,8 +15,9 @@ test(`${commit} fills a cluster`, { timeout: 300_000 }, async (t) => {
   const site = await startRelease(t, resolve(dist))
   const page = await (await openChromium(t)).open(site.blank)
   const contents = await inTab(page, 'shop', 'fill')
+  const jobs = existsSync(resolve(dist, 'sdk/amqp.js')) ? await inTab(page, 'shop-queues', 'fill') : undefined
   await page.reload()
   const databases = await inTab(page, 'dump', 'dump')
   await mkdir(new URL('.', databasesOf(commit)), { recursive: true })
-  await writeFile(databasesOf(commit), gzipSync(JSON.stringify({ contents, databases }), { level: 9 }))
+  await writeFile(databasesOf(commit), gzipSync(JSON.stringify({ contents, jobs, databases }), { level: 9 }))
 })

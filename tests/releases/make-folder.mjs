@@ -1,29 +1,45 @@
-// Keeps a data folder of the build in dist/ as formats/folder-N.json.gz, N being its version: `node tests/releases/make-folder.mjs`.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+// Lets a release fill a data folder of three brokers with topics and queues, and keeps it with a snapshot of the same cluster:
+//
+//   node tests/releases/make-folder.mjs COMMIT DIST      writes folder.json.gz and queues.zip.gz in tests/releases/COMMIT/
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
-import { createCluster } from '../../dist/sdk/node.js'
-import { filesIn } from '../package/node/folder-tools.mjs'
+import { filesIn, scratch } from '../package/node/folder-tools.mjs'
 import { contentsOf } from '../support/contents.mjs'
+import { defer, fromRoot, open } from '../support/node.mjs'
+import { fillQueues } from './queues.mjs'
 
-const dataDir = mkdtempSync(join(tmpdir(), 'tabmq-folder-'))
-const config = { 'log.retention.ms': -1, 'log.segment.bytes': 1024, 'num.partitions': 2 }
-const cluster = await createCluster({ dataDir, profile: 'lab', config })
-const [producer, admin] = [cluster.kafka().producer(), cluster.kafka().admin()]
-for (let order = 0; order < 60; order++)
-  await producer.send({ topic: 'orders', messages: [{ key: `key ${order % 7}`, value: `order ${order}` }] })
-await producer.send({ topic: 'deleted', messages: [{ value: 'gone' }] })
-await admin.deleteTopics({ topics: ['deleted'] })
-await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '15' }] })
-await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 1, offset: '3' }] })
-const [contents, { settings }] = [await contentsOf(cluster), cluster]
-await cluster.close()
+const [commit, dist] = process.argv.slice(2)
+const { createCluster } = await import(pathToFileURL(resolve(dist, 'sdk/node.js')).href)
 
-// A broker sets a missing reserve aside anew.
-const names = filesIn(dataDir).filter((name) => !name.endsWith('reserve'))
-const files = Object.fromEntries(names.map((name) => [name, readFileSync(join(dataDir, name), 'base64')]))
-const { version } = JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8'))
-const kept = gzipSync(JSON.stringify({ contents, settings, files }))
-writeFileSync(new URL(`formats/folder-${version}.json.gz`, import.meta.url), kept, { flag: 'wx' })
-rmSync(dataDir, { recursive: true })
+test(`${commit} fills a data folder`, { timeout: 300_000 }, async (t) => {
+  const dataDir = scratch(t)
+  // Nothing may expire, however late the folder is opened.
+  const config = { 'log.retention.ms': -1, 'offsets.retention.minutes': 2 ** 31 - 1, 'default.replication.factor': 3 }
+  const topics = [{ topic: 'orders', numPartitions: 2, configEntries: [{ name: 'segment.bytes', value: '1024' }] }]
+  const cluster = await createCluster({ dataDir, brokers: 3, profile: 'lab', config, topics })
+  defer(t, () => cluster.close())
+  const [producer, admin] = [cluster.kafka().producer(), cluster.kafka().admin()]
+  for (let order = 0; order < 60; order++)
+    await producer.send({ topic: 'orders', messages: [{ key: `key ${order % 7}`, value: `order ${order}` }] })
+  await producer.send({ topic: 'deleted', messages: [{ value: 'gone' }] })
+  await admin.deleteTopics({ topics: ['deleted'] })
+  await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: '15' }] })
+  await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 1, offset: '3' }] })
+  await fillQueues(t, cluster)
+  // `contentsOf` decodes with the wasm of this build, which a cluster must have loaded.
+  await open(t, { brokers: 1, config: {} })
+  const [snapshot, contents, { settings }] = [await cluster.snapshot(), await contentsOf(cluster), cluster]
+  delete contents.topics.__queues
+  await cluster.close()
+
+  // A broker sets a missing reserve aside anew.
+  const names = filesIn(dataDir).filter((name) => !name.endsWith('reserve'))
+  const files = Object.fromEntries(names.map((name) => [name, readFileSync(join(dataDir, name), 'base64')]))
+  const folder = fromRoot(`tests/releases/${commit}`)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'folder.json.gz'), gzipSync(JSON.stringify({ contents, settings, files }), { level: 9 }))
+  writeFileSync(join(folder, 'queues.zip.gz'), gzipSync(snapshot, { level: 9 }))
+})

@@ -3,34 +3,18 @@ import assert from 'node:assert/strict'
 import { readFile, readdir } from 'node:fs/promises'
 import { unpack } from '../../www/js/formats/packed-text.js'
 import { unpack as unzip } from '../../www/sdk/archive.js'
+import { RELEASES } from './harness.mjs'
 import { filesOf } from './make-files.mjs'
 import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { visit, wording } from '../page/lab/tools.mjs'
 import { becomes, says } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
 
-/** The shapes of versions that no release has written. With a release, its files take their place. */
-const UNRELEASED = {
-  'lesson.json 2': (known) => withLayers(known.get('lesson.json 1')),
-  'lesson.link 2': (known) => withLayers(known.get('lesson.link 1')),
-  'tabmq.draft 1.2': (known) => withLayers(known.get('tabmq.draft 1.1')),
-  'scenario.link 2': (known) => [...known.get('scenario.link 1'), '.shown:string'],
-  // The same version: lessons have no goals, so the list stays empty.
-  'tabmq.lesson.acks-1 1.1': (known) =>
-    known.get('tabmq.lesson.acks-1 1.1').filter((part) => part !== '.goals[]:number'),
-  'snapshot 3': (known) => [
-    ...known.get('snapshot 2'),
-    '.groups[].metadata:object',
-    '.topics[].partitions[].bytes:number',
-    '.topics[].partitions[].records:number',
-  ],
-}
-
-/** The shape of the lesson acks-1, which has layers, and neither goals nor a panel. @param {string[]} shape */
-const withLayers = (shape) => [
-  ...shape.filter((part) => !/^\.(goals|steps\[\]\.show)/.test(part)),
-  ...['', '.steps[]'].flatMap((place) => [`${place}.layers:list`, `${place}.layers[]:string`]),
-]
+/**
+ * The shapes of versions that no release has written. With a release, its files take their place.
+ * @type {Record<string, (known: Map<string, string[]>) => string[]>}
+ */
+const UNRELEASED = {}
 
 /** The place and type of each part of a JSON value. @returns {string[]} */
 function partsOf(value, place = '') {
@@ -79,7 +63,7 @@ async function filesIn(release) {
 }
 
 testMore('no file, link or stored value changes its shape without a new version', { timeout: 240_000 }, async (t) => {
-  const known = shapesOf(await filesIn('d79f899'))
+  const known = shapesOf(await filesIn('3576a2af'))
   const formats = known.size
   for (const [name, shape] of Object.entries(UNRELEASED)) known.set(name, shape(known).sort())
   const today = shapesOf(await filesOf(t, fromRoot('dist')))
@@ -98,17 +82,19 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
     await page.goto(`${site.url}/?demo=off&storage=memory&name=scenario-2${hash}`)
   }
   let values
-  for (const release of ['6da9f85', 'd79f899']) {
+  for (const release of RELEASES) {
     values = JSON.parse((await filesIn(release))['local-storage.json'])
     await openWith(values, '#/code')
     await says(page, '.cm-content', /^console\.log\("mine"\)$/)
     await page.waitForSelector('html.light[lang=ko]')
+    // The first release has no lessons.
+    if (release === RELEASES[0]) continue
+    await visit(page, '#/lessons')
+    await page.waitForSelector('a.done[href="#/lessons/acks-1"]')
+    await page.selectOption('[name=lang]', 'en')
+    await visit(page, '#/lessons/edit')
+    await becomes(() => page.inputValue('[name=title]'), 'Mine')
   }
-  await visit(page, '#/lessons')
-  await page.waitForSelector('a.done[href="#/lessons/acks-1"]')
-  await page.selectOption('[name=lang]', 'en')
-  await visit(page, '#/lessons/edit')
-  await becomes(() => page.inputValue('[name=title]'), 'Mine')
 
   const future = JSON.stringify({ version: 5, predictions: [0], goals: [0], verdicts: [], more: true })
   for (const [newer, language] of /** @type {[object, string][]} */ ([

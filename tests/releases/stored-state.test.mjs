@@ -13,7 +13,7 @@ const STORED = {
 mirror.CLUSTER.copied.TOPIC_ID [{"topic":"copied","partitions":[{"partition":0,"offset":"6","metadata":null}]}]
 `,
   // d79f899 reads this, too: it takes `upTo` and `tries`, which are as above, and ignores the rest.
-  version1: String.raw`upstream.orders [{"topic":"orders","partitions":[{"partition":0,"offset":"1","metadata":"{\"version\":1,\"topicId\":\"TOPIC_ID\",\"upTo\":5,\"tries\":{\"0\":1,\"3\":1}}"}]}]
+  '3576a2af': String.raw`upstream.orders [{"topic":"orders","partitions":[{"partition":0,"offset":"1","metadata":"{\"version\":1,\"topicId\":\"TOPIC_ID\",\"upTo\":5,\"tries\":{\"0\":1,\"3\":1}}"}]}]
 mirror.CLUSTER.copied.TOPIC_ID [{"topic":"copied","partitions":[{"partition":0,"offset":"6","metadata":null}]}]
 `,
 }
@@ -59,7 +59,7 @@ test('the stored state changes only with its version', () => {
   const [script, dist] = ['released-state.mjs', '../../dist'].map((to) => fileURLToPath(new URL(to, import.meta.url)))
   const printed = execFileSync(process.execPath, [script, dist], { encoding: 'utf8', stdio: 'pipe' })
   const plain = printed.replace(/[\da-f-]{36}/g, 'TOPIC_ID').replace(/mirror\.[\w-]{22}/, 'mirror.CLUSTER')
-  assert.equal(plain, STORED.version1)
+  assert.equal(plain, STORED['3576a2af'])
 })
 
 for (const [name, stored] of Object.entries(STORED)) {
@@ -94,7 +94,7 @@ for (const [what, offset, metadata] of [
 
 test('an outbox deletes what a tab has committed just before its end', async (t) => {
   const { cluster, stateOf } = await filled(t, 'orders')
-  const { metadata } = stateOf(STORED.version1.split('\n')[0]).state
+  const { metadata } = stateOf(STORED['3576a2af'].split('\n')[0]).state
   const done = JSON.stringify({ ...JSON.parse(metadata), upTo: 0, tries: {} })
   await commit(cluster, 'upstream.orders', 'orders', { offset: '6', metadata: done })
   assert.equal(await sentBy(cluster), '')
@@ -130,7 +130,7 @@ test('a running outbox ends with an error when a newer tabmq commits', async (t)
 
 test('a mirror refuses the state of a newer tabmq, and changes nothing', async (t) => {
   const [{ cluster: from, stateOf }, { cluster: to, admin }] = [await filled(t, 'copied'), await filled(t, 'copied')]
-  const { group } = stateOf(STORED.version1.split('\n')[1])
+  const { group } = stateOf(STORED['3576a2af'].split('\n')[1])
   await commit(to, group, 'copied', { offset: '3', metadata: NEWER })
   await assert.rejects(mirror({ from, to, topics: ['copied'] }), REFUSAL)
   assert.equal((await admin.fetchOffsets({ groupId: group }))[0].partitions[0].metadata, NEWER)
