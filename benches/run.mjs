@@ -15,6 +15,7 @@ import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 const BENCHMARKS = {
   sizes: { what: 'what a page downloads', seconds: 2 },
   'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
+  reopen: { what: 'reopening a stored cluster, beside the last release', seconds: 150, prepares: true },
   stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 125, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   folder: { what: 'a data folder beside Apache Kafka (needs Java and Maven)', seconds: 70, prepares: true },
@@ -43,6 +44,7 @@ ${Object.entries(BENCHMARKS)
 
   --write          put the tables and the hardware into docs/BENCHMARKS.md
   --dist FOLDER    measure this build instead of dist/
+  --baseline DIR   the build that reopen compares with, instead of the last release's
   --scale N        N times as many rounds
   --smoke          the smallest sizes, only to see that a benchmark runs
   --prepare        only compile and download what the benchmarks need
@@ -56,7 +58,16 @@ function refuse(reason) {
 
 function readArguments() {
   const [flag, text] = /** @type {const} */ ([{ type: 'boolean' }, { type: 'string' }])
-  const options = { help: flag, write: flag, smoke: flag, prepare: flag, dist: text, scale: text, limit: text }
+  const options = {
+    help: flag,
+    write: flag,
+    smoke: flag,
+    prepare: flag,
+    dist: text,
+    baseline: text,
+    scale: text,
+    limit: text,
+  }
   try {
     return parseArgs({ options, allowPositionals: true })
   } catch (error) {
@@ -93,7 +104,9 @@ if (given.write && (given.smoke || scale > 1))
   refuse('--write takes neither --smoke nor --scale, because the page states the sizes and rounds.')
 const dist = given.dist ? resolve(given.dist) : fromRoot('dist')
 if (!given.prepare && names.some((name) => !BENCHMARKS[name].native)) checkBuild()
-const settings = { dist, scale, smoke: given.smoke ?? false }
+const baseline = given.baseline && resolve(given.baseline)
+if (baseline && !existsSync(join(baseline, 'sdk/index.js'))) refuse(`There is no build in ${baseline}.`)
+const settings = { dist, baseline, scale, smoke: given.smoke ?? false }
 
 /** The benchmarks that were skipped or have failed. @type {Map<string, import('./harness/supervise.mjs').Problem>} */
 const problems = new Map()

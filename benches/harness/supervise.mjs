@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { fromRoot } from './tools.mjs'
 
 /**
- * @typedef {{ name: string, step: 'prepare' | 'measure', dist: string, scale: number, smoke: boolean }} Job
+ * @typedef {{ name: string, step: 'prepare' | 'measure', dist: string, baseline?: string, scale: number, smoke: boolean }} Job
  * @typedef {{ outcome: 'skipped' | 'failed', reason: string }} Problem
  * @typedef {Problem | { id: string, table: string }} Message from the step's process
  */
