@@ -25,7 +25,10 @@ self.onmessage = async ({ data: message, ports }) => {
         const { database } = data.config
         if (database) onGarbage(countGarbage)
         else grow = headroom(wasm)
-        host = await BrokerHost.open(data.config, post, database ? new Reserve(database) : undefined)
+        const reserve = database ? new Reserve(database) : undefined
+        host = await BrokerHost.open(data.config, post, reserve)
+        // The first records would otherwise wait for the reserve.
+        reserve?.admits(0).catch(() => {})
         if (data.pulse) answerPulse(data.pulse)
         post({ type: 'ready', version: MESSAGES_VERSION })
       } catch (error) {

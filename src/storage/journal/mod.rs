@@ -186,6 +186,12 @@ impl Journal {
         }
     }
 
+    /// True until a round has deleted the entries that could not be read.
+    #[doc(hidden)]
+    pub fn has_damaged(&self) -> bool {
+        self.state.borrow().has_damaged
+    }
+
     /// True if a round would free at least twice the space that it needs.
     pub fn frees_space(&self) -> bool {
         let state = self.state.borrow();

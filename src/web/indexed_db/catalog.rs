@@ -7,7 +7,6 @@ use web_sys::IdbObjectStore;
 
 use tabmq_log::io::IoError;
 use tabmq_storage::Storage;
-use tabmq_storage::journal::ENTRIES;
 
 use super::IndexedDb;
 use super::connection::thrown;
@@ -57,12 +56,12 @@ pub async fn begin_ownership(name: String) -> Result<f64, JsValue> {
     epoch.map_err(js_error)
 }
 
-/// Makes the browser free some of the space of the journal entries that the broker with database `name` has deleted, and count
+/// Makes the browser free some of the space of the rows that the broker with database `name` has deleted, and count
 /// anew what is stored. For the time before the broker runs.
 #[wasm_bindgen(js_name = reclaimSpace)]
 pub async fn reclaim_space(name: String) -> Result<(), JsValue> {
     let db = IndexedDb::open(&name).await.map_err(js_error)?;
-    db.reclaiming.remember_log(ENTRIES);
+    db.reclaiming.begin_search();
     db.reclaim().await;
     db.close();
     Ok(())

@@ -41,7 +41,7 @@ use tabmq_storage::{Inventory, Storage};
 
 use connection::{Connection, delete_database};
 use database::Stores;
-use reclaiming::{Reclaiming, count_anew};
+use reclaiming::{Reclaiming, count_anew, recount};
 use turns::Turns;
 
 pub use reserve::Reserve;
@@ -49,6 +49,8 @@ pub use webkit::keeps_what_workers_leave;
 
 /// How often a refused write looks for room before it fails, once this broker has nothing to reclaim.
 const LOOKS_MAX: usize = 5;
+/// The most parts of other brokers' reserves that one write releases. These brokers may set them aside again meanwhile.
+const RELEASES_MAX: usize = 32;
 /// Time between two looks if this broker has deleted nothing, in milliseconds.
 const LOOK_WAIT_MS: u32 = 200;
 /// Time between two steps of reclaiming for a refused write, in milliseconds.
@@ -71,6 +73,7 @@ pub struct IndexedDb {
 struct Tries {
     counted_anew: bool,
     looks: usize,
+    releases: usize,
 }
 
 impl Storage for IndexedDb {
@@ -121,7 +124,12 @@ impl IndexedDb {
         epoch: f64,
         reserve: Option<Reserve>,
     ) -> Result<IndexedDb, IoError> {
-        let mut db = IndexedDb::open(name).await?;
+        let mut db = loop {
+            match (IndexedDb::open(name).await, &reserve) {
+                (Err(IoError::QuotaExceeded), Some(reserve)) if reserve.give_any().await => {}
+                (opened, _) => break opened?,
+            }
+        };
         db.reserve = reserve;
         let mut tries = Tries::default();
         db.stores.turns = loop {
@@ -142,7 +150,10 @@ impl IndexedDb {
     /// operations are under way.
     pub async fn look_for_room(&self) {
         if self.is_full() {
-            self.reclaim().await;
+            self.reclaiming.note_look();
+            if !self.reclaim().await {
+                let _ = recount(self.connection()).await;
+            }
         }
         // Without a reserve only a write can tell.
         let space = match &self.reserve {
@@ -162,8 +173,8 @@ impl IndexedDb {
             reserve.tell_peers(space.is_full());
         }
         if space == Space::AllSpent && was != space {
-            // Entries that were moved, also before this opening, may still count twice.
-            self.reclaiming.remember_log(ENTRIES);
+            // Rows that were deleted, also before this opening, may still count twice.
+            self.reclaiming.begin_search();
         }
     }
 
@@ -181,6 +192,9 @@ impl IndexedDb {
         match (remedy, &self.reserve) {
             (Remedy::Release(part), Some(reserve)) => reserve.give(part).await,
             (Remedy::LeaveOut | Remedy::Release(_), _) => {}
+            (Remedy::Nothing, Some(reserve)) if tries.releases < RELEASES_MAX && reserve.give_any().await => {
+                tries.releases += 1;
+            }
             (Remedy::Nothing, _) => {
                 let reclaims = self.reclaim().await;
                 tries.looks += usize::from(!reclaims);
@@ -247,19 +261,21 @@ impl IndexedDb {
 
     /// Moves a part of the journal into the logs; not while writes are under way. False if that has failed.
     pub async fn move_some(&self) -> bool {
+        self.move_step().await.is_ok()
+    }
+
+    async fn move_step(&self) -> Result<(), IoError> {
         if !self.stores.inline.is_empty() {
             // A step deletes entries by their rows, and reads these if it fails. Each change of their store ends inline ones.
             let changes = vec![Change::deletion(ENTRIES, NONE, NONE)];
-            if self.stores.commit(&Commit { changes, ..Commit::default() }).await.is_err() {
-                return false;
-            }
+            self.stores.commit(&Commit { changes, ..Commit::default() }).await?;
         }
         let moved = self.journal.step(&self.stores).await;
         if moved == Ok(true) && self.is_full() {
             self.reclaiming.remember_log(ENTRIES);
             self.reclaim().await;
         }
-        moved.is_ok()
+        moved.map(drop)
     }
 
     /// True if `merge_some` has something to do.
@@ -281,8 +297,7 @@ impl IndexedDb {
             let (refused, poisoned) = self.refusals(&run);
             let taken = run.iter().zip(&refused).filter(|(_, refused)| refused.is_none());
             let taken: Vec<&IoOp> = taken.map(|((_, op), _)| op).collect();
-            let outcome =
-                if taken.is_empty() { Ok(()) } else { self.journal.write(&self.stores, &taken).await };
+            let outcome = if taken.is_empty() { Ok(()) } else { self.write(&taken).await };
             if outcome == Err(IoError::QuotaExceeded) && self.make_room(&mut tries).await {
                 continue;
             }
@@ -302,6 +317,18 @@ impl IndexedDb {
             (None, Ok(())) => IoResult::Done,
         };
         run.iter().zip(&refused).map(|((id, _), refused)| (*id, result(refused.as_ref()))).collect()
+    }
+
+    async fn write(&self, ops: &[&IoOp]) -> Result<(), IoError> {
+        // A damaged entry must go before new writes, even at the cost of the reserve. If that is not enough, only metadata and
+        // deletions are taken, and they must not wait.
+        while self.journal.has_damaged() && self.space.get() != Space::AllSpent {
+            self.move_step().await?;
+        }
+        match &self.reserve {
+            Some(reserve) if !reserve.has_room_for(ops).await => Err(IoError::QuotaExceeded),
+            _ => self.journal.write(&self.stores, ops).await,
+        }
     }
 
     /// Why each operation of a run is left out, if it is; and the logs that are poisoned when the others are done. Left out are a

@@ -9,25 +9,35 @@
 //!   them LevelDB merges the two.
 //!
 //! Together they free the space within a second or two. Other engines reuse it at once, and take no harm.
+//!
+//! A broker does not know what was deleted before it started. A *search* therefore reads before and after the logs that it has.
 
 use std::cell::{Cell, RefCell};
 
 use js_sys::Array;
-use wasm_bindgen::JsValue;
+use rexie::KeyRange;
+use wasm_bindgen::{JsCast, JsValue};
 use web_sys::IdbTransaction;
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::types::LogId;
 use tabmq_log::io::{IoError, IoOp};
+use tabmq_storage::journal::ENTRIES;
 
-use super::connection::{Connection, Mode, delete_database};
-use super::migrations::{CHUNKS, JOURNAL};
-use super::rows::store_of;
+use super::connection::{Connection, Mode, delete_database, thrown};
+use super::migrations::{CHUNKS, JOURNAL, META, SEGMENTS};
+use super::rows::{log_key, store_of};
 
 /// Logs with deleted rows that are remembered, at most.
 const LOGS_MAX: usize = 64;
 /// After so many steps the space of a deletion is given back, or will not be.
 const STEPS: usize = 60;
+/// Logs that one step of a search visits.
+const SEARCHED_LOGS: usize = 4;
+/// A storage that stays full searches again after so many looks for room, and then after twice as many each time.
+const LOOKS_MIN: usize = 4;
+/// The steps of such a search.
+const LATER_STEPS: usize = 8;
 /// Reads of a step: few, because brokers write and read in between.
 const READS: usize = 200;
 /// Offsets that are looked for in each log, up to 2^32.
@@ -41,6 +51,9 @@ pub(super) struct Reclaiming {
     logs: RefCell<SortedSet<LogId>>,
     steps_left: Cell<usize>,
     reads: Cell<usize>,
+    searches: Cell<bool>,
+    /// The looks for room without a step, since the last deletion.
+    looks: Cell<usize>,
 }
 
 impl Reclaiming {
@@ -64,6 +77,26 @@ impl Reclaiming {
         }
         logs.insert(log);
         self.steps_left.set(STEPS);
+        self.looks.set(0);
+    }
+
+    /// Begins to search for deleted rows.
+    pub fn begin_search(&self) {
+        self.remember_log(ENTRIES);
+        self.searches.set(true);
+    }
+
+    /// Counts a look for room of a full storage. On a busy machine the steps may have ended before the browser was done.
+    pub fn note_look(&self) {
+        if self.is_under_way() {
+            return;
+        }
+        let looks = self.looks.get() + 1;
+        if looks >= LOOKS_MIN && looks.is_power_of_two() {
+            self.begin_search();
+            self.steps_left.set(LATER_STEPS);
+        }
+        self.looks.set(looks);
     }
 
     /// True while another step may free something.
@@ -74,6 +107,8 @@ impl Reclaiming {
     /// There is room: the rest is left to the browser.
     pub fn end(&self) {
         self.steps_left.set(0);
+        self.searches.set(false);
+        self.looks.set(0);
         self.logs.borrow_mut().clear();
     }
 
@@ -81,6 +116,9 @@ impl Reclaiming {
     pub async fn step(&self, connection: &Connection, database: &str) -> Result<(), IoError> {
         self.steps_left.set(self.steps_left.get().saturating_sub(1));
         count_anew(database).await?;
+        if self.searches.get() {
+            search(connection).await?;
+        }
         let logs: Vec<LogId> = self.logs.borrow().iter().copied().collect();
         let from = self.reads.get();
         self.reads.set(from + READS);
@@ -100,6 +138,35 @@ impl Reclaiming {
         };
         connection.transact(&[CHUNKS, JOURNAL], Mode::Read, requests).await
     }
+}
+
+/// Reads before and after some logs. To find the next key, LevelDB walks over the deleted ones, which counts as reads of their files.
+async fn search(connection: &Connection) -> Result<(), IoError> {
+    let keys = |transaction: &IdbTransaction| transaction.object_store(SEGMENTS)?.get_all_keys();
+    let keys = connection.transact(&[SEGMENTS], Mode::Read, keys).await?;
+    let keys: Array = keys.result().map_err(|error| thrown(&error))?.unchecked_into();
+    let mut logs: Vec<LogId> = keys.iter().filter_map(|key| Some(log_key(&key)?.0)).collect();
+    logs.dedup();
+    let first = (js_sys::Math::random() * logs.len() as f64) as usize;
+    let mut places = vec![Array::new()];
+    for log in logs.iter().cycle().skip(first).take(SEARCHED_LOGS) {
+        places.extend([-1.0, f64::MAX].map(|offset| Array::of2(&log.to_string().into(), &offset.into())));
+    }
+    let requests = |transaction: &IdbTransaction| {
+        let store = transaction.object_store(CHUNKS)?;
+        for after in places.iter().filter_map(|place| KeyRange::lower_bound(place, None).ok()) {
+            store.get_key(&after.into())?;
+        }
+        places.iter().cycle().take(READS).try_for_each(|place| store.get(place).map(drop))
+    };
+    connection.transact(&[CHUNKS], Mode::Read, requests).await
+}
+
+/// As `count_anew`, but without the cost of a compaction. The quota never refuses a transaction that only deletes.
+pub(super) async fn recount(connection: &Connection) -> Result<(), IoError> {
+    let delete_nothing =
+        |transaction: &IdbTransaction| transaction.object_store(META)?.delete(&0.into()).map(drop);
+    connection.transact(&[META], Mode::Write { strict: false }, delete_nothing).await
 }
 
 /// Makes the browser count again what is stored. Chromium counts the files of LevelDB after a write, maybe in the middle of a

@@ -6,6 +6,7 @@
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
+use tabmq_log::io::{Claim, IoOp};
 use tabmq_storage::space::{PARTS, Space};
 
 #[wasm_bindgen]
@@ -21,6 +22,14 @@ extern "C" {
     /// Frees a part.
     #[wasm_bindgen(method, catch)]
     async fn release(this: &Reserve, part: u32) -> Result<JsValue, JsValue>;
+
+    /// Frees a part of any broker of the cluster. Gives false if none is left.
+    #[wasm_bindgen(method, catch, js_name = releaseAny)]
+    async fn release_any(this: &Reserve) -> Result<JsValue, JsValue>;
+
+    /// Gives false unless so many bytes of records fit beside the reserve.
+    #[wasm_bindgen(method, catch)]
+    async fn admits(this: &Reserve, bytes: usize) -> Result<JsValue, JsValue>;
 
     /// The size of a part in bytes; 0 until one has existed.
     #[wasm_bindgen(method, getter, js_name = partBytes)]
@@ -51,6 +60,23 @@ impl Reserve {
             Some(1.0) => Space::HalfSpent,
             Some(_) => Space::AllSpent,
         }
+    }
+
+    /// False if the clients' records among these operations would take the reserve's space.
+    pub(super) async fn has_room_for(&self, ops: &[&IoOp]) -> bool {
+        let records = ops.iter().filter(|op| op.claim() == Claim::None).map(|op| match op {
+            IoOp::Append { chunks, .. } | IoOp::Rewrite { chunks, .. } => {
+                chunks.iter().map(|chunk| chunk.bytes.len()).sum()
+            }
+            _ => 0,
+        });
+        let bytes: usize = records.sum();
+        bytes == 0 || self.admits(bytes).await != Ok(JsValue::FALSE)
+    }
+
+    /// False if no broker of the cluster has a part left.
+    pub(super) async fn give_any(&self) -> bool {
+        self.release_any().await == Ok(JsValue::TRUE)
     }
 
     pub(super) async fn give(&self, part: usize) {

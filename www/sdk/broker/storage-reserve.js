@@ -3,18 +3,24 @@
 // not. When the quota is reached, the reserve makes room for metadata, for consumers' offsets, and for the records of a
 // deletion. The brokers decide when to release it and when to set it aside again (src/storage/space.rs). Before they
 // run, the page decides.
+//
+// Chromium's IndexedDB goes by what was free up to 30 s ago, so it would also fill the space of a newer reserve. Files are
+// checked against the quota at once. So before a broker writes records, it probes with a file whether there is room.
 
 /** The number of parts of a broker's reserve. */
 const PARTS = 2
-/** Bytes a part may have: the first that is at most an eighth of what is free. It is much because Chromium counts some files twice
- * while it compacts them. */
+/** Bytes a part may have: the first that is at most an eighth of what is free, or else the last. It is much because
+ * Chromium counts some files twice while it compacts them. */
 const SIZES = [4, 2, 1, 0.5].map((megabytes) => megabytes * 1024 * 1024)
 const SHARE = 8
 /**
  * The number of further parts that must fit before brokers accept clients' records again. With less room, the storage
  * would be full again at once.
  */
-const HEADROOM = 3
+const HEADROOM = 2
+/** The parts' worth of records that a broker writes between two probes: while `SHARE` parts are free, and with less. */
+const [CREDIT, TIGHT_CREDIT] = [2, 0.25]
+const PROBE = 'probe'
 const FOLDER = 'tabmq-reserve'
 /** The name of the lock under which one broker at a time looks for room, and the longest wait for it, in ms. */
 const LOCK = 'tabmq-reserve'
@@ -24,25 +30,31 @@ const LOCK_WAIT_MS = 2000
 
 export class Reserve {
   #name
+  #cluster
   /**
    * A channel to the cluster's other brokers. They share the quota: space that one broker releases must not be filled
    * with records by the others.
    */
   #peers
   #peersFull = false
-  /** The size of a part in bytes, once a part has existed. */
+  /** The size of a part in bytes; 0 until it is chosen. */
   #size = 0
+  /** The bytes of records that may be written before the next probe, and during it. */
+  #credit = 0
+  #overdraft = 0
+  /** @type {Promise<boolean> | undefined} */ #probing
 
   /** @param {string} database the broker's database: tabmq/CLUSTER/ID */
   constructor(database) {
     this.#name = encodeURIComponent(database)
+    this.#cluster = database.slice(database.indexOf('/') + 1, database.lastIndexOf('/'))
     this.#peers = new BroadcastChannel(`${database.slice(0, database.lastIndexOf('/'))}/full`)
     this.#peers.onmessage = ({ data }) => {
       this.#peersFull = data
     }
   }
 
-  /** The size of a part; 0 until one has existed. */
+  /** The size of a part; 0 until it is chosen. */
   get partBytes() {
     return this.#size
   }
@@ -55,6 +67,7 @@ export class Reserve {
   /** Tells the other brokers whether the quota is reached. @param {boolean} full */
   tellPeers(full) {
     this.#peersFull = full
+    this.#credit = this.#overdraft = 0
     this.#peers.postMessage(full)
   }
 
@@ -63,16 +76,22 @@ export class Reserve {
    * @returns {Promise<number | null>}
    */
   async setAside() {
-    const folder = await folderOf(true)
-    if (!folder || !('FileSystemSyncAccessHandle' in globalThis)) return null
-    return alone(() => this.#setAside(folder))
+    const folder = await usableFolder()
+    if (!folder) return null
+    return alone(async () => {
+      const parts = await this.#makeParts(folder)
+      return parts + Number(parts === PARTS && (await this.#probe(folder, [HEADROOM * this.#size])) > 0)
+    })
   }
 
-  /** @param {FileSystemDirectoryHandle} folder */
-  async #setAside(folder) {
-    // The last part is released last, so it is the first to be set aside again.
-    for (let part = PARTS - 1; part >= 0; part--) if (!(await this.#make(folder, part))) return PARTS - 1 - part
-    return PARTS + ((await this.#hasHeadroom(folder)) ? 1 : 0)
+  /** False unless the reserve is set aside, and so many bytes of records fit beside it. @param {number} bytes */
+  async admits(bytes) {
+    if (bytes >= this.#credit + this.#overdraft) await this.#probing
+    const mustWait = bytes >= this.#credit + this.#overdraft
+    if (bytes >= this.#credit) this.#probing ??= this.#renewCredit(bytes).finally(() => (this.#probing = undefined))
+    if (mustWait && !(await this.#probing)) return false
+    this.#credit -= bytes
+    return true
   }
 
   /** @param {number} part */
@@ -81,44 +100,91 @@ export class Reserve {
     await folder?.removeEntry(`${this.#name}-${part}`).catch(() => {})
   }
 
-  /** Sets a part aside. Returns true if it exists. @param {FileSystemDirectoryHandle} folder @param {number} part */
-  #make(folder, part) {
-    return this.#withFile(folder, part, (file) => {
-      // A file's size counts for the quota, whether or not anything was written to it.
-      this.#size ||= file.getSize() || SIZES.find((size) => fits(file, size * SHARE)) || 0
-      return this.#size > 0 && fits(file, this.#size)
-    })
+  /** Frees a part of any broker of the cluster, also of one that is down. False if none is left. */
+  releaseAny() {
+    return released(this.#cluster, 1)
   }
 
-  /** @param {FileSystemDirectoryHandle} folder */
-  #hasHeadroom(folder) {
-    return this.#withFile(folder, PARTS - 1, (file) => {
-      const fit = fits(file, this.#size * (1 + HEADROOM))
-      file.truncate(this.#size)
-      return fit
+  /** @param {number} bytes of the next write */
+  async #renewCredit(bytes) {
+    const folder = await usableFolder()
+    if (!folder) {
+      this.#credit = Infinity
+      return true
+    }
+    const free = await alone(async () => {
+      if (this.#overdraft === 0 && (await this.#makeParts(folder)) < PARTS) return 0
+      return this.#probe(folder, [Math.max(bytes, SHARE * this.#size), Math.max(bytes, this.#size)])
     })
+    const isRoomy = free >= SHARE * this.#size
+    // Only Chromium has this property. Other browsers check each write against what is free now.
+    const parts = 'userAgentData' in navigator ? (isRoomy ? CREDIT : TIGHT_CREDIT) : Infinity
+    this.#credit = free > 0 ? parts * this.#size : 0
+    this.#overdraft = isRoomy ? this.#size : 0
+    return free > 0
+  }
+
+  /** Sets aside what is missing, as far as there is room. Returns the number of parts. @param {FileSystemDirectoryHandle} folder */
+  async #makeParts(folder) {
+    const names = Array.from({ length: PARTS }, (_, part) => `${this.#name}-${part}`)
+    const sizes = await Promise.all(names.map((name) => sizeOf(folder, name)))
+    const known = Math.min(SIZES[0], Math.max(this.#size, ...sizes, SIZES[SIZES.length - 1]))
+    const larger = SIZES.filter((size) => size > known).map((size) => size * SHARE)
+    this.#size = Math.max(known, (await this.#probe(folder, larger, 0)) / SHARE)
+    // The last part is released last, so it is the first to be set aside again.
+    for (let part = PARTS - 1; part >= 0; part--) {
+      // A file's size counts for the quota, whether or not anything was written to it.
+      const make = () => withFile(folder, names[part], (file) => fits(file, this.#size)).catch(isLocked)
+      if (sizes[part] === this.#size || (await make())) continue
+      // A broker without any part refuses offsets, so it takes the space of a first part.
+      if (part === 0 || !(await released(this.#cluster, 1, 0)) || !(await make())) return PARTS - 1 - part
+    }
+    return PARTS
   }
 
   /**
-   * Runs `work` with the file of a part. Returns false if the file can't be opened: browsers refuse even an empty file
-   * when the quota is used up.
-   * @param {FileSystemDirectoryHandle} folder @param {number} part @param {(file: SyncFile) => boolean} work
+   * The first of these sizes for which there is room, or 0.
+   * @param {FileSystemDirectoryHandle} folder @param {number[]} sizes
    */
-  async #withFile(folder, part, work) {
-    try {
-      const handle = await folder.getFileHandle(`${this.#name}-${part}`, { create: true })
-      // @ts-ignore: TypeScript has the types of workers only without those of pages
-      const file = await handle.createSyncAccessHandle()
-      try {
-        return work(file)
-      } finally {
-        file.close()
-      }
-    } catch {
-      return false
-    }
+  async #probe(folder, sizes, ifUnknown = sizes[0]) {
+    if (sizes.length === 0) return 0
+    return withFile(folder, `${this.#name}-${PROBE}`, (file) => {
+      const fitting = sizes.find((size) => fits(file, size)) ?? 0
+      file.truncate(0)
+      return fitting
+    }).catch((error) => (isLocked(error) ? ifUnknown : 0))
   }
 }
+
+/**
+ * Rejects if the file can't be opened: browsers refuse even an empty file when the quota is used up.
+ * @template T @param {FileSystemDirectoryHandle} folder @param {string} name @param {(file: SyncFile) => T} work
+ */
+async function withFile(folder, name, work) {
+  const handle = await folder.getFileHandle(name, { create: true })
+  // @ts-ignore: TypeScript has the types of workers only without those of pages
+  const file = await handle.createSyncAccessHandle()
+  try {
+    return work(file)
+  } finally {
+    file.close()
+  }
+}
+
+/** True if a worker that is frozen or has just ended has the file open, which says nothing about room. @param {Error} error */
+const isLocked = (error) => error.name === 'NoModificationAllowedError' || error.name === 'InvalidStateError'
+
+/** 0 for a missing file. @param {FileSystemDirectoryHandle} folder @param {string} name */
+async function sizeOf(folder, name) {
+  try {
+    return (await (await folder.getFileHandle(name)).getFile()).size
+  } catch {
+    return 0
+  }
+}
+
+/** The folder of the reserves, if this worker can write to it. */
+const usableFolder = async () => ('FileSystemSyncAccessHandle' in globalThis ? folderOf(true) : null)
 
 /**
  * Runs `work` while no other broker of this site looks for room. Brokers that look at the same time take the room from
@@ -178,17 +244,26 @@ export async function withReserve(cluster, work) {
 
 /**
  * Deletes files of a cluster's reserve, each broker's first part first. Without `count`, deletes all of them.
- * @param {string} cluster @param {number} [count] @returns {Promise<boolean>} false if there was no file
+ * @param {string} cluster @returns {Promise<boolean>} false if nothing was freed
  */
-export async function released(cluster, count) {
+export async function released(cluster, count = Infinity, lastPart = PARTS - 1) {
   const folder = await folderOf(false)
   if (!folder) return false
   const prefix = encodeURIComponent(`tabmq/${cluster}/`)
   /** @type {string[]} */ const names = []
   // @ts-ignore: an async iterable that TypeScript's DOM does not know
   for await (const name of folder.keys()) if (name.startsWith(prefix)) names.push(name)
-  const part = (/** @type {string} */ name) => Number(name.slice(name.lastIndexOf('-') + 1))
-  const chosen = names.sort((a, b) => part(a) - part(b)).slice(0, count)
-  await Promise.all(chosen.map((name) => folder.removeEntry(name)))
-  return chosen.length > 0
+  // A probe that a worker has left behind counts as a first part.
+  const part = (/** @type {string} */ name) => Number(name.slice(name.lastIndexOf('-') + 1)) || 0
+  let freed = 0
+  for (const name of names.sort((a, b) => part(a) - part(b))) {
+    if (freed === count || part(name) > lastPart) break
+    if (count < Infinity && (await sizeOf(folder, name)) === 0) continue
+    // A worker may have the file open, or may have deleted it meanwhile.
+    await folder.removeEntry(name).then(
+      () => freed++,
+      () => {},
+    )
+  }
+  return freed > 0
 }

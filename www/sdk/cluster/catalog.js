@@ -7,8 +7,11 @@ import { released, withReserve } from '../broker/index.js'
 
 /** The time for which another tab may keep a database open before its deletion fails, in ms. */
 const DELETE_WAIT_MS = 10000
-/** The time for which a write that the quota refuses makes the browser free space, and the pause between its tries, in ms. */
-const [RECLAIM_MS, RECLAIM_PAUSE_MS] = [10000, 50]
+/** The time in which the browser must answer each request, in ms. */
+const ANSWER_WAIT_MS = 30000
+/** How often a write that the quota refuses makes the browser free space. Not a time, since a busy machine needs as many steps. */
+const RECLAIMS_MAX = 100
+const RECLAIM_PAUSE_MS = 50
 /** Version 1 has no settings. */
 const VERSION = 2
 
@@ -272,16 +275,17 @@ async function storedBrokers(name) {
  * @template T @param {string} name @param {() => Promise<T>} work @returns {Promise<T>}
  */
 async function withRoom(name, work) {
-  const end = performance.now() + RECLAIM_MS
-  for (;;) {
+  const seconds = ANSWER_WAIT_MS / 1000
+  const late = () => new TabmqStartError(coded('notReady', 'Storage has not answered within {seconds} s', { seconds }))
+  for (let reclaims = 0; ; reclaims++) {
     try {
-      return await withReserve(name, work)
+      return await within(ANSWER_WAIT_MS, withReserve(name, work), late)
     } catch (error) {
       const brokers = error?.name === 'QuotaExceededError' ? await storedBrokers(name) : []
-      if (brokers.length === 0 || performance.now() > end) throw error
+      if (brokers.length === 0 || reclaims === RECLAIMS_MAX) throw error
       const reclaimed = Promise.allSettled(brokers.map((id) => reclaimSpace(databaseOf(name, id))))
       // A frozen tab may keep a database locked.
-      await within(RECLAIM_MS, reclaimed, () => error)
+      await within(ANSWER_WAIT_MS, reclaimed, () => error)
       await new Promise((resolve) => setTimeout(resolve, RECLAIM_PAUSE_MS))
     }
   }
@@ -360,6 +364,7 @@ function deleted(database, whose) {
 
 /** @param {any} error @returns {never} */
 function storageRefused(error) {
+  if (error instanceof TabmqStartError) throw error
   if (/written by a newer version/.test(error?.message)) throw newer(error.message, error)
   throw new TabmqStartError(
     coded('storageRefused', 'The browser refuses storage (private mode, or no space left): {cause}', { cause: error }),

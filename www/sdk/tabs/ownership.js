@@ -26,7 +26,7 @@ import {
   because,
   coded,
 } from '../base/index.js'
-import { checkPlatform, closedHere, closingForMany, openFolder, openModule, within } from '../platform/index.js'
+import { checkPlatform, closedHere, closingForMany, openFolder, openModule } from '../platform/index.js'
 import { damageWarner } from '../events/index.js'
 import {
   Cluster,
@@ -210,16 +210,7 @@ export class Ownership {
     const isOurs = () => this.#owning === owning
     hold?.stolen.then(() => this.#dethroned(owning, 'taken over'))
     try {
-      const epoch =
-        hold &&
-        (await within(
-          READY_WAIT_MS,
-          nextEpoch(this.#name),
-          () =>
-            new TabmqStartError(
-              coded('notReady', 'Storage has not answered within {seconds} s', { seconds: READY_WAIT_MS / 1000 }),
-            ),
-        ))
+      const epoch = hold && (await nextEpoch(this.#name))
       // A tab that was frozen since it got the lock may have lost it. Its ownership number would be the latest all the
       // same.
       if (hold && !(await this.#presence.owners())?.includes(this.#presence.id)) this.#dethroned(owning, 'taken over')
