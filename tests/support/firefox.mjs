@@ -9,9 +9,9 @@ import { openSession } from './webdriver.mjs'
 
 /**
  * @param {import('node:test').TestContext} t
- * @param {{ scriptTimeoutMs?: number }} [settings] how long executeAsync may take
+ * @param {{ scriptTimeoutMs?: number, prefs?: object }} [settings] how long executeAsync may take; values of about:config
  */
-export async function openFirefox(t, { scriptTimeoutMs = 60_000 } = {}) {
+export async function openFirefox(t, { scriptTimeoutMs = 60_000, prefs = {} } = {}) {
   assert.ok(FIREFOX && GECKODRIVER, 'Firefox or geckodriver is missing: make setup')
   // Its home folder, too, since Firefox stores more than the profile there.
   const home = await temporaryProfile(t)
@@ -20,7 +20,7 @@ export async function openFirefox(t, { scriptTimeoutMs = 60_000 } = {}) {
     driver: GECKODRIVER,
     args: (port) => ['--host', '127.0.0.1', '--port', String(port)],
     env: { ...process.env, HOME: home, TMPDIR: home },
-    capabilities: { 'moz:firefoxOptions': { binary: FIREFOX, args: ['-headless'] } },
+    capabilities: { 'moz:firefoxOptions': { binary: FIREFOX, args: ['-headless'], prefs } },
     scriptTimeoutMs,
   })
 }

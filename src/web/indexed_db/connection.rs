@@ -22,7 +22,7 @@ use web_sys::{
 
 use tabmq_log::io::IoError;
 
-use super::migrations::{VERSION, migrate};
+use super::migrations::{META, VERSION, migrate};
 use super::webkit::keeps_what_workers_leave;
 use crate::names::name;
 
@@ -84,10 +84,22 @@ impl Connection {
             let tell = self.tells && matches!(mode, Mode::Write { .. });
             let outcome = complete(&transaction, tell, &mut requests).await;
             attempts += 1;
+            if matches!(outcome, Err(IoError::QuotaExceeded)) {
+                // Firefox lets the next transaction only delete, and would refuse its writes with another error.
+                self.recount().await;
+            }
             if outcome.is_ok() || attempts == ATTEMPTS_MAX || self.begin(stores, Mode::Read).is_some() {
                 return outcome;
             }
         }
+    }
+
+    /// Makes the browser count again what is stored, with a transaction that deletes nothing. The quota never refuses that.
+    pub async fn recount(&self) {
+        let Some(transaction) = self.begin(&[META], Mode::Write { strict: false }) else { return };
+        let mut delete = |transaction: &IdbTransaction| store_in(transaction, META)?.delete(&0.into());
+        // If it fails, so does the next write.
+        let _ = complete(&transaction, false, &mut delete).await;
     }
 
     /// Closes the connection.

@@ -41,7 +41,7 @@ use tabmq_storage::{Inventory, Storage};
 
 use connection::{Connection, delete_database};
 use database::Stores;
-use reclaiming::{Reclaiming, count_anew, recount};
+use reclaiming::{Reclaiming, count_anew};
 use turns::Turns;
 
 pub use reserve::Reserve;
@@ -152,7 +152,7 @@ impl IndexedDb {
         if self.is_full() {
             self.reclaiming.note_look();
             if !self.reclaim().await {
-                let _ = recount(self.connection()).await;
+                self.connection().recount().await;
             }
         }
         // Without a reserve only a write can tell.

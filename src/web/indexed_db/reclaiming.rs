@@ -25,7 +25,7 @@ use tabmq_log::io::{IoError, IoOp};
 use tabmq_storage::journal::ENTRIES;
 
 use super::connection::{Connection, Mode, delete_database, thrown};
-use super::migrations::{CHUNKS, JOURNAL, META, SEGMENTS};
+use super::migrations::{CHUNKS, JOURNAL, SEGMENTS};
 use super::rows::{log_key, store_of};
 
 /// Logs with deleted rows that are remembered, at most.
@@ -160,13 +160,6 @@ async fn search(connection: &Connection) -> Result<(), IoError> {
         places.iter().cycle().take(READS).try_for_each(|place| store.get(place).map(drop))
     };
     connection.transact(&[CHUNKS], Mode::Read, requests).await
-}
-
-/// As `count_anew`, but without the cost of a compaction. The quota never refuses a transaction that only deletes.
-pub(super) async fn recount(connection: &Connection) -> Result<(), IoError> {
-    let delete_nothing =
-        |transaction: &IdbTransaction| transaction.object_store(META)?.delete(&0.into()).map(drop);
-    connection.transact(&[META], Mode::Write { strict: false }, delete_nothing).await
 }
 
 /// Makes the browser count again what is stored. Chromium counts the files of LevelDB after a write, maybe in the middle of a

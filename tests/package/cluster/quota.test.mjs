@@ -1,6 +1,8 @@
 // A cluster in IndexedDB opens, reads and deletes at a small quota, and without a broker whose database does not open.
 import assert from 'node:assert/strict'
 import { defer, fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
+import { runPage } from '../../support/every-browser.mjs'
+import { openFirefox } from '../../support/firefox.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 const MIB = 1 << 20
@@ -105,4 +107,11 @@ testMore('a cluster in IndexedDB', { timeout: 600_000 }, async (t) => {
     await call('upgrade', 3)
     await assert.rejects(call('start'), /Broker \d did not start: .*newer version/)
   })
+})
+
+testMore('in Firefox a cluster at its quota reopens, reads and deletes', { timeout: 300_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openFirefox(t, { prefs: { 'dom.quotaManager.temporaryStorage.fixedLimit': QUOTA / 1024 } })
+  const { acked } = await runPage(browser, site.url, { module: 'quota', call: 'fillAndRecover' })
+  assert.ok(acked > 0)
 })

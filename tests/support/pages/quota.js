@@ -119,3 +119,19 @@ export const damageLastEntry = (id) =>
   )
 export const hasDamagedEntry = (id) =>
   withEntries(id, async (store) => (await done(store.getAll())).some((row) => row.every((byte) => byte === DAMAGED)))
+
+/** For browsers that run one function. Returns the number of records that fitted. */
+export async function fillAndRecover() {
+  const step = (name) => (document.body.dataset.step = name)
+  await start('a', 'b')
+  const acked = await fill('a', 20_000)
+  await close()
+  step('reopening')
+  await start()
+  step('reading')
+  await read('a', acked)
+  step('deleting')
+  await remove('a')
+  await send('b')
+  return { acked }
+}
