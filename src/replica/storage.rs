@@ -24,6 +24,8 @@ struct Stray {
     incarnation: u64,
     /// Problems found when it was opened. They are reported once the partition's name is known.
     reports: Vec<RecoveryReport>,
+    /// False if it has lost all its segment rows. The records before its first chunk may be lost with them.
+    knows_start: bool,
 }
 
 /// The logs in storage that are not those of a replica here.
@@ -47,11 +49,12 @@ impl StoredLogs {
     ) {
         self.incarnations += 1;
         let incarnation = self.incarnations;
+        let knows_start = found.has_rows();
         let (log, ops, reports) = PartitionLog::recover(id, LogConfig::default(), found, turn.now);
         for op in ops {
             replicas.ios.submit(turn, IoFor::Log { log: id, incarnation }, op);
         }
-        self.strays.insert(id, Stray { log, incarnation, reports });
+        self.strays.insert(id, Stray { log, incarnation, reports, knows_start });
     }
 
     /// True if no log that was found is damaged, or ends below its high watermark.
@@ -81,7 +84,7 @@ impl StoredLogs {
             if self.undeleted.remove(&id) {
                 log.truncate_fully_and_start_at(Offset::ZERO);
             }
-            Stray { log, incarnation: self.incarnations, reports: Vec::new() }
+            Stray { log, incarnation: self.incarnations, reports: Vec::new(), knows_start: true }
         });
         for RecoveryReport { end, bytes_cut, reason, .. } in found.reports {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
@@ -92,8 +95,10 @@ impl StoredLogs {
         if spec.replicas.len() == 1 {
             found.log.expect_end(high_watermark);
         }
-        let missing_end = Some(found.log.log_end_offset()..high_watermark).filter(|end| !end.is_empty());
-        for hole in found.log.holes().iter().chain(&missing_end) {
+        let missing_start = (!found.knows_start).then(|| Offset::ZERO..found.log.log_start_offset());
+        let missing_end = found.log.log_end_offset()..high_watermark;
+        let missing = missing_start.iter().chain(found.log.holes()).chain([&missing_end]);
+        for hole in missing.filter(|offsets| !offsets.is_empty()) {
             let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
             turn.fx.event(ClusterEvent::LogDamaged {
                 topic,

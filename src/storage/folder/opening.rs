@@ -21,7 +21,7 @@ use crate::space::Space;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::types::{LogId, Offset, TopicId};
 use tabmq_log::io::{Chunk, IoError};
-use tabmq_log::{CHUNK_BYTES_MAX, Opened, intact_batches};
+use tabmq_log::{CHUNK_BYTES_MAX, Opened, intact_batches, unsealed};
 
 const SHORT_INDEX: &str = "its index is cut short, or older than its other files";
 /// More than any data file has. A foreign file may be larger than the memory.
@@ -251,7 +251,14 @@ impl Folder {
                 && self.index.contents.last_base(log).is_none_or(|segment| segment <= first.base)
                 && !intact_batches(first, true).is_empty()
         };
-        log != LogId::SNAPSHOTS && chunks.first().is_some_and(is_next)
+        // A power cut may tear a write anywhere, and the only voter would refuse its log with that chunk.
+        let is_intact = |chunk: &Chunk| {
+            let size: usize = intact_batches(chunk, true).iter().map(|(_, range)| range.len()).sum();
+            size == unsealed(chunk).len()
+        };
+        log != LogId::SNAPSHOTS
+            && chunks.first().is_some_and(is_next)
+            && (log != LogId::METADATA || chunks.iter().all(is_intact))
     }
 
     /// Adds chunks that lie in a file from `start` on to the index in memory.

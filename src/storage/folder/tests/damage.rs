@@ -172,6 +172,22 @@ fn an_index_that_lacks_writes_of_the_metadata_log_is_refused_untouched() {
 }
 
 #[test]
+fn a_write_of_the_metadata_log_that_a_power_cut_has_torn_is_left_out() {
+    for seed in 0..20 {
+        let rng = &mut Rng::new(seed);
+        let mut rig = Rig::open(LogId::METADATA, Shared::default(), Offset::ZERO).unwrap();
+        rig.write(rng);
+        let (before, index) = (rig.served(), rig.image().remove(&FileId::INDEX).unwrap());
+        rig.write(rng);
+        let mut image = rig.image();
+        image.insert(FileId::INDEX, index);
+        image.values_mut().next_back().unwrap().iter_mut().rev().take(30).for_each(|byte| *byte = 0);
+        let mut rig = Rig::open(LogId::METADATA, Shared::with(image), Offset::ZERO).unwrap();
+        assert_eq!(rig.served(), before, "seed {seed}");
+    }
+}
+
+#[test]
 fn truncated_records_do_not_come_back_after_the_index_has_forgotten_them() {
     for seed in 0..200 {
         let rng = &mut Rng::new(seed);
