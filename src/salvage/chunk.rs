@@ -136,7 +136,8 @@ fn is_seal_of(batches: &[Batch], rest: &[u8]) -> bool {
     let (Some(first), Some(last)) = (batches.first(), batches.last()) else { return false };
     let sums = &rest[..rest.len().saturating_sub(8)];
     sums.ends_with(&head_sum(&last.bytes))
-        || (sums.len() == 4 * batches.len() && rest.ends_with(SEAL_MARK))
+        || (sums.len() == 4 * batches.len()
+            && (rest.ends_with(SEAL_MARK) || rest[4..].iter().all(|byte| *byte == 0)))
         || (sums.len() <= 4 * batches.len() && rest.starts_with(&head_sum(&first.bytes)))
 }
 

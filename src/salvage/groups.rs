@@ -37,6 +37,11 @@ impl Coordinators {
         self.transactions.extend(found.map(|found| (found.id, found.value)));
     }
 
+    /// After a gap in their log. A producer may have begun another transaction since its last readable commit.
+    pub fn forget_transactions(&mut self) {
+        self.transactions.clear();
+    }
+
     /// The producers that were told of their commit, whose markers may not be written yet.
     pub fn committing(&self) -> BTreeSet<ProducerId> {
         let decided = self.transactions.values().flatten().filter(|txn| txn.status == Status::PrepareCommit);

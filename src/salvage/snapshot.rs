@@ -108,6 +108,9 @@ impl Salvage {
                 for (partition, log) in self.topics.remove(&topic_id).unwrap_or_default() {
                     let mut batches = Committed::new(Merge::new(host, &log).await?, &committing);
                     batches.replay(host, &mut |record| apply(&mut self.coordinators, record)).await?;
+                    if name == TRANSACTIONS_TOPIC.name && !batches.merge.gaps.is_empty() {
+                        self.coordinators.forget_transactions();
+                    }
                     self.note_losses(name, LogId { topic_id, partition }, &batches.merge);
                 }
             }

@@ -107,8 +107,10 @@ impl Span {
     pub async fn chunks(&self, host: &impl Host) -> Result<Vec<Chunk>, Stopped> {
         Ok(match &self.place {
             Place::File(blob, range) => {
-                let bytes = host.read(*blob, range.clone()).await?;
-                chunks_in(&bytes, self.first).into_iter().map(|(chunk, _)| chunk).collect()
+                let mut bytes = Vec::from(host.read(*blob, range.clone()).await?);
+                // The chunk in which a short file ends keeps its size, which tells if it had more batches.
+                bytes.resize(range.len(), 0);
+                chunks_in(&bytes.into(), self.first).into_iter().map(|(chunk, _)| chunk).collect()
             }
             Place::Row(blob) => {
                 unbundle(&[Chunk { base: self.first, bytes: host.read(*blob, WHOLE).await? }])

@@ -114,6 +114,15 @@ for (const brokers of [1, 3])
     }
   })
 
+test('an open transaction stays out, wherever the log of its coordinator ends', async (t) => {
+  const { files } = await shop(t, 1)
+  const [dataDir, [name, bytes]] = [folderWith(t, files), files.find(([, bytes]) => bytes.includes('\0\x03pay'))]
+  for (let end = 0; (end = bytes.indexOf('SEAL', end) + 4) >= 4;) {
+    fs.writeFileSync(join(dataDir, name), bytes.subarray(0, end))
+    assert.deepEqual(valuesIn((await salvage({ dataDir })).file).slice(10), ['payment commit'])
+  }
+})
+
 test('without any index, metadata log and tabmq.json, records and queues are saved once', async (t) => {
   const { files } = await shop(t, 3)
   const all = valuesIn((await salvage({ dataDir: folderWith(t, files) })).file)
