@@ -12,16 +12,8 @@ use tabmq_protocol::{ErrorCode, StrBytes};
 
 use super::partitions::Leaving;
 use super::record::MetadataRecord;
+use super::session::Session;
 use super::{Controller, Decision, Moment};
-
-/// A broker's session with this controller.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Session {
-    /// The controller fences the broker at this time if no heartbeat arrives before.
-    pub(super) ends_at: Instant,
-    /// True once a heartbeat has reached this controller. Until then a new incarnation may replace the broker at once.
-    pub(super) heard: bool,
-}
 
 impl Controller {
     /// Registers a new incarnation of a broker, fenced. An incarnation that is registered already keeps its epoch and

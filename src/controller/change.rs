@@ -14,10 +14,9 @@ use tabmq_base::mutation::{Mutation, mutated};
 use tabmq_base::sorted::SortedMap;
 use tabmq_base::types::{BrokerId, PartitionIndex, TopicId};
 
-use super::brokers::Session;
 use super::partition::{PartitionChange, PartitionState};
 use super::record::MetadataRecord;
-use super::recovery::needs_recovery;
+use super::session::Session;
 
 /// The kind of an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -233,7 +232,7 @@ impl<'a> Change<'a> {
             return (Some(last), true);
         }
         // A recovery elects the best replica, and not just any.
-        let recovers = self.unclean_shutdown.is_some() || needs_recovery(self.before);
+        let recovers = self.unclean_shutdown.is_some() || self.before.needs_recovery();
         let by_config = self.election == Election::Online && self.rules.unclean && !recovers;
         let unclean =
             by_config || self.election == Election::Unclean || mutated(Mutation::UncleanWithoutLeave);

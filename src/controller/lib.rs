@@ -20,6 +20,7 @@ mod quotas;
 mod reassignments;
 mod record;
 mod recovery;
+mod session;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -33,14 +34,14 @@ use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_base::types::{BrokerId, LogId, Offset, PartitionIndex, TopicName};
 use tabmq_protocol::Response;
 
-use brokers::Session;
 pub use features::{ELR_FEATURE, FEATURES, Feature, GROUP_VERSION, KRAFT_FEATURE, SHARE_VERSION};
 pub use image::{BrokerRegistration, Changes, MetadataImage, Topic};
 use mutations::Bucket;
 pub use partition::{PartitionChange, PartitionState};
 pub use quotas::{QuotaEntity, QuotaValue};
 pub use record::{MetadataRecord, Resource};
-use recovery::{Recovery, needs_recovery};
+use recovery::Recovery;
+use session::Session;
 pub use tabmq_base::types::check_topic_name;
 
 /// A decision of the controller: records to append, a response, and events. The response and the events are sent when
@@ -114,7 +115,7 @@ impl Controller {
             .collect();
         self.recoveries = image
             .partitions()
-            .filter(|(.., state)| needs_recovery(state))
+            .filter(|(.., state)| state.needs_recovery())
             .map(|(topic_id, _, partition, _)| (LogId { topic_id, partition }, Recovery::default()))
             .collect();
         self.begins = true;

@@ -52,6 +52,13 @@ impl PartitionState {
         !self.adding.is_empty() || !self.removing.is_empty()
     }
 
+    /// True if the partition has no leader, and a replica that had all its records has restarted.
+    pub(super) fn needs_recovery(&self) -> bool {
+        self.leader.is_none()
+            && self.replicas.len() > 1
+            && self.last_known_elr.iter().any(|id| !self.elr.contains(id))
+    }
+
     /// Applies a change.
     pub fn apply(&mut self, change: &PartitionChange) {
         let lists = [

@@ -36,17 +36,10 @@ impl Recovery {
     }
 }
 
-/// True if the partition has no leader, and a replica that had all its records has restarted.
-pub(super) fn needs_recovery(state: &PartitionState) -> bool {
-    state.leader.is_none()
-        && state.replicas.len() > 1
-        && state.last_known_elr.iter().any(|id| !state.elr.contains(id))
-}
-
 impl Controller {
     /// Begins or ends the recovery of a partition that has changed.
     pub(super) fn track_recovery(&mut self, log: LogId) {
-        if self.image.partition(log.topic_id, log.partition).is_some_and(needs_recovery) {
+        if self.image.partition(log.topic_id, log.partition).is_some_and(PartitionState::needs_recovery) {
             self.recoveries.entry(log).or_default();
         } else {
             self.recoveries.remove(&log);

@@ -8,6 +8,7 @@ mod checkpoint;
 mod cleaner;
 mod codec;
 mod config;
+mod damage;
 mod damaged_chunk;
 mod epoch_cache;
 mod error;

@@ -10,9 +10,9 @@ use bytes::Bytes;
 
 use super::batch_facts::Batch;
 use super::config::LogConfig;
+use super::damage::Damage;
 use super::damaged_chunk::likely_end;
 use super::epoch_cache::EpochCache;
-use super::holes::Damage;
 use super::io_queue::IoQueue;
 use super::partition_log::{PartitionLog, facts_of};
 use super::producer_state::ProducerState;

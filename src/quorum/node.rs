@@ -15,7 +15,6 @@ use tabmq_protocol::{Request, Response, StrBytes, messages};
 
 use super::ios::{IoFor, Ios};
 use super::outbox::{Held, Outbox, Purpose};
-use super::restart::Restart;
 use super::snapshots::Snapshots;
 use super::stored::Stored;
 use super::voters::{Voters, find};
@@ -28,6 +27,21 @@ pub(super) struct Recheck {
     pub(super) heard: SortedSet<BrokerId>,
     /// When to ask the other voters again.
     pub(super) ask_at: Instant,
+}
+
+/// What a node remembers until it knows a leader (`restart`).
+#[derive(Debug, Clone, Default)]
+pub(super) struct Restart {
+    /// True if the node has run before, and has not known a leader since it started.
+    pub(super) is_fresh: bool,
+    /// True while storage has damaged metadata, which the node does not use.
+    pub(super) is_damaged: bool,
+    /// From this time on, the pre-votes of a majority are enough.
+    pub(super) majority_suffices_at: Option<Instant>,
+    /// Voters that have answered from another storage than the one that they vote with.
+    pub(super) lost_voters: SortedSet<BrokerId>,
+    /// The lost voters whose new storage is asked in this election.
+    pub(super) replaced_voters: SortedSet<BrokerId>,
 }
 
 /// See the file's head.
@@ -64,7 +78,8 @@ impl Node {
         for op in ops {
             ios.submit(turn, IoFor::Log, op);
         }
-        let restart = Restart::new(config.has_run || log.log_end_offset() > Offset::ZERO, is_damaged);
+        let is_fresh = config.has_run || log.log_end_offset() > Offset::ZERO;
+        let restart = Restart { is_fresh, is_damaged, ..Restart::default() };
         let mut node = Self {
             id: config.node_id,
             config: config.clone(),

@@ -10,32 +10,11 @@
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Instant;
-use tabmq_base::types::{BrokerId, Offset};
+use tabmq_base::types::Offset;
 use tabmq_effects::Turn;
 
 use super::candidate::Candidacy;
 use super::node::Node;
-
-/// What a node remembers until it knows a leader.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Restart {
-    /// True if the node has run before, and has not known a leader since it started.
-    pub(super) is_fresh: bool,
-    /// True while storage has damaged metadata, which the node does not use.
-    pub(super) is_damaged: bool,
-    /// From this time on, the pre-votes of a majority are enough.
-    majority_suffices_at: Option<Instant>,
-    /// Voters that have answered from another storage than the one that they vote with.
-    pub(super) lost_voters: SortedSet<BrokerId>,
-    /// The lost voters whose new storage is asked in this election.
-    pub(super) replaced_voters: SortedSet<BrokerId>,
-}
-
-impl Restart {
-    pub(super) fn new(has_run: bool, is_damaged: bool) -> Self {
-        Self { is_fresh: has_run, is_damaged, ..Self::default() }
-    }
-}
 
 impl Node {
     /// True if the voters that still have their storage are no majority.

@@ -10,43 +10,13 @@
 //! Opening a log finds the damage after its checkpoint. A follower's older damage is found when it becomes leader.
 
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::types::{LogId, Offset, TopicPartition};
+use tabmq_base::types::{LogId, TopicPartition};
 use tabmq_effects::Turn;
-use tabmq_log::{Damaged, PartitionLog};
+use tabmq_log::Damaged;
 use tabmq_protocol::ErrorCode;
 
 use super::partition::Role;
 use super::replicas::Replicas;
-
-/// What a replica knows of its own losses.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Damage {
-    /// The offset from which the replica must fetch the log again.
-    pub(super) first_offset: Option<Offset>,
-    /// True if committed records may be missing at the end of the log, until the replica is in sync again.
-    pub(super) has_lost_end: bool,
-    /// True if the controller put the replica into the ISR with its damage and with others, because none has a better log.
-    pub(super) is_shared: bool,
-    /// The offset in the last event. Readers may find the same damage many times.
-    reported: Option<Offset>,
-}
-
-impl Damage {
-    /// The damage of a log that was just opened, as far as other replicas can repair it. `high_watermark`: the
-    /// checkpointed one.
-    pub(super) fn at_opening(log: &mut PartitionLog, high_watermark: Offset, replicas: usize) -> Damage {
-        if replicas == 1 {
-            return Damage::default();
-        }
-        let end = log.log_end_offset();
-        // Followers could not fetch past a hole, and no readable record follows this one.
-        if let Some(hole) = log.holes().last().filter(|hole| hole.end >= end).cloned() {
-            log.truncate_to(hole.start);
-        }
-        let has_lost_end = log.log_end_offset() < end.max(high_watermark);
-        Damage { first_offset: log.damaged_from(), has_lost_end, ..Damage::default() }
-    }
-}
 
 /// Reacts to a read that found damage. Returns the error code for the reader.
 pub(super) fn found(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId, damaged: Damaged) -> ErrorCode {

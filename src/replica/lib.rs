@@ -36,6 +36,7 @@ mod follow;
 mod intake;
 mod isr;
 mod isr_checks;
+mod known_damage;
 mod leader;
 mod list_offsets;
 mod local;

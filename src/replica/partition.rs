@@ -17,8 +17,8 @@ use tabmq_log::{AppendError, AppendInfo, NewRecords, PartitionLog};
 use tabmq_protocol::ErrorCode;
 
 use super::cleaning::Cleaning;
-use super::damage::Damage;
 use super::directory::is_internal;
+use super::known_damage::KnownDamage;
 use super::leader::{FollowerFetch, Leader};
 use super::spec::{PartitionSpec, RoleChange};
 
@@ -85,7 +85,7 @@ pub(super) struct Partition {
     acks_told: Option<Option<(LeaderEpoch, Offset, Offset)>>,
     /// In the last event: the active segment's base, and the number and total bytes of the closed ones.
     segments_told: Option<(Offset, usize, u64)>,
-    pub(super) damage: Damage,
+    pub(super) damage: KnownDamage,
 }
 
 impl Partition {
@@ -96,7 +96,7 @@ impl Partition {
         mut log: PartitionLog,
         high_watermark: Offset,
     ) -> Self {
-        let damage = Damage::at_opening(&mut log, high_watermark, spec.replicas.len());
+        let damage = KnownDamage::at_opening(&mut log, high_watermark, spec.replicas.len());
         let intact_end = damage.first_offset.unwrap_or(log.log_end_offset());
         let high_watermark = high_watermark.min(intact_end).max(log.log_start_offset());
         Self {

@@ -1,0 +1,41 @@
+//! The list of a log's holes and lost segment rows.
+
+use std::ops::Range;
+
+use tabmq_base::types::Offset;
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Damage {
+    /// Ascending, and apart from each other.
+    pub holes: Vec<Range<Offset>>,
+    /// The offsets that a replica must fetch again to rebuild its lost segment rows. Their records can be read.
+    pub without_rows: Option<Range<Offset>>,
+}
+
+impl Damage {
+    pub fn add_hole(&mut self, mut hole: Range<Offset>) {
+        if hole.is_empty() {
+            return;
+        }
+        let first = self.holes.partition_point(|known| known.end < hole.start);
+        let end = self.holes.partition_point(|known| known.start <= hole.end);
+        for known in self.holes.drain(first..end) {
+            hole = hole.start.min(known.start)..hole.end.max(known.end);
+        }
+        self.holes.insert(first, hole);
+    }
+
+    /// Forgets the damage at and above `end`.
+    pub fn truncate_from_end(&mut self, end: Offset) {
+        self.holes.retain(|hole| hole.start < end);
+        self.holes.iter_mut().for_each(|hole| hole.end = hole.end.min(end));
+        self.without_rows.take_if(|offsets| offsets.start >= end);
+    }
+
+    /// Forgets the damage below `start`.
+    pub fn truncate_from_start(&mut self, start: Offset) {
+        self.holes.retain(|hole| hole.end > start);
+        self.holes.iter_mut().for_each(|hole| hole.start = hole.start.max(start));
+        self.without_rows.take_if(|offsets| offsets.end <= start);
+    }
+}
