@@ -4,7 +4,7 @@
 use crate::support::Bench;
 use tabmq::rng::Rng;
 use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq::types::{BrokerId, TopicPartition};
 
 const SEEDS: u64 = 200;
 const STEPS: usize = 60;
@@ -62,6 +62,11 @@ fn survives(seed: u64) {
     }
     bench.ready();
     bench.settled("orders", 1, 3);
+    let tp = TopicPartition { topic: "orders".into(), partition: 0.into() };
+    bench.world.run_until(Duration::from_secs(5), "the high watermark is at the end again", |world| {
+        let mut replicas = world.ids().into_iter().filter_map(|id| world.broker(id)?.replicas().status(&tp));
+        replicas.all(|replica| replica.high_watermark == replica.log_end)
+    });
     let leader = bench.leader("orders", 0);
     let log: Vec<String> =
         bench.fetch(leader, "orders", 0).into_iter().map(|value| String::from_utf8(value).unwrap()).collect();
