@@ -7,12 +7,13 @@
 //! log fetches the leader's snapshot (`fetching.rs`). Storage keeps a row for each snapshot:
 //!
 //! ```text
-//!  0  version    i16  0
+//!  0  version    i16  1
 //!  2  end offset i64
 //! 10  epoch      i32  of the record before it
 //! 14  size       i64  bytes, from the row's base on
 //! 22  log start  i64  where the log begins from now on: at this snapshot or at the previous one,
 //! 30  its epoch  i32  so that a node that is a little behind needs no snapshot
+//! 34  checksum   u32  CRC-32C of the bytes before it (not in version 0)
 //! ```
 
 use bytes::{Bytes, BytesMut};
@@ -20,6 +21,7 @@ use bytes::{Bytes, BytesMut};
 use tabmq_base::types::{LeaderEpoch, Offset};
 use tabmq_log::CHUNK_BYTES_MAX;
 use tabmq_protocol::batch::batches;
+use tabmq_protocol::checksum::crc32c;
 use tabmq_protocol::compact::{Malformed, Reader, Writer};
 use tabmq_protocol::control::{ControlRecord, Voter, control_batch, read_control};
 use tabmq_protocol::records::{BatchBuilder, BatchOptions, decode_records};
@@ -112,19 +114,26 @@ pub fn snapshot_end(row: &[u8]) -> Option<Offset> {
 /// The row that storage keeps of a snapshot of `size` bytes.
 pub(super) fn row(id: SnapshotId, size: i64, start: SnapshotId) -> Bytes {
     let mut w = Writer::default();
-    w.i16(0);
+    w.i16(1);
     w.i64(id.end.0);
     w.i32(id.epoch.0);
     w.i64(size);
     w.i64(start.end.0);
     w.i32(start.epoch.0);
-    Bytes::from(w.finish())
+    let mut bytes = w.finish();
+    bytes.extend(crc32c(&bytes).to_be_bytes());
+    Bytes::from(bytes)
 }
 
 /// Reads what `row` wrote: the snapshot's id, its size, and where the log begins.
 pub(super) fn read_row(bytes: &[u8]) -> Result<(SnapshotId, i64, SnapshotId), Malformed> {
     let mut r = Reader::new(bytes);
-    if r.i16()? != 0 {
+    let is_intact = match r.i16()? {
+        0 => true,
+        1 => bytes.split_last_chunk().is_some_and(|(row, sum)| crc32c(row).to_be_bytes() == *sum),
+        _ => false,
+    };
+    if !is_intact {
         return Err(Malformed);
     }
     let id = |r: &mut Reader<'_>| -> Result<SnapshotId, Malformed> {
@@ -162,7 +171,14 @@ mod tests {
     fn a_row_is_read_as_it_was_written() {
         let (id, start) = (SnapshotId { epoch: 3.into(), end: 70.into() }, SnapshotId::default());
         assert_eq!(read_row(&row(id, 12, start)), Ok((id, 12, start)));
-        assert_eq!(row(id, 12, start).len(), 34);
+        assert_eq!(row(id, 12, start).len(), 38);
+        let version_0 = [&[0, 0], &row(id, 12, start)[2..34]].concat();
+        assert_eq!(read_row(&version_0), Ok((id, 12, start)));
+        for at in 2..38 {
+            let mut flipped = row(id, 12, start).to_vec();
+            flipped[at] ^= 1;
+            assert!(read_row(&flipped).is_err(), "byte {at}");
+        }
         assert!(read_row(&row(id, 12, start)[..33]).is_err());
     }
 }

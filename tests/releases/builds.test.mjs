@@ -5,9 +5,6 @@ import { fromRoot, openChromium } from '../support/browser.mjs'
 import { testByName } from '../support/tiers.mjs'
 import { RELEASES, inTab, startRelease } from './harness.mjs'
 
-/** The releases whose tabs and databases have the versions of this build. */
-const COMPATIBLE = ['3576a2af']
-
 for (const commit of RELEASES)
   testByName(`${commit} and this build take turns on a site, and nothing is lost`, async (t) => {
     const stdio = ['ignore', 'pipe', 'inherit']
@@ -28,15 +25,6 @@ for (const commit of RELEASES)
     await inTab(old, 'shop', 'open')
 
     const today = await tabOf(fromRoot('dist'))
-    if (COMPATIBLE.includes(commit)) {
-      assert.equal(await inTab(today, 'shop', 'open'), 'joined')
-      await old.close()
-      assert.deepEqual(await inTab(today, 'shop', 'contents'), contents)
-      await today.close()
-      const cached = await tabOf(released)
-      await inTab(cached, 'shop', 'open')
-      return assert.deepEqual(await inTab(cached, 'shop', 'contents'), contents)
-    }
     await assert.rejects(inTab(today, 'shop', 'open'), /reload the other tab/)
     await old.close()
     assert.equal(await inTab(today, 'shop', 'open'), 'owner')

@@ -9,8 +9,8 @@ import { openPage, says } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
 
 const LONG = { timeout: 120_000 }
-/** The database version of 6da9f85 and d79f899. */
-const RELEASED = 3
+/** The database version of the last release. */
+const RELEASED = 6
 
 /** A browser in which these databases are stored. */
 async function withDatabases(t, databases) {
@@ -23,7 +23,7 @@ async function withDatabases(t, databases) {
 
 for (const commit of RELEASES)
   testMore(
-    `a cluster of ${commit} opens whole, has every feature, and is then refused by the first releases`,
+    `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases`,
     LONG,
     async (t) => {
       const { contents, jobs, databases } = await storedBy(commit)

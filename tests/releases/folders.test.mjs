@@ -20,6 +20,7 @@ async function openWhole(t, path) {
     writeFileSync(join(dataDir, name), bytes, 'base64')
   }
   const cluster = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
+  assert.equal(JSON.parse(readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).version, 2, 'the releases refuse it now')
   const damage = []
   cluster.on('event', (event) => ['logRecovered', 'logDamaged'].includes(event.type) && damage.push(event))
   const found = await contentsOf(cluster)

@@ -92,7 +92,8 @@ function metaValue(key, value) {
   }
   if (key === 'replication-offset-checkpoint') {
     const [version, ...lines] = bytes.toString().trim().split('\n')
-    return `${key} ${version}${lines.every((line) => /^\S+-\d+ \d+$/.test(line)) ? '' : ', with other lines'}`
+    const sum = /^crc \d+$/.test(lines.at(-1)) && lines.pop() ? ', with a checksum' : ''
+    return `${key} ${version}${sum}${lines.every((line) => /^\S+-\d+ \d+$/.test(line)) ? '' : ', with other lines'}`
   }
   return `${key}${key === 'quorum-state' ? ` ${bytes.readInt16BE()}` : ''}: ${bytes.length} bytes`
 }

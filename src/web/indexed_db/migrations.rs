@@ -22,7 +22,7 @@ pub const JOURNAL: &str = "journal";
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.
-const STEPS: [Step; 6] = [to_1, to_2, to_3, to_4, to_5, to_6];
+const STEPS: [Step; 7] = [to_1, to_2, to_3, to_4, to_5, to_6, to_7];
 
 /// The current version.
 pub const VERSION: u32 = STEPS.len() as u32;
@@ -64,5 +64,11 @@ fn to_5(database: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
 
 /// From here on a turn may have an entry of the journal as its value, and a row of the journal may be a bundle of entries.
 fn to_6(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
+    Ok(())
+}
+
+/// From here on a log may go on after a hole, at which older code would cut it. The high watermark checkpoint and the row of
+/// a metadata snapshot have checksums, and the last known ELR may name several replicas.
+fn to_7(_: &IdbDatabase, _: &IdbTransaction) -> Result<(), JsValue> {
     Ok(())
 }

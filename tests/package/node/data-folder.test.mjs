@@ -211,7 +211,7 @@ testMore('a folder has one cluster at a time, and the lock of a killed process i
 testMore('a foreign, newer or damaged folder is refused untouched', async (t) => {
   for (const [name, text, message] of /** @type {const} */ ([
     ['notes.txt', 'mine', /neither empty nor a cluster's: it has notes\.txt/],
-    ['tabmq.json', '{"format":"tabmq","version":2}', /has version 2, not 1, and needs a newer version of tabmq/],
+    ['tabmq.json', '{"format":"tabmq","version":3}', /has version 3, not 2, and needs a newer version of tabmq/],
     ['tabmq.json', '{"format":"tab', /damaged/],
   ])) {
     const dataDir = scratch(t)

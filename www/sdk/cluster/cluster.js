@@ -110,6 +110,7 @@ export class Cluster {
     )
     // Not earlier: a config that the brokers refuse must not be stored.
     if (store) await this.#catalog.keep(settings, fromFiles)
+    this.#options.folder?.upgrade()
     warnOfStorage(this.#feed, this.#options, this.#closing.signal)
     const later = [...this.#workers.unanswered]
     await this.#until(

@@ -9,7 +9,7 @@ import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
 
 /** It guards all formats in the folder. */
-export const VERSION = 1
+export const VERSION = 2
 const FILE = 'tabmq.json'
 const NEXT_FILE = 'tabmq.json.next'
 const BROKER_NAME = /^broker-\d+$/
@@ -75,6 +75,17 @@ export class DataFolder {
       syncFolder(this.#path)
     } catch (error) {
       throw unusable(this.#path, error)
+    }
+  }
+
+  /** Gives an older folder this version, so that older builds refuse it. Its files can stay as they are. */
+  upgrade() {
+    const { version, catalog } = JSON.parse(fs.readFileSync(join(this.#path, FILE), 'utf8'))
+    try {
+      if (version < VERSION) this.save(catalog)
+    } catch (error) {
+      // A full folder must open, so that topics can be deleted.
+      console.warn(`tabmq: ${error.message}. Don't open it with an older version of tabmq.`)
     }
   }
 
@@ -178,7 +189,7 @@ function readCatalog(path) {
   const stored = parsed(fs.readFileSync(join(path, FILE), 'utf8'))
   if (stored?.format === 'tabmq' && stored.version > VERSION)
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
-  if (stored?.format !== 'tabmq' || stored.version !== VERSION || !stored.catalog)
+  if (stored?.format !== 'tabmq' || ![1, VERSION].includes(stored.version) || !stored.catalog)
     throw refused(`has a ${FILE} that is damaged, or not a cluster's`)
   if ('checksum' in stored && stored.checksum !== checksumOf(stored.catalog))
     throw refused(`has a ${FILE} that is damaged (if you have edited it, remove its line "checksum")`)
