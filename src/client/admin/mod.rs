@@ -72,6 +72,8 @@ pub struct Admin {
     /// Not a `SortedMap`: there may be thousands, because the host makes one call for each group.
     tasks: SortedMap<CallId, Task>,
     closed: bool,
+    /// With several users: `Net::metadata_version` at the last turn.
+    shared_metadata: Option<u64>,
 }
 
 impl Client for Admin {
@@ -90,6 +92,13 @@ impl Client for Admin {
         self.net.tick(now);
         while let Some((tag, result)) = self.net.pop_result(now) {
             self.on_result(now, tag, result);
+        }
+        // Each new call discards its topic's metadata. Among many users, a call must use it before the next one comes.
+        let version = self.net.metadata_version();
+        if self.shared_metadata.as_mut().is_some_and(|seen| std::mem::replace(seen, version) != version) {
+            for task in self.tasks.values_mut().filter(|task| task.last_error.is_none()) {
+                task.try_at = task.try_at.map(|_| now);
+            }
         }
         let is_due = |task: &Task| task.deadline <= now || task.try_at.is_some_and(|at| at <= now);
         let due: Vec<CallId> =
@@ -134,12 +143,14 @@ impl Admin {
             out: Outbox::default(),
             tasks: SortedMap::new(),
             closed: false,
+            shared_metadata: None,
         }
     }
 
     /// Prepares this client for one more independent user. An idle client forgets its metadata, so that the new user sees
     /// the cluster as it is now.
     pub fn add_user(&mut self) {
+        self.shared_metadata = Some(self.net.metadata_version());
         if self.tasks.is_empty() {
             self.net.forget_cluster();
         }
