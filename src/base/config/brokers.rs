@@ -268,7 +268,7 @@ pub(super) const BROKER: &[Row] = &[
     Row::new("share.coordinator.state.topic.segment.bytes", int_from(1024), "8388608",
         "The segment.bytes of __share_group_state when it is created.").lab("4194304"),
     Row::new("socket.request.max.bytes", int_from(1), "104857600",
-        "Maximum size of a request, in bytes."),
+        "Maximum size of a request, in bytes. The package raises the default to 102 MiB."),
     Row::new("transaction.max.timeout.ms", int_from(1), "900000",
         "The longest transaction timeout that a producer may ask for, in ms."),
     Row::new("transaction.remove.expired.transaction.cleanup.interval.ms", int_from(1), "3600000",

@@ -40,8 +40,8 @@ pub(super) const TOPIC: &[Row] = &[
     Row::new("errors.deadletterqueue.group.enable", Kind::Bool, "false",
         "Let share groups write their dead letters to this topic."),
     Row::new("file.delete.delay.ms", long_from(0), "60000",
-        "The wait before the files of a deleted segment are removed; it has no effect here, where there are no \
-         files.").from(&[("log.segment.delete.delay.ms", 1)]),
+        "The wait before the files of a deleted segment are removed; it has no effect here, where they are \
+         removed without a delay.").from(&[("log.segment.delete.delay.ms", 1)]),
     Row::new("flush.messages", long_from(1), FOREVER,
         "Flush to the disk after this many records; here any number below the default makes each acknowledgement wait \
          for the disk.").from(&[("log.flush.interval.messages", 1)]),
@@ -88,7 +88,7 @@ pub(super) const TOPIC: &[Row] = &[
     Row::new("min.insync.replicas", int_from(1), "1",
         "A write with acks=all needs this many in-sync replicas.").from(&[("min.insync.replicas", 1)]),
     Row::new("preallocate", Kind::Bool, "false",
-        "Reserve a segment's file on the disk; it has no effect here, where there are no files.")
+        "Reserve a segment's file on the disk; it has no effect here, where storage grows as needed.")
         .from(&[("log.preallocate", 1)]),
     Row::new("remote.copy.lag.bytes", long_from(-1), "-1",
         "How many bytes the copy in remote storage may lag behind; it has no effect here, where there is no remote \
