@@ -1264,7 +1264,7 @@ export interface Consumer<T = Value> extends AsyncDisposable, AsyncIterable<Each
   /**
    * Waits up to requestTimeout for handlers to finish their current records, then leaves the group. You can call `run`
    * again. A handler or a loop may await it: then it resolves at once, and the consumer stops
-   * when that record is finished.
+   * when that record is finished. In Firefox and Safari such a call can take requestTimeout: see KAFKAJS.md.
    */
   stop(): Promise<void>
   /** Like `stop`. You can connect, subscribe and run the consumer again. */
@@ -1285,7 +1285,7 @@ export interface ShareConsumerOptions<T = Value> {
   allowAutoTopicCreation?: boolean
   /** Decodes `message.value`. A record that can't be decoded is rejected. */
   decode?: Decode<T>
-  /** For the restart after a crash: `initialRetryTime` and `restartOnFailure`. Overrides the option of `kafka()`. */
+  /** Has no effect, and gives a warning: the group's `share.delivery.count.limit` limits the deliveries. */
   retry?: RetryOptions
   /** As in `ConsumerOptions`. */
   signal?: AbortSignal
@@ -1358,7 +1358,8 @@ export interface ShareConsumer<T = Value> extends AsyncDisposable, AsyncIterable
   /**
    * Waits up to requestTimeout for the running handlers, acknowledges their records, releases all others, and leaves
    * the group. You can call `run` again. A handler or the body of a loop may await it. Then it resolves at once: the
-   * consumer stops when the handler or the body has ended, and then emits STOP.
+   * consumer stops when the handler or the body has ended, and then emits STOP. In Firefox and Safari such a call can take
+   * requestTimeout: see KAFKAJS.md.
    */
   stop(): Promise<void>
   /** Like `stop`. */

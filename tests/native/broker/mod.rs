@@ -7,6 +7,7 @@ mod broken_records_are_refused;
 mod cleaning;
 mod cluster;
 mod committed_offsets;
+mod config_effects;
 mod configs;
 mod error_codes;
 mod every_api;

@@ -1,4 +1,5 @@
 // For the tests of options and configs.
+import { sectionOf } from '../../docs/pages.mjs'
 
 /** @param {Record<string, unknown>} configs */
 export const entriesOf = (configs) => Object.entries(configs).map(([name, value]) => ({ name, value: String(value) }))
@@ -14,4 +15,19 @@ export function warningsOf(t) {
   /** @type {string[]} */ const warnings = []
   t.mock.method(console, 'warn', (text) => void warnings.push(text))
   return warnings
+}
+
+/**
+ * The rows of a table in CONFIGS.md, which is generated from the brokers' own tables.
+ * @param {string} heading @returns {{ name: string, value: string | null, isIgnored: boolean, defaultOf?: string }[]}
+ *   value: the default; defaultOf: the topic config that inherits it
+ */
+export function documentedConfigs(heading) {
+  const ofTopics = heading === 'Brokers' ? documentedConfigs('Topics') : []
+  const rows = sectionOf('docs/CONFIGS.md', heading).matchAll(/^\| `([\w.]+)` \| .*? \| (.*?) \| (.*) \|$/gm)
+  return [...rows].map(([, name, value, meaning]) => {
+    const defaultOf = /^The default of a topic's ([\w.]*\w)/.exec(meaning)?.[1]
+    const isIgnored = /no effect here/i.test(meaning) || ofTopics.some((one) => one.name === defaultOf && one.isIgnored)
+    return { name, value: value === 'empty' ? '' : (/^`(.*?)`/.exec(value)?.[1] ?? null), isIgnored, defaultOf }
+  })
 }

@@ -46,7 +46,8 @@ testMore(
 testMore('a worker that was terminated leaves its group when its client is ended', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const page = await (await openChromium(t)).open(`${site.url}/pages/blank.html`)
-  const { partitions } = await page.evaluate(async () => (await import('/pages/leaving.js')).endedWorker())
+  const { partitions, staying } = await page.evaluate(async () => (await import('/pages/leaving.js')).endedWorker())
+  assert.equal(staying, 1, 'with leaveGroups: false the member stays')
   assert.deepEqual(partitions, [0, 1])
 })
 

@@ -39,15 +39,17 @@ export async function endedWorker() {
   const cluster = await createCluster({ name: 'ended-worker', storage: 'memory' })
   const admin = cluster.kafka().admin()
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] })
-  const { port, end } = cluster.lend()
-  const worker = new Worker('/pages/lent-member.js', { type: 'module' })
-  const joined = new Promise((resolve) => {
-    worker.onmessage = resolve
-  })
-  worker.postMessage({ port, options: { groupId: 'team', ...PATIENT } }, [port])
-  await joined
-  worker.terminate()
-  end()
+  for (const [groupId, how] of Object.entries({ staying: { leaveGroups: false }, team: undefined })) {
+    const { port, end } = cluster.lend()
+    const worker = new Worker('/pages/lent-member.js', { type: 'module' })
+    const joined = new Promise((resolve) => {
+      worker.onmessage = resolve
+    })
+    worker.postMessage({ port, options: { groupId, ...PATIENT } }, [port])
+    await joined
+    worker.terminate()
+    end(how)
+  }
   const consumer = cluster.kafka().consumer({ groupId: 'team', ...PATIENT })
   let partitions = []
   consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
@@ -56,8 +58,9 @@ export async function endedWorker() {
   await consumer.subscribe({ topics: ['orders'] })
   await consumer.run({ eachMessage: async () => {} })
   await reach('the member that is left has all partitions', () => partitions.length === 2)
+  const staying = (await admin.describeGroups(['staying'])).groups[0].members.length
   await cluster.close()
-  return { partitions }
+  return { partitions, staying }
 }
 
 /** A static member joins a group in which another one, which is not running, has half of the partitions. */

@@ -59,6 +59,9 @@ export class ShareConsumer {
   /** @param {import('../kafka.js').Shared} shared @param {any} given */
   constructor(shared, given) {
     const options = check(given ?? {}, OPTIONS)
+    shared.warnOfIgnored('shareConsumer', given, {
+      retry: "the group's share.delivery.count.limit decides how often a record is delivered",
+    })
     this.#warnOfIgnored = shared.warnOfIgnored
     this.#signal = options.signal
     this.#log = shared.log.namespace('ShareConsumer')
