@@ -13,6 +13,10 @@ export async function openAndSend(createCluster, partitions, dataDir) {
   await cluster.kafka().producer().send({ topic: 'orders', messages })
   const ms = performance.now() - begun
   // The next opening is to find a healthy cluster.
-  await until(() => cluster.model.topics.get('orders')?.every(({ isr }) => isr.length === 3))
+  const admin = cluster.kafka().admin()
+  await until(async () => {
+    const { topics } = await admin.fetchTopicMetadata({ topics: ['orders'] })
+    return topics[0].partitions.every(({ isr }) => isr.length === 3)
+  })
   return { cluster, ms }
 }

@@ -51,7 +51,7 @@ async function connect(t, cluster, options = {}) {
 }
 
 /** @param {import('amqplib').Channel} channel @param {string} name @returns {Promise<import('amqplib').GetMessage>} */
-const next = (channel, name) => until(`${name} has a message`, () => channel.get(name))
+const next = async (channel, name) => (await until(`${name} has a message`, () => channel.get(name))) || assert.fail()
 
 /** @param {TestContext} t @param {Cluster} cluster */
 export async function fillQueues(t, cluster) {

@@ -1,6 +1,7 @@
 // A cluster in IndexedDB opens, reads and deletes at a small quota, and without a broker whose database does not open.
 import assert from 'node:assert/strict'
-import { defer, fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
+import { inTab, startRelease } from '../../releases/harness.mjs'
+import { defer, openChromium, startSite, until } from '../../support/browser.mjs'
 import { runPage } from '../../support/every-browser.mjs'
 import { openFirefox } from '../../support/firefox.mjs'
 import { testMore } from '../../support/tiers.mjs'
@@ -11,7 +12,7 @@ const QUOTA = 14 * MIB
 
 /** A site of its own, with a cluster that has the topics `a` and `b`. */
 async function smallSite(t, browser) {
-  const { url: origin } = await startSite(t, { '/releases/': fromRoot('tests/releases/pages') })
+  const { url: origin } = await startRelease(t)
   const page = await browser.open(`${origin}/pages/blank.html`)
   defer(t, () => page.close())
   const warnings = []
@@ -86,10 +87,7 @@ testMore('a cluster in IndexedDB', { timeout: 600_000 }, async (t) => {
 
   await t.test('runs without one broker whose database does not open, but not without two', async (t) => {
     const { page, call, warnings } = await smallSite(t, browser)
-    const stored = async () =>
-      (await page.evaluate(async () => (await import('/releases/dump.js')).dump())).find(
-        ({ name }) => name === 'tabmq/test/2',
-      )
+    const stored = async () => (await inTab(page, 'dump', 'dump')).find(({ name }) => name === 'tabmq/test/2')
     await call('send', 'a')
     await call('close')
     await call('upgrade', 2)

@@ -29,7 +29,12 @@ async function command(t, flags, { openFiles = 1024, env = {} } = {}) {
   const { bootstrapServers, amqpUrl } = await call('/ready')
   const kafka = await connectKafka({ brokers: bootstrapServers.split(','), logLevel: 0 })
   defer(t, () => kafka.close())
-  return { kafka, amqpUrl, call, warnings: () => printed.match(/^tabmq: .*/gm) ?? [] }
+  return {
+    kafka,
+    amqpUrl,
+    call,
+    warnings: () => printed.split('\n').filter((line) => line.startsWith('tabmq: broker ')),
+  }
 }
 
 /** Puts a folder in the place of a broker's index. Returns the undo. @param {string} dataDir @param {number} id */
@@ -70,7 +75,8 @@ const toEach = (/** @type {number} */ length) => Array.from({ length }, (_, part
 
 test('two brokers run without a third whose storage does not open, and one alone fails with the cause', async (t) => {
   const dataDir = await storedCluster(t)
-  const [unblock, unblockSecond] = [blockIndex(dataDir, 1), blockIndex(dataDir, 2)]
+  blockIndex(dataDir, 1)
+  const unblockSecond = blockIndex(dataDir, 2)
   const stored = contentsOf(join(dataDir, 'broker-1'))
   await assert.rejects(createCluster({ dataDir }), { name: 'TabmqStartError', message: /did not start: .*EISDIR/ })
   unblockSecond()
@@ -88,17 +94,20 @@ test('two brokers run without a third whose storage does not open, and one alone
   await (await client(t, amqpUrl)).channel.assertQueue('jobs', { durable: true })
   assert.deepEqual(contentsOf(join(dataDir, 'broker-1')), stored)
 
-  unblock()
+  fs.renameSync(join(dataDir, 'broker-1'), join(scratch(t), 'aside'))
   assert.equal((await call('/brokers/1/start', 'POST')).status, 200)
+  const inSync = async () =>
+    (await kafka.admin().fetchTopicMetadata({ topics: ['orders'] })).topics[0].partitions[0].isr
+  await until('the broker has refilled', async () => (await inSync()).includes(1))
   await until('the cluster is healthy', async () => (await call('/health')).status === 200)
   await until('the console says so', () => warnings().includes('tabmq: broker 1: Its storage works again.'))
 })
 
 testMore('two brokers run without a third whose storage takes no writes', async (t) => {
   const [dataDir, disk] = [await storedCluster(t), failingDisk(t)]
-  disk.set({ call: 'writeSync', code: 'EIO', path: 'broker-2' })
+  disk.set({ call: 'writeSync', code: 'EIO', path: 'broker-1' })
   const { kafka, call } = await command(t, ['--data-dir', dataDir], disk)
-  assert.match((await call('/health')).error, /^broker 2\b.*EIO/)
+  assert.match((await call('/health')).error, /^broker 1\b.*EIO/)
   await sendTo(kafka.producer(), 'orders', 'c')
 })
 

@@ -56,6 +56,7 @@ const reserveFolder = async () =>
 export async function reserve() {
   const sizes = {}
   for await (const [name, file] of await reserveFolder()) {
+    if (file.kind !== 'file') continue
     const { size } = await file.getFile().catch(() => ({ size: 0 }))
     if (size > 0 && /\d$/.test(name)) sizes[name.slice(-3)] = size
   }
