@@ -31,6 +31,9 @@ const FORMAT: u8 = 9;
 const CONTENT: u8 = 16;
 const ENTRY: u8 = 17;
 const FENCE_KEY: &[u8] = b"\xfffence";
+/// The copy of a definition is a position of queue 0, followed by the definition's key and value.
+const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+const POSITION_BYTES: usize = 25;
 /// The vhost `/`, after its length.
 const ROOT: &[u8] = b"\x01/";
 
@@ -61,8 +64,10 @@ pub struct Queues {
 
 impl Queues {
     pub fn apply(&mut self, record: &Record) {
-        let Some([kind, key @ ..]) = record.key.as_deref() else { return };
-        let value = record.value.as_deref().and_then(|value| value.get(1..));
+        let key = record.key.as_deref().unwrap_or_default();
+        let (key, skipped) = key.strip_prefix(&COPY_PREFIX).map_or((key, 0), |key| (key, POSITION_BYTES));
+        let [kind, key @ ..] = key else { return };
+        let value = record.value.as_deref().and_then(|value| value.get(skipped + 1..));
         self.timestamp = record.timestamp;
         match (*kind, value) {
             (VHOST, _) => drop(self.vhosts_defined.insert(key.to_vec())),

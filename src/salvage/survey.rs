@@ -7,6 +7,7 @@ use bytes::Bytes;
 use tabmq_base::types::{BrokerId, LogId, Offset};
 use tabmq_log::io::{Chunk, SegmentRow};
 use tabmq_log::{DecodedRow, decode_row};
+use tabmq_protocol::checksum::crc32c;
 use tabmq_storage::formats::unbundle;
 
 use crate::chunk::{Contents, OFFSETS, chunks_in};
@@ -70,7 +71,14 @@ impl Survey {
 
     /// Reads a broker's checkpoint (`replica/checkpoint.rs`).
     pub(crate) fn add_high_watermarks(&mut self, text: &[u8]) {
-        for (log, offset) in String::from_utf8_lossy(text).lines().filter_map(|line| line.split_once(' ')) {
+        let text = String::from_utf8_lossy(text);
+        if text
+            .rsplit_once("crc ")
+            .is_some_and(|(above, sum)| sum.trim().parse() != Ok(crc32c(above.as_bytes())))
+        {
+            return;
+        }
+        for (log, offset) in text.lines().filter_map(|line| line.split_once(' ')) {
             if let (Ok(log), Ok(offset)) = (log.parse(), offset.parse().map(Offset))
                 && OFFSETS.contains(&offset)
             {

@@ -64,9 +64,12 @@ async function shop(t, brokers) {
   return shops.set(brokers, { files: bytesIn(dataDir), snapshot }).get(brokers)
 }
 
-/** The files with a flipped bit in each place that has this text. */
+/** The files with a changed byte in each place that has this text. */
 const withDamaged = (files, text) =>
-  files.map(([name, bytes]) => [name, bytes.includes(text) ? flipped(bytes, bytes.indexOf(text)) : bytes])
+  files.map(([name, bytes]) => [
+    name,
+    Buffer.from(bytes.toString('latin1').replaceAll(text, `?${text.slice(1)}`), 'latin1'),
+  ])
 
 async function restored(t, file) {
   const cluster = await open(t, ONE)
