@@ -190,7 +190,8 @@ export class Catalog {
   async #save(catalog) {
     const epoch = this.#epoch
     if (epoch !== null) {
-      const write = () => writeCatalog(`tabmq/${this.#name}`, JSON.stringify(catalog), epoch)
+      const text = JSON.stringify({ ...catalog, checksum: checksumOf(catalog) })
+      const write = () => writeCatalog(`tabmq/${this.#name}`, text, epoch)
       await withRoom(this.#name, write).catch(storageRefused)
     }
     this.#folder?.save(catalog)
@@ -215,9 +216,9 @@ async function read(name) {
 /** @param {string} name @param {string | null | undefined} text as stored @returns {Stored | null} */
 function current(name, text) {
   if (text === null || text === undefined) return null
-  const catalog = parsed(text)
-  if (catalog?.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
-  if (!catalog || !isPlausible(catalog))
+  const { checksum, ...catalog } = parsed(text) ?? {}
+  if (catalog.version > VERSION) throw newer(`its catalog has version ${catalog.version}, not ${VERSION}`)
+  if (!isPlausible(catalog) || (checksum !== undefined && checksum !== checksumOf(catalog)))
     throw new TabmqStartError(
       coded('listDamaged', "The list of the brokers of cluster '{name}' is damaged. Its data stays as it is.", {
         name,
@@ -228,7 +229,13 @@ function current(name, text) {
   return { ...added, ...catalog, version: VERSION }
 }
 
-/** @param {Stored} catalog as parsed */
+/** FNV-1a. A changed digit in a setting could make retention delete records. @param {Stored} catalog */
+function checksumOf(catalog) {
+  const bytes = new TextEncoder().encode(JSON.stringify(catalog))
+  return bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0
+}
+
+/** The catalogs of earlier releases have no checksum. @param {Stored} catalog as parsed */
 function isPlausible({ version, clusterId, brokers, voters, gone = [], next = Infinity, settings }) {
   const areIds = (/** @type {number[]} */ ids) =>
     Array.isArray(ids) &&
