@@ -141,6 +141,7 @@ export async function contents() {
       )
   }
   found.transactions = (await admin.listTransactions()).transactions.map(({ transactionalId }) => transactionalId)
+  found.transactions.sort()
   return found
 }
 
