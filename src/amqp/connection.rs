@@ -170,6 +170,11 @@ impl Connection {
         self.resume(queues);
     }
 
+    /// True if it has stopped at a publish, after `set_blocked`.
+    pub fn is_held_up(&self) -> bool {
+        matches!(self.stalled, Some((_, Stall::Blocked)))
+    }
+
     /// With a reason, the connection stops at its next publish. `notify`: also send connection.blocked (not for a short wait).
     pub fn set_blocked(
         &mut self,

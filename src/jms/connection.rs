@@ -103,6 +103,11 @@ impl Connection {
         self.resume(context);
     }
 
+    /// True if it has stopped at a message, after `set_blocked`.
+    pub fn is_held_up(&self) -> bool {
+        self.link.is_blocked && self.stall == Some(Stall::Server)
+    }
+
     /// While blocked, the connection stops at its next message.
     pub fn set_blocked(&mut self, is_blocked: bool, context: &mut Context) {
         self.link.is_blocked = is_blocked;

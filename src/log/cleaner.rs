@@ -31,6 +31,7 @@ use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant};
 use tabmq_base::types::{Offset, ProducerId};
 use tabmq_protocol::batch::{BatchError, BatchHeader};
+use tabmq_protocol::checksum::crc32c;
 use tabmq_protocol::compacted::{Compacted, Tombstones, compact_batch, compact_marker};
 use tabmq_protocol::compression::Meter;
 use tabmq_protocol::marker::TxnMarker;
@@ -38,6 +39,8 @@ use tabmq_protocol::records::decode_records;
 
 /// The bytes that one slice reads.
 const SLICE_BYTES: usize = 256 * 1024;
+/// The most bytes that one slice reads on a full storage.
+const RECLAIM_SLICE_BYTES_MAX: u64 = 4 << 20;
 /// The memory that a key takes in addition to its own bytes.
 const KEY_OVERHEAD: usize = 64;
 
@@ -50,6 +53,17 @@ pub struct CompactionRules {
     pub max_lag: Option<Duration>,
     /// `delete.retention.ms`.
     pub delete_retention: Duration,
+}
+
+/// A cleaning that makes room on a full storage. It ignores `min.compaction.lag.ms`, and applies the committed tombstones of
+/// the active segment too.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Reclaiming {
+    /// Only applies tombstones, and only where that frees a quarter of a slice. The log stays dirty.
+    Quick,
+    /// Removes all that an ordinary cleaning does.
+    Thorough,
 }
 
 /// How dirty a log is.
@@ -90,6 +104,10 @@ pub struct Cleaned {
 pub(super) struct Cleaning {
     /// The end (exclusive) of the part that is cleaned: the first pass noted the keys up to here.
     to: Offset,
+    /// The end (exclusive) of the first pass. Beyond `to` it notes only tombstones.
+    noted_to: Offset,
+    reclaiming: Option<Reclaiming>,
+    slice_bytes: usize,
     rules: CompactionRules,
     now: Instant,
     budget: usize,
@@ -174,12 +192,47 @@ impl PartitionLog {
 
     /// Starts a cleaning that holds at most `budget` bytes of keys. Submit the operations of `take_io` afterwards.
     pub fn begin_cleaning(&mut self, now: Instant, high_watermark: Offset, budget: usize) {
+        self.begin_passes(now, high_watermark, budget, None);
+    }
+
+    /// As `begin_cleaning`, on a full storage.
+    pub fn begin_reclaiming(&mut self, now: Instant, high_watermark: Offset, budget: usize, how: Reclaiming) {
+        self.begin_passes(now, high_watermark, budget, Some(how));
+    }
+
+    /// Closes the active segment if it has more than `bytes`, so that it can be cleaned.
+    pub fn roll_above(&mut self, now: Instant, bytes: u64) {
+        if self.is_settled() && !self.deleted && self.active().facts.size_bytes > bytes {
+            self.roll(now);
+        }
+    }
+
+    pub(super) fn is_reclaiming(&self) -> bool {
+        self.cleaning.as_ref().is_some_and(|cleaning| cleaning.reclaiming.is_some())
+    }
+
+    fn begin_passes(
+        &mut self,
+        now: Instant,
+        high_watermark: Offset,
+        budget: usize,
+        reclaiming: Option<Reclaiming>,
+    ) {
         let Some(rules) = self.config.compaction.filter(|_| !self.is_cleaning() && self.is_settled()) else {
             return;
         };
-        let to = self.cleanable_end(now, high_watermark, rules.min_lag);
+        let to =
+            self.cleanable_end(now, high_watermark, reclaiming.map_or(rules.min_lag, |_| Duration::ZERO));
+        let (noted_to, slice_bytes) = match reclaiming {
+            None => (to, SLICE_BYTES),
+            // A data folder frees a segment's file only when all its chunks are replaced.
+            Some(_) => (
+                self.last_stable_offset(high_watermark).min(self.durable_end),
+                (self.config.segment_bytes / 4 * 5).min(RECLAIM_SLICE_BYTES_MAX) as usize,
+            ),
+        };
         let at = self.first_dirty();
-        if at >= to {
+        if at >= noted_to || to <= self.first_base() {
             return;
         }
         // From here on the chunks in storage differ from those in memory, and may have fewer offsets.
@@ -192,13 +245,16 @@ impl PartitionLog {
             }
         }
         let by_marker = |aborted: AbortedTxn| ((aborted.producer_id, aborted.marker), aborted.first);
-        let aborted = self.aborted_between(self.first_base(), to).into_iter().map(by_marker).collect();
+        let aborted = self.aborted_between(self.first_base(), noted_to).into_iter().map(by_marker).collect();
         self.cleaned = None;
         self.cleaning = Some(Cleaning {
             aborted,
             kept_of: SortedSet::new(),
             compacted: SortedMap::new(),
             to,
+            noted_to,
+            reclaiming,
+            slice_bytes,
             rules,
             now,
             budget,
@@ -215,7 +271,7 @@ impl PartitionLog {
             bytes_after: 0,
             records_removed: 0,
         });
-        self.queue.read_to_clean(at, SLICE_BYTES);
+        self.queue.read_to_clean(at, slice_bytes);
     }
 
     /// Stops the current cleaning. The slices that are already written stay.
@@ -246,7 +302,7 @@ impl PartitionLog {
             // An unreadable or missing batch ends the cleaning, because cleaning a damaged log could remove the wrong
             // records.
             Err(_) => return self.nothing_is_missing_in(&cleaning.dense),
-            Ok(Step::Read) => self.queue.read_to_clean(cleaning.at, SLICE_BYTES),
+            Ok(Step::Read) => self.queue.read_to_clean(cleaning.at, cleaning.slice_bytes),
             Ok(Step::Write(op)) => self.queue.rewrite(op),
             Ok(Step::End) => {
                 self.nothing_is_missing_in(&cleaning.dense);
@@ -278,7 +334,7 @@ impl PartitionLog {
             }
         }
         if let Some(cleaning) = &self.cleaning {
-            self.queue.read_to_clean(cleaning.at, SLICE_BYTES);
+            self.queue.read_to_clean(cleaning.at, cleaning.slice_bytes);
         }
     }
 
@@ -328,6 +384,9 @@ impl PartitionLog {
             chunks.iter().filter(|chunk| chunk.base >= cleaning.at && chunk.base < end).collect();
         if !self.compact_slice(cleaning, &mine, known.sealed)? {
             return Ok(Step::Read);
+        }
+        if cleaning.is_quick() && !cleaning.frees_much(&mine, known.sealed) {
+            cleaning.compacted.clear();
         }
         // The read may have ended within the segment.
         let beyond = chunks.iter().any(|chunk| chunk.base >= end);
@@ -387,7 +446,7 @@ impl PartitionLog {
         cleaning.at = slice_end;
         segment.sparse |= changed;
         let packed = pack(kept);
-        changed |= packed.len() * 2 <= mine.len();
+        changed |= cleaning.reclaiming.is_none() && packed.len() * 2 <= mine.len();
         let chunks = if changed { packed } else { Vec::new() };
         let to = if changed { slice_end } else { from };
         if !whole {
@@ -408,9 +467,16 @@ impl PartitionLog {
             self.rewritten = Some(Rewritten { segment, merged: None });
             return Ok(Step::Write(IoOp::Rewrite { log: self.id, from, to, chunks, rows, gone: Vec::new() }));
         }
-        let mut finished = Segment { cleaned_to: Some(cleaning.to.min(end)), ..segment.clone() };
+        let cleaned_to = if cleaning.is_quick() { known.cleaned_to } else { Some(cleaning.to.min(end)) };
+        if cleaning.reclaiming.is_some() && !changed && from == known.base {
+            // A row for each segment of a long log would use up the reserve.
+            self.segments[found].cleaned_to = cleaned_to;
+            return Ok(Step::Read);
+        }
+        let mut finished = Segment { cleaned_to, ..segment.clone() };
         let mut gone = Vec::new();
         if let Some(before) = found.checked_sub(1).and_then(|at| self.segments.get(at))
+            && !cleaning.is_quick()
             && let Some(merged) = before.merged_with(&finished, self.config.segment_bytes, end)
         {
             gone.push(finished.base);
@@ -460,11 +526,31 @@ enum Step {
 }
 
 impl Cleaning {
+    fn is_quick(&self) -> bool {
+        self.reclaiming == Some(Reclaiming::Quick)
+    }
+
+    /// True if the compacted batches of a slice are smaller by a quarter.
+    fn frees_much(&self, chunks: &[&Chunk], sealed: bool) -> bool {
+        let (mut before, mut after) = (0, 0);
+        for (header, range) in
+            chunks.iter().flat_map(|chunk| stored_batches(chunk, sealed).map_while(Result::ok))
+        {
+            before += range.len();
+            after += match self.compacted.get(&header.base_offset) {
+                Some(Compacted::Gone) => 0,
+                Some(Compacted::Rewritten(new)) => new.len(),
+                _ => range.len(),
+            };
+        }
+        after <= before / 4 * 3
+    }
+
     /// Progress, measured in the offsets that both passes read.
     fn progress(&self) -> CleaningProgress {
         let between = |from: Offset, to: Offset| to.0.saturating_sub(from.0).max(0);
         let (noted, cleaned) = match self.noting {
-            true => (between(self.dirty_from, self.at), 0),
+            true => (between(self.dirty_from, self.at.min(self.to)), 0),
             false => (between(self.dirty_from, self.to), between(self.from, self.at)),
         };
         let all = between(self.dirty_from, self.to) + between(self.from, self.to);
@@ -482,8 +568,8 @@ impl Cleaning {
                     continue;
                 }
                 self.check_gap(self.at, header.base_offset)?;
-                if header.base_offset >= self.to {
-                    self.at = self.to;
+                if header.base_offset >= self.noted_to {
+                    self.at = self.noted_to;
                     break 'slice;
                 }
                 if header.is_control() || self.is_aborted(&header) {
@@ -492,7 +578,7 @@ impl Cleaning {
                 }
                 // The buffer takes at least one batch, so that every cleaning makes progress.
                 if self.held > self.budget {
-                    self.to = header.base_offset;
+                    (self.to, self.noted_to) = (self.to.min(header.base_offset), header.base_offset);
                     break 'slice;
                 }
                 if meter.work() >= STEP_BYTES {
@@ -500,6 +586,9 @@ impl Cleaning {
                 }
                 for record in decode_records(&chunk.bytes.slice(range))? {
                     let Some(key) = record.key else { continue };
+                    if record.value.is_some() && (self.is_quick() || record.offset >= self.to) {
+                        continue;
+                    }
                     if !self.keys.contains_key(&key) {
                         self.held += key.len() + KEY_OVERHEAD;
                     }
@@ -513,7 +602,7 @@ impl Cleaning {
         if self.at == before {
             self.check_gap(self.at, self.to)?;
         }
-        if self.at >= self.to || self.at == before {
+        if self.at >= self.noted_to || self.at == before {
             self.noting = false;
             self.at = self.from;
         }
@@ -545,7 +634,8 @@ impl Cleaning {
         let tombstones = Tombstones {
             now: self.now.as_timestamp(),
             retention_ms: i64::try_from(self.rules.delete_retention.as_millis()).unwrap_or(i64::MAX),
-            below: self.to,
+            // A quick cleaning may leave the record that a tombstone deletes.
+            below: if self.is_quick() { Offset::ZERO } else { self.to },
         };
         let producer = header.producer_id.filter(|_| header.is_transactional());
         if let Some(id) = producer
@@ -568,8 +658,23 @@ impl Cleaning {
         if let Some(id) = producer.filter(|_| !aborted && compacted != Compacted::Gone) {
             self.kept_of.insert(id);
         }
-        Ok(compacted)
+        Ok(match compacted {
+            Compacted::Rewritten(new) if self.is_quick() => Compacted::Rewritten(without_horizon(&new)),
+            other => other,
+        })
     }
+}
+
+/// The time for which a tombstone is kept must not begin before its record is gone.
+fn without_horizon(batch: &[u8]) -> Bytes {
+    const CHECKSUM_AT: usize = 17;
+    const ATTRIBUTES_AT: usize = 21;
+    const DELETE_HORIZON: u8 = 0x40;
+    let mut batch = batch.to_vec();
+    batch[ATTRIBUTES_AT + 1] &= !DELETE_HORIZON;
+    let checksum = crc32c(&batch[ATTRIBUTES_AT..]);
+    batch[CHECKSUM_AT..ATTRIBUTES_AT].copy_from_slice(&checksum.to_be_bytes());
+    batch.into()
 }
 
 fn last_offset_of(chunks: &[&Chunk]) -> Option<Offset> {

@@ -126,7 +126,24 @@ pub enum IoOp {
     },
 }
 
+/// In `Rewrite::gone`, marks a rewrite that may use the reserve. No row has this base.
+const FREES_SPACE: Offset = Offset(-1);
+
 impl IoOp {
+    /// Lets an append or a rewrite use the reserve, because it leads to more free space.
+    pub fn claim_reserve(&mut self) {
+        match self {
+            IoOp::Append { claim, .. } => *claim = Claim::Half.max(*claim),
+            IoOp::Rewrite { gone, .. } => gone.push(FREES_SPACE),
+            _ => {}
+        }
+    }
+
+    /// True for a rewrite after `claim_reserve`.
+    pub fn is_reclaiming(&self) -> bool {
+        matches!(self, IoOp::Rewrite { gone, .. } if gone.contains(&FREES_SPACE))
+    }
+
     /// The log; `None` for a small value.
     pub fn log(&self) -> Option<LogId> {
         match self {
@@ -145,7 +162,7 @@ impl IoOp {
         match self {
             IoOp::Append { chunks, claim, .. } if !chunks.is_empty() => *claim,
             // Compaction can wait; and what it frees is free only after it has written.
-            IoOp::Rewrite { chunks, .. } if !chunks.is_empty() => Claim::None,
+            IoOp::Rewrite { chunks, .. } if !chunks.is_empty() && !self.is_reclaiming() => Claim::None,
             _ => Claim::Whole,
         }
     }

@@ -75,7 +75,8 @@ impl<'a> From<&'a CheckedRecords> for NewRecords<'a> {
 }
 
 impl NewRecords<'_> {
-    fn bytes(&self) -> &Bytes {
+    /// The batches.
+    pub fn bytes(&self) -> &Bytes {
         match self {
             NewRecords::Unchecked(records) => records,
             NewRecords::Checked(records) => records.batch(),

@@ -11,6 +11,7 @@
 //! (`AppendError::Truncating`).
 
 use super::batch_facts::Batch;
+use super::io_queue::CHUNK_BYTES_MAX;
 use super::partition_log::{PartitionLog, facts_of};
 use super::producer_state::ProducerState;
 use super::seal::stored_batches;
@@ -75,6 +76,10 @@ impl PartitionLog {
     /// The caller ensures that `offset` is at most the high watermark.
     pub fn delete_before(&mut self, offset: Offset, now: Instant) -> Offset {
         let offset = offset.min(self.durable_end);
+        // Deleting whole segments frees space much faster.
+        if self.is_reclaiming() && self.segments.get(1).is_some_and(|second| second.base <= offset) {
+            self.abort_cleaning();
+        }
         let busy = self.failed || self.scan.is_some() || self.is_cleaning();
         if offset <= self.log_start || self.deleted || busy {
             return self.log_start;
@@ -272,7 +277,10 @@ impl PartitionLog {
         }
         // The last chunk is written again, because in storage it may end above the new end.
         let first_base = self.first_base();
-        let keep = self.tail.last().filter(|chunk| chunk.base >= first_base).map(TailChunk::to_chunk);
+        // A large chunk has only one batch, so it does not. Writing it again would use up the reserve of a full storage.
+        let is_stored = |chunk: &TailChunk| chunk.size > CHUNK_BYTES_MAX && chunk.next <= self.durable_end;
+        let keep = self.tail.last().filter(|chunk| chunk.base >= first_base && !is_stored(chunk));
+        let keep = keep.map(TailChunk::to_chunk);
         let to = if self.emptied { Offset::ZERO } else { self.log_end };
         let rows = self.end_rows();
         self.row_written = true;

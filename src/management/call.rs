@@ -1,7 +1,8 @@
 //! One request, as its handler sees it.
 
 use serde_json::Value as Json;
-use tabmq_queues::{Client, Error, Name, Queues, SessionId};
+use tabmq_base::sorted::SortedMap;
+use tabmq_queues::{Client, ConnectionId, Error, Name, Queues, SessionId};
 
 use crate::login::{Caller, allowed};
 use crate::response::{Reply, bad_request, missing, not_found};
@@ -18,8 +19,10 @@ pub struct Call<'a> {
     pub caller: Caller,
     pub url: &'a Url,
     pub body: &'a str,
-    /// Why the journal takes no writes.
+    /// Why publishers are blocked.
     pub blocked: Option<&'static str>,
+    /// Of the connections that are not `running`.
+    pub connection_states: &'a SortedMap<ConnectionId, &'static str>,
 }
 
 impl Call<'_> {

@@ -12,16 +12,19 @@ use crate::status::NODE;
 const NOT_OWN: &str = "User not authorised to access object";
 
 pub fn connections(call: &Call, vhost: Option<&str>) -> Reply<Json> {
-    Ok(visible(call, vhost)?.iter().map(connection_json).collect())
+    Ok(visible(call, vhost)?.iter().map(|it| connection_json(call, it)).collect())
 }
 
 pub fn connections_of(call: &Call, user: &str) -> Reply<Json> {
     allowed(call.caller.is_monitor() || call.caller.is(user), NOT_OWN)?;
-    Ok(listed(call.queues).filter(|it| *it.client.user == *user).map(|it| connection_json(&it)).collect())
+    Ok(listed(call.queues)
+        .filter(|it| *it.client.user == *user)
+        .map(|it| connection_json(call, &it))
+        .collect())
 }
 
 pub fn connection(call: &Call, name: &str) -> Reply<Json> {
-    Ok(connection_json(&named(call, name)?))
+    Ok(connection_json(call, &named(call, name)?))
 }
 
 pub fn close(call: &mut Call, name: &str) -> Reply {
@@ -99,7 +102,7 @@ pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
     connection.client.properties.get("connection_name").and_then(Value::as_str)
 }
 
-fn connection_json(connection: &ConnectionView) -> Json {
+fn connection_json(call: &Call, connection: &ConnectionView) -> Json {
     let client = connection.client;
     let (host, port) = address(client.name.split_once(" -> ").map_or("", |(_, own)| own));
     let mut json = object! {
@@ -107,7 +110,7 @@ fn connection_json(connection: &ConnectionView) -> Json {
         "user": &*client.user,
         "node": NODE,
         "type": "network",
-        "state": "running",
+        "state": call.connection_states.get(&connection.id).copied().unwrap_or("running"),
         "protocol": client.protocol,
         "ssl": false,
         "host": host,

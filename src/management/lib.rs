@@ -67,6 +67,7 @@ pub struct Management {
     waiting: SortedMap<ConnectionId, Waiting>,
     responses: VecDeque<(ConnectionId, Response)>,
     blocked: Option<&'static str>,
+    connection_states: SortedMap<ConnectionId, &'static str>,
 }
 
 #[derive(Debug, Clone)]
@@ -75,6 +76,8 @@ enum Waiting {
     Transfer(Transfer),
     /// For the commit of its changes.
     Commit(Response),
+    /// For the commit of a purge alone, which a full disk takes ahead of the changes of others.
+    Purge(Response),
 }
 
 impl Management {
@@ -82,6 +85,10 @@ impl Management {
     pub fn request(&mut self, _now: Instant, id: ConnectionId, request: Request, queues: &mut Queues) {
         match self.answer(id, &request, queues) {
             Ok(Answer::Begun(transfer)) => drop(self.waiting.insert(id, Waiting::Transfer(transfer))),
+            Ok(Answer::Purged(response)) => {
+                queues.barrier(session_of(id), true);
+                self.waiting.insert(id, Waiting::Purge(response));
+            }
             Ok(Answer::Changed(response)) if queues.connection(id).is_some() => {
                 queues.barrier(session_of(id), true);
                 self.waiting.insert(id, Waiting::Transfer(Transfer::Declare(response)));
@@ -103,6 +110,15 @@ impl Management {
                     self.finish(id, response, queues);
                 }
             }
+            Some(Waiting::Purge(_)) => {
+                let Some(Waiting::Purge(response)) = self.waiting.remove(&id) else { return };
+                if self.blocked.is_some() && matches!(output, Output::Barrier(_)) {
+                    queues.disconnect(id);
+                    self.responses.push_back((id, response));
+                } else {
+                    self.finish(id, response, queues);
+                }
+            }
             Some(Waiting::Commit(_)) if matches!(output, Output::Barrier(it) if it == commit_of(id)) => {
                 if let Some(Waiting::Commit(response)) = self.waiting.remove(&id) {
                     self.responses.push_back((id, response));
@@ -117,9 +133,14 @@ impl Management {
         self.responses.pop_front()
     }
 
-    /// Says why the journal takes no writes, or that it takes them again. The health checks report this.
+    /// Says why publishers are blocked, or that they no longer are. The health checks report this.
     pub fn set_blocked(&mut self, reason: Option<&'static str>) {
         self.blocked = reason;
+    }
+
+    /// Sets the state of each connection that is not `running`.
+    pub fn set_connection_states(&mut self, states: impl Iterator<Item = (ConnectionId, &'static str)>) {
+        self.connection_states = states.collect();
     }
 
     fn answer(&self, id: ConnectionId, request: &Request, queues: &mut Queues) -> Result<Answer, Response> {
@@ -130,7 +151,15 @@ impl Management {
             return Err(Response::error(503, "service_unavailable", reason));
         }
         let (session, blocked) = (session_of(id), self.blocked);
-        let mut call = Call { queues, session, caller, url: &url, body: &request.body, blocked };
+        let mut call = Call {
+            queues,
+            session,
+            caller,
+            url: &url,
+            body: &request.body,
+            blocked,
+            connection_states: &self.connection_states,
+        };
         routes::answer(&request.method, &url.path(), &mut call)
     }
 

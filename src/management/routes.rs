@@ -15,6 +15,8 @@ pub enum Answer {
     Read(Response),
     /// The response waits for the commit.
     Changed(Response),
+    /// The same for a purge.
+    Purged(Response),
     /// The request waits for outputs of the queues.
     Begun(Transfer),
 }
@@ -25,6 +27,9 @@ pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
     }
     let answer = match method {
         "GET" => get(path, call).map(|found| listing::respond(found?, call.url).map(Answer::Read)),
+        "DELETE" if matches!(path, ["queues", _, _, "contents"]) => {
+            change(method, path, call).map(|response| response.map(Answer::Purged))
+        }
         _ => change(method, path, call).map(|response| response.map(Answer::Changed)),
     };
     if let (Some(Ok(_)), ("PUT", [list, ..]) | ("POST", [list @ "bindings", ..])) = (&answer, (method, path))

@@ -92,11 +92,16 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
         "type": "disc",
         "running": true,
         "being_drained": false,
-        "mem_alarm": false,
-        "disk_free_alarm": call.blocked.is_some(),
+        "mem_alarm": call.blocked.map(resource) == Some("memory"),
+        "disk_free_alarm": call.blocked.map(resource) == Some("disk"),
         "partitions": Vec::<Json>::new(),
         "enabled_plugins": ["rabbitmq_delayed_message_exchange", "rabbitmq_management"],
     })
+}
+
+/// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its disk.
+fn resource(reason: &str) -> &'static str {
+    if reason == "lowMemory" { "memory" } else { "disk" }
 }
 
 pub fn whoami(call: &Call) -> Json {
@@ -131,8 +136,8 @@ pub fn health(call: &Call, check: &[&str]) -> Reply<Json> {
     match *check {
         ["alarms" | "local-alarms"] => call.blocked.map_or(Ok(ok), |why| {
             failed(object! {
-                "reason": format!("There are alarms in effect: the journal takes no writes ({why})"),
-                "alarms": [object! { "node": NODE, "resource": "disk" }],
+                "reason": format!("There are alarms in effect: publishers are blocked ({why})"),
+                "alarms": [object! { "node": NODE, "resource": resource(why) }],
             })
         }),
         ["protocol-listener", protocols] => {

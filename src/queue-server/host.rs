@@ -57,7 +57,7 @@ pub enum State {
     Loading,
     /// It serves clients.
     Running,
-    /// It serves consumers, but the journal takes no writes: `diskFull` or `unavailable`.
+    /// It serves consumers, but publishers wait: `diskFull`, `unavailable` or `lowMemory`.
     Blocked(&'static str),
     /// Another server has the journal, or the journal was deleted. This one has ended.
     Fenced,

@@ -24,6 +24,7 @@ mod sockets;
 mod topics;
 
 pub use host::{Input, JOURNAL_TOPIC, Options, Output, SocketId, State, WINDOW_BYTES};
+pub use journal::Damage;
 pub use protocol::ProtocolKind;
 pub use server::Server;
 pub use sockets::CONNECTIONS_MAX;

@@ -78,6 +78,14 @@ impl Protocol {
         }
     }
 
+    /// True if it has stopped at a publish.
+    pub fn is_held_up(&self) -> bool {
+        match self {
+            Self::Amqp(amqp) => amqp.is_held_up(),
+            Self::Jms(jms) => jms.is_held_up(),
+        }
+    }
+
     /// Does what is due.
     pub fn tick(&mut self, context: &mut Context) {
         match self {

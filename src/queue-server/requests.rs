@@ -9,6 +9,7 @@ use tabmq_management::{Management, Request, Response};
 use tabmq_queues::{ConnectionId, Queues};
 
 use crate::host::Output;
+use crate::sockets::Sockets;
 
 /// After this long a request gets 503. It may still take effect.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -44,14 +45,17 @@ impl Requests {
     }
 
     /// Begins the waiting requests.
-    pub fn start(&mut self, now: Instant, queues: &mut Queues) {
+    pub fn start(&mut self, now: Instant, queues: &mut Queues, sockets: &Sockets) {
+        if !self.waiting.is_empty() {
+            self.management.set_connection_states(sockets.states());
+        }
         for (connection, request) in std::mem::take(&mut self.waiting) {
             self.begun += 1;
             self.management.request(now, connection, request, queues);
         }
     }
 
-    /// Why the journal takes no writes, for health checks.
+    /// Why publishers are blocked, for health checks.
     pub fn set_blocked(&mut self, reason: Option<&'static str>) {
         self.management.set_blocked(reason);
     }

@@ -1,6 +1,6 @@
 //! The server: its states, and the order of the work in a turn.
 //!
-//! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while the journal takes no writes. From any
+//! It is `Loading` until the journal is read. Then it is `Running`, or `Blocked` while publishers must wait. From any
 //! of these it ends as `Fenced`, `Failed` or, after `ShutDown`, `Stopped`; that state is its last output.
 
 use std::collections::VecDeque;
@@ -13,7 +13,7 @@ use tabmq_queues::{ConnectionId, PortUsers, Queues};
 
 use crate::brokers::{Brokers, Owner, WIRE, renumbered};
 use crate::host::{Input, Options, Output, SocketId, State};
-use crate::journal::{End, Journal, Stall};
+use crate::journal::{Damage, End, Journal, Stall};
 use crate::protocol::Block;
 use crate::requests::{Requests, unavailable};
 use crate::sockets::Sockets;
@@ -21,7 +21,8 @@ use crate::topics::Topics;
 
 /// Above this many uncommitted bytes, publishers wait for the journal.
 const UNCOMMITTED_BYTES_MAX: usize = 8 << 20;
-/// Above this many bytes of messages that exist only in memory, publishers wait for consumers.
+/// Above this many bytes of messages that exist only in memory, publishers wait. Those of queues are paged out
+/// earlier, so these are on their way into streams.
 const TRANSIENT_BYTES_MAX: usize = 256 << 20;
 /// A turn that is this late follows a pause of the process.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -174,6 +175,11 @@ impl Server {
         self.journal.obstacle(self.now).filter(|_| !self.has_ended())
     }
 
+    /// What was found wrong with the journal since the last call.
+    pub fn take_damage(&mut self) -> Vec<Damage> {
+        self.journal.take_damage()
+    }
+
     fn has_ended(&self) -> bool {
         matches!(self.state, State::Fenced | State::Failed(_) | State::Stopped)
     }
@@ -205,7 +211,7 @@ impl Server {
     /// Serves the sockets and requests that wait, if the queues are loaded.
     fn start_waiting(&mut self) {
         let Some(queues) = &mut self.queues else { return };
-        self.requests.start(self.now, queues);
+        self.requests.start(self.now, queues, &self.sockets);
         while let Some((id, received)) = self.sockets.start(self.now) {
             received.into_iter().for_each(|bytes| self.receive(id, bytes));
         }
@@ -240,16 +246,8 @@ impl Server {
     fn serve(&mut self) -> Result<(), End> {
         let (now, Some(queues)) = (self.now, &mut self.queues) else { return Ok(()) };
         self.journal.commit(now, &mut self.net, queues)?;
-        let stall = self.journal.stall().map(|stall| match stall {
-            Stall::DiskFull => "diskFull",
-            Stall::Unavailable => "unavailable",
-        });
-        self.requests.set_blocked(stall);
-        let state = stall.map_or(State::Running, State::Blocked);
-        if self.state != state {
-            self.state = state.clone();
-            self.outputs.push_back(Output::State(state));
-        }
+        // First, so that the host hears of the state before any client does.
+        report(&mut self.state, self.journal.stall(), self.alarm, &mut self.requests, &mut self.outputs);
         self.sockets.tick(now, queues);
         loop {
             self.topics.advance(now, queues, &mut self.brokers);
@@ -261,6 +259,7 @@ impl Server {
                     _ => self.requests.output(output, queues),
                 }
             }
+            queues.maintain();
             let alarm = block(&self.journal, queues, self.alarm).filter(|block| block.is_alarm);
             queues.block_repetitions(alarm.is_some());
             if std::mem::replace(&mut self.alarm, alarm) != alarm
@@ -278,6 +277,7 @@ impl Server {
                 break;
             }
         }
+        report(&mut self.state, self.journal.stall(), self.alarm, &mut self.requests, &mut self.outputs);
         self.journal.send(now, &mut self.net, queues);
         self.outputs.extend(std::iter::from_fn(|| queues.pop_event()).map(Output::Event));
         Ok(())
@@ -288,7 +288,12 @@ impl Server {
         let is_committed = |queues: &Queues| {
             queues.uncommitted_bytes() == 0 && self.journal.is_idle() && self.topics.is_idle()
         };
-        stop_at <= self.now || self.journal.stall().is_some() || self.queues.as_ref().is_none_or(is_committed)
+        let is_done = |queues: &Queues| match self.journal.stall() {
+            None => is_committed(queues),
+            Some(Stall::DiskFull) => !queues.has_removals(),
+            Some(Stall::Unavailable) => true,
+        };
+        stop_at <= self.now || self.queues.as_ref().is_none_or(is_done)
     }
 
     fn close_sockets(&mut self) {
@@ -314,6 +319,28 @@ impl Server {
             self.requests.deadline(),
         ];
         deadlines.into_iter().fold(self.stop_at, earliest).map(|at| at.max(self.now))
+    }
+}
+
+/// Tells the host and the health checks whether publishers are blocked, and why.
+fn report(
+    state: &mut State,
+    stall: Option<Stall>,
+    alarm: Option<Block>,
+    requests: &mut Requests,
+    outputs: &mut VecDeque<Output>,
+) {
+    let reason = match stall {
+        Some(Stall::DiskFull) => Some("diskFull"),
+        _ if alarm.is_some_and(|alarm| alarm.reason == LOW_ON_MEMORY) => Some("lowMemory"),
+        Some(Stall::Unavailable) => Some("unavailable"),
+        None => None,
+    };
+    requests.set_blocked(reason);
+    let new = reason.map_or(State::Running, State::Blocked);
+    if *state != new {
+        *state = new.clone();
+        outputs.push_back(Output::State(new));
     }
 }
 

@@ -149,6 +149,20 @@ impl Sockets {
         }
     }
 
+    /// The connections that may not publish, each with RabbitMQ's word for its state.
+    pub fn states(&self) -> impl Iterator<Item = (ConnectionId, &'static str)> {
+        self.blocked.iter().filter_map(|connection| {
+            let socket = self.open.get(connection)?;
+            let state = match (socket.block?.is_alarm, socket.protocol.is_held_up()) {
+                (true, true) => "blocked",
+                (true, false) => "blocking",
+                (false, true) => "flow",
+                (false, false) => return None,
+            };
+            Some((*connection, state))
+        })
+    }
+
     /// Tells all sockets of a block.
     pub fn block_all(&mut self, now: Instant, block: Block, queues: &mut Queues) {
         for connection in self.open.keys().copied().collect::<Vec<_>>() {

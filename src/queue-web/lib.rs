@@ -171,6 +171,10 @@ impl QueueServer {
         for socket in closes {
             self.sink.close(socket.0);
         }
+        let damage = self.server.take_damage();
+        if !damage.is_empty() {
+            self.sink.damage(&json(&damage));
+        }
         if !events.is_empty() {
             self.sink.events(&json(&events));
         }

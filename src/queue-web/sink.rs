@@ -41,6 +41,10 @@ extern "C" {
     #[wasm_bindgen(method)]
     pub fn state(this: &Sink, json: &str);
 
+    /// What was found wrong with the journal, as a JSON array.
+    #[wasm_bindgen(method)]
+    pub fn damage(this: &Sink, json: &str);
+
     /// The events of this turn, as a JSON array.
     #[wasm_bindgen(method)]
     pub fn events(this: &Sink, json: &str);

@@ -132,6 +132,8 @@ pub(crate) enum Pending {
     /// It waits for the session's `requests` and `appends` up to these ids, and then for a mark.
     Barrier {
         mark: Mark,
+        /// Of tombstones that may overtake other records.
+        removed: Mark,
         requests: Option<u64>,
         appends: Option<u64>,
     },
@@ -167,6 +169,9 @@ pub(crate) struct Session {
     pub defined: Mark,
     /// What it has published or settled.
     pub written: Mark,
+    /// In place of `defined` and `written`, for tombstones that may overtake other records.
+    pub purged: Mark,
+    pub acked: Mark,
     /// Its topic requests that are under way, other than appends.
     pub requests: BTreeSet<u64>,
     /// Its messages that are on their way into a stream.
@@ -197,6 +202,8 @@ impl Session {
             passed_over: BTreeSet::new(),
             defined: Mark::default(),
             written: Mark::default(),
+            purged: Mark::default(),
+            acked: Mark::default(),
             requests: BTreeSet::new(),
             appends: BTreeSet::new(),
             permitted: None,
@@ -206,7 +213,7 @@ impl Session {
 
     /// If the next output is a barrier whose other waits have ended, makes it wait for the records that these have led to.
     pub fn advance_barrier(&mut self) {
-        let Some(Pending::Barrier { mark, requests, appends }) = self.outputs.front_mut() else { return };
+        let Some(Pending::Barrier { mark, requests, appends, .. }) = self.outputs.front_mut() else { return };
         for (last, open, written) in
             [(requests, &self.requests, self.defined), (appends, &self.appends, self.written)]
         {

@@ -24,6 +24,8 @@ pub struct Queues {
     pub(crate) rng: Rng,
     pub(crate) store: Store,
     pub(crate) loading: Loading,
+    /// What loading has made in place of lost definitions, in words.
+    pub(crate) repairs: Vec<String>,
     pub(crate) users: SortedMap<Name, User>,
     pub(crate) vhosts: SortedMap<Name, Vhost>,
     pub(crate) queues: BTreeMap<QueueId, Box<Queue>>,
@@ -47,6 +49,7 @@ impl Queues {
             rng: Rng::new(options.seed),
             store: Store::new(options.cache_bytes),
             loading: Loading::default(),
+            repairs: Vec::new(),
             users: SortedMap::new(),
             vhosts: SortedMap::new(),
             queues: BTreeMap::new(),

@@ -41,6 +41,12 @@ impl Cleaning {
         self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
     }
 
+    /// Follows a cleaning that was begun for lack of space, however clean the log is.
+    pub(super) fn follow(&mut self, log: &PartitionLog) {
+        let dirt = Dirt { permille: 1000, overdue: true };
+        self.0 = log.is_cleaning().then_some(UnderWay { dirt, told: None });
+    }
+
     /// Aborts the cleaning if the topic's new configs don't call for it, as Kafka does when `cleanup.policy` changes.
     pub(super) fn reconsider(
         &mut self,

@@ -1,14 +1,21 @@
 //! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest first. Each replica
 //! compacts its own log.
 
+use tabmq_base::config::BrokerConfig;
 use tabmq_base::types::LogId;
 use tabmq_effects::Turn;
 
 use super::cleaning::is_worth;
+use super::reclaim::lacks_space;
 use super::replicas::{Chore, Replicas};
 
 /// Settings made for Kafka ask for more, which a broker's memory should not have to give.
 const KEYS_BYTES_MAX: i64 = 64 << 20;
+
+/// The most bytes of keys that a cleaning holds.
+pub(super) fn keys_budget(config: &BrokerConfig) -> usize {
+    config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize
+}
 
 /// Begins the most urgent cleaning, unless one is under way.
 pub(super) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
@@ -20,13 +27,14 @@ pub(super) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
     let dirtiest = replicas
         .partitions
         .values()
+        .filter(|partition| !lacks_space(replicas, partition))
         .filter_map(|partition| {
             let dirt = partition.log.dirt(turn.now, partition.high_watermark)?;
             is_worth(dirt, &partition.config).then_some((dirt.permille, partition.id, dirt))
         })
         .max_by_key(|(permille, id, _)| (*permille, *id));
     let Some((_, log, dirt)) = dirtiest else { return };
-    let budget = replicas.config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize;
+    let budget = keys_budget(&replicas.config);
     let Some(partition) = replicas.partitions.get_mut(&log) else { return };
     partition.cleaning.begin(turn.now, &mut partition.log, partition.high_watermark, budget, dirt);
     partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx);
@@ -38,6 +46,7 @@ pub(super) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {
 pub(super) fn progressed(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
     let Some(partition) = replicas.partitions.get_mut(&log) else { return };
     if partition.cleaning.tell(&partition.tp, &mut partition.log, turn.fx) {
+        replicas.reclaim.cleaned(log);
         clean_dirtiest(replicas, turn);
     }
 }

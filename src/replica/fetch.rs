@@ -36,6 +36,7 @@ use super::fetch_entry::{FetchEntry, Reader, Requester, StorageRead, end_of};
 use super::leader::FollowerFetch;
 use super::purgatory::{OperationId, Purgatory};
 use super::read_ahead::{Ahead, ReadAhead};
+use super::reclaim::is_journal;
 use super::replicas::{IoFor, Replicas};
 use super::session::{FetchSessions, News, SessionUse};
 use super::{damage, isr_checks};
@@ -324,7 +325,13 @@ impl Fetches {
                     let next = data.records.as_ref().filter(|_| !reading.fetch.is_own).and_then(end_of);
                     read_on = next.map(|next| (log, wanted.offset, next)).zip(chunks);
                 }
-                Err(found) => *data = wanted.failed(damage::found(replicas, turn, log, found)),
+                Err(found) => {
+                    *data = wanted.failed(damage::found(replicas, turn, log, found));
+                    // Tells the queue server where to go on. Beside an error, Kafka leaves this field at -1.
+                    if replicas.partitions.get(&log).is_some_and(is_journal) {
+                        data.last_stable_offset = found.next.map_or(-1, |next| next.0);
+                    }
+                }
             }
         }
         if reading.waiting.is_empty()

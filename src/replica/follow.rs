@@ -11,6 +11,7 @@ use tabmq_protocol::{ErrorCode, Response};
 
 use super::fetcher::{FetchSettings, Fetcher, Position};
 use super::partition::{Partition, Role};
+use super::reclaim::{FULL_FETCH_BYTES, follower_takes};
 use super::replicas::Replicas;
 
 /// How much longer than `wait_max` the leader's response may take.
@@ -80,7 +81,10 @@ impl Followers {
             broker_epoch: replicas.broker_epoch,
             wait_max,
             min_bytes: i32::try_from(config.replica_fetch_min_bytes()).unwrap_or(i32::MAX),
-            response_bytes_max: i32::try_from(config.replica_fetch_response_max_bytes()).unwrap_or(i32::MAX),
+            response_bytes_max: match replicas.storage_full {
+                true => FULL_FETCH_BYTES,
+                false => i32::try_from(config.replica_fetch_response_max_bytes()).unwrap_or(i32::MAX),
+            },
             partition_bytes_max: i32::try_from(config.replica_fetch_max_bytes()).unwrap_or(i32::MAX),
             timeout: (wait_max + ANSWER_TIME).max(config.replica_lag_time_max() / 2),
         };
@@ -150,7 +154,9 @@ fn take_fetched(
     if position(partition) != Some(asked) {
         return Outcome::Overtaken;
     }
-    let refused = replicas.storage_full && partition.gives_way();
+    let is_taken = |records| follower_takes(partition, records, Offset(data.high_watermark));
+    let refused =
+        replicas.storage_full && partition.gives_way() && !data.records.as_ref().is_some_and(is_taken);
     let outcome = match error {
         Some(ErrorCode::OffsetOutOfRange) => partition.out_of_range(Offset(data.log_start_offset), turn.fx),
         Some(_) => Outcome::Failed,

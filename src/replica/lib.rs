@@ -50,6 +50,7 @@ mod partitions;
 mod produce;
 mod purgatory;
 mod read_ahead;
+mod reclaim;
 mod record_errors;
 mod replicas;
 mod retention;

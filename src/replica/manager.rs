@@ -35,6 +35,7 @@ use super::markers::Markers;
 use super::pacing::Pacing;
 use super::partition::Concerns;
 use super::produce::{self, Produces};
+use super::reclaim;
 use super::replicas::{Chore, IoFor, Replicas};
 use super::retention::{self, Deletions};
 use super::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
@@ -122,6 +123,7 @@ impl ReplicaManager {
     /// The storage begins or ceases to refuse clients' records.
     pub fn set_storage_full(&mut self, full: bool) {
         self.replicas.storage_full = full;
+        self.replicas.ios.journal_claims_reserve = full;
     }
 
     /// Sets the message with which records are refused while the storage is full.
@@ -359,6 +361,7 @@ impl ReplicaManager {
                 Chore::Checkpoint => self.checkpoint.write(replicas, turn),
                 Chore::RetryStorage => self.stored.retry(replicas, turn),
                 Chore::Retention => retention::retain(replicas, turn),
+                Chore::Reclaim => reclaim::check(replicas, turn),
                 Chore::Clean => compaction::clean_dirtiest(replicas, turn),
             }
         }
@@ -424,11 +427,13 @@ impl ReplicaManager {
 
     /// Serves a Fetch. `from_client`: false for a request of a broker, which may be a follower.
     pub fn fetch(&mut self, mut call: Call<'_>, request: FetchRequest, from_client: bool) {
+        let bytes_max = request.max_bytes;
         let Some(fetch) = self.fetches.accept(&self.replicas, &mut call, request, from_client) else {
             return;
         };
         let turn = &mut call.turn;
         if let Some(follower) = fetch.requester.follower {
+            self.replicas.reclaim.fetched(follower, bytes_max);
             self.settle(turn);
             fetch.note_progress(&mut self.replicas, turn.now, follower);
             self.settle(turn);
@@ -562,6 +567,7 @@ impl ReplicaManager {
     /// Every entry point ends with this.
     fn finish(&mut self, turn: &mut Turn<'_>) {
         self.settle(turn);
+        reclaim::watch(&mut self.replicas, turn.now);
         self.followers.send(&self.replicas, turn);
         isr_checks::send(&mut self.replicas, turn);
         self.checkpoint.plan(&mut self.replicas, turn.now);

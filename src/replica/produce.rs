@@ -30,6 +30,7 @@ use super::acks::{Acks, Answer, Awaited, PendingAppend};
 use super::directory::Directory;
 use super::intake::{Checked, Intake, by_id, too_large};
 use super::partition::AppendRefusal;
+use super::reclaim::leader_refuses;
 use super::record_errors::Refusal;
 use super::replicas::Replicas;
 use super::transactions::{self, Verified};
@@ -156,11 +157,11 @@ pub(super) fn append(
     if replicas.suspended {
         return Err(ErrorCode::NotLeaderOrFollower.into());
     }
-    let partition = replicas.partitions.get_mut(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
-    if replicas.storage_full && partition.gives_way() {
+    if replicas.partitions.get(&log).is_some_and(|it| leader_refuses(replicas, it, records.bytes())) {
         let message = replicas.storage_full_message.clone();
         return Err(Refusal { message, ..ErrorCode::KafkaStorageError.into() });
     }
+    let partition = replicas.partitions.get_mut(&log).ok_or(ErrorCode::NotLeaderOrFollower)?;
     let info = partition.append_as_leader(turn.now, records, acks_all).map_err(refusal)?;
     if let Some(base) = info.rolled {
         let (topic, partition) = (partition.tp.topic.clone(), partition.tp.partition);

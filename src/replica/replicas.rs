@@ -19,6 +19,7 @@ use super::isr::IsrChanges;
 use super::log_config::log_config;
 use super::partition::{Partition, Role, RoleTransition};
 use super::partitions::Partitions;
+use super::reclaim::{Reclaim, is_journal};
 use super::spec::{LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 
 /// Periodic work.
@@ -34,6 +35,8 @@ pub(super) enum Chore {
     Retention,
     /// Compact a log.
     Clean,
+    /// Make room in the queue server's journal.
+    Reclaim,
 }
 
 /// The purpose of a storage operation. It determines which handler gets the result.
@@ -57,17 +60,27 @@ pub(super) enum IoFor {
 
 /// Storage operations under way.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Ios(SortedMap<IoId, IoFor>);
+pub(super) struct Ios {
+    under_way: SortedMap<IoId, IoFor>,
+    /// True while the queue server's journal writes into the storage's reserve.
+    pub(super) journal_claims_reserve: bool,
+}
 
 impl Ios {
     /// Submits an operation.
     pub(super) fn submit(&mut self, turn: &mut Turn<'_>, io_for: IoFor, op: IoOp) {
-        self.0.insert(turn.fx.submit(StorageUser::Replicas, op), io_for);
+        self.under_way.insert(turn.fx.submit(StorageUser::Replicas, op), io_for);
     }
 
     /// Submits the operations that a partition's log has queued.
     pub(super) fn submit_log(&mut self, turn: &mut Turn<'_>, partition: &mut Partition) {
-        self.submit_queued(turn, &mut partition.log, partition.incarnation);
+        let io_for = IoFor::Log { log: partition.id, incarnation: partition.incarnation };
+        for mut op in partition.log.take_io() {
+            if self.journal_claims_reserve && is_journal(partition) {
+                op.claim_reserve();
+            }
+            self.submit(turn, io_for, op);
+        }
     }
 
     /// Submits the operations that a log has queued.
@@ -80,7 +93,7 @@ impl Ios {
 
     /// Removes an operation that has ended, and returns its purpose.
     pub(super) fn ended(&mut self, io: IoId) -> Option<IoFor> {
-        self.0.remove(&io)
+        self.under_way.remove(&io)
     }
 }
 
@@ -109,6 +122,7 @@ pub(super) struct Replicas {
     pub(super) suspended: bool,
     /// The storage refuses clients' records because it is full.
     pub(super) storage_full: bool,
+    pub(super) reclaim: Reclaim,
     /// The message with which a full storage refuses records.
     pub(super) storage_full_message: Option<String>,
     /// Set when other brokers must take over this broker's leaderships.
@@ -133,6 +147,7 @@ impl Replicas {
             markers_written: Vec::new(),
             suspended: false,
             storage_full: false,
+            reclaim: Reclaim::default(),
             storage_full_message: None,
             steps_aside: false,
         }

@@ -68,6 +68,8 @@ struct Quota {
     bytes: usize,
     /// After this many more writes, the quota becomes the size of the stored data plus the reserve.
     full_after: Option<usize>,
+    reserve_bytes: usize,
+    headroom_bytes: usize,
     released: usize,
     space: Space,
 }
@@ -188,9 +190,28 @@ impl FaultyStorage {
 
     /// Lets the storage reach its quota after `writes` more writes; `None` removes the quota.
     pub fn fill_after(&mut self, writes: Option<usize>) {
-        let quota =
-            |writes| Quota { bytes: usize::MAX, full_after: Some(writes), released: 0, space: Space::Open };
+        let quota = |writes| Quota {
+            bytes: usize::MAX,
+            full_after: Some(writes),
+            reserve_bytes: RESERVE_BYTES,
+            headroom_bytes: HEADROOM_BYTES,
+            released: 0,
+            space: Space::Open,
+        };
         self.quota = writes.map(quota);
+    }
+
+    /// Sets a quota of `bytes` for clients' records, with a reserve beside it. As in a data folder, the headroom is one part.
+    pub fn set_quota(&mut self, bytes: usize, reserve_bytes: usize) {
+        let bytes = bytes + reserve_bytes;
+        self.quota = Some(Quota {
+            bytes,
+            full_after: None,
+            reserve_bytes,
+            headroom_bytes: reserve_bytes / PARTS,
+            released: 0,
+            space: Space::Open,
+        });
     }
 
     /// True while clients' records are refused because the quota is reached.
@@ -201,10 +222,13 @@ impl FaultyStorage {
     /// Sets the reserve aside again if there is room. Returns `is_full`.
     pub fn look_for_room(&mut self) -> bool {
         let size = self.is_full().then(|| self.size_bytes());
-        if let (Some(size), Some(quota)) = (size, &mut self.quota)
-            && size + RESERVE_BYTES + HEADROOM_BYTES <= quota.bytes
-        {
-            (quota.released, quota.space) = (0, Space::Open);
+        if let (Some(size), Some(quota)) = (size, &mut self.quota) {
+            let fits = |set_aside| size + set_aside <= quota.bytes;
+            if fits(quota.reserve_bytes + quota.headroom_bytes) {
+                (quota.released, quota.space) = (0, Space::Open);
+            } else if quota.space == Space::AllSpent && fits(quota.reserve_bytes / PARTS + HEADROOM_BYTES) {
+                (quota.released, quota.space) = (1, Space::HalfSpent);
+            }
         }
         self.is_full()
     }
@@ -224,9 +248,9 @@ impl FaultyStorage {
             quota.full_after = None;
             quota.bytes = size + RESERVE_BYTES;
         }
-        let part = RESERVE_BYTES / PARTS;
+        let part = quota.reserve_bytes / PARTS;
         let fits = loop {
-            let set_aside = RESERVE_BYTES - quota.released * part;
+            let set_aside = quota.reserve_bytes - quota.released * part;
             let needs = bytes_put(op);
             // As in browsers, an operation that adds nothing needs no room, even when the storage is full.
             if quota.space.takes(op) && (needs == 0 || size + set_aside + needs <= quota.bytes) {

@@ -41,7 +41,7 @@ impl Change {
                 (from..ALL.end, to..ALL.end, Vec::from_iter(keep), rows)
             }
             IoOp::Rewrite { from, to, chunks, rows, gone, .. } => {
-                for base in gone {
+                for base in gone.into_iter().filter(|base| *base >= Offset::ZERO) {
                     take(Change::deletion(log, NONE, base..base.plus(1)));
                 }
                 (from..to, NONE, chunks, rows)

@@ -58,7 +58,7 @@ export interface Definitions {
 
 /**
  * - `loading`: the server reads its journal. Connections and requests wait.
- * - `blocked`: it serves consumers, but the journal takes no writes. The reason is `diskFull` or `unavailable`.
+ * - `blocked`: it serves consumers, but publishers wait. The reason is `diskFull`, `unavailable` or `lowMemory`.
  * - `killed`: by `kill()`. Connections are closed at once, and requests get status 503.
  * - `failed`: the same, for the given reason. `start()` tries again.
  */
@@ -70,6 +70,18 @@ export interface StateChange {
   reason: string | undefined
 }
 
+/** A part of the journal, the topic `__queues`, that the server has skipped or replaced. */
+export interface JournalDamage {
+  /** Records that are damaged or missing; records of another program; or definitions that were lost and replaced. */
+  kind: 'unreadable' | 'foreign' | 'definitions'
+  /** The first offset. For `definitions`, the range is the whole journal. */
+  from: number
+  /** The offset after the last one. */
+  to: number
+  /** The warning that the console gets. */
+  message: string
+}
+
 export interface Login {
   user: string
   password: string
@@ -78,6 +90,8 @@ export interface Login {
 export interface Queues extends AsyncDisposable {
   readonly state: QueuesState
   readonly reason: string | undefined
+  /** What was found wrong with the journal, also while it was loaded. */
+  readonly damage: JournalDamage[]
   /**
    * A class whose sockets lead to this server, whatever their URL. The package `@cloudamqp/amqp-client` calls the global
    * `WebSocket`: `install` makes that one use this class for one URL, by default `ws://tabmq`, and returns its undo.
@@ -103,6 +117,8 @@ export interface Queues extends AsyncDisposable {
   }): Promise<{ status: number; body: string }>
   /** Returns a function that removes the listener. */
   on(name: 'state', listener: (change: StateChange) => void): () => void
+  /** Gives each new element of `damage`. */
+  on(name: 'damage', listener: (damage: JournalDamage) => void): () => void
   /** The steps of messages, in batches. They cost time only while a tab listens, and are dropped if it can't keep up. */
   on(name: 'trace', listener: (events: TraceEvent[]) => void): () => void
   /** Ends the server as a crash would, in whichever tab it runs. All connections are closed. */

@@ -3,6 +3,9 @@
 use crate::JOURNAL_TOPIC;
 use crate::partition::Failure;
 
+/// Ends an error about a journal that can't be read.
+pub const SALVAGE: &str = "Its records are unchanged. To save all that is readable, run `tabmq salvage DIR OUT.zip`, or call salvage() in a browser.";
+
 /// See the file's head.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
@@ -18,6 +21,7 @@ impl End {
         if failure.is_retriable() {
             return Ok(());
         }
-        Err(Self::Failed(format!("Can't {action} the topic {JOURNAL_TOPIC}: {failure}")))
+        let reason = format!("Can't {action} the topic {JOURNAL_TOPIC}: {failure}");
+        Err(Self::Failed(if action == "read" { format!("{reason}. {SALVAGE}") } else { reason }))
     }
 }

@@ -11,7 +11,8 @@ use tabmq_client::{EARLIEST, LATEST};
 use tabmq_protocol::ApiKey;
 use tabmq_queues::{LoadError, Options, Queues};
 
-use super::end::End;
+use super::damage::Reports;
+use super::end::{End, SALVAGE};
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::JOURNAL_TOPIC;
 use crate::partition::{Partition, Term, listed};
@@ -43,28 +44,32 @@ struct Pass {
     began_at: Instant,
     next: i64,
     count: u64,
+    start: i64,
+    reports: Reports,
 }
 
 impl Load {
     /// A load of the records before `until`, or of all that are committed.
-    pub fn new(options: Options, tombstones_kept: Duration, until: Option<i64>) -> Self {
-        let (pages, retry) = Default::default();
+    pub fn new(options: Options, tombstones_kept: Duration, until: Option<i64>, pages: Pages) -> Self {
+        let retry = Retry::default();
         Self { options, tombstones_kept, until, term: None, pass: None, last_count: None, pages, retry }
     }
 
-    /// Sends the next request. At the end, returns the queues and the offset after their records.
+    /// Sends the next request. At the end, returns the queues, the offset after their records, and what was skipped.
     pub fn advance(
         &mut self,
         now: Instant,
         net: &mut Net,
         partition: &Partition,
-    ) -> Result<Option<(Queues, i64)>, End> {
+    ) -> Result<Option<(Queues, i64, Reports)>, End> {
         let until = self.until.unwrap_or(i64::MAX);
-        if let Some(Pass { mut queues, began_at, count, .. }) = self.pass.take_if(|pass| pass.next >= until)
+        if let Some(Pass { mut queues, began_at, count, start, mut reports, .. }) =
+            self.pass.take_if(|pass| pass.next >= until)
             && (self.last_count.replace(count) == Some(count) || now.since(began_at) < self.tombstones_kept)
         {
             queues.loaded(now).map_err(unreadable)?;
-            return Ok(Some((queues, until)));
+            queues.take_repairs().iter().for_each(|repair| reports.repaired(start..until, repair));
+            return Ok(Some((queues, until, reports)));
         }
         let Some(term) = partition.term(now, net) else { return Ok(None) };
         if self.term.replace(term) != Some(term) {
@@ -74,7 +79,7 @@ impl Load {
             self.retry.sent(match &self.pass {
                 None if self.until.is_none() => partition.list_offset(now, net, LATEST),
                 None => partition.list_offset(now, net, EARLIEST),
-                Some(pass) => partition.fetch(now, net, pass.next, FETCH_BYTES),
+                Some(pass) => self.pages.fetch(now, net, partition, pass.next, FETCH_BYTES),
             });
         }
         Ok(None)
@@ -86,7 +91,7 @@ impl Load {
             return Ok(());
         }
         let has_advanced =
-            if tag.api == ApiKey::ListOffsets { self.begin(now, answer)? } else { self.read(answer)? };
+            if tag.api == ApiKey::ListOffsets { self.begin(now, answer)? } else { self.read(net, answer)? };
         if !has_advanced {
             self.retry.failed(now, net);
         }
@@ -103,17 +108,32 @@ impl Load {
             Ok(start) if self.until.is_some_and(|until| start > until) => Err(End::Fenced),
             Ok(next) => {
                 let queues = Queues::new(now, self.options.clone());
-                self.pass = Some(Pass { queues, began_at: now, next, count: 0 });
+                self.pass = Some(Pass {
+                    queues,
+                    began_at: now,
+                    next,
+                    count: 0,
+                    start: next,
+                    reports: Reports::default(),
+                });
                 Ok(true)
             }
             Err(failure) => End::unless_retriable(&failure, "read").map(|()| false),
         }
     }
 
-    fn read(&mut self, answer: Answer) -> Result<bool, End> {
+    fn read(&mut self, net: &Net, answer: Answer) -> Result<bool, End> {
         let (Some(pass), Some(until)) = (&mut self.pass, self.until) else { return Ok(false) };
-        match self.pages.read(answer, pass.next..until)? {
-            Page::Records { records, offsets, .. } => {
+        match self.pages.read(net, answer, pass.next..until)? {
+            Page::Damaged(offsets) => {
+                pass.next = offsets.end;
+                pass.queues.damaged(offsets.clone());
+                pass.reports.unreadable(offsets);
+                Ok(true)
+            }
+            Page::Searching => Ok(true),
+            Page::Records { records, foreign, offsets, .. } => {
+                foreign.into_iter().for_each(|offsets| pass.reports.foreign(offsets));
                 pass.count += records.len() as u64;
                 pass.next = offsets.end;
                 for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY) {
@@ -132,5 +152,5 @@ impl Load {
 }
 
 fn unreadable(LoadError(reason): LoadError) -> End {
-    End::Failed(format!("Can't load the topic {JOURNAL_TOPIC}: {reason}"))
+    End::Failed(format!("Can't load the topic {JOURNAL_TOPIC}: {reason}. {SALVAGE}"))
 }

@@ -5,13 +5,17 @@
 //! 3. It reads all records before the fence (`load`). If a full disk refuses the fence, it reads all that are committed,
 //!    and keeps trying to write the fence.
 //! 4. It appends the records of the queues (`writer`), reads old ones again (`paging`), deletes those that are no longer
-//!    needed (`trim`), and watches for a successor (`tail`).
+//!    needed (`trim`), and watches for a successor (`tail`). On a full disk, tombstones go first (`removals`).
+//!
+//! Damaged records, and those of other programs, are skipped and reported (`damage`).
 
+mod damage;
 mod end;
 mod identity;
 mod load;
 mod paging;
 mod records;
+mod removals;
 mod tail;
 mod topic;
 mod trim;
@@ -28,15 +32,18 @@ use tabmq_queues::{Options, Queues};
 
 use crate::partition::{Failure, Partition};
 use crate::retry::Answer;
+use damage::Reports;
 use identity::Identity;
 use load::Load;
 use paging::Paging;
-use records::fence_value;
+use records::{Pages, fence_value};
+use removals::Removals;
 use tail::Tail;
 use topic::Topic;
 use trim::Trim;
 use writer::{Writer, Written};
 
+pub use damage::Damage;
 pub use end::End;
 
 /// A storage that refuses for this long is full. One failed write is repeated after a second.
@@ -49,7 +56,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Why the journal takes no writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stall {
-    /// The leader's storage refuses them.
+    /// The storage of an in-sync replica refuses them.
     DiskFull,
     /// There is no leader, or too few replicas follow it.
     Unavailable,
@@ -83,6 +90,8 @@ struct Open {
     tail: Tail,
     paging: Paging,
     trim: Trim,
+    removals: Removals,
+    reports: Reports,
     stall: Option<Stall>,
     /// What `Queues::set_disk_full` was last given.
     lacks_space: bool,
@@ -113,6 +122,9 @@ impl Journal {
         queues: Option<&mut Queues>,
     ) -> Result<(), End> {
         match (tag.api, &mut self.phase) {
+            (_, Phase::Open(open)) if open.removals.has_sent(tag) => {
+                open.removals.answered(now, net, tag, answer)
+            }
             (ApiKey::Produce, _) => {
                 let Some(writer) = &mut self.writer else { return Ok(()) };
                 writer.answered(now, net, tag, answer)?;
@@ -136,9 +148,9 @@ impl Journal {
             (ApiKey::DeleteRecords, Phase::Open(open)) => open.trim.answered(now, tag, answer),
             (_, Phase::Open(open)) => {
                 if open.tail.ends(tag) {
-                    open.tail.answered(now, net, answer)?;
+                    open.tail.answered(now, net, answer, &mut open.reports)?;
                 } else if let Some(queues) = queues {
-                    open.paging.answered(now, net, tag, answer, queues)?;
+                    open.paging.answered(now, net, tag, answer, queues, &mut open.reports)?;
                 }
             }
         }
@@ -158,23 +170,33 @@ impl Journal {
         }
         let Some((partition, tombstones_kept)) = self.topic.open(now, net) else { return Ok(None) };
         writer.send(now, net, &partition);
+        let pages = Pages::new(writer.producer().0);
         if matches!(self.phase, Phase::Fencing) {
             let fence = self.written.pop_front();
             let has_fenced = fence.is_some() || mutated(Mutation::LoadBeforeFence);
             if has_fenced || lacks_space(writer, now) {
                 let until = fence.and_then(|fence| fence.base_offset).map(|offset| offset + 1);
-                let load = Load::new(self.options.clone(), tombstones_kept, until);
+                let load = Load::new(self.options.clone(), tombstones_kept, until, pages.clone());
                 self.phase = Phase::Loading(Box::new(load), has_fenced);
             }
         }
         let Phase::Loading(load, has_fenced) = &mut self.phase else { return Ok(None) };
-        let Some((queues, end)) = load.advance(now, net, &partition)? else { return Ok(None) };
-        let tail = Tail::new(self.fence.clone(), *has_fenced, end);
-        let (paging, mut trim) = (Paging::default(), Trim::default());
+        let Some((queues, end, reports)) = load.advance(now, net, &partition)? else { return Ok(None) };
+        let tail = Tail::new(self.fence.clone(), *has_fenced, end, pages.clone());
+        let (paging, removals, mut trim) = (Paging::new(pages), Removals::default(), Trim::default());
         trim.schedule(now);
         // Until the fence is committed the predecessor may write, whatever the brokers answer meanwhile.
         let stall = (!*has_fenced).then_some(Stall::DiskFull);
-        self.phase = Phase::Open(Box::new(Open { partition, tail, paging, trim, stall, lacks_space: false }));
+        self.phase = Phase::Open(Box::new(Open {
+            partition,
+            tail,
+            paging,
+            trim,
+            removals,
+            reports,
+            stall,
+            lacks_space: false,
+        }));
         Ok(Some(queues))
     }
 
@@ -194,6 +216,7 @@ impl Journal {
             self.written.pop_front();
             open.trim.schedule(now);
         }
+        open.removals.commit(queues, &mut open.tail);
         let stall = match writer.refusal(now) {
             Some((ErrorCode::KafkaStorageError, time)) if time >= DISK_FULL_AFTER => Some(Stall::DiskFull),
             _ => (writer.waited(now) >= UNAVAILABLE_AFTER).then_some(Stall::Unavailable),
@@ -216,6 +239,9 @@ impl Journal {
         if let Some(refused) = writer.refused_producer() {
             self.identity.request(now, net, Some(refused));
         }
+        if open.lacks_space {
+            open.removals.send(now, net, &open.partition, queues, &mut open.tail);
+        }
         writer.fill(now, queues);
         if self.written.is_empty() && open.tail.was_checked_within(now, SILENCE_MAX) {
             writer.send(now, net, &open.partition);
@@ -230,6 +256,14 @@ impl Journal {
         match &self.phase {
             Phase::Open(open) => open.stall,
             _ => None,
+        }
+    }
+
+    /// What was found wrong with the journal since the last call.
+    pub fn take_damage(&mut self) -> Vec<Damage> {
+        match &mut self.phase {
+            Phase::Open(open) => open.reports.take(),
+            _ => Vec::new(),
         }
     }
 
@@ -261,7 +295,7 @@ impl Journal {
             Phase::Loading(load, _) => load.retry.deadline(now),
             Phase::Open(open) => earliest(
                 earliest(open.tail.deadline(now), open.trim.deadline(now)),
-                open.paging.retry.deadline(now),
+                earliest(open.paging.retry.deadline(now), open.removals.deadline(now)),
             ),
         };
         let writer = self.writer.as_ref().and_then(|writer| writer.deadline(now));

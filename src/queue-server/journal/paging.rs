@@ -1,11 +1,13 @@
 //! Reads records again that the queues want and no longer have in memory.
 
+use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Instant;
 use tabmq_client::EARLIEST;
 use tabmq_client::net::{Net, Tag};
 use tabmq_protocol::ApiKey;
 use tabmq_queues::Queues;
 
+use super::damage::Reports;
 use super::end::End;
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::partition::{Partition, listed};
@@ -14,18 +16,30 @@ use crate::retry::{Answer, Retry};
 const FETCH_BYTES: i32 = 1 << 20;
 
 /// See the file's head.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct Paging {
     /// The offsets that the request may give to the queues.
     wanted: std::ops::Range<i64>,
     /// True if the last offset was not in the log, so that the log's start is needed.
     is_out_of_range: bool,
     pages: Pages,
+    /// The ends of the damage that was reported.
+    reported: SortedSet<i64>,
     /// The request for records or for the log's start.
     pub retry: Retry,
 }
 
 impl Paging {
+    pub fn new(pages: Pages) -> Self {
+        Self {
+            wanted: 0..0,
+            is_out_of_range: false,
+            pages,
+            reported: SortedSet::new(),
+            retry: Retry::default(),
+        }
+    }
+
     /// Asks for what the queues want. They know the journal up to `end`.
     pub fn advance(&mut self, now: Instant, net: &mut Net, partition: &Partition, queues: &Queues, end: i64) {
         if self.retry.is_free(now)
@@ -34,7 +48,7 @@ impl Paging {
             self.wanted = from..end;
             self.retry.sent(match std::mem::take(&mut self.is_out_of_range) {
                 true => partition.list_offset(now, net, EARLIEST),
-                false => partition.fetch(now, net, from, FETCH_BYTES),
+                false => self.pages.fetch(now, net, partition, from, FETCH_BYTES),
             });
         }
     }
@@ -47,6 +61,7 @@ impl Paging {
         tag: Tag,
         answer: Answer,
         queues: &mut Queues,
+        reports: &mut Reports,
     ) -> Result<(), End> {
         if !self.retry.ends(tag) {
             return Ok(());
@@ -55,7 +70,7 @@ impl Paging {
         if tag.api == ApiKey::ListOffsets {
             read = self.wanted.start..listed(answer).unwrap_or(0).min(self.wanted.end);
         } else {
-            match self.pages.read(answer, self.wanted.clone())? {
+            match self.pages.read(net, answer, self.wanted.clone())? {
                 Page::Records { records, offsets, .. } => {
                     for (offset, record) in records.into_iter().filter(|(_, record)| record.key != FENCE_KEY)
                     {
@@ -63,6 +78,14 @@ impl Paging {
                     }
                     read = offsets;
                 }
+                Page::Damaged(offsets) => {
+                    if self.reported.insert(offsets.end) {
+                        reports.unreadable(offsets.clone());
+                    }
+                    queues.damaged(offsets.clone());
+                    read = offsets;
+                }
+                Page::Searching => return Ok(()),
                 Page::OutOfRange => self.is_out_of_range = true,
                 Page::Failed => {}
             }

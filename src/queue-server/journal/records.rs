@@ -8,20 +8,20 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use tabmq_base::time::Instant;
 use tabmq_base::types::{ProducerEpoch, ProducerId};
-use tabmq_protocol::ErrorCode;
+use tabmq_client::net::{Net, Tag};
 use tabmq_protocol::records::decode_records;
+use tabmq_protocol::{ErrorCode, Response};
 use tabmq_queues::Record;
 
 use super::end::End;
 use crate::JOURNAL_TOPIC;
-use crate::partition::{Failure, Fetched, fetched};
+use crate::partition::{Failure, Fetched, Partition, fetched};
 use crate::retry::Answer;
 
 /// The key of all fences.
 pub const FENCE_KEY: &[u8] = b"\xfffence";
-/// After this many damaged responses in a row, about 10 s, no other replica will take over.
-const DAMAGED_MAX: u32 = 60;
 
 /// An idempotent producer.
 pub type Producer = (ProducerId, ProducerEpoch);
@@ -36,54 +36,143 @@ pub fn fence_value((id, epoch): Producer) -> Bytes {
 pub enum Page {
     /// Records.
     Records {
-        /// Each with its offset, fences too.
+        /// Each with its offset, fences too. Those of other programs are left out.
         records: Vec<(i64, Record)>,
+        /// The offsets of the records of other programs.
+        foreign: Vec<Range<i64>>,
+        /// True if a batch is from an idempotent producer. Tombstones that were written ahead are not.
+        has_ordered: bool,
         /// The offsets that were read. There may be none.
         offsets: Range<i64>,
         /// The end of the committed records.
         high_watermark: i64,
     },
+    /// No replica can read these offsets.
+    Damaged(Range<i64>),
+    /// The end of some damage is being looked for. The next Fetch is due at once.
+    Searching,
     /// The offset is not in the log.
     OutOfRange,
     /// The Fetch is to be repeated.
     Failed,
 }
 
-/// Reads responses, and ends the server if the journal stays damaged.
-#[derive(Debug, Clone, Default)]
+/// Fetches records, and finds the end of damage.
+#[derive(Debug, Clone)]
 pub struct Pages {
-    damaged: u32,
+    /// All servers of a cluster have this id, unless it has expired or the journal was restored.
+    producer: ProducerId,
+    search: Option<Search>,
+}
+
+/// A search for the first readable offset, when the broker does not tell it: in doubling steps, and then by bisection.
+#[derive(Debug, Clone, Copy)]
+struct Search {
+    from: i64,
+    damaged: i64,
+    readable: i64,
+}
+
+impl Search {
+    fn probe(self) -> i64 {
+        self.damaged + (self.damaged - self.from + 1).min((self.readable - self.damaged) / 2)
+    }
 }
 
 impl Pages {
-    /// The records from the start of `wanted` on, which is the offset of the Fetch.
-    pub fn read(&mut self, answer: Answer, wanted: Range<i64>) -> Result<Page, End> {
-        match fetched(answer, wanted.start).and_then(|fetched| decode(&fetched, &wanted)) {
-            Ok(page) => {
-                self.damaged = 0;
-                Ok(page)
+    pub fn new(producer: ProducerId) -> Self {
+        Self { producer, search: None }
+    }
+
+    /// Asks for the records from this offset on.
+    pub fn fetch(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        partition: &Partition,
+        from: i64,
+        bytes_max: i32,
+    ) -> Option<Tag> {
+        self.search.take_if(|search| search.from != from);
+        let (offset, bytes_max) = self.search.map_or((from, bytes_max), |search| (search.probe(), 1));
+        partition.fetch(now, net, offset, bytes_max)
+    }
+
+    /// The records from the start of `wanted` on, which `fetch` was given.
+    pub fn read(&mut self, net: &Net, answer: Answer, wanted: Range<i64>) -> Result<Page, End> {
+        let (search, told_end) = (self.search.take(), damage_end(&answer));
+        let offset = search.map_or(wanted.start, Search::probe);
+        let search = match (fetched(answer, offset), search) {
+            (Ok(fetched), None) => return Ok(self.decode(&fetched, &wanted)),
+            (Err(Failure::Code(ErrorCode::OffsetOutOfRange)), None) => return Ok(Page::OutOfRange),
+            (Ok(_) | Err(Failure::Code(ErrorCode::OffsetOutOfRange)), Some(search)) => {
+                Search { readable: offset, ..search }
             }
-            Err(Failure::Code(ErrorCode::OffsetOutOfRange)) => Ok(Page::OutOfRange),
-            Err(Failure::Code(ErrorCode::CorruptMessage)) if self.damaged >= DAMAGED_MAX => Err(End::Failed(
-                format!("The topic {JOURNAL_TOPIC} is damaged after offset {}.", wanted.start),
-            )),
-            Err(failure) => {
-                self.damaged += u32::from(failure == Failure::Code(ErrorCode::CorruptMessage));
-                End::unless_retriable(&failure, "read").map(|()| Page::Failed)
+            (Err(Failure::Code(ErrorCode::CorruptMessage)), _) if !lacks_replicas(net) => {
+                let readable = search.map_or(wanted.end, |search| search.readable);
+                if told_end > offset {
+                    return Ok(Page::Damaged(wanted.start..told_end.min(readable)));
+                }
+                Search { from: wanted.start, damaged: offset, readable }
+            }
+            (Err(failure), _) => return End::unless_retriable(&failure, "read").map(|()| Page::Failed),
+        };
+        if search.damaged + 1 >= search.readable {
+            return Ok(Page::Damaged(search.from..search.readable));
+        }
+        self.search = Some(search);
+        Ok(Page::Searching)
+    }
+
+    fn decode(&self, fetched: &Fetched, wanted: &Range<i64>) -> Page {
+        let (mut records, mut foreign, mut has_ordered) = (Vec::new(), Vec::<Range<i64>>::new(), false);
+        let mut offsets = wanted.start..fetched.next.min(wanted.end);
+        for (header, batch) in fetched.batches.iter().filter(|(header, _)| header.base_offset.0 < wanted.end)
+        {
+            let own = header.base_offset.0.max(wanted.start)..header.next_offset().0.min(wanted.end);
+            let is_ours = header.producer_id == Some(self.producer);
+            let Ok(decoded) = decode_records(batch) else {
+                if own.is_empty() {
+                    continue;
+                } else if own.start == wanted.start {
+                    // Kafka serves a batch without checking it.
+                    return Page::Damaged(own);
+                }
+                offsets.end = own.start;
+                break;
+            };
+            for one in decoded.into_iter().filter(|one| own.contains(&one.offset.0)) {
+                let (offset, record) =
+                    (one.offset.0, Record { key: one.key.unwrap_or_default(), value: one.value });
+                if is_ours || is_fence(&record) || !record.is_foreign() {
+                    has_ordered |= header.producer_id.is_some() && !is_fence(&record);
+                    records.push((offset, record));
+                } else {
+                    let from = foreign.pop_if(|last| last.end == offset).map_or(offset, |last| last.start);
+                    foreign.push(from..offset + 1);
+                }
             }
         }
+        Page::Records { records, foreign, has_ordered, offsets, high_watermark: fetched.high_watermark }
     }
 }
 
-fn decode(fetched: &Fetched, wanted: &Range<i64>) -> Result<Page, Failure> {
-    let mut records = Vec::new();
-    for (_, batch) in &fetched.batches {
-        let decoded = decode_records(batch).map_err(|_| Failure::Code(ErrorCode::CorruptMessage))?;
-        let decoded = decoded.into_iter().filter(|one| wanted.contains(&one.offset.0));
-        records.extend(
-            decoded.filter_map(|one| Some((one.offset.0, Record { key: one.key?, value: one.value }))),
-        );
-    }
-    let offsets = wanted.start..fetched.next.min(wanted.end);
-    Ok(Page::Records { records, offsets, high_watermark: fetched.high_watermark })
+fn is_fence(record: &Record) -> bool {
+    record.key == FENCE_KEY && record.value.as_ref().is_some_and(|value| value.len() >= 11 && value[0] < b' ')
+}
+
+/// Where tabmq's brokers say that damage ends; -1 if they don't.
+fn damage_end(answer: &Answer) -> i64 {
+    let Ok(Response::Fetch(body)) = answer else { return -1 };
+    body.responses
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .next()
+        .map_or(-1, |data| data.last_stable_offset)
+}
+
+/// True while the leader is alone, and waits for replicas that may have what it can't read.
+fn lacks_replicas(net: &Net) -> bool {
+    let partition = net.topic(&JOURNAL_TOPIC.into()).and_then(|topic| topic.partitions.get(&0));
+    partition.is_some_and(|it| it.replicas.len() > 2 && it.isr.len() < 2)
 }

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::net::{Net, Tag};
 
+use super::damage::Reports;
 use super::end::End;
 use super::records::{FENCE_KEY, Page, Pages};
 use crate::partition::Partition;
@@ -39,8 +40,8 @@ pub struct Tail {
 
 impl Tail {
     /// The tail of a journal that was loaded up to `end`.
-    pub fn new(fence: Bytes, has_fenced: bool, end: i64) -> Self {
-        let (asked, pages, retry) = Default::default();
+    pub fn new(fence: Bytes, has_fenced: bool, end: i64, pages: Pages) -> Self {
+        let (asked, retry) = Default::default();
         Self {
             fence,
             has_fenced,
@@ -75,6 +76,12 @@ impl Tail {
         Ok(true)
     }
 
+    /// True if no successor has begun before this offset. Otherwise that is checked.
+    pub fn is_own_before(&mut self, offset: i64) -> bool {
+        self.is_wanted |= offset > self.checked_to;
+        offset <= self.checked_to
+    }
+
     /// True if the journal was this server's within this time. Otherwise it is checked.
     pub fn was_checked_within(&mut self, now: Instant, time: Duration) -> bool {
         let was_checked = self.checked_at.is_some_and(|at| now.since(at) < time);
@@ -87,7 +94,7 @@ impl Tail {
         self.was_checked_within(now, CHECK_INTERVAL);
         if std::mem::take(&mut self.is_wanted) && self.retry.is_free(now) {
             self.asked = (self.checked_to, now);
-            self.retry.sent(partition.fetch(now, net, self.checked_to, FETCH_BYTES));
+            self.retry.sent(self.pages.fetch(now, net, partition, self.checked_to, FETCH_BYTES));
         }
     }
 
@@ -97,16 +104,26 @@ impl Tail {
     }
 
     /// Takes a response.
-    pub fn answered(&mut self, now: Instant, net: &mut Net, answer: Answer) -> Result<(), End> {
+    pub fn answered(
+        &mut self,
+        now: Instant,
+        net: &mut Net,
+        answer: Answer,
+        reports: &mut Reports,
+    ) -> Result<(), End> {
         let (from, asked_at) = self.asked;
-        match self.pages.read(answer, from..i64::MAX)? {
-            Page::Records { records, offsets, high_watermark } => {
-                for (_, record) in records {
-                    let is_fence = record.key == FENCE_KEY;
-                    if if is_fence { record.value.as_ref() != Some(&self.fence) } else { !self.has_fenced } {
-                        return Err(End::Fenced);
-                    }
+        match self.pages.read(net, answer, from..i64::MAX)? {
+            // A successor's fence may have been there. A new server reports the damage.
+            Page::Damaged(_) => return Err(End::Fenced),
+            Page::Searching => self.is_wanted = true,
+            Page::Records { records, foreign, has_ordered, offsets, high_watermark } => {
+                let mut fences = records.iter().filter(|(_, record)| record.key == FENCE_KEY);
+                if fences.any(|(_, fence)| fence.value.as_ref() != Some(&self.fence))
+                    || has_ordered && !self.has_fenced
+                {
+                    return Err(End::Fenced);
                 }
+                foreign.into_iter().for_each(|offsets| reports.foreign(offsets));
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {
                     // On a slow link the time of the response counts, but not across a pause of this process.

@@ -13,7 +13,7 @@ use crate::retry::Answer;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// DeleteRecords has no topic id, and would hit a new topic with the same name. So it follows a request that has one
 /// within this time.
-const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
+pub const CHECK_AGE_MAX: Duration = Duration::from_millis(1500);
 
 /// See the file's head.
 #[derive(Debug, Clone, Default)]

@@ -22,6 +22,8 @@ use crate::partition::{Failure, Partition, Term, produced};
 use crate::retry::Answer;
 
 const IN_FLIGHT_MAX: usize = 5;
+/// With this many bytes in flight, the next batch waits. A follower whose disk is full must fit them into its reserve.
+const IN_FLIGHT_BYTES: usize = 512 << 10;
 /// A broker that has forgotten a producer accepts any sequence number, so a batch could overtake one that has failed.
 /// After this long without a commit, a batch is sent alone.
 const PIPELINE_IDLE_MAX: Duration = Duration::from_secs(1);
@@ -107,7 +109,9 @@ impl Writer {
 
     /// Takes the records of the queues while there is room. The rest stay there, and grow into larger batches.
     pub fn fill(&mut self, now: Instant, queues: &mut Queues) {
-        while self.batches.len() < self.window(now) {
+        while self.batches.len() < self.window(now)
+            && self.batches.iter().map(|batch| batch.bytes.len()).sum::<usize>() < IN_FLIGHT_BYTES
+        {
             while self.open.0.size_in_bytes() < FULL_BYTES
                 && (self.open.0.is_empty() || !mutated(Mutation::DeadLetterInTwoBatches))
                 && let Some(records) = queues.take_batch()
@@ -228,6 +232,10 @@ impl Writer {
         self.pipelines_until = now + PIPELINE_IDLE_MAX;
         (self.backoff, self.refusal, self.waiting_since) = (Backoff::default(), None, now);
         Some(batch.written)
+    }
+
+    pub fn producer(&self) -> Producer {
+        self.producer
     }
 
     /// The producer, if it must be replaced through `renew`.

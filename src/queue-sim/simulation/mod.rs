@@ -10,6 +10,7 @@
 mod consumer;
 mod declarer;
 mod fault;
+mod intruder;
 mod invariants;
 mod jms;
 mod layout;

@@ -21,6 +21,8 @@ pub struct Plan {
     pub(super) compacts: bool,
     /// True if the server is replaced when all is at rest, to compare the journal with memory.
     pub(super) reloads: bool,
+    /// True if a Kafka producer writes into the journal while the faults happen.
+    pub(super) has_intruder: bool,
 }
 
 impl Plan {
@@ -37,6 +39,7 @@ impl Plan {
             body_bytes: pick(rng, &[400, 400, 400, 8000]),
             compacts: one_in(rng, 4),
             reloads: !one_in(rng, 3),
+            has_intruder: one_in(rng, 4),
         }
     }
 

@@ -11,6 +11,7 @@ use tabmq_queue_server::JOURNAL_TOPIC;
 use tabmq_sim::invariants::{Checked, Checker, Violation, metadata_caught_up};
 use tabmq_sim::{Affected, Schedule, World};
 
+use super::intruder::Intruder;
 use super::invariants::{journal_matches_memory, length_limit, progress};
 use super::jms;
 use super::layout::{SOURCE, SOURCE_PARTITIONS};
@@ -78,6 +79,7 @@ struct Run<'a> {
     world: World,
     host: Host,
     admin: KafkaClient<Admin>,
+    intruder: Intruder,
     workload: Workload,
     jms: jms::Workload,
     servers: Servers,
@@ -112,6 +114,7 @@ impl<'a> Run<'a> {
             plan,
             host,
             admin: kafka::admin(&world),
+            intruder: Intruder::new(&world, plan.seed()),
             workload: Workload::new(plan, &world, is_traced),
             jms: jms::Workload::new(plan.seed(), plan.body_bytes),
             servers: Servers::default(),
@@ -182,6 +185,9 @@ impl<'a> Run<'a> {
         self.servers.schedule(begin, &self.plan.faults);
         self.begin(Phase::Work);
         let end = begin + self.plan.cluster.span;
+        if self.plan.has_intruder {
+            self.intruder.until = end;
+        }
         self.until("the faults end", |run| {
             let is_over =
                 run.world.now() >= end && run.schedule.next_at().or(run.servers.next_at()).is_none();
@@ -227,6 +233,9 @@ impl<'a> Run<'a> {
 
     fn count_journal(&mut self) {
         let Some((offsets, records)) = kafka::committed(&self.world, &journal()) else { return };
+        if self.intruder.producer.replies.iter().any(|(_, result)| result.is_ok()) {
+            self.workload.judge.reach("foreign record in the journal");
+        }
         if offsets.start > Offset::ZERO {
             self.workload.judge.reach("journal trimmed");
         }
@@ -272,12 +281,13 @@ impl<'a> Run<'a> {
 
     /// Runs the next event, and checks it. Returns false if there is none until `until`.
     fn step(&mut self, until: Instant) -> Result<bool, Violation> {
-        let Self { world, host, workload, jms, admin, servers, schedule, .. } = self;
+        let Self { world, host, workload, jms, admin, intruder, servers, schedule, .. } = self;
         let due = [
             host.next_at(),
             workload.next_at(),
             jms.next_at(),
             admin.wake_at,
+            intruder.producer.wake_at,
             servers.next_at(),
             schedule.next_at(),
         ];
@@ -285,13 +295,16 @@ impl<'a> Run<'a> {
         let has_stepped = world.step(due.unwrap_or(until).max(world.now()));
         workload.judge.ledger.now = world.now();
         while let Some(what) = world.pop_inbox() {
-            let _ =
-                host.take(world, &what) || workload.producer.take(world, &what) || admin.take(world, &what);
+            let _ = host.take(world, &what)
+                || workload.producer.take(world, &what)
+                || admin.take(world, &what)
+                || intruder.producer.take(world, &what);
         }
         if !has_stepped && due.is_some() {
             schedule.advance(world, &mut self.checker, &mut Clients(workload, host));
             servers.advance(world, host, workload);
             admin.wake(world);
+            intruder.act(world);
             if workload.next_at().is_some_and(|at| at <= world.now()) {
                 workload.act(world, host);
             }
@@ -326,6 +339,12 @@ impl<'a> Run<'a> {
 
     fn check(&mut self) -> Checked {
         while let Some(id) = self.world.next_touched() {
+            // A full disk compacts the journal, whatever its configs say.
+            if self.world.storage(id).is_some_and(|storage| storage.is_full())
+                && let Some(log) = self.journal_log()
+            {
+                self.checker.compacts(log);
+            }
             self.checker.look_at(&self.world, id)?;
         }
         self.turns += 1;

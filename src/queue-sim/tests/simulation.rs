@@ -56,6 +56,7 @@ fn the_first_seeds_keep_all_invariants() {
         "delivered again by a later server",
         "delivered from a Kafka topic",
         "delivered from a stream",
+        "foreign record in the journal",
         "journal trimmed",
         "refused",
         "server fenced",

@@ -10,6 +10,7 @@ use crate::codec::{read_table, write_table};
 use crate::queue::{Queue, Role};
 use crate::session::Session;
 use crate::settings::Resource;
+use crate::store::Mark;
 use crate::vhost::Vhost;
 use crate::{Client, Error, ErrorKind, Queues, SessionId, Table};
 
@@ -152,13 +153,23 @@ impl Queues {
         }
     }
 
+    /// Makes the barriers that wait for a session's publishes and acks wait for the records after this mark.
+    pub(super) fn await_writes(&mut self, session: SessionId, before: Mark) {
+        let after = self.store.journal.mark();
+        if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
+            let may_overtake = self.store.journal.has_only_removals_after(before);
+            *if may_overtake { &mut session.acked } else { &mut session.written } = after;
+        }
+    }
+
     /// Makes a change, for whose records the session's barriers wait.
     pub(super) fn change<T>(&mut self, session: SessionId, change: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.store.journal.mark();
         let result = change(self);
         let after = self.store.journal.mark();
         if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
-            session.defined = after;
+            let may_overtake = self.store.journal.has_only_removals_after(before);
+            *if may_overtake { &mut session.purged } else { &mut session.defined } = after;
         }
         self.run();
         result

@@ -23,12 +23,34 @@ impl Queues {
         self.rewrite_old();
     }
 
+    /// Makes the records that no call waits for: messages that are paged out, and the copies of definitions. Once in each turn.
+    pub fn maintain(&mut self) {
+        self.store.page_out();
+        self.store.write_copies(self.now);
+    }
+
+    /// True if `next_removals` would give some.
+    pub fn has_removals(&self) -> bool {
+        self.store.has_removals()
+    }
+
+    /// Tombstones that may be written as one batch ahead of the uncommitted records, which a full disk refuses.
+    pub fn next_removals(&mut self) -> Vec<Record> {
+        self.store.next_removals()
+    }
+
+    /// What `next_removals` has last given is committed.
+    pub fn removals_stored(&mut self) {
+        self.store.removals_stored();
+        self.wake();
+    }
+
     /// The bytes of records that are not committed, taken or not.
     pub fn uncommitted_bytes(&self) -> usize {
         self.store.journal.uncommitted_bytes()
     }
 
-    /// The bytes of messages that are not for the journal, and so can't leave memory. Those on their way into a stream count too.
+    /// The bytes of messages that are not durable, and not paged out. Those on their way into a stream count too.
     pub fn transient_bytes(&self) -> usize {
         self.store.transient_bytes() + self.topics.appending_bytes
     }
@@ -134,6 +156,8 @@ impl Queues {
             for (id, entries) in self.entries_of(&std::mem::take(&mut pass.leased)) {
                 if let Some(Fetched::Message(message)) = self.store.redeem(id) {
                     self.store.rewrite(id, &message, &entries);
+                } else {
+                    self.store.give_up(id);
                 }
             }
         }

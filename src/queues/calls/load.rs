@@ -25,7 +25,8 @@ impl Queues {
     pub fn loaded(&mut self, now: Instant) -> Result<(), LoadError> {
         self.now = self.now.max(now);
         self.store.journal.skip_ids(now.0.saturating_mul(IDS_PER_MS).min(1 << 52));
-        let definitions = self.store.loaded_definitions();
+        let is_incomplete = self.store.is_incomplete();
+        let definitions = self.store.loaded_definitions(&mut self.loading);
         let is_new = definitions.is_empty();
         let (mut orphans, mut positions) = (Vec::new(), SortedMap::new());
         let mut has_policies = false;
@@ -34,11 +35,18 @@ impl Queues {
             if key.first() > Some(&record::POLICY) && !std::mem::replace(&mut has_policies, true) {
                 self.apply_policies();
             }
-            if !self.restore(Definition::read(key.clone(), value)?, &mut positions)? {
+            let definition = Definition::read(key.clone(), value)?;
+            if is_incomplete {
+                self.repair_vhost_of(&definition)?;
+            }
+            if !self.restore(definition, &mut positions)? {
                 orphans.push(key);
             }
         }
         orphans.iter().for_each(|key| self.store.undefine(key));
+        if is_incomplete {
+            self.repair_queues()?;
+        }
         self.store.loaded(std::mem::take(&mut self.loading), |queue, entry, has_content| {
             let Some(queue) = self.queues.get_mut(&queue).filter(|queue| queue.topic().is_none()) else {
                 return false;
@@ -55,7 +63,11 @@ impl Queues {
             self.open_source(id, positions.remove(&id).unwrap_or_default());
         }
         self.list_for_dead_letters();
-        if is_new {
+        let has_lost_users = is_incomplete && self.users.is_empty();
+        if has_lost_users {
+            self.repairs.push("no user is left, so guest was created with the password guest".into());
+        }
+        if is_new || has_lost_users {
             self.put_vhost(
                 "/",
                 VhostSpec { description: "Default virtual host".into(), ..VhostSpec::default() },
@@ -90,7 +102,6 @@ impl Queues {
                 vhost.policies.insert(name, policy);
             }
             Definition::Exchange { vhost, name, spec, delayed } => {
-                self.store.journal.skip_ids(delayed.0);
                 if !self.vhosts.contains_key(&vhost) {
                     return Ok(false);
                 }
@@ -98,7 +109,6 @@ impl Queues {
                 self.insert_exchange(&vhost, name, Exchange::new(spec, settings), delayed);
             }
             Definition::Queue { vhost, name, id, spec, owns_topic } => {
-                self.store.journal.skip_ids(id.0);
                 if !self.vhosts.contains_key(&vhost) {
                     return Ok(false);
                 }

@@ -17,6 +17,7 @@ mod load;
 mod operator;
 mod outputs;
 mod publish;
+mod repair;
 mod settle;
 mod streams;
 mod time;

@@ -15,9 +15,10 @@ impl Queues {
     pub fn barrier(&mut self, session: SessionId, all: bool) {
         let Some(state) = self.sessions.get_mut(&session) else { return };
         let mark = if all { state.defined.max(state.written) } else { state.defined };
+        let removed = if all { state.purged.max(state.acked) } else { state.purged };
         let requests = state.requests.last().copied();
         let appends = state.appends.last().copied().filter(|_| all);
-        self.agenda.send(session, state, Pending::Barrier { mark, requests, appends });
+        self.agenda.send(session, state, Pending::Barrier { mark, removed, requests, appends });
     }
 
     /// Asks for one `Output::Barrier` for this session, which need not be open, when all that was done until now is committed.
@@ -98,8 +99,11 @@ impl Queues {
             session.advance_barrier();
             let store = &self.store;
             let pending = session.outputs.pop_front_if(|pending| match pending {
-                Pending::Barrier { mark, requests, appends } => {
-                    requests.is_none() && appends.is_none() && store.journal.is_committed(*mark)
+                Pending::Barrier { mark, removed, requests, appends } => {
+                    requests.is_none()
+                        && appends.is_none()
+                        && store.journal.is_committed(*mark)
+                        && store.is_removed(*removed)
                 }
                 Pending::Delivery(outgoing) => {
                     store.journal.is_committed(outgoing.mark)

@@ -29,10 +29,7 @@ impl Queues {
             self.resume(session);
         }
         self.run();
-        let after = self.store.journal.mark();
-        if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
-            session.written = after;
-        }
+        self.await_writes(session, before);
     }
 
     /// Ends a session's hold on a delivery, which gives its consumer room. The entry is still among its queue's held ones.
@@ -67,7 +64,7 @@ impl Queues {
         let Some(entry) = queue.take_held(held.message) else { return };
         self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: held.message });
         if !mutated(Mutation::AckNotStored) {
-            self.store.remove_entry(held.queue, &entry);
+            self.store.remove_acked(held.queue, &entry);
         }
     }
 

@@ -4,10 +4,16 @@ use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
 
+use super::record::{self, Key};
+use super::removals::Removals;
 use crate::{MessageId, Record};
 
 /// The most bytes of a batch, with `RECORD_OVERHEAD` for each record.
 const BATCH_BYTES: usize = 900 << 10;
+/// Only a group or a single record makes a batch larger than this. Damage costs a whole batch.
+const USUAL_BATCH_BYTES: usize = 256 << 10;
+/// The most tombstones of a transaction that may overtake other records.
+const OVERTAKING_GROUP_MAX: usize = 16_384;
 /// What Kafka's format adds to a record, at most.
 const RECORD_OVERHEAD: usize = 16;
 
@@ -22,6 +28,10 @@ pub(crate) struct Mark(pub u64);
 pub(super) enum Note {
     /// A content begins at this record.
     Placed(MessageId),
+    /// A content that is paged out begins at this record.
+    PagingOut,
+    /// That content ends at this record, and may leave memory.
+    PagedOut(MessageId),
     /// An entry of this message is gone, and what has replaced it is committed.
     Moved(MessageId),
     /// This content is deleted.
@@ -53,6 +63,13 @@ pub(crate) struct Journal {
     open: Batch,
     /// The records since the outermost `begin`, except contents.
     group: Vec<(Record, Option<Note>)>,
+    /// The tombstones of messages in `group`.
+    group_removals: Vec<(Mark, Key)>,
+    /// True if the group removes an entry for another reason than an ack.
+    pub(super) group_moves: bool,
+    pub(super) removals: Removals,
+    /// The mark of the latest write that overtakes nothing.
+    ordered: Mark,
     depth: u32,
     counter: u64,
     written: Mark,
@@ -78,11 +95,17 @@ impl Journal {
     pub fn skip_ids(&mut self, last: u64) {
         self.counter = self.counter.max(last);
         self.committed = Mark(self.counter);
+        self.removals.commit(self.committed);
     }
 
     /// The mark of the latest write.
     pub fn mark(&self) -> Mark {
         self.written
+    }
+
+    /// True if all writes after this mark are tombstones that may overtake.
+    pub fn has_only_removals_after(&self, mark: Mark) -> bool {
+        self.ordered <= mark
     }
 
     pub fn is_committed(&self, mark: Mark) -> bool {
@@ -98,6 +121,10 @@ impl Journal {
         self.depth += 1;
     }
 
+    pub(super) fn has_open_batch(&self) -> bool {
+        self.open.count > 0
+    }
+
     pub fn is_in_group(&self) -> bool {
         self.depth > 0
     }
@@ -109,6 +136,15 @@ impl Journal {
             return;
         }
         let mut group = std::mem::take(&mut self.group);
+        let has_only_acks =
+            !std::mem::take(&mut self.group_moves) && group.len() == self.group_removals.len();
+        if has_only_acks && group.len() <= OVERTAKING_GROUP_MAX {
+            self.removals.add(&self.group_removals);
+        } else {
+            self.removals.bind(&self.group_removals, self.written);
+        }
+        self.group_removals.clear();
+        self.group_removals.shrink_to(64);
         if self.open.bytes + group.iter().map(|(record, _)| size(record)).sum::<usize>() > BATCH_BYTES {
             self.seal();
         }
@@ -141,6 +177,7 @@ impl Journal {
     pub(super) fn commit(&mut self) -> Option<Batch> {
         let batch = self.taken.pop_front()?;
         self.committed = self.committed.max(batch.covers);
+        self.removals.commit(self.committed);
         self.uncommitted_bytes -= batch.bytes;
         Some(batch)
     }
@@ -169,9 +206,35 @@ impl Journal {
         }
     }
 
+    pub(super) fn tombstone(&mut self, key: Key) -> Record {
+        let key = match key {
+            Key::Content(id, piece) => self.copy(&record::content_key(id, piece)),
+            Key::Entry(queue, id) => self.copy(&record::entry_key(queue, id)),
+            Key::Definition => unreachable!("`undefine` deletes definitions"),
+        };
+        Record { key, value: None }
+    }
+
+    /// Writes the tombstone of a content or an entry, which may overtake other records.
+    pub(super) fn remove(&mut self, key: Key, note: Option<Note>) {
+        let (record, ordered) = (self.tombstone(key), self.ordered);
+        self.write(record, note);
+        if !self.removals.is_rewritten(key) {
+            self.ordered = ordered;
+        }
+        if self.is_in_group() {
+            self.group_removals.push((self.written, key));
+        } else {
+            self.removals.add(&[(self.written, key)]);
+        }
+    }
+
     /// Writes a record before those of the open group, and maybe into an earlier batch. That is for contents, which mean nothing
     /// without an entry, so that bodies don't count towards the size of a group.
     pub(super) fn write_ahead(&mut self, record: Record, note: Option<Note>) {
+        if self.open.bytes + size(&record) > USUAL_BATCH_BYTES {
+            self.seal();
+        }
         self.count(&record);
         self.append(record, note);
         if !self.is_in_group() {
@@ -187,6 +250,7 @@ impl Journal {
 
     fn count(&mut self, record: &Record) {
         self.written = Mark(self.next_id());
+        self.ordered = self.written;
         self.uncommitted_bytes += size(record);
     }
 

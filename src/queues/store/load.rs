@@ -1,15 +1,15 @@
 //! Building the store from the journal's records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::definitions::journal_bytes;
 use super::journal::{self, Mark, Note};
-use super::record::{self, Key};
+use super::record::{self, Definition, Key};
 use super::state::{Content, Store};
-use crate::entry::{Entry, QueueId};
+use crate::entry::{Entry, NEVER, QueueId};
 use crate::id_map::{IdMap, Keyed};
 use crate::packed::Words;
 use crate::{LoadError, MessageId, Record};
@@ -23,6 +23,10 @@ pub(crate) struct Loading {
     pieces: BTreeMap<(MessageId, u32), i64>,
     /// The memory of the messages that are kept. These are the first ones, which are delivered first.
     memory: usize,
+    /// The copies of definitions, by the keys of these.
+    copies: BTreeMap<Bytes, Bytes>,
+    /// The queues whose deletion was read.
+    deleted: BTreeSet<QueueId>,
 }
 
 impl Keyed for (Entry, i64) {
@@ -43,7 +47,9 @@ impl Store {
     pub fn load(&mut self, loading: &mut Loading, offset: i64, record: &Record) -> Result<(), LoadError> {
         self.extent.grow(offset, 1, journal::size(record));
         match (Key::read(&record.key)?, &record.value) {
-            (Key::Definition, value) => self.load_definition(offset, &record.key, value.as_deref())?,
+            (Key::Definition, value) => {
+                self.load_definition(loading, offset, &record.key, value.as_deref())?
+            }
             (Key::Content(id, 0), value) => self.load_content(loading, offset, id, value.as_deref())?,
             (Key::Content(id, piece), value) => {
                 self.journal.skip_ids(id.0);
@@ -64,15 +70,33 @@ impl Store {
         Ok(())
     }
 
-    fn load_definition(&mut self, offset: i64, key: &[u8], value: Option<&[u8]>) -> Result<(), LoadError> {
+    fn load_definition(
+        &mut self,
+        loading: &mut Loading,
+        offset: i64,
+        key: &[u8],
+        value: Option<&[u8]>,
+    ) -> Result<(), LoadError> {
+        let original = record::original_key(key);
         let Some(value) = value else {
-            self.definitions.remove(key);
+            let old = self.definitions.remove_entry(key);
+            loading
+                .deleted
+                .extend(old.and_then(|(key, (value, _))| Definition::read(key, value).ok()?.queue()));
             self.definition_offsets.remove(key);
+            let original = original.as_deref().unwrap_or(key);
+            if loading.copies.remove(original).is_some() {
+                self.definition_offsets.remove(&record::copy_key(original));
+            }
             return Ok(());
         };
         record::read_definition_version(key, &mut &value[..])?;
         let key = Bytes::copy_from_slice(key);
-        self.definitions.insert(key.clone(), (Bytes::copy_from_slice(value), Mark::default()));
+        if let Some(original) = original {
+            loading.copies.insert(original, record::original(value));
+        } else {
+            self.definitions.insert(key.clone(), (Bytes::copy_from_slice(value), Mark::default()));
+        }
         self.definition_offsets.insert(key, offset);
         Ok(())
     }
@@ -97,11 +121,51 @@ impl Store {
         Ok(())
     }
 
+    /// True if the journal lacks records: some could not be read, or the one that each journal has is missing.
+    pub fn is_incomplete(&self) -> bool {
+        self.damage.is_some() || self.extent.bytes() > 0 && self.format_offset().is_none()
+    }
+
+    fn format_offset(&self) -> Option<i64> {
+        self.definition_offsets.get(&[record::FORMAT][..]).copied()
+    }
+
+    /// The queues that have messages, and whose deletion was not read. Each with its first message.
+    pub fn loaded_queues(&self, loading: &Loading) -> Vec<(QueueId, MessageId)> {
+        let kept = loading.entries.iter().filter(|(queue, _)| !loading.deleted.contains(queue));
+        let first = |entries: &IdMap<(Entry, i64)>| {
+            entries.iter().map(|(entry, _)| entry.message).find(|id| self.contents.get(id.0).is_some())
+        };
+        kept.filter_map(|(queue, entries)| Some((*queue, first(entries)?))).collect()
+    }
+
+    /// Keeps the messages of a queue from expiring or dying. Without its definition they would go nowhere.
+    pub fn preserve(&mut self, loading: &mut Loading, queue: QueueId) {
+        let Some(entries) = loading.entries.get_mut(&queue) else { return };
+        for (old, offset) in entries.drain() {
+            let entry = Entry { deadline: NEVER, death: None, ..old };
+            if entry != old {
+                self.write_entry(queue, &entry);
+            }
+            entries.insert((entry, offset));
+        }
+    }
+
     /// The loaded definitions, in the order in which they are to be applied.
-    pub fn loaded_definitions(&mut self) -> Vec<(Bytes, Bytes)> {
+    pub fn loaded_definitions(&mut self, loading: &mut Loading) -> Vec<(Bytes, Bytes)> {
         self.definition_offsets.values().for_each(|offset| self.extent.pin(*offset));
         self.definition_bytes =
             self.definitions.iter().map(|(key, (value, _))| journal_bytes(key, value)).sum();
+        // Before the first write, since skipped ids count as committed.
+        let all = self.definitions.iter().map(|(key, (value, _))| (key, value)).chain(&loading.copies);
+        for (key, value) in all.filter(|(key, _)| matches!(key[0], record::EXCHANGE | record::QUEUE)) {
+            let queue = Definition::read(key.clone(), value.clone()).ok().and_then(|it| it.queue());
+            self.journal.skip_ids(queue.map_or(0, |queue| queue.0));
+        }
+        self.restore_from(std::mem::take(&mut loading.copies));
+        if let Some((_, found_at)) = &mut self.damage {
+            *found_at = self.extent.bytes();
+        }
         self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())).collect()
     }
 
@@ -110,14 +174,14 @@ impl Store {
     pub fn loaded(&mut self, loading: Loading, mut add: impl FnMut(QueueId, Entry, bool) -> bool) {
         let Loading { entries, mut pieces, .. } = loading;
         self.join_pieces(&mut pieces);
-        for (id, piece) in pieces.into_keys() {
-            self.write_tombstone(&record::content_key(id, piece), None);
+        for ((id, piece), offset) in pieces {
+            self.delete_leftover(Key::Content(id, piece), offset);
         }
         for (queue, mut entries) in entries {
             for (entry, offset) in entries.drain() {
                 let content = self.contents.get_mut(entry.message.0);
                 let (true, Some(content)) = (add(queue, entry, content.is_some()), content) else {
-                    self.write_tombstone(&record::entry_key(queue, entry.message), None);
+                    self.journal.remove(Key::Entry(queue, entry.message), None);
                     continue;
                 };
                 content.users += 1;
@@ -134,7 +198,7 @@ impl Store {
             let (id, memory) = (content.id, content.memory());
             if content.users == 0 {
                 for piece in 0..record::pieces(content.bytes) {
-                    self.write_tombstone(&record::content_key(id, piece), None);
+                    self.delete_leftover(Key::Content(id, piece), content.offset);
                 }
                 continue;
             }
@@ -147,6 +211,17 @@ impl Store {
         }
     }
 
+    /// Deletes a content without entries. On a full disk the predecessor may still run, and write these. But it never writes the
+    /// format between a content and its entries, so the tombstone of an earlier content may overtake the fence.
+    fn delete_leftover(&mut self, key: Key, offset: i64) {
+        if Some(offset) < self.format_offset() {
+            self.journal.remove(key, None);
+        } else {
+            let tombstone = self.journal.tombstone(key);
+            self.journal.write(tombstone, None);
+        }
+    }
+
     /// Removes the pieces of whole contents from `pieces`, and deletes the contents that lack one.
     fn join_pieces(&mut self, pieces: &mut BTreeMap<(MessageId, u32), i64>) {
         for mut content in self.contents.drain() {
@@ -156,7 +231,7 @@ impl Store {
                 content.offset = keys.filter_map(|key| pieces.remove(&key)).fold(content.offset, i64::min);
                 self.contents.insert(content);
             } else {
-                self.write_tombstone(&record::content_key(id, 0), None);
+                self.delete_leftover(Key::Content(id, 0), content.offset);
             }
         }
     }

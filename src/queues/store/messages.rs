@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::journal::{Mark, Note};
-use super::record::{self, PIECE_BYTES};
+use super::record::{self, Key, PIECE_BYTES};
 use super::state::{Content, Store, TRANSIENT, UNCOMMITTED};
 use crate::entry::{Entry, QueueId};
 use crate::mutation::{Mutation, mutated};
@@ -27,7 +27,7 @@ impl Store {
             Content { id, offset, bytes: value.len() as u32, users, moves: 0, message: Some(message) };
         if is_stored {
             self.live_bytes += content.journal_bytes();
-            self.write_content(id, value);
+            self.write_content(id, value, Note::Placed(id));
         } else {
             self.transient_bytes += content.memory();
         }
@@ -35,11 +35,13 @@ impl Store {
         self.contents.insert(content);
     }
 
-    pub(super) fn write_content(&mut self, id: MessageId, mut value: Bytes) {
+    /// `note` is for the first piece.
+    pub(super) fn write_content(&mut self, id: MessageId, mut value: Bytes, note: Note) {
+        let mut note = Some(note);
         for piece in 0..record::pieces(value.len() as u32) {
             let key = self.journal.copy(&record::content_key(id, piece));
             let value = Some(value.split_to(PIECE_BYTES.min(value.len())));
-            self.journal.write_ahead(Record { key, value }, (piece == 0).then_some(Note::Placed(id)));
+            self.journal.write_ahead(Record { key, value }, note.take());
         }
     }
 
@@ -50,6 +52,9 @@ impl Store {
             let (value, length) = record::entry(entry);
             let value = Some(self.journal.copy(&value[..length]));
             self.journal.write(Record { key, value }, None);
+            if self.journal.is_committed(Self::mark_of(entry)) {
+                self.journal.removals.written(entry.message, self.journal.mark());
+            }
         }
     }
 
@@ -73,23 +78,41 @@ impl Store {
 
     /// Deletes an entry, and with the last one its content.
     pub fn remove_entry(&mut self, queue: QueueId, entry: &Entry) {
+        self.journal.group_moves |= entry.is_stored && self.journal.is_in_group();
+        self.remove_acked(queue, entry);
+    }
+
+    /// The same for an entry that nothing replaces, even in a group.
+    pub fn remove_acked(&mut self, queue: QueueId, entry: &Entry) {
         let id = entry.message;
         if entry.is_stored {
             let is_moved = self.journal.is_in_group();
             if is_moved && let Some(content) = self.contents.get_mut(id.0) {
                 content.moves += 1;
             }
-            self.write_tombstone(&record::entry_key(queue, id), is_moved.then_some(Note::Moved(id)));
+            self.journal.remove(Key::Entry(queue, id), is_moved.then_some(Note::Moved(id)));
             if mutated(Mutation::SharedContentDeleted) {
-                self.write_tombstone(&record::content_key(id, 0), None);
+                self.journal.remove(Key::Content(id, 0), None);
             }
         }
         self.release(id);
     }
 
-    pub(super) fn write_tombstone(&mut self, key: &[u8], note: Option<Note>) {
-        let key = self.journal.copy(key);
-        self.journal.write(Record { key, value: None }, note);
+    /// True if the removals up to this mark are committed, in order or ahead of other records.
+    pub fn is_removed(&self, mark: Mark) -> bool {
+        self.journal.is_committed(mark) || self.is_disk_full && self.journal.removals.is_stored(mark)
+    }
+
+    pub fn has_removals(&self) -> bool {
+        !self.journal.removals.is_empty()
+    }
+
+    pub fn next_removals(&mut self) -> Vec<Record> {
+        self.journal.removals.next_batch().into_iter().map(|key| self.journal.tombstone(key)).collect()
+    }
+
+    pub fn removals_stored(&mut self) {
+        self.journal.removals.stored();
     }
 
     /// Ends one use of a content.
@@ -112,12 +135,12 @@ impl Store {
         content.message = None;
         self.live_bytes -= content.journal_bytes();
         for piece in 0..record::pieces(content.bytes) {
-            self.write_tombstone(&record::content_key(id, piece), (piece == 0).then_some(Note::Freed(id)));
+            self.journal.remove(Key::Content(id, piece), (piece == 0).then_some(Note::Freed(id)));
         }
         self.free_early(id);
     }
 
-    /// A full disk takes no tombstones, so trimming must make room first. That is safe for a message that nothing replaces: if the
+    /// On a full disk, trimming does not wait for the tombstones. That is safe for a message that nothing replaces: if the
     /// server ends now, loading finds entries without a content, and drops them.
     fn free_early(&mut self, id: MessageId) {
         if self.is_disk_full && self.contents.get_mut(id.0).is_some_and(|it| it.users == 0 && it.moves == 0) {
@@ -152,6 +175,14 @@ impl Store {
             let offset = base_offset + i64::from(index);
             match note {
                 Note::Placed(id) => self.place(id, offset),
+                Note::PagingOut => {
+                    self.extent.pin(offset);
+                    self.paging_out_at = offset;
+                }
+                Note::PagedOut(id) => {
+                    self.extent.unpin(self.paging_out_at);
+                    self.place(id, self.paging_out_at);
+                }
                 Note::Moved(id) => {
                     if let Some(content) = self.contents.get_mut(id.0) {
                         content.moves -= 1;
@@ -163,6 +194,7 @@ impl Store {
                 Note::Defined { key, exists } => {
                     let old = if exists {
                         self.extent.pin(offset);
+                        self.uncopied.extend(record::needs_copy(&key).then(|| key.clone()));
                         self.definition_offsets.insert(key, offset)
                     } else {
                         self.definition_offsets.remove(&key)

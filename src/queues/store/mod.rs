@@ -1,12 +1,15 @@
 //! What is durable: its records, their way into the journal and back, and the part of the journal that is still needed.
 
+mod copies;
 mod definitions;
 mod extent;
 mod journal;
 mod load;
 mod messages;
+mod page_out;
 mod paging;
 pub(crate) mod record;
+mod removals;
 mod rewrite;
 mod state;
 

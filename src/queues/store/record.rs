@@ -32,6 +32,11 @@
 //!
 //! Kinds 1 to 9 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
 //! whose vhost, user, exchange, queue or content is missing is left over from a deletion, and is deleted at loading.
+//!
+//! The copy of a definition is a position of queue 0, all zeros, followed by the definition's key and value. A build that keeps no
+//! copies deletes it as a leftover, so it can't become stale.
+//!
+//! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown kind counts as another program's.
 
 use bytes::{Buf, BufMut, Bytes};
 use tabmq_base::time::Instant;
@@ -64,6 +69,10 @@ const POSITION: u8 = 8;
 pub(crate) const FORMAT: u8 = 9;
 const CONTENT: u8 = 16;
 const ENTRY: u8 = 17;
+const COPY_PREFIX: [u8; 13] = [POSITION, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+const POSITION_BYTES: usize = 25;
+/// Versions stay below this. Text begins with a larger byte.
+const VERSIONS: u8 = 32;
 
 impl From<DecodeError> for LoadError {
     fn from(error: DecodeError) -> Self {
@@ -100,6 +109,71 @@ impl Key {
             kind => return Err(newer(format!("the kind {kind}"))),
         })
     }
+}
+
+/// True for a record that no queue server has written, of this version or a newer one.
+pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
+    let is_valid = |value: Bytes| match Key::read(key) {
+        Ok(Key::Definition) => Definition::is_valid(key.clone(), value),
+        Ok(Key::Content(_, 0)) => read_content_length(&value)
+            .is_ok_and(|length| pieces(length) > 1 || read_content(value.clone(), None).is_ok()),
+        Ok(Key::Entry(_, id)) => read_entry(id, &value).is_ok_and(|read| entry(&read).1 == value.len()),
+        _ => true,
+    };
+    let is_newer = |value: &Bytes| match value.first() {
+        Some(&JMS_ENTRY_VERSION) if matches!(key[0], ENTRY | POSITION) => false,
+        Some(2..VERSIONS) => true,
+        Some(VERSIONS..) => (1..=2).any(|known| is_valid([&[known], &value[1..]].concat().into())),
+        _ => false,
+    };
+    is_key(key.clone()) != Some(true)
+        || value.is_some_and(|value| !is_valid(value.clone()) && !is_newer(value))
+}
+
+fn is_key(mut key: Bytes) -> Option<bool> {
+    if let Some(original) = original_key(&key) {
+        return is_key(original);
+    }
+    Key::read(&key).ok()?;
+    let kind = key.get_u8();
+    let (names, rest) = match kind {
+        VHOST | USER => (1, 0),
+        PERMISSION..=QUEUE => (2, 0),
+        BINDING => (3, 0),
+        POSITION | CONTENT => read_id(&mut key).map(|_| (0, 4)).ok()?,
+        ENTRY => (0, 16),
+        _ => (0, 0),
+    };
+    for _ in 0..names {
+        read_short(&mut key).ok()?;
+    }
+    if kind == BINDING {
+        key.try_get_u8().ok()?;
+        read_short(&mut key).and_then(|_| read_table(&mut key)).ok()?;
+    }
+    Some(key.len() == rest)
+}
+
+/// Positions change too often for a copy. Without one, a queue takes its topic's records in again.
+pub(crate) fn needs_copy(key: &[u8]) -> bool {
+    matches!(key.first(), Some(VHOST..=BINDING))
+}
+
+pub(crate) fn copy_key(key: &[u8]) -> Bytes {
+    [&COPY_PREFIX, key].concat().into()
+}
+
+pub(crate) fn copy(value: &[u8]) -> Bytes {
+    [&position(0, 0), value].concat().into()
+}
+
+/// The key of the definition, if this is the key of a copy.
+pub(crate) fn original_key(key: &[u8]) -> Option<Bytes> {
+    key.strip_prefix(&COPY_PREFIX).filter(|key| needs_copy(key)).map(Bytes::copy_from_slice)
+}
+
+pub(crate) fn original(copy: &[u8]) -> Bytes {
+    Bytes::copy_from_slice(copy.get(POSITION_BYTES..).unwrap_or_default())
 }
 
 fn read_id(from: &mut impl Buf) -> Result<u64, LoadError> {
@@ -335,7 +409,24 @@ pub(crate) enum Definition {
 
 impl Definition {
     pub fn read(mut key: Bytes, mut value: Bytes) -> Result<Self, LoadError> {
-        let (key, value) = (&mut key, &mut value);
+        Self::read_from(&mut key, &mut value)
+    }
+
+    fn is_valid(key: Bytes, mut value: Bytes) -> bool {
+        let is_read = Self::read_from(&mut key.clone(), &mut value).is_ok();
+        let Some(original) = original_key(&key) else { return is_read && value.is_empty() };
+        is_read && Self::is_valid(original, value)
+    }
+
+    /// The queue whose entries belong to this definition.
+    pub fn queue(&self) -> Option<QueueId> {
+        match self {
+            Self::Queue { id, .. } | Self::Exchange { delayed: id, .. } => Some(*id),
+            _ => None,
+        }
+    }
+
+    fn read_from(key: &mut Bytes, value: &mut Bytes) -> Result<Self, LoadError> {
         read_definition_version(key, value)?;
         Ok(match key.try_get_u8()? {
             VHOST => {

@@ -10,6 +10,9 @@ use crate::{Message, MessageId};
 const DEFINITIONS_AFTER_BYTES: u64 = 32 << 10;
 /// Old messages are written again when the journal has this many bytes, plus 4 times those of the live records.
 const MESSAGES_AFTER_BYTES: u64 = 128 << 10;
+/// The messages before damaged offsets are written again when the journal has grown by this many bytes. Brokers don't compact a
+/// damaged log, so it must be trimmed beyond the damage.
+const DAMAGE_AFTER_BYTES: u64 = 1 << 20;
 /// What an entry takes in the journal.
 const ENTRY_BYTES: u64 = 52;
 /// The most messages and bytes of one step.
@@ -21,27 +24,48 @@ impl Store {
     pub fn rewrite_definitions(&mut self) {
         let (bytes_then, mark) = self.definitions_written;
         let is_due = self.extent.bytes() - bytes_then > DEFINITIONS_AFTER_BYTES + 16 * self.definition_bytes;
-        if is_due && self.journal.is_committed(mark) {
+        if is_due && !self.awaits_copies && self.journal.is_committed(mark) {
             let all =
                 Vec::from_iter(self.definitions.iter().map(|(key, (value, _))| (key.clone(), value.clone())));
             for (key, value) in all {
                 self.write_definition(key, Some(value));
             }
+            self.awaits_copies = self.keeps_copies;
             self.definitions_written = (self.extent.bytes(), self.journal.mark());
         }
     }
 
     /// If the journal is mostly dead, the offset before which messages are to be written again.
     pub fn rewrite_horizon(&mut self) -> Option<i64> {
+        if let Some((end, _)) =
+            self.damage.take_if(|(_, then)| self.extent.bytes() - *then > DAMAGE_AFTER_BYTES)
+        {
+            return Some(end);
+        }
         let (length, middle) = self.extent.measure();
         // The definitions alone hold up to 17 times their bytes.
         let live = self.live_bytes + ENTRY_BYTES * self.users + 5 * self.definition_bytes;
         // A search costs as much as there are messages, so as much must be written between two.
         let is_rested = self.extent.bytes() - self.messages_checked > live + MESSAGES_AFTER_BYTES / 4;
-        (is_rested && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
-            self.messages_checked = self.extent.bytes();
-            middle
+        // Or the live bytes must have halved, since acks write little.
+        let has_shrunk = 2 * live < self.live_checked;
+        ((is_rested || has_shrunk) && length > 4 * live + MESSAGES_AFTER_BYTES).then(|| {
+            (self.messages_checked, self.live_checked) = (self.extent.bytes(), live);
+            // Not only the older half, if nearly all is dead: nothing more may be written for long.
+            if length > 8 * live + 8 * MESSAGES_AFTER_BYTES { self.extent.end() } else { middle }
         })
+    }
+
+    /// The journal can't be read just before this offset.
+    pub fn damaged_before(&mut self, end: i64) {
+        self.damage = self.damage.max(Some((end, self.extent.bytes())));
+    }
+
+    /// Lets the journal's start pass a content that can't be read.
+    pub fn give_up(&mut self, id: MessageId) {
+        if let Some(content) = self.contents.get(id.0) {
+            self.extent.unpin(content.offset);
+        }
     }
 
     /// True while the last step is not committed.
@@ -72,7 +96,8 @@ impl Store {
         }
         let old = content.offset;
         let value = record::content(message, &mut self.scratch);
-        self.write_content(id, value);
+        self.write_content(id, value, Note::Placed(id));
+        self.journal.removals.written(id, self.journal.mark());
         entries.iter().for_each(|(queue, entry)| self.write_entry(*queue, entry));
         self.journal.note(Note::Unpin(old));
         self.rewritten = self.journal.mark();

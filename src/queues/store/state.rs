@@ -1,11 +1,12 @@
 //! The state of the store, which the other files of this folder work on.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
 
 use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
 
 use super::extent::Extent;
 use super::journal::{Journal, Mark};
@@ -94,6 +95,10 @@ pub(crate) struct Store {
     /// The sum of `users` of all contents: about the number of entries.
     pub(super) users: u64,
     pub(super) transient_bytes: usize,
+    /// The messages below this id that only memory had are paged out.
+    pub(super) paged_below: u64,
+    /// The offset of the first piece of the last content that was paged out.
+    pub(super) paging_out_at: i64,
     pub(super) scratch: Vec<u8>,
 
     pub(super) cache_bytes_max: usize,
@@ -113,10 +118,23 @@ pub(crate) struct Store {
     /// Where the committed definitions are.
     pub(super) definition_offsets: BTreeMap<Bytes, i64>,
     pub(super) definition_bytes: u64,
+    /// The committed definitions whose copies are to be written.
+    pub(super) uncopied: BTreeSet<Bytes>,
+    pub(super) copies_due_at: Option<Instant>,
+    /// True if the host has the copies written.
+    pub(super) keeps_copies: bool,
+    /// True from a rewrite of the definitions until that of their copies. The next rewrite must not share their batch.
+    pub(super) awaits_copies: bool,
+    /// The definitions that have a copy.
+    pub(super) copied: BTreeSet<Bytes>,
+    /// The end of the last damaged offsets, and `Extent::bytes` when they were found.
+    pub(super) damage: Option<(i64, u64)>,
     /// `Extent::bytes` when the definitions were last written again, and the mark of that.
     pub(super) definitions_written: (u64, Mark),
     /// `Extent::bytes` when old messages were last looked for.
     pub(super) messages_checked: u64,
+    /// The live bytes then.
+    pub(super) live_checked: u64,
     /// The mark of the last content that was written again.
     pub(super) rewritten: Mark,
 }

@@ -21,7 +21,15 @@ pub fn restored(files: &mut dyn Files, space: Space, wanted_bytes: u64) -> Space
     let (from, to) = (size_in(space), (PARTS as u64 + 1) * PART_BYTES);
     // Asked first, because a write that fails takes for a moment what other brokers have released for themselves.
     let fits = files.free_bytes() >= to - from + wanted_bytes && fill(files, from, to).is_ok();
-    let space = if fits { Space::Open } else { space };
+    // With one part back, acknowledgements can be stored again, which may free the rest.
+    let fits_part = |files: &mut dyn Files| {
+        files.free_bytes() >= PART_BYTES + PART_BYTES / 16 && fill(files, 0, PART_BYTES).is_ok()
+    };
+    let space = match space {
+        _ if fits => Space::Open,
+        Space::AllSpent if fits_part(files) => Space::HalfSpent,
+        _ => space,
+    };
     shrink(files, space);
     space
 }

@@ -320,7 +320,9 @@ impl State {
                 (_, Some(log)) => {
                     bulky.insert(log);
                     // A move needs space, so it is not for an operation that a full storage takes.
-                    if op.claim() == Claim::None && moved.insert(log) {
+                    // But the chunks of a rewrite lie before rows of the database, so they can't be unmoved.
+                    let rewrites = matches!(op, IoOp::Rewrite { chunks, .. } if !chunks.is_empty());
+                    if (rewrites || op.claim() == Claim::None) && moved.insert(log) {
                         self.plan_move(log, &mut commit, &mut entry);
                     }
                 }

@@ -61,8 +61,10 @@ impl Reclaiming {
     pub fn remember<'a>(&self, ops: impl Iterator<Item = &'a IoOp>) -> bool {
         let mut deletes = false;
         for op in ops {
-            if let IoOp::DeleteLog { log } | IoOp::DeleteBefore { log, .. } = op {
-                self.remember_log(*log);
+            let frees =
+                matches!(op, IoOp::DeleteLog { .. } | IoOp::DeleteBefore { .. }) || op.is_reclaiming();
+            if let Some(log) = op.log().filter(|_| frees) {
+                self.remember_log(log);
                 deletes = true;
             }
         }

@@ -43,6 +43,9 @@ testMore('a full disk blocks publishers, until consumers have emptied the queue'
   // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
   await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 35_000_000 })
   await tab.openAll()
+  // It stays, at the start of the journal.
+  await tab.publish(['old'])
+  await tab.hold()
   const count = 80
   await tab.publishLarge(count)
   const slowly = { timeoutMs: 120_000 }

@@ -3,6 +3,7 @@
 import { QueueServer } from '../queues.js'
 import { placeAt } from '../base/index.js'
 import { nextTask } from '../platform/index.js'
+import { BlockLog } from './block-log.js'
 import { BrokerPorts } from './broker-ports.js'
 import { ClientPorts } from './client-ports.js'
 import { DropLog } from './drop-log.js'
@@ -12,6 +13,8 @@ import { progressOf } from './load-progress.js'
 const WAIT_MS_MAX = 60000
 /** While the host has so many characters of events still to pass on, further events are dropped. */
 const TRACE_AHEAD_MAX = 16 << 20
+/** A producer that keeps writing into the journal must not fill the console and the memory. */
+const DAMAGE_REPORTS_MAX = 1000
 
 /** @typedef {import('./messages.js').FromWorker} FromWorker */
 /** An input, which waits for the next turn. @typedef {(server: QueueServer, now: number) => void} Input */
@@ -32,6 +35,8 @@ export class Driver {
   #timerAt = Infinity
   #traceAhead = 0
   #drops = new DropLog()
+  #blocks = new BlockLog()
+  #damageCount = 0
   #isRemote
   /** @type {MessagePort | undefined} */ #acceptor
   /** Takes the response, by request. @type {Map<number, (response: import('./messages.js').ApiResponse) => void>} */
@@ -136,6 +141,7 @@ export class Driver {
         this.#requests.delete(id)
       },
       state: (/** @type {string} */ json) => this.#changed(JSON.parse(json)),
+      damage: (/** @type {string} */ json) => this.#damaged(JSON.parse(json)),
       events: (/** @type {string} */ events) => {
         this.#drops.take(events)
         if (this.#traceAhead > TRACE_AHEAD_MAX) return
@@ -149,7 +155,17 @@ export class Driver {
   #changed({ state, reason }) {
     if (state === 'fenced' || state === 'failed' || state === 'stopped') return this.#end({ cause: state, reason })
     if (state !== 'loading') this.#brokers.wasReached = true
+    this.#blocks.changed(state, reason)
     this.#post({ type: 'state', state, reason })
+  }
+
+  /** @param {import('../amqp.js').JournalDamage[]} found */
+  #damaged(found) {
+    for (const damage of found) {
+      if (this.#damageCount++ >= DAMAGE_REPORTS_MAX) return
+      console.warn(`tabmq: warning: ${damage.message}`)
+      this.#post({ type: 'damage', damage })
+    }
   }
 
   /** @param {Input} input */

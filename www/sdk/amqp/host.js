@@ -20,6 +20,7 @@ export class Host {
   /** The last change of the server. The next one waits for it. @type {Promise<unknown>} */
   #changing = Promise.resolve()
   /** Of the last hold or release. @type {HoldResult} */ #result = {}
+  /** What the current server has reported. @type {import('../amqp.js').JournalDamage[]} */ #damage = []
   #isFirst = true
   #isEnded = false
   #isEndAbrupt = false
@@ -33,11 +34,16 @@ export class Host {
         this.#tellAll({ type: 'state', ...this.#supervisor.change })
       },
       started: () => {
+        this.#damage = []
         this.#setAccess()
         this.#switchTrace()
       },
       trace: (events) => {
         for (const [to, { traces }] of this.#tabs) if (traces) link.post({ to, type: 'trace', events })
+      },
+      damage: (damage) => {
+        this.#damage.push(damage)
+        this.#tellAll({ type: 'damage', damage })
       },
       lost: () => {
         this.#isEndAbrupt = this.#isEnded
@@ -69,6 +75,7 @@ export class Host {
       case 'hello':
         tab.traces = message.traces
         this.#switchTrace()
+        for (const damage of this.#damage) this.#link.post({ to: from, type: 'damage', damage })
         return this.#link.post({ to: from, type: 'state', ...this.#supervisor.change })
       case 'connect':
         return this.#withServer((server) => {

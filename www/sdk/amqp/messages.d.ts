@@ -1,7 +1,7 @@
 // The messages between the tabs that have opened the queues, the tab that hosts the queue server, and the server's
 // worker. Those between tabs pass through the cluster's owner (tabs/queue-router.js). A transferred port is beside the
 // message.
-import type { Protocol, QueuesState, StateChange } from '../amqp.js'
+import type { JournalDamage, Protocol, QueuesState, StateChange } from '../amqp.js'
 
 /** A request of the management API. `body` is JSON, or empty. */
 export interface ApiRequest {
@@ -64,6 +64,7 @@ export type ToHost =
 /** From the host to the tab `to`. */
 export type FromHost =
   | { type: 'state'; state: QueuesState; reason: string | undefined }
+  | { type: 'damage'; damage: JournalDamage }
   /** A JSON array. */
   | { type: 'trace'; events: string }
   | { type: 'response'; id: number; response: ApiResponse }
@@ -153,6 +154,7 @@ export type FromWorker =
   | { type: 'loaded' }
   | { type: 'ready' }
   | ({ type: 'state' } & StateChange)
+  | { type: 'damage'; damage: JournalDamage }
   | { type: 'trace'; events: string }
   | { type: 'response'; id: number; response: ApiResponse }
   /** With the broker's end of the connection. */

@@ -14,6 +14,7 @@ const NAME_LENGTH_MAX = 255
 
 /** What each call takes and gives is declared there. @typedef {import('../amqp.js').Queues} Api */
 /** @typedef {import('../amqp.js').StateChange} StateChange */
+/** @typedef {import('../amqp.js').JournalDamage} JournalDamage */
 
 export class Queues {
   WebSocket = webSocketClass(() => this.connect())
@@ -25,6 +26,8 @@ export class Queues {
   /** @type {StateChange} */ #change = { state: 'loading', reason: undefined }
   /** @type {Set<(change: StateChange) => void>} */ #stateListeners = new Set()
   /** @type {Set<(events: import('../amqp.js').TraceEvent[]) => void>} */ #traceListeners = new Set()
+  /** @type {Set<(damage: JournalDamage) => void>} */ #damageListeners = new Set()
+  /** By message. @type {Map<string, JournalDamage>} */ #damage = new Map()
   /** Those given to `openQueues`, as JSON. @type {Set<string>} */ #definitions = new Set()
   /** The calls of `openQueues` that are under way or have succeeded. */ #users = 0
   /** @type {Promise<void> | undefined} */ #closing
@@ -41,6 +44,11 @@ export class Queues {
       },
       state: (change) => this.#closing ?? this.#set(change),
       trace: (json) => emit(this.#traceListeners, this.#traceListeners.size > 0 ? JSON.parse(json) : []),
+      damage: (damage) => {
+        if (this.#damage.has(damage.message)) return
+        this.#damage.set(damage.message, damage)
+        emit(this.#damageListeners, damage)
+      },
       lost: () => this.#connections.hangUp(),
     })
     link.closed.addEventListener('abort', this.#clusterClosed)
@@ -70,6 +78,10 @@ export class Queues {
 
   get state() {
     return this.#change.state
+  }
+
+  get damage() {
+    return [...this.#damage.values()]
   }
 
   get reason() {
@@ -111,9 +123,13 @@ export class Queues {
   /** @param {string} name @param {(value: never) => void} listener */
   on(name, listener) {
     /** @type {Set<unknown> | undefined} */
-    const listeners = name === 'state' ? this.#stateListeners : name === 'trace' ? this.#traceListeners : undefined
+    const listeners = new Map(
+      Object.entries({ state: this.#stateListeners, trace: this.#traceListeners, damage: this.#damageListeners }),
+    ).get(name)
     if (!listeners)
-      throw this.#public(new TabmqOptionError('name', `there is no event '${name}', only 'state' and 'trace'`))
+      throw this.#public(
+        new TabmqOptionError('name', `there is no event '${name}', only 'damage', 'state' and 'trace'`),
+      )
     if (typeof listener !== 'function') throw this.#public(new TabmqOptionError('listener', 'must be a function'))
     const changed = () => void (name === 'trace' && this.#route.hasHost && !this.#closing && this.#hello())
     listeners.add(listener)

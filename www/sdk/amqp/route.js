@@ -29,6 +29,7 @@ export class Route {
   /**
    * @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings
    * @param {{ greet: () => void, state: (change: import('../amqp.js').StateChange) => void,
+   *   damage: (damage: import('../amqp.js').JournalDamage) => void,
    *   trace: (events: string) => void, lost: () => void }} on greet: there is a new host; lost: the connections to the
    *   server have ended without a word
    */
@@ -66,6 +67,8 @@ export class Route {
         return this.#host?.left(message.tab)
       case 'state':
         return this.#on.state({ state: message.state, reason: message.reason })
+      case 'damage':
+        return this.#on.damage(message.damage)
       case 'trace':
         return this.#on.trace(message.events)
       case 'response':

@@ -43,6 +43,7 @@ export class ServerWorker {
   /**
    * @param {import('./messages.js').Link} link @param {Settings} settings
    * @param {{ state: (change: import('../amqp.js').StateChange) => void, trace: (events: string) => void,
+   *   damage: (damage: import('../amqp.js').JournalDamage) => void,
    *   lost: () => void }} on lost: the worker has ended without closing the connections of its clients
    */
   constructor(link, settings, on) {
@@ -80,6 +81,8 @@ export class ServerWorker {
         return this.#finish({ cause: 'failed', reason: otherScript('amqp-worker.js').text })
       case 'state':
         return this.#on.state({ state: message.state, reason: message.reason })
+      case 'damage':
+        return this.#on.damage(message.damage)
       case 'trace':
         this.#on.trace(message.events)
         return this.post({ type: 'traced', length: message.events.length })

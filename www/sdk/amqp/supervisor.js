@@ -26,7 +26,7 @@ export class Supervisor {
   /**
    * @param {import('./messages.js').Link} link @param {import('./server-worker.js').Settings} settings
    * @param {{ changed: () => void, started: (server: ServerWorker) => void, trace: (events: string) => void,
-   *   lost: () => void }} on
+   *   damage: (damage: import('../amqp.js').JournalDamage) => void, lost: () => void }} on
    */
   constructor(link, settings, on) {
     this.#link = link
@@ -73,12 +73,12 @@ export class Supervisor {
 
   /** @param {string | undefined} reason why the last server has ended */
   #launch(reason) {
-    const { trace, lost } = this.#on
+    const { trace, damage, lost } = this.#on
     const state = (/** @type {StateChange} */ change) => {
       // `loading` keeps the reason, unless it has one of its own.
       if (this.server === server && (change.state !== 'loading' || change.reason)) this.#set(change)
     }
-    const server = (this.server = new ServerWorker(this.#link, this.#settings, { state, trace, lost }))
+    const server = (this.server = new ServerWorker(this.#link, this.#settings, { state, trace, damage, lost }))
     server.ended.then((ending) => this.server === server && this.#ended(ending))
     this.#set({ state: 'loading', reason })
     this.#on.started(server)

@@ -31,10 +31,8 @@ export function readDefinitions(path) {
 export async function startQueues(on, definitions) {
   const queues = await ('journal' in on ? onJournal(on) : (await importAmqp()).openQueues(on))
   queues.on('state', ({ state, reason }) => {
-    if (state === 'blocked')
-      console.error(`tabmq: publishers are blocked, because the journal takes no writes: ${reason}`)
     // A cluster goes on for Kafka's clients.
-    else if (state === 'failed' && 'journal' in on) refuse(`the queue server has failed: ${reason}`, 1)
+    if (state === 'failed' && 'journal' in on) refuse(`the queue server has failed: ${reason}`, 1)
     else if (state === 'failed') console.error(`tabmq: the queue server has failed: ${reason}`)
   })
   if (definitions) await load(queues, definitions)

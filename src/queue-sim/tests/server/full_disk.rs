@@ -1,7 +1,9 @@
 //! A full disk blocks publishers, and consumers free it.
 
 use tabmq_queue_server::{JOURNAL_TOPIC, SocketId, State};
+use tabmq_queue_sim::methods::*;
 use tabmq_queue_sim::{Harness, Method};
+use tabmq_queues::Table;
 
 use crate::support::*;
 
@@ -63,8 +65,9 @@ fn consumers_also_free_a_disk_that_only_the_followers_have_found_full() {
     for id in h.world.ids().into_iter().filter(|id| Some(*id) != leader) {
         h.world.storage_mut(id).unwrap().fill_after(Some(1));
     }
-    publish(&mut h, socket, BACKLOG..BACKLOG + 1, 10_000);
-    wait_for_state(&mut h, server, State::Blocked("unavailable"));
+    // More than their reserves hold.
+    publish(&mut h, socket, BACKLOG..BACKLOG + 1, 100_000);
+    h.run_until("publishers are blocked", |h| matches!(h.state_of(server), State::Blocked(_)));
     assert_eq!(work_off(&mut h, BACKLOG), all(0..BACKLOG));
     h.run_until("the leader's log shrinks", |h| journal_log(h).1 < 5_000_000);
     h.set_disks_full(false);
@@ -94,4 +97,111 @@ fn a_server_that_could_not_fence_ends_and_changes_nothing_if_its_predecessor_wri
     wait_for_state(&mut h, second, State::Fenced);
     h.start_server();
     assert_eq!(drain(&mut h), [0]);
+}
+
+const QUOTA: usize = 6_000_000;
+
+/// Publishes until the disks are full: to `old` the numbers that `is_old`, and the others to `q`. Returns the number of publishes.
+fn fill(h: &mut Harness, size: usize, is_old: fn(u64) -> bool) -> (SocketId, u64) {
+    let (server, socket) = (h.host.newest(), publisher(h));
+    h.call(socket, declare_queue("old", Table::default()));
+    let total = (QUOTA / 4 * 5 / (size + 70)) as u64;
+    for number in 0..total {
+        h.publish(socket, &message("", if is_old(number) { "old" } else { "q" }, body(number, size)));
+    }
+    wait_for_state(h, server, State::Blocked("diskFull"));
+    h.peer(socket).received.clear();
+    (socket, total)
+}
+
+fn with_quota(seed: u64, brokers: i32) -> Harness {
+    let mut h = Harness::new(seed, brokers);
+    let ids = h.world.ids();
+    set_quotas(&mut h, &ids, QUOTA);
+    h
+}
+
+#[test]
+fn acks_or_a_purge_free_the_disk_whatever_old_messages_remain() {
+    let layouts: [fn(u64) -> bool; 4] = [|n| n == 0, |n| n % 20 == 0, |n| n % 2 == 0, |n| n < 350];
+    for seed in 0..24 {
+        let (is_old, purges, cluster) = (layouts[seed as usize % 4], seed / 4 % 2 == 1, seed / 8);
+        println!("seed {seed}");
+        let mut h = Harness::new(seed, if cluster == 0 { 1 } else { 3 });
+        let mut small = h.world.ids();
+        small.retain(|id| cluster < 2 || Some(*id) != h.leader(JOURNAL_TOPIC, 0));
+        set_quotas(&mut h, &small, QUOTA);
+        let (socket, total) = fill(&mut h, 10_000, is_old);
+        let (old, jobs): (Vec<u64>, Vec<u64>) = (0..total).partition(|number| is_old(*number));
+        if purges {
+            assert_eq!(h.api("DELETE", "/api/queues/%2F/q/contents", "").0, 204);
+        } else {
+            assert_eq!(work_off(&mut h, jobs.len() as u64), jobs);
+        }
+        assert!(h.confirmed(socket, total));
+        h.run_for(SECOND);
+        h.restart_server();
+        let socket = h.connect();
+        assert_eq!(Vec::from_iter(h.drain(socket, "old").iter().map(|body| number_of(body))), old);
+        assert_eq!(count(&h, "q"), 0);
+    }
+}
+
+#[test]
+fn a_purge_frees_the_disk_also_of_tiny_and_of_large_messages() {
+    // The tombstones of the tiny ones are larger than the reserve.
+    for size in [8, 1_400_000] {
+        let mut h = with_quota(5, 1);
+        let (socket, total) = fill(&mut h, size, |number| number % 1000 == 0);
+        let cleaner = h.connect();
+        assert!(matches!(h.call(cleaner, purge("q")), Method::QueuePurgeOk { .. }));
+        publish(&mut h, socket, 0..1, size);
+        h.run_until("all is stored", |h| {
+            count(h, "q") == 1 && h.host.queues().unwrap().uncommitted_bytes() == 0
+        });
+        h.restart_server();
+        assert_eq!((count(&h, "old"), count(&h, "q")), (total.div_ceil(1000), 1));
+    }
+}
+
+#[test]
+fn acks_are_stored_while_the_disk_stays_full() {
+    let mut h = with_quota(6, 3);
+    let (socket, _) = fill(&mut h, 1000, |number| number == 0);
+    publish(&mut h, socket, 0..1, 1);
+    h.connect();
+    assert_eq!(health(&mut h), "503 false true blocked blocking");
+    for number in 1..=4 {
+        let (server, worker) = (h.host.newest(), h.connect());
+        assert_eq!(h.state_of(server), State::Blocked("diskFull"));
+        h.call(worker, Method::TxSelect);
+        let delivered = h.get(worker, "q", false).unwrap();
+        assert_eq!(number_of(&delivered.message.body), number);
+        h.send(worker, ack(delivered.tag));
+        assert_eq!(h.call(worker, Method::TxCommit), Method::TxCommitOk);
+        // Less room than is used, so that no cleaning makes enough.
+        let ids = h.world.ids();
+        set_quotas(&mut h, &ids, QUOTA - 400_000);
+        h.restart_server();
+    }
+    let (server, left) = (h.host.newest(), count(&h, "q"));
+    work_off(&mut h, left);
+    wait_for_state(&mut h, server, State::Running);
+    assert_eq!(health(&mut h), "200 false false running");
+}
+
+#[test]
+fn a_dead_letter_that_a_full_disk_refuses_keeps_its_message() {
+    let mut h = with_quota(7, 1);
+    let policy =
+        r#"{"pattern":"^q$","definition":{"dead-letter-exchange":"","dead-letter-routing-key":"old"}}"#;
+    assert_eq!(h.api("PUT", "/api/policies/%2F/dead", policy).0, 201);
+    fill(&mut h, 1000, |number| number == 0);
+    let worker = h.connect();
+    let [rejected, acked] = [(); 2].map(|()| h.get(worker, "q", false).unwrap().tag);
+    h.send(worker, nack(rejected, false));
+    h.send(worker, ack(acked));
+    h.run_for(10 * SECOND);
+    h.restart_server();
+    assert_eq!(work_off(&mut h, 2), [1, 3]);
 }

@@ -2,7 +2,7 @@
 
 use tabmq_base::time::Duration;
 use tabmq_base::types::{BrokerId, TopicPartition};
-use tabmq_client::{AdminCall, ProducerRecord};
+use tabmq_client::AdminCall;
 use tabmq_protocol::batch::batches;
 use tabmq_queue_server::{JOURNAL_TOPIC, State};
 use tabmq_queue_sim::methods::*;
@@ -34,18 +34,6 @@ fn a_journal_with_retention_is_refused() {
     create_topic(&mut h, JOURNAL_TOPIC, 1, &[("retention.ms", "60000")]);
     let server = h.start_server();
     assert!(matches!(h.state_of(server), State::Failed(reason) if reason.contains("retention.ms=60000")));
-}
-
-#[test]
-fn a_record_of_another_program_in_the_journal_is_reported() {
-    let mut h = Harness::new(1, 1);
-    let record = ProducerRecord { key: Some("who".into()), value: Some("else".into()), ..Default::default() };
-    h.produce(JOURNAL_TOPIC, vec![record]).unwrap();
-    let socket = publisher(&mut h);
-    publish(&mut h, socket, 0..1, 1);
-    assert!(h.confirmed(socket, 1), "the running server writes behind it");
-    let server = h.restart_server();
-    assert!(matches!(h.state_of(server), State::Failed(reason) if reason.starts_with("Can't load")));
 }
 
 #[test]

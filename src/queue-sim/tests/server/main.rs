@@ -1,10 +1,12 @@
 //! The queue server on real brokers, in virtual time.
 #![cfg(not(target_arch = "wasm32"))]
 
+mod damage;
 mod full_disk;
 mod jms;
 mod jms_bad_input;
 mod journal;
+mod paging_out;
 mod sockets;
 mod stomp_peer;
 mod streams;

@@ -54,20 +54,25 @@ fn publishers_wait_while_the_journal_is_behind() {
 }
 
 #[test]
-fn publishers_wait_while_transient_messages_fill_the_memory() {
-    let mut h = Harness::new(4, 1);
-    let (socket, other) = (h.connect(), h.connect());
-    h.call(socket, declare_transient_queue("q", Table::default()));
-    h.call(socket, confirm_select());
-    for number in 1..=17 {
-        publish(&mut h, socket, 0..1, 16_000_000);
-        assert!(h.confirmed(socket, number));
-    }
-    publish(&mut h, socket, 0..1, 1);
+fn publishers_wait_while_messages_for_a_stream_fill_the_memory() {
+    let mut h = Harness::new(4, 3);
+    let away = h.world.ids().into_iter().find(|id| Some(*id) != h.leader("__queues", 0)).unwrap();
+    create_topic(&mut h, "q", 1, &[("min.insync.replicas", "3")]);
+    let (server, socket, _idle) = (h.host.newest(), h.connect(), h.connect());
+    h.call(
+        socket,
+        declare_queue("q", [("x-queue-type", tabmq_queues::Value::text("stream"))].into_iter().collect()),
+    );
+    h.world.crash(away);
+    h.run_for(10 * SECOND);
+    publish(&mut h, socket, 0..300, 900_000);
     let blocked = h.next(socket, "connection.blocked", |one| one.channel == 0).method;
     assert_eq!(blocked, Method::ConnectionBlocked { reason: "low on memory".into() });
-    h.call(other, purge("q"));
-    assert!(h.confirmed(socket, 18));
+    assert_eq!(h.state_of(server), State::Blocked("lowMemory"));
+    assert_eq!(health(&mut h), "503 true false blocked blocking");
+    h.patience *= 2;
+    wait_for_state(&mut h, server, State::Running);
+    assert_eq!(health(&mut h), "200 false false running running");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use tabmq_base::time::Duration;
-use tabmq_base::types::TopicPartition;
+use tabmq_base::types::{BrokerId, TopicPartition};
 use tabmq_client::{AdminCall, NewTopic};
 use tabmq_queue_server::{JOURNAL_TOPIC, SocketId, State};
 use tabmq_queue_sim::methods::*;
@@ -86,4 +86,24 @@ pub fn journal_log(h: &Harness) -> (Range<i64>, u64) {
     let broker = h.world.broker(h.leader(JOURNAL_TOPIC, 0).unwrap()).unwrap();
     let log = broker.replicas().log(&TopicPartition::new(JOURNAL_TOPIC, 0)).unwrap();
     (log.log_start_offset().0..log.log_end_offset().0, log.size_bytes())
+}
+
+/// The number of a queue's ready messages.
+pub fn count(h: &Harness, queue: &str) -> u64 {
+    h.host.queues().unwrap().queue("/", queue).unwrap().ready
+}
+
+/// Limits the disks of these brokers. The reserve is that of a data folder.
+pub fn set_quotas(h: &mut Harness, brokers: &[BrokerId], bytes: usize) {
+    brokers.iter().for_each(|id| h.world.storage_mut(*id).unwrap().set_quota(bytes, 2 << 20));
+}
+
+/// The status of the health check, `mem_alarm`, `disk_free_alarm`, and the states of the connections.
+pub fn health(h: &mut Harness) -> String {
+    let (status, node) =
+        (h.api("GET", "/api/health/checks/alarms", "").0, &h.api("GET", "/api/nodes", "").1[0]);
+    let connections = h.api("GET", "/api/connections", "").1;
+    let states =
+        Vec::from_iter(connections.as_array().unwrap().iter().map(|it| it["state"].as_str().unwrap()));
+    format!("{status} {} {} {}", node["mem_alarm"], node["disk_free_alarm"], states.join(" "))
 }

@@ -131,10 +131,7 @@ impl Queues {
     pub fn on_behalf_of<T>(&mut self, session: SessionId, calls: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.store.journal.mark();
         let result = calls(self);
-        let after = self.store.journal.mark();
-        if let Some(session) = self.sessions.get_mut(&session).filter(|_| after > before) {
-            session.written = after;
-        }
+        self.await_writes(session, before);
         result
     }
 

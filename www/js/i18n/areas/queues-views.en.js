@@ -166,5 +166,6 @@ export default {
   'code.snippet.amqpRpc': 'amqp-client: request and reply',
   'code.snippet.amqpStream': 'amqp-client: read a Kafka topic',
   'queues.blocked.diskFull': 'The storage is full.',
+  'queues.blocked.lowMemory': 'Messages that wait for their streams fill its memory.',
   'queues.blocked.unavailable': 'Too few brokers of its journal are running.',
 }

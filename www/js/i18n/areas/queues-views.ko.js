@@ -149,5 +149,6 @@ export default {
   'code.snippet.amqpRpc': 'amqp-client: 요청과 응답',
   'code.snippet.amqpStream': 'amqp-client: Kafka 토픽 읽기',
   'queues.blocked.diskFull': '저장 공간이 가득 찼습니다.',
+  'queues.blocked.lowMemory': '스트림을 기다리는 메시지로 메모리가 가득 찼습니다.',
   'queues.blocked.unavailable': '저널을 가진 브로커가 부족합니다.',
 }

@@ -133,7 +133,9 @@ export class Stage extends View {
   #say() {
     const { state, reason } = server
     const why =
-      state === 'blocked' ? t(reason === 'diskFull' ? 'queues.blocked.diskFull' : 'queues.blocked.unavailable') : reason
+      state === 'blocked'
+        ? t(`queues.blocked.${/** @type {'diskFull' | 'lowMemory' | 'unavailable'} */ (reason)}`)
+        : reason
     return state === 'running' ? this.sentence.view() : t(`queues.say.server.${state}`, { reason: why })
   }
 

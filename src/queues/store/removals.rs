@@ -1,0 +1,126 @@
+//! The uncommitted tombstones that may overtake other records.
+//!
+//! A full disk takes only tombstones, and in the journal's order these wait behind messages. So the server writes them ahead,
+//! and once more at their turn. A tombstone must not overtake what replaces its entry, such as a dead letter. And it is useless
+//! before a value of its own key.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::RangeInclusive;
+
+use super::journal::Mark;
+use super::record::Key;
+use crate::MessageId;
+
+/// The tombstones of one batch, unless a transaction has more.
+const BATCH_COUNT: usize = 1024;
+
+/// The uncommitted changes of a message, after its first records.
+#[derive(Debug, Clone, Copy, Default)]
+struct Changes {
+    /// The last value that was written.
+    written: Mark,
+    /// The last entry that was replaced by something else.
+    moved: Mark,
+}
+
+/// See the file's head.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Removals {
+    committed: Mark,
+    /// In the order of their marks. Those of a transaction share a mark.
+    ready: VecDeque<(Mark, Key)>,
+    /// By the mark that each waits for, and its own.
+    waiting: BTreeMap<(Mark, Mark), Key>,
+    /// Those that have waited.
+    due: BTreeMap<Mark, Key>,
+    /// Of the last batch: the last mark of `ready`, and those of `due`.
+    taken: (Mark, Vec<Mark>),
+    changes: BTreeMap<MessageId, Changes>,
+    /// The groups with tombstones that keep their place.
+    bound: VecDeque<RangeInclusive<Mark>>,
+}
+
+impl Removals {
+    /// A value of a message was written again.
+    pub fn written(&mut self, id: MessageId, mark: Mark) {
+        self.changes.entry(id).or_default().written = mark;
+    }
+
+    /// True if an uncommitted value could bring this entry back.
+    pub fn is_rewritten(&self, key: Key) -> bool {
+        let Key::Entry(_, id) = key else { return false };
+        self.changes.get(&id).is_some_and(|changes| changes.written > self.committed)
+    }
+
+    /// Adds tombstones that are written together.
+    pub fn add(&mut self, tombstones: &[(Mark, Key)]) {
+        for &(mark, key) in tombstones {
+            let (Key::Content(id, _) | Key::Entry(_, id)) = key else { continue };
+            let Changes { written, moved } = self.changes.get(&id).copied().unwrap_or_default();
+            let earliest = if matches!(key, Key::Content(..)) { moved.max(Mark(id.0)) } else { Mark(id.0) };
+            if earliest <= self.committed {
+                self.ready.push_back((tombstones[0].0, key));
+            }
+            if earliest.max(written) > self.committed {
+                self.waiting.insert((earliest.max(written), mark), key);
+            }
+        }
+    }
+
+    /// Notes the tombstones of a group that must keep its place. `end` is the group's last mark.
+    pub fn bind(&mut self, tombstones: &[(Mark, Key)], end: Mark) {
+        self.bound.extend(tombstones.first().map(|(first, _)| *first..=end));
+        for (_, key) in tombstones {
+            if let Key::Entry(_, id) = key {
+                self.changes.entry(*id).or_default().moved = end;
+            }
+        }
+    }
+
+    /// The journal is committed up to this mark.
+    pub fn commit(&mut self, mark: Mark) {
+        self.committed = mark;
+        while self.ready.pop_front_if(|(own, _)| *own <= mark).is_some() {}
+        while self.bound.pop_front_if(|group| *group.end() <= mark).is_some() {}
+        while let Some(first) = self.waiting.first_entry().filter(|first| first.key().0 <= mark) {
+            self.due.insert(first.key().1, first.remove());
+        }
+        while let Some(first) = self.due.first_entry().filter(|first| *first.key() <= mark) {
+            first.remove();
+        }
+        self.changes.retain(|_, changes| changes.written.max(changes.moved) > mark);
+        if self.ready.is_empty() {
+            self.ready.shrink_to(BATCH_COUNT);
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.ready.is_empty() && self.due.is_empty()
+    }
+
+    /// The next batch. Its tombstones stay until `stored`.
+    pub fn next_batch(&mut self) -> Vec<Key> {
+        let last = self.ready.get(BATCH_COUNT - 1).or(self.ready.back()).map_or(Mark::default(), |it| it.0);
+        let mut keys = Vec::from_iter(self.ready.iter().take_while(|it| it.0 <= last).map(|it| it.1));
+        let due = self.due.iter().take(BATCH_COUNT.saturating_sub(keys.len()));
+        keys.extend(due.clone().map(|(_, key)| *key));
+        self.taken = (last, due.map(|(mark, _)| *mark).collect());
+        keys
+    }
+
+    /// The last batch is committed.
+    pub fn stored(&mut self) {
+        let (last, due) = std::mem::take(&mut self.taken);
+        while self.ready.pop_front_if(|(own, _)| *own <= last).is_some() {}
+        for mark in due {
+            self.due.remove(&mark);
+        }
+    }
+
+    /// True if the tombstone with this mark is stored, and the earlier ones that may overtake.
+    pub fn is_stored(&self, mark: Mark) -> bool {
+        let group = self.bound.get(self.bound.partition_point(|group| *group.end() < mark));
+        self.ready.front().is_none_or(|(first, _)| *first > mark)
+            && group.is_none_or(|it| !it.contains(&mark))
+    }
+}
