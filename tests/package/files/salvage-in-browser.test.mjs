@@ -153,7 +153,7 @@ testMore('in a browser', { timeout: 600_000 }, async (t) => {
       const tab = await browser.open(site.blank)
       await openIn(tab, 'target')
       await tab.evaluate((file) => {
-        const { cluster } = globalThis
+        const cluster = globalThis.cluster
         return new Promise((resolve) => {
           // From the second topic on, the restore's connections get no answer.
           const stall = () => resolve(void (cluster.connect = () => new MessageChannel().port1))

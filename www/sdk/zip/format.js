@@ -88,10 +88,10 @@ export class ZipLayout {
     for (const { header, at } of this.#files) {
       long(CENTRAL)
       short(PLAIN)
-      put(header.subarray(4, LOCAL_BYTES - 2))
+      put(header.slice(4, LOCAL_BYTES - 2))
       short(extraBytes(at), 0, 0, 0)
       long(0, Math.min(at, ONES_32))
-      put(header.subarray(LOCAL_BYTES))
+      put(header.slice(LOCAL_BYTES))
       if (extraBytes(at) === 0) continue
       short(EXTRA_64, 8)
       huge(at)
