@@ -147,3 +147,13 @@ testMore('a restore that is aborted leaves the queues as they were', async (t) =
   await assert.rejects(cluster.restore(file, { signal: aborting.signal, onProgress }), { name: 'AbortError' })
   assert.deepEqual(await counts(queues), { orders: 0, own: 0 })
 })
+
+test('restore does not replace queues while a message is delayed', async (t) => {
+  const { cluster, queues } = await openShop(t)
+  const channel = await channelOf(t, queues)
+  await channel.assertExchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'fanout' } })
+  const file = await cluster.snapshot()
+  channel.publish('later', '', Buffer.from('due tomorrow'), { persistent: true, headers: { 'x-delay': 86_400_000 } })
+  await channel.waitForConfirms()
+  await assert.rejects(cluster.restore(file), { why: 'topicsExist', names: ['__queues'] })
+})

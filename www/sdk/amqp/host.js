@@ -209,9 +209,14 @@ export class Host {
   }
 }
 
-/** True if no queue has a message. A stream's are in its topic. @param {ServerWorker} server */
+/** True if no message waits in a queue or is delayed. A stream's are in its topic. @param {ServerWorker} server */
 async function isEmpty(server) {
-  const { status, body } = await server.request({ method: 'GET', path: '/api/queues', body: '' })
-  /** @type {{ type: string, messages: number }[]} */ const queues = status === 200 ? JSON.parse(body) : []
-  return status === 200 && queues.every(({ type, messages }) => type === 'stream' || messages === 0)
+  // The exchanges first, because delayed messages move from there to the queues.
+  for (const path of ['/api/exchanges', '/api/queues']) {
+    const { status, body } = await server.request({ method: 'GET', path, body: '' })
+    if (status !== 200) return false
+    /** @type {{ type: string, messages?: number, messages_delayed?: number }[]} */ const items = JSON.parse(body)
+    if (items.some((item) => item.type !== 'stream' && (item.messages || item.messages_delayed))) return false
+  }
+  return true
 }
