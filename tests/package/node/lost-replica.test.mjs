@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { open, sendTo, tabmq, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { scratch, valuesOf } from './folder-tools.mjs'
 import { client } from './queue-tools.mjs'
 
