@@ -5,6 +5,7 @@ use tabmq_queue_sim::{Harness, methods};
 use tabmq_queues::{Table, Value};
 
 use crate::stomp_peer::{Stomp, ready};
+use crate::support::set_quotas;
 
 #[test]
 fn a_selector_reads_through_a_backlog_that_has_left_memory_while_others_are_served() {
@@ -171,12 +172,17 @@ fn a_scheduled_message_waits_for_room_in_its_queue() {
 }
 
 #[test]
-fn a_schedule_that_repeats_for_ever_stops_at_the_limit_of_memory_and_goes_on_below_it() {
-    let h = &mut Harness::new(9, 1);
+fn a_schedule_that_repeats_for_ever_stops_when_memory_and_disk_are_full_and_goes_on_after_a_purge() {
+    let h = &mut Harness::without_server(9, 1, &[]);
+    h.host.cache_bytes = 1 << 20;
+    h.start_server();
+    let ids = h.world.ids();
+    set_quotas(h, &ids, 10 << 20);
     let endless = [("destination", "q"), ("AMQ_SCHEDULED_PERIOD", "100"), ("AMQ_SCHEDULED_REPEAT", "-1")];
-    assert_eq!(Stomp::connect(h).call(h, "SEND", &endless, &"x".repeat(8 << 20)), None);
+    assert_eq!(Stomp::connect(h).call(h, "SEND", &endless, &"x".repeat(1 << 19)), None);
     h.run_for(Duration::from_secs(20));
-    assert_eq!(ready(h, "q"), 32);
+    // 8 MiB in memory, and 8 MiB beside the disk's reserve.
+    assert!((28..=36).contains(&ready(h, "q")), "{}", ready(h, "q"));
     assert_eq!(h.api("DELETE", "/api/queues/%2F/q/contents", "").0, 204);
     h.run_until("it goes on", |h| ready(h, "q") > 0);
 }
