@@ -1,6 +1,6 @@
 //! The cleaning (compaction) of one log, and the events about its progress.
 
-use tabmq_base::config::TopicConfig;
+use tabmq_base::config::{BrokerConfig, TopicConfig};
 use tabmq_base::event::ClusterEvent;
 use tabmq_base::time::Instant;
 use tabmq_base::types::{Offset, TopicPartition};
@@ -9,6 +9,13 @@ use tabmq_log::{Dirt, PartitionLog};
 
 /// An event is emitted each time the cleaning advances by this much, in thousandths.
 const TOLD_EACH: u32 = 50;
+/// Settings made for Kafka ask for more, which a broker's memory should not have to give.
+const KEYS_BYTES_MAX: i64 = 64 << 20;
+
+/// The most bytes of keys that a cleaning holds.
+pub(super) fn keys_budget(config: &BrokerConfig) -> usize {
+    config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize
+}
 
 /// The cleaning of a log, from its start until the event about its end; `None` otherwise.
 #[derive(Debug, Clone, Default)]

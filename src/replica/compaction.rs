@@ -1,21 +1,12 @@
 //! Chooses the next log to compact (Kafka's `LogCleanerManager`): one at a time, the dirtiest first. Each replica
 //! compacts its own log.
 
-use tabmq_base::config::BrokerConfig;
 use tabmq_base::types::LogId;
 use tabmq_effects::Turn;
 
-use super::cleaning::is_worth;
+use super::cleaning::{is_worth, keys_budget};
 use super::reclaim::lacks_space;
 use super::replicas::{Chore, Replicas};
-
-/// Settings made for Kafka ask for more, which a broker's memory should not have to give.
-const KEYS_BYTES_MAX: i64 = 64 << 20;
-
-/// The most bytes of keys that a cleaning holds.
-pub(super) fn keys_budget(config: &BrokerConfig) -> usize {
-    config.log_cleaner_dedupe_buffer_size().min(KEYS_BYTES_MAX).unsigned_abs() as usize
-}
 
 /// Begins the most urgent cleaning, unless one is under way.
 pub(super) fn clean_dirtiest(replicas: &mut Replicas, turn: &mut Turn<'_>) {

@@ -36,9 +36,9 @@ use super::fetch_entry::{FetchEntry, Reader, Requester, StorageRead, end_of};
 use super::leader::FollowerFetch;
 use super::purgatory::{OperationId, Purgatory};
 use super::read_ahead::{Ahead, ReadAhead};
-use super::reclaim::is_journal;
 use super::replicas::{IoFor, Replicas};
 use super::session::{FetchSessions, News, SessionUse};
+use super::shortage::is_journal;
 use super::{damage, isr_checks};
 
 /// The first version in which consumers can read a topic with `compression.type=zstd`.

@@ -11,8 +11,9 @@ use tabmq_protocol::{ErrorCode, Response};
 
 use super::fetcher::{FetchSettings, Fetcher, Position};
 use super::partition::{Partition, Role};
-use super::reclaim::{FULL_FETCH_BYTES, follower_takes};
+use super::reclaim::follower_takes;
 use super::replicas::Replicas;
+use super::shortage::FULL_FETCH_BYTES;
 
 /// How much longer than `wait_max` the leader's response may take.
 const ANSWER_TIME: Duration = Duration::from_millis(500);

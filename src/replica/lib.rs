@@ -56,6 +56,7 @@ mod replicas;
 mod retention;
 mod session;
 mod session_partitions;
+mod shortage;
 mod spec;
 mod status;
 mod storage;

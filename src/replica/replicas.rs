@@ -19,7 +19,7 @@ use super::isr::IsrChanges;
 use super::log_config::log_config;
 use super::partition::{Partition, Role, RoleTransition};
 use super::partitions::Partitions;
-use super::reclaim::{Reclaim, is_journal};
+use super::shortage::{Reclaim, is_journal};
 use super::spec::{LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
 
 /// Periodic work.

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
 
+pub(crate) use super::mark::Mark;
 use super::record::{self, Key};
 use super::removals::Removals;
 use crate::{MessageId, Record};
@@ -16,12 +17,6 @@ const USUAL_BATCH_BYTES: usize = 256 << 10;
 const OVERTAKING_GROUP_MAX: usize = 16_384;
 /// What Kafka's format adds to a record, at most.
 const RECORD_OVERHEAD: usize = 16;
-
-/// A point in the order of writes. When it is committed, all earlier writes are. The default is always committed.
-///
-/// Marks and ids come from one counter, so a stored message's id is also the mark of its first records.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Mark(pub u64);
 
 /// What the commit of a record means for the store.
 #[derive(Debug, Clone)]

@@ -5,6 +5,7 @@ mod definitions;
 mod extent;
 mod journal;
 mod load;
+mod mark;
 mod messages;
 mod page_out;
 mod paging;

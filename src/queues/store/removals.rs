@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 
-use super::journal::Mark;
+use super::mark::Mark;
 use super::record::Key;
 use crate::MessageId;
 
