@@ -1,6 +1,7 @@
 //! A broker's storage: its database, its folder, or this worker's memory.
 
 mod files;
+mod identity;
 mod metadata;
 
 use std::cell::RefCell;
@@ -73,8 +74,13 @@ impl Store {
             return Err(not_opened(IoError::Other(why.to_owned())));
         }
         if let Store::Folder(folder) = &store {
+            let mark = identity::check(config, &opened).map_err(not_opened)?;
             folder.borrow_mut().repair().map_err(not_opened)?;
             folder.borrow_mut().tell_logs(&mut opened);
+            if let Some(op) = mark {
+                // If the write fails, the next start tries again.
+                folder.borrow_mut().execute(vec![(IoId(0), op)]);
+            }
         }
         Ok((store, opened))
     }
@@ -97,11 +103,11 @@ impl Store {
     pub fn why_full(&self) -> Option<String> {
         match self {
             Store::Memory(memory) => Some(format!(
-                "The broker's memory is full: it keeps at most {} MiB of records (memoryBytes). Delete topics or records, or store them on the disk (dataDir in Node).",
+                "The broker's memory is full: it keeps at most {} MiB of records (memoryBytes). Acknowledge or purge messages, delete topics or records, or store them on the disk (dataDir in Node).",
                 memory.borrow().bytes_max >> 20
             )),
             Store::Folder(_) => Some(
-                "The disk of the broker's data folder is full. Delete topics, records or other files."
+                "The disk of the broker's data folder is full. Acknowledge or purge messages, or delete topics, records or other files."
                     .to_owned(),
             ),
             Store::IndexedDb(_) => None,
