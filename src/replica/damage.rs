@@ -9,14 +9,32 @@
 //!
 //! Opening a log finds the damage after its checkpoint. A follower's older damage is found when it becomes leader.
 
+use tabmq_base::coded;
 use tabmq_base::event::ClusterEvent;
-use tabmq_base::types::{LogId, TopicPartition};
+use tabmq_base::types::{LogId, Offset, TopicPartition};
 use tabmq_effects::Turn;
 use tabmq_log::Damaged;
 use tabmq_protocol::ErrorCode;
 
 use super::partition::Role;
 use super::replicas::Replicas;
+use super::spec::PartitionSpec;
+
+/// Reports a partition that starts empty, because the lost storage had its only replica.
+pub(super) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
+    if spec.replicas.len() == 1 {
+        let (TopicPartition { topic, partition }, end) = (spec.tp.clone(), Offset::ZERO);
+        let why =
+            coded!("onlyReplicaLost", "its lost storage had the only replica, so the partition starts empty");
+        turn.fx.event_because(why, |reason| ClusterEvent::LogRecovered {
+            topic,
+            partition,
+            end,
+            bytes_cut: 0,
+            reason,
+        });
+    }
+}
 
 /// Reacts to a read that found damage. Returns the error code for the reader.
 pub(super) fn found(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId, damaged: Damaged) -> ErrorCode {

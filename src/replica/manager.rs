@@ -43,7 +43,7 @@ use super::status::{Glance, ReplicaStatus};
 use super::storage::{self, StoredLogs};
 use super::tails::Tails;
 use super::transactions::{self, Unverified, Verified};
-use super::{compaction, isr_checks};
+use super::{compaction, damage, isr_checks};
 
 /// The replicas of one broker, with the requests that wait for them.
 #[derive(Debug, Clone)]
@@ -170,6 +170,9 @@ impl ReplicaManager {
         if !self.replicas.partitions.contains_key(&id) {
             let mut partition = self.stored.open(turn, spec, self.checkpoint.high_watermark(id));
             partition.damage.has_lost_end |= self.has_lost_storage;
+            if self.has_lost_storage {
+                damage::storage_was_lost(spec, turn);
+            }
             self.replicas.partitions.insert(id, partition);
         }
         let Some(transition) = self.replicas.assign(turn, spec) else { return };

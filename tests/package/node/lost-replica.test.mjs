@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { open, sendTo, tabmq, until } from '../../support/node.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
-import { scratch, valuesOf } from './folder-tools.mjs'
+import { contentsOf, scratch, valuesOf } from './folder-tools.mjs'
 import { client } from './queue-tools.mjs'
 
 const cleanShutdowns = (dataDir) =>
@@ -14,7 +14,7 @@ test('records, offsets and queues survive while any one broker keeps its folder'
   const dataDir = scratch(t)
   const warn = t.mock.method(console, 'warn', () => {})
   const channelOf = async (cluster) => (await client(t, (await cluster.listen({ amqpPort: 0 })).amqpUrl)).channel
-  let cluster = await open(t, { dataDir, topics: ['orders:1:3'] })
+  let cluster = await open(t, { dataDir, topics: ['orders:1:3', 'single:3:1'] })
   await sendTo(cluster.kafka().producer(), 'orders', 'a', 'b')
   const partitions = [{ partition: 0, offset: '1' }]
   await cluster.kafka().admin().setOffsets({ groupId: 'shipping', topic: 'orders', partitions })
@@ -41,6 +41,24 @@ test('records, offsets and queues survive while any one broker keeps its folder'
     assert.equal((await (await channelOf(cluster)).checkQueue('jobs')).messageCount, 1)
     const warnings = warn.mock.calls.map((call) => call.arguments[0]).join('\n')
     for (const id of deleted) assert.match(warnings, new RegExp(`broker ${id}.*storage is empty`))
+    for (const id of deleted) assert.match(warnings, new RegExp(`broker ${id} has lost all records of single-\\d`))
+    assert.doesNotMatch(warnings, /records of orders/)
+  }
+})
+
+testMore('the folder of another broker or cluster is refused and stays as it is', async (t) => {
+  const [ours, theirs] = [scratch(t), scratch(t)]
+  for (const dataDir of [ours, theirs]) await (await open(t, { dataDir })).close()
+  t.mock.method(console, 'warn', () => {})
+  for (const source of [join(ours, 'broker-1'), join(theirs, 'broker-3')]) {
+    const folder = join(ours, 'broker-3')
+    fs.rmSync(folder, { recursive: true })
+    fs.cpSync(source, folder, { recursive: true })
+    const before = contentsOf(folder)
+    const cluster = await open(t, { dataDir: ours })
+    assert.match(cluster.brokers()[2].reason, /its folder belongs to broker \d of cluster .*, not to broker 3/)
+    await cluster.close()
+    assert.deepEqual(contentsOf(folder), before)
   }
 })
 

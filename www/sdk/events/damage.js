@@ -24,6 +24,9 @@ function warningOf(event) {
   }
   if (event.type !== 'logRecovered') return null
   const { broker, topic, partition, end, bytesCut, reason } = event
+  const code = event.coded?.code
+  if (code === 'storageEmpty' || code === 'metadataDamaged') return `broker ${broker}: ${reason}.`
+  if (code === 'onlyReplicaLost') return `broker ${broker} has lost all records of ${topic}-${partition}: ${reason}.`
   if (topic.startsWith('(')) return `broker ${broker} has found damage in its storage: ${reason}.`
   if (bytesCut === 0) return `broker ${broker} has recovered ${topic}-${partition} up to offset ${end}: ${reason}.`
   return `broker ${broker} has cut ${topic}-${partition} at offset ${end}: ${reason}. ${LOST}`

@@ -220,6 +220,7 @@ export default {
   'error.corrupt': 'a batch is corrupt: {cause}',
   'error.gap': 'the next batch begins at {found}',
   'error.metadataDamaged': 'its metadata is damaged, so it fetches it from the other brokers',
+  'error.onlyReplicaLost': 'its lost storage had the only replica, so the partition starts empty',
   'error.storageEmpty': 'its storage is empty, so it fetches its data from the other brokers',
   'error.epochBack': 'leader epoch {found} follows {latest}',
   'error.journalEntry': 'an entry of the journal is unreadable',
