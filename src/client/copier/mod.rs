@@ -457,7 +457,10 @@ impl Copier {
                 task.backoff = Backoff::default();
             }
             Ok(Progress::Done(reply)) => return self.out.reply(id, Ok(reply)),
-            Err(error) if error.retriable() => {
+            // Damaged records stay damaged, and queues wait while their journal is exported.
+            Err(error)
+                if error.retriable() && error.kind != FailureKind::Protocol(ErrorCode::CorruptMessage) =>
+            {
                 task.retry_at = task.backoff.retry_at(now, Pace::REQUEST, self.net.salt());
                 task.last_error = Some(error);
                 self.net.refresh(now);

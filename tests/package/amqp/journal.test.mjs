@@ -64,6 +64,8 @@ test('a flipped bit costs one batch, a foreign record nothing, and both are repo
   )
   assert.match(queues.damage[0].message, /^offsets \d+ to \d+ of __queues are damaged/)
 
+  await assert.rejects(cluster.snapshot(), /CORRUPT_MESSAGE.*__queues.*use salvage/)
+
   const reports = []
   queues.on('damage', ({ kind, from, to }) => reports.push([kind, from, to]))
   const [{ baseOffset }] = await cluster

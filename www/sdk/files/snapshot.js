@@ -131,7 +131,11 @@ function exportEntry(cluster, { topic, id, signal }, grown) {
     const starts = new Map(found.map(({ partition, offset }) => [partition, Number(offset)]))
     const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: [topic] })).topics
     const onProgress = (/** @type {{ bytes: number }} */ { bytes }) => grown(bytes)
-    const own = await exportTopic(cluster, topic, { signal, onProgress })
+    const own = await exportTopic(cluster, topic, { signal, onProgress }).catch((error) => {
+      if (error.type === 'CORRUPT_MESSAGE')
+        error.message += '. A snapshot cannot leave out damaged records: close the cluster, and use salvage'
+      throw error
+    })
     // What `restore` would refuse is refused here, while the cluster still exists.
     const facts = await checkFiles(own, { signal })
     /** @type {import('./manifest.js').TopicEntry} */
