@@ -127,17 +127,17 @@ fn who_leaves_an_isr_below_the_minimum_is_eligible_until_the_minimum_is_met() {
 }
 
 #[test]
-fn who_may_have_lost_something_is_not_eligible_and_leads_only_as_the_last_that_did() {
+fn who_may_have_lost_something_is_not_eligible_and_waits_for_the_comparison_of_logs() {
     let mut bench = bench();
     bench.lose(3);
     bench.lose(2);
     bench.lose(1);
     bench.crashed_and_back(2);
-    assert_eq!(bench.standing(), (vec![], ids(&[1]), ids(&[1]), None));
+    assert_eq!(bench.standing(), (vec![], ids(&[1]), ids(&[1, 2]), None));
     bench.register(1, 4711);
-    assert_eq!(bench.standing(), (vec![], vec![], ids(&[1]), None));
+    assert_eq!(bench.standing(), (vec![], vec![], ids(&[1, 2]), None));
     bench.heartbeat(1, false);
-    assert_eq!(bench.standing(), (ids(&[1]), vec![], vec![], Some(1)));
+    assert_eq!(bench.standing(), (vec![], vec![], ids(&[1, 2]), None));
 }
 
 #[test]

@@ -258,22 +258,19 @@ fn a_change_that_is_cut_from_the_log_never_was() {
 }
 
 #[test]
-fn a_voter_that_lost_its_storage_is_not_the_voter_it_was() {
+fn a_voter_that_lost_its_storage_votes_again_only_after_the_others_have_committed_without_it() {
     let (mut all, leader) = settled(3, 3);
-    let lost = [1, 2, 3].map(id).into_iter().find(|node| *node != leader).unwrap();
-    let before = directory(&all, lost);
+    let others: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
+    let (lost, before) = (others[0], directory(&all, others[0]));
     all.crash(lost);
     all.storages.remove(&lost);
+    all.isolate(others[1], true);
     all.start(lost);
-    all.commit("b");
-    assert_eq!(all.quorum(lost).role_name(), "observer");
-    assert_eq!(remove_voter(&mut all, leader, remove(lost, before)), None);
-    let now = directory(&all, lost);
-    all.until("it has caught up", |all| {
-        all.quorum(lost).high_watermark() == all.quorum(leader).high_watermark()
-    });
-    all.run_for(Duration::from_millis(400));
-    assert_eq!(add_voter(&mut all, leader, add(lost, now)), None);
+    all.until("it has the log", |all| all.quorum(lost).role_name() == "observer");
+    all.run_for(Duration::from_secs(3));
+    assert_eq!(all.quorum(leader).voter_directory(lost), Some(before));
+    all.isolate(others[1], false);
+    all.until("it votes", |all| all.quorum(lost).voter_directory(lost) == Some(directory(all, lost)));
     all.commit("c");
     assert_eq!(all.quorum(lost).role_name(), "follower");
 }

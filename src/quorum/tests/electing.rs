@@ -251,9 +251,10 @@ fn a_voter_that_lost_its_storage_does_not_make_a_node_sure_that_was_away() {
     let voters: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|id| *id != leader).collect();
     all.crash(voters[0]);
     all.storages.remove(&voters[0]);
+    // If it could catch up, it would become a voter again.
+    all.set_cut_one_way(voters[0], leader, true);
     all.start(voters[0]);
-    all.commit("b");
-    assert_eq!(all.quorum(voters[0]).epoch(), all.quorum(leader).epoch());
+    all.until("it knows the epoch", |all| all.quorum(voters[0]).epoch() == all.quorum(leader).epoch());
     // The restarted voter forgot its vote. With that vote a later epoch may have begun, unknown to the leader.
     all.set_cut_one_way(observer, voters[1], true);
     all.with(observer, |quorum, turn| quorum.time_jumped(turn, Duration::from_millis(700)));

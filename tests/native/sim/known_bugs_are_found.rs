@@ -43,6 +43,15 @@ fn found_by(bug: Mutation) -> Option<(u64, String)> {
 }
 
 #[test]
+fn an_outage_shows_that_a_restarted_replica_must_not_lead_unchecked() {
+    let (_, violation) = found_by(Mutation::EligibleAfterUncleanShutdown).expect("a seed finds it");
+    assert!(
+        violation.starts_with("isr_members") || violation.starts_with("leader_completeness"),
+        "{violation}"
+    );
+}
+
+#[test]
 #[ignore = "takes minutes: make test-more"]
 fn each_known_bug_is_found_within_the_fixed_seeds() {
     // Some bugs are found by assertions in the core, whose panic messages need not be printed.

@@ -21,6 +21,7 @@ export async function changeVoter(cluster, id, votes) {
       )
     const voter = { voterId: id, voterDirectoryId: found.directoryId }
     if (votes) await admin.addRaftVoter({ ...voter, host: `broker-${id}`, port: 9092 })
+    else if (observers.some(({ replicaId }) => replicaId === id)) await removeLostVoter(admin, voter)
     else await admin.removeRaftVoter(voter)
     // The quorum's leader reports the change in an event, which may come a little later than its response.
     const deadline = Date.now() + SHOWN_WAIT_MS
@@ -33,6 +34,16 @@ export async function changeVoter(cluster, id, votes) {
   } finally {
     await admin.disconnect()
   }
+}
+
+/**
+ * Removes a voter whose lost storage the leader may replace by the new one at any moment.
+ * @param {import('../kafka/admin/admin.js').Admin} admin @param {{ voterId: number, voterDirectoryId: string }} voter
+ */
+async function removeLostVoter(admin, voter) {
+  // Whatever the first attempt leaves undone, the second does or reports.
+  await admin.removeRaftVoter(voter).catch(() => {})
+  await leaveQuorum(admin, voter.voterId)
 }
 
 /**
