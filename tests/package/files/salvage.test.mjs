@@ -58,6 +58,8 @@ async function shop(t, brokers) {
   await channel.assertQueue('feed', { arguments: { 'x-kafka-topic': 'orders' } })
   await until('the queue has taken the topic', async () => (await counts(queues)).feed === 10)
   await channel.assertQueue('jobs')
+  // The copy of a definition goes into the next batch, which must not be a message's.
+  await channel.assertExchange('spacer', 'fanout')
   for (const job of numbers(3)) await publish(channel, 'jobs', [job])
   const snapshot = await cluster.snapshot()
   await cluster.close()

@@ -33,3 +33,17 @@ test('a line that is removed from a config file stops applying, and kept configs
   const none = file('# log.retention.ms=1000\n')
   assert.deepEqual(await start(...none, '--unset-config', 'broker.rack'), [null, '3', null, 'num.partitions=3'])
 })
+
+test('a wrong name for --unset-config and a missing variable are reported', async (t) => {
+  const refused = tabmq(t, '--unset-config', 'log.retention.ms=-1')
+  await until('it is refused', () => /needs one NAME/.test(refused.printed.err))
+  assert.deepEqual(await refused.closed, [2, null])
+
+  const path = join(scratch(t), 'compose.yml')
+  writeFileSync(
+    path,
+    'services:\n  kafka:\n    environment:\n      KAFKA_NUM_PARTITIONS: 2\n      KAFKA_LOG_RETENTION_HOURS: ${TABMQ_NOT_SET}\n',
+  )
+  const { printed } = tabmq(t, '--port', '0', '--config-file', path, '--unset-config', 'log.retension.ms')
+  await until('both are reported', () => /TABMQ_NOT_SET is not set[^]*'log.retension.ms'/.test(printed.err))
+})

@@ -90,6 +90,8 @@ export class Cluster {
     const unknown = Object.keys(config).filter((name) => config[name] !== null && !isBrokerConfig(name))
     if (unknown.length > 0)
       throw new TabmqStartError(coded('unknownConfig', 'Unknown config name: {name}', { name: unknown.join(', ') }))
+    for (const name of Object.keys(config).filter((name) => !isBrokerConfig(name)))
+      console.warn(`tabmq: there is no config '${name}' to remove`)
     await this.#catalog.open(this.#options.brokers, (count) => checkReplicas(this.#options.topics ?? [], count))
     // Settings are stored once the brokers have started.
     if (this.#catalog.settings) this.#earlierBrokers = this.#catalog.brokers

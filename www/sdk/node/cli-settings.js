@@ -36,6 +36,7 @@ export function configOf({ 'config-file': paths = [], config: pairs = [], 'unset
       return refuse(`--config-file: ${path}: ${error.message}`, 2)
     }
   })
+  if (unset.some((name) => !/^[\w.-]+$/.test(name))) refuse('--unset-config needs one NAME, without a value', 2)
   const overrides = [...unset.map((name) => [name, null]), ...given]
   const overridden = overrides.map(([name]) => configNamed(String(name)))
   const inFiles = read.filter(([name]) => !overridden.includes(configNamed(name)))

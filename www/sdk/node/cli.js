@@ -247,7 +247,7 @@ async function runCluster() {
 function unlessLoaded(error) {
   if (!values['data-dir'] || !(error instanceof TabmqSnapshotError) || error.why !== 'topicsExist') throw error
   console.warn(
-    `tabmq: ${load} is not loaded, because the data folder has these of its topics: ${error.names.join(', ')}`,
+    `tabmq: ${load} is not loaded, because the data folder already has these topics: ${error.names.join(', ')}`,
   )
   return null
 }

@@ -97,6 +97,8 @@ function substituted(value, env) {
       if (!name) return '$'
       const found = colon ? env[name] || undefined : env[name]
       if (found === undefined && kind === '?') throw new Error(`it needs the environment variable ${name}`)
+      if (found === undefined && !kind)
+        console.warn(`tabmq: the environment variable ${name} is not set, so it is empty`)
       return found ?? otherwise ?? ''
     },
   )

@@ -27,7 +27,11 @@ export async function run(args) {
   }
   for (const { text } of report.warnings) console.log(`warning: ${text}`)
   console.log(report.complete ? 'Nothing is missing.' : 'The snapshot may be incomplete. Keep the data folder.')
-  console.log(`Load it into a new folder:\n    npx tabmq --data-dir NEW_DIR --load ${out}`)
+  // With fewer brokers, the topics would get fewer replicas.
+  const brokers = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
+  console.log(
+    `Load it into a new folder:\n    npx tabmq ${brokers > 1 ? `--brokers ${brokers} ` : ''}--data-dir NEW_DIR --load ${out}`,
+  )
   process.exitCode = report.complete ? 0 : INCOMPLETE
 }
 
