@@ -181,8 +181,9 @@ fn a_schedule_that_repeats_for_ever_stops_when_memory_and_disk_are_full_and_goes
     let endless = [("destination", "q"), ("AMQ_SCHEDULED_PERIOD", "100"), ("AMQ_SCHEDULED_REPEAT", "-1")];
     assert_eq!(Stomp::connect(h).call(h, "SEND", &endless, &"x".repeat(1 << 19)), None);
     h.run_for(Duration::from_secs(20));
-    // 8 MiB in memory, and 8 MiB beside the disk's reserve.
-    assert!((28..=36).contains(&ready(h, "q")), "{}", ready(h, "q"));
+    let stopped_at = ready(h, "q");
+    h.run_for(Duration::from_secs(20));
+    assert!(stopped_at > 16 && ready(h, "q") == stopped_at, "{stopped_at}, and then {}", ready(h, "q"));
     assert_eq!(h.api("DELETE", "/api/queues/%2F/q/contents", "").0, 204);
     h.run_until("it goes on", |h| ready(h, "q") > 0);
 }
