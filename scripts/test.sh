@@ -26,8 +26,8 @@ step_clippy() {
   # src/web and tests/web exist on wasm32 only.
   cargo clippy --quiet --target "$WASM" --all-targets -- -D warnings
 }
-step_native() { cargo test --quiet --no-fail-fast; }
-step_unit() { cargo test --quiet --lib; }
+step_native() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --no-fail-fast; }
+step_unit() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --lib; }
 # ignored_tests FILTER...: runs the ignored native tests of each filter, except those that need a real Kafka
 ignored_tests() {
   local filter test=(cargo test --quiet --test native -- --ignored --skip kafkas_own_brokers)
