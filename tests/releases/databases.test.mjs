@@ -28,6 +28,7 @@ for (const commit of RELEASES)
     async (t) => {
       const { contents, jobs, databases } = await storedBy(commit)
       // The queue server's own id.
+      if (jobs) contents.transactions.unshift('tabmq-queues')
       const { page } = await withDatabases(t, databases)
       await inTab(page, 'shop', 'open')
       assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
