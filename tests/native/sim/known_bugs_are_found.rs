@@ -12,23 +12,24 @@ use tabmq::sim::{Plan, run};
 /// Bugs that only a late seed finds. That seed is tried first, to save time; `--nocapture` prints those that find them.
 const LATE: &[(Mutation, u64)] = &[
     (Mutation::VoteTwice, 10),
-    (Mutation::VoteForShorterLog, 18),
+    (Mutation::EpochEndOffByOne, 10),
+    (Mutation::VoteForShorterLog, 4),
     (Mutation::PreVoteWhileLed, 11),
     (Mutation::ReassignBeforeInSync, 11),
     (Mutation::TwoVoterChangesAtOnce, 33),
-    (Mutation::ShrinkIsrAtOnce, 12),
+    (Mutation::ShrinkIsrAtOnce, 19),
     (Mutation::UncleanWithoutLeave, 32),
     (Mutation::FollowerCommitsUnflushedTail, 642),
     (Mutation::OtherStorageVotes, 18),
-    (Mutation::PausedLeaderActs, 27),
-    (Mutation::SureByNewLeader, 268),
+    (Mutation::PausedLeaderActs, 63),
+    (Mutation::SureByNewLeader, 283),
     (Mutation::GiveUpDeadLetters, 22),
     (Mutation::FailedMarkerCounts, 19),
     (Mutation::CommitsOutliveGeneration, 14),
     (Mutation::AbortCommitsOffsets, 38),
     (Mutation::OneDeliveryTooMany, 22),
     (Mutation::AcceptStaleIsr, 30),
-    (Mutation::LocksNeverExpire, 50),
+    (Mutation::LocksNeverExpire, 7),
 ];
 
 /// The first seed that finds the bug, and the invariant that failed.
