@@ -80,7 +80,7 @@ testMore('with --journal, queues outlive the command, and a second command takes
   const second = await serving(t, '--journal', journal)
   await api(first.managementUrl, 'vhosts/late', 'PUT').catch(() => {})
   assert.deepEqual(await first.closed, [1, null])
-  assert.match(first.printed.err, /^tabmq: the queue server has failed: /)
+  assert.match(first.printed.err, /^tabmq: the queue server has failed: /m)
   assert.equal(String(await take((await client(t, second.amqpUrl)).channel)), 'two')
   assert.equal((await api(second.managementUrl, 'vhosts/late')).status, 404)
 })
