@@ -157,7 +157,7 @@ impl IndexedDb {
         }
         // Without a reserve only a write can tell.
         let space = match &self.reserve {
-            Some(reserve) => reserve.restore().await,
+            Some(reserve) => reserve.restore(self.reclaiming.take_has_deleted()).await,
             None => Space::Open,
         };
         self.enter(space);

@@ -8,7 +8,7 @@
 //! - Reads of keys that are not there, where the deleted rows were. Each has to look into two files, and after some hundred of
 //!   them LevelDB merges the two.
 //!
-//! Together they free the space within a second or two. Other engines reuse it at once, and take no harm.
+//! Together they free the space within a second or two. Other engines take no harm. For Firefox, see `Reserve::restore`.
 //!
 //! A broker does not know what was deleted before it started. A *search* therefore reads before and after the logs that it has.
 
@@ -52,6 +52,7 @@ pub(super) struct Reclaiming {
     steps_left: Cell<usize>,
     reads: Cell<usize>,
     searches: Cell<bool>,
+    has_deleted: Cell<bool>,
     /// The looks for room without a step, since the last deletion.
     looks: Cell<usize>,
 }
@@ -78,6 +79,7 @@ impl Reclaiming {
             logs.pop_first();
         }
         logs.insert(log);
+        self.has_deleted.set(true);
         self.steps_left.set(STEPS);
         self.looks.set(0);
     }
@@ -99,6 +101,11 @@ impl Reclaiming {
             self.steps_left.set(LATER_STEPS);
         }
         self.looks.set(looks);
+    }
+
+    /// True if rows were deleted, or a search has begun, since the last call.
+    pub fn take_has_deleted(&self) -> bool {
+        self.has_deleted.take()
     }
 
     /// True while another step may free something.

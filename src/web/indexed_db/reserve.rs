@@ -19,6 +19,10 @@ extern "C" {
     #[wasm_bindgen(method, catch, js_name = setAside)]
     async fn set_aside(this: &Reserve) -> Result<JsValue, JsValue>;
 
+    /// Frees the space of deleted rows. Gives false if that can't help in this browser.
+    #[wasm_bindgen(method, catch)]
+    async fn vacuum(this: &Reserve) -> Result<JsValue, JsValue>;
+
     /// Frees a part.
     #[wasm_bindgen(method, catch)]
     async fn release(this: &Reserve, part: u32) -> Result<JsValue, JsValue>;
@@ -51,7 +55,16 @@ impl Reserve {
     }
 
     /// Sets the reserve aside as far as there is room, and says where that leaves the storage.
-    pub(super) async fn restore(&self) -> Space {
+    /// `has_deleted`: true if rows may have been deleted since the last call.
+    pub(super) async fn restore(&self, has_deleted: bool) -> Space {
+        let space = self.space().await;
+        if space.is_full() && has_deleted && self.vacuum().await == Ok(JsValue::TRUE) {
+            return self.space().await;
+        }
+        space
+    }
+
+    async fn space(&self) -> Space {
         match self.set_aside().await.ok().and_then(|parts| parts.as_f64()) {
             // Only a write can tell.
             None => Space::Open,

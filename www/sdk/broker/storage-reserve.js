@@ -6,6 +6,7 @@
 //
 // Chromium's IndexedDB goes by what was free up to 30 s ago, so it would also fill the space of a newer reserve. Files are
 // checked against the quota at once. So before a broker writes records, it probes with a file whether there is room.
+import { vacuum } from './firefox-vacuum.js'
 
 /** The number of parts of a broker's reserve. */
 const PARTS = 2
@@ -82,6 +83,11 @@ export class Reserve {
       const parts = await this.#makeParts(folder)
       return parts + Number(parts === PARTS && (await this.#probe(folder, [HEADROOM * this.#size])) > 0)
     })
+  }
+
+  /** Frees the space of deleted rows after `setAside` has found no room. False if that can't help in this browser. */
+  vacuum() {
+    return alone(() => vacuum(decodeURIComponent(this.#name), (HEADROOM + 1) * this.#size))
   }
 
   /** False unless the reserve is set aside, and so many bytes of records fit beside it. @param {number} bytes */
