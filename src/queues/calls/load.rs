@@ -76,7 +76,7 @@ impl Queues {
             self.put_user("guest", User::new(b"guest", salt, vec!["administrator".into()]))?;
             self.put_permission("/", "guest", Permission::new(".*", ".*", ".*")?)?;
         }
-        self.store.define(record::key(record::FORMAT, &[]), record::nothing());
+        self.store.define(record::key(record::FORMAT, &[]), record::format());
         Ok(())
     }
 

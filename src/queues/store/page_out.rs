@@ -39,7 +39,7 @@ impl Store {
                 self.journal.removals.written(id, self.journal.mark());
             }
             // Tells the next server that no entries follow: see `delete_leftover`.
-            self.write_definition(record::key(record::FORMAT, &[]).into(), Some(record::nothing().into()));
+            self.write_definition(record::key(record::FORMAT, &[]).into(), Some(record::format().into()));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The records of the journal: a stored format, version 1; a position has version 2, and so has an entry that JMS concerns.
+//! The records of the journal: a stored format, version 1; a position, `format` and an entry that JMS concerns have version 2.
 //!
 //! A key begins with its kind, and a value with the version. Loading refuses any other kind or version. Numbers are big-endian;
 //! `short`, `long`, `table` and `properties` are as in `codec`. A `list` is a u32 count and that many `long`. No record names an offset
@@ -33,8 +33,8 @@
 //! Kinds 1 to 9 are definitions. Each needs only those of lower kinds, so they are applied in the order of their keys. A record
 //! whose vhost, user, exchange, queue or content is missing is left over from a deletion, and is deleted at loading.
 //!
-//! The copy of a definition is a position of queue 0, all zeros, followed by the definition's key and value. A build that keeps no
-//! copies deletes it as a leftover, so it can't become stale.
+//! A journal whose `format` has version 2 may also hold paged-out contents, which have no entries, and copies of definitions.
+//! A copy is a position of queue 0, all zeros, followed by the definition's key and value.
 //!
 //! A build that adds a kind must also raise the version of `format`. After a `restore`, an unknown kind counts as another program's.
 
@@ -55,6 +55,7 @@ use crate::{
 const VERSION: u8 = 1;
 const POSITION_VERSION: u8 = 2;
 const JMS_ENTRY_VERSION: u8 = 2;
+const FORMAT_VERSION: u8 = 2;
 /// The most bytes in the value of a content's record.
 pub(crate) const PIECE_BYTES: usize = 512 << 10;
 
@@ -121,7 +122,7 @@ pub(crate) fn is_foreign(key: &Bytes, value: Option<&Bytes>) -> bool {
         _ => true,
     };
     let is_newer = |value: &Bytes| match value.first() {
-        Some(&JMS_ENTRY_VERSION) if matches!(key[0], ENTRY | POSITION) => false,
+        Some(&JMS_ENTRY_VERSION) if matches!(key[0], ENTRY | POSITION | FORMAT) => false,
         Some(2..VERSIONS) => true,
         Some(VERSIONS..) => (1..=2).any(|known| is_valid([&[known], &value[1..]].concat().into())),
         _ => false,
@@ -194,7 +195,8 @@ fn read_version(value: &mut impl Buf) -> Result<(), LoadError> {
 
 /// The same for a definition with this key.
 pub(crate) fn read_definition_version(key: &[u8], value: &mut impl Buf) -> Result<(), LoadError> {
-    if key.first() == Some(&POSITION) && value.chunk().first() == Some(&POSITION_VERSION) {
+    if let ([POSITION, ..], [POSITION_VERSION, ..]) | ([FORMAT], [FORMAT_VERSION, ..]) = (key, value.chunk())
+    {
         value.advance(1);
         return Ok(());
     }
@@ -330,7 +332,11 @@ pub(crate) fn position_key(queue: QueueId, partition: i32) -> Vec<u8> {
     [&[POSITION][..], &queue.0.to_be_bytes(), &partition.to_be_bytes()].concat()
 }
 
-/// The value of a binding, and of the format.
+pub(crate) fn format() -> Vec<u8> {
+    vec![FORMAT_VERSION]
+}
+
+/// The value of a binding.
 pub(crate) fn nothing() -> Vec<u8> {
     vec![VERSION]
 }

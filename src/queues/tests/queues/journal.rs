@@ -28,7 +28,7 @@ fn backlog(cache_bytes: usize, arguments: Arguments, count: usize) -> Harness {
 }
 
 #[test]
-fn the_records_are_those_of_format_1() {
+fn the_records_are_those_of_format_1_except_for_the_version() {
     let mut h = Harness::new();
     h.declare("q", &[]);
     h.bind(A, "amq.topic", to_queue("q", "k")).unwrap();
@@ -37,8 +37,26 @@ fn the_records_are_those_of_format_1() {
     let hex = |bytes: &Bytes| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     let lines =
         h.log.records.values().map(|it| format!("{} {}", hex(&it.key), hex(it.value.as_ref().unwrap())));
-    let expected = include_str!("format-1.txt");
+    let expected = include_str!("format-1.txt").replace("\n09 01\n", "\n09 02\n");
     assert_eq!(Vec::from_iter(lines).join("\n"), expected.trim_end());
+}
+
+#[test]
+fn a_journal_of_format_1_gets_version_2_before_any_other_record() {
+    let bytes = |hex: &str| -> Bytes {
+        (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
+    };
+    let lines = include_str!("format-1.txt").lines().map(|line| line.split_once(' ').unwrap());
+    let mut log = Log::default();
+    log.append(lines.map(|(key, value)| Record { key: bytes(key), value: Some(bytes(value)) }).collect());
+    let end = log.end;
+    let mut h = Harness::load(log, START, 1 << 20);
+    h.maintain();
+    h.flush();
+    let Record { key, value } = &h.log.records[&end];
+    assert_eq!((key, value), (&bytes("09"), &Some(bytes("02"))));
+    h.restart();
+    assert_eq!(h.bodies("q"), "hi");
 }
 
 #[test]
