@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use tabmq_base::config::topic_value;
 use tabmq_base::types::{BrokerId, LogId, Offset};
 use tabmq_controller::Resource;
-use tabmq_log::stored_batches;
+use tabmq_log::{intact_batches, stored_batches};
 use tabmq_quorum::snapshot_end;
 use tabmq_replica::ReplicaStatus;
 
@@ -126,6 +126,8 @@ fn end_in(storage: &FaultyStorage, log: LogId) -> Offset {
     // Retention may have left nothing but an empty segment.
     let emptied = || storage.last_base(log).filter(|_| log != LogId::METADATA).unwrap_or(snapshot);
     let Some(chunk) = storage.last_chunk(log) else { return emptied() };
-    let last = stored_batches(&chunk, false).map_while(Result::ok).last();
+    let last = stored_batches(&chunk, false).last();
+    // Damage to a seal leaves the batches readable.
+    let last = last.and_then(|last| last.ok().or_else(|| intact_batches(&chunk, true).pop()));
     last.map_or(chunk.base, |(header, _)| header.next_offset()).max(snapshot)
 }
