@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { serve } from '../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../support/browser.mjs'
+import { until } from '../support/node.mjs'
 
 const PAGE = '/pages/blank.html'
 
@@ -93,6 +94,27 @@ test('a file that a bundler left behind is named, with the setting that helps', 
   assert.match(another.message, /blank\.html could not be loaded: what is there is no WebAssembly \(text\/html\)/)
   const worker = await use(page, undefined, { workerUrl: '/assets/worker.js' })
   assert.match(worker.message, /assets\/worker\.js.*workerUrl/)
+})
+
+test('hubUrl is loaded or gets a warning, and a cluster in memory has no database', { timeout: 120_000 }, async (t) => {
+  const [requested, warnings] = [[], []]
+  const url = await site(t, (path) => (requested.push(path), {}))
+  const browser = await openChromium(t)
+  const [first, second] = [await browser.open(url + PAGE), await browser.open(url + PAGE)]
+  second.on('console', (line) => warnings.push(line.text()))
+  const warned = (pattern) => until(`${pattern}`, () => warnings.some((text) => pattern.test(text)))
+
+  assert.equal((await use(second, undefined, { name: 'brief', storage: 'memory', hubUrl: 'a' })).role, 'owner')
+  await warned(/no effect on this cluster: hubUrl/)
+  assert.deepEqual(await second.evaluate(() => indexedDB.databases()), [])
+
+  const hubs = { own: '/sdk/hub.js?own', foreign: `${await site(t, nothing)}/sdk/hub.js` }
+  for (const [name, hubUrl] of Object.entries(hubs)) {
+    await use(first, undefined, { name, hubUrl })
+    assert.equal((await use(second, undefined, { name, hubUrl })).role, 'joined')
+  }
+  assert.ok(requested.includes(hubs.own))
+  await warned(/hubUrl has no effect: .* has another origin/)
 })
 
 test('a page loads the wasm once, however many clusters it opens', { timeout: 60_000 }, async (t) => {

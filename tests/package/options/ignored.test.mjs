@@ -1,6 +1,7 @@
 // Options and configs without an effect give a warning, and the docs list them.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { connectKafka } from '../../../dist/sdk/node.js'
 import { sectionOf, spansOf } from '../../docs/pages.mjs'
 import { open, until } from '../../support/node.mjs'
@@ -47,6 +48,9 @@ test('each client option without an effect is listed, and gets one warning', asy
   const producer = cluster.kafka().producer()
   producer.on(producer.events.REQUEST, () => {})
   assert.match(warnings.pop(), /producer.network.request is never emitted/)
+
+  await openQueues(cluster, { workerUrl: 'a' })
+  assert.match(warnings.pop(), /'workerUrl' of openQueues. It has no effect in Node/)
 
   const brokers = await cluster.listen({ origins: ['http://localhost'], users: { ann: 'secret' } })
   assert.match(warnings.pop(), /origins has no effect/)

@@ -1,6 +1,6 @@
 // The object that `openQueues` gives: the queue server as a tab uses it, in whichever tab it runs.
 import { DEFINE_QUEUES, KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
-import { stayAlive } from '../platform/index.js'
+import { stayAlive, storageRule } from '../platform/index.js'
 import { Connections } from './connections.js'
 import { checkRequest, lateOptions } from './options.js'
 import { PORTS, importing, reasonOf } from './protocol.js'
@@ -65,6 +65,8 @@ export class Queues {
     const queues = (link.queues ??= new Queues(link, options))
     for (const name of lateOptions(queues.#options, options))
       warnOnce(link, `ignored '${name}' of openQueues. The queues are already open with another value.`)
+    const isNode = storageRule.default === 'memory'
+    if (isNode && options.workerUrl) warnOnce(link, "ignored 'workerUrl' of openQueues. It has no effect in Node.")
     queues.#users++
     try {
       await queues.#loaded(options)

@@ -71,7 +71,7 @@ export function checkOptions(given, storage) {
 /** @param {import('../base/options.js').OptionsOf<typeof CLUSTER>} options @param {boolean} isNode */
 function warnOfIgnored({ storage, dataDir, tabs, wait, takeOver, workerUrl, hubUrl }, isNode) {
   if (storage !== 'memory') return
-  const ignored = { wait: wait && !dataDir, takeOver, ...(isNode && { tabs: tabs !== 'shared', workerUrl, hubUrl }) }
+  const ignored = { wait: wait && !dataDir, takeOver, hubUrl, ...(isNode && { tabs: tabs !== 'shared', workerUrl }) }
   const names = Object.entries(ignored).flatMap(([name, isGiven]) => (isGiven ? name : []))
   if (names.length > 0) console.warn(`tabmq: these options have no effect on this cluster: ${names.join(', ')}`)
 }

@@ -21,6 +21,7 @@ let workerBlob
 /** @type {string | undefined} */
 let hubBlob
 let hubRefused = false
+let hasWarnedOfHub = false
 
 /**
  * Starts a broker's worker. Resolves when its script runs.
@@ -91,6 +92,11 @@ export function hubFor(given) {
   const file = given ?? hubFile()
   const url = file && absolute(file)
   if (!hubText || (url?.startsWith(`${self.origin}/`) && !hubRefused)) return url
+  // A bundler may turn the package's own file into a data: URL, which is no mistake of the program.
+  if (given && !url?.startsWith('data:') && !hasWarnedOfHub) {
+    hasWarnedOfHub = true
+    console.warn(`tabmq: hubUrl has no effect: ${url} ${hubRefused ? 'could not be started' : 'has another origin'}`)
+  }
   hubBlob ??= blobOf(hubText)
   return hubBlob
 }
