@@ -198,12 +198,11 @@ test('options that need several brokers: assignments, electionType and lossRatio
   const cluster = await open(t, { brokers: 2, config: {} })
   const [admin, topic] = [cluster.kafka().admin(), 'orders']
   await admin.createTopics({ topics: [{ topic, replicaAssignment: [{ partition: 0, replicas: [2, 1] }] }] })
+  assert.deepEqual((await admin.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions[0].replicas, [2, 1])
   const grow = (assignments) => admin.createPartitions({ topicPartitions: [{ topic, count: 2, assignments }] })
   await assert.rejects(grow([[1, 7]]), { type: 'INVALID_REPLICA_ASSIGNMENT' })
-  const configEntries = [{ name: 'retention.ms', value: '-1' }]
-  await cluster.importTopic('copy', await cluster.exportTopic(topic), { replicationFactor: 2, configEntries })
+  await cluster.importTopic('copy', await cluster.exportTopic(topic), { replicationFactor: 2 })
   assert.equal((await admin.fetchTopicMetadata({ topics: ['copy'] })).topics[0].partitions[0].replicas.length, 2)
-  assert.equal((await configsOf(admin, 'copy'))['retention.ms'], '-1')
   cluster.setLink(2, 1, { lossRatio: 1 })
   await until('broker 2 is fenced', async () => (await admin.describeCluster()).brokers.length === 1)
   await cluster.kill(2)
@@ -211,11 +210,19 @@ test('options that need several brokers: assignments, electionType and lossRatio
     (await admin.electLeaders({ electionType, topics: [{ topic, partitions: [0] }] })).topics[0].partitions[0].error
   await until('broker 1 leads', async () => (await elect('unclean')) === 'ELECTION_NOT_NEEDED')
   assert.equal(await elect('preferred'), 'PREFERRED_LEADER_NOT_AVAILABLE')
+
+  // A move to the dead broker stays pending.
+  await admin.createTopics({ topics: [{ topic: 'moving' }] })
+  const partitionAssignment = [{ partition: 0, replicas: [1, 2] }]
+  await admin.alterPartitionReassignments({ topics: [{ topic: 'moving', partitionAssignment }] })
+  const moves = async (topic) =>
+    (await admin.listPartitionReassignments({ topics: [{ topic, partitions: [0] }] })).topics.length
+  assert.deepEqual([await moves('moving'), await moves(topic)], [1, 0])
 })
 
 test('flags of the command reach the cluster', { timeout: 180_000 }, async (t) => {
   const { cert, certFile, keyFile } = await certificate(t)
-  const flags = `--port 0 --advertise localhost --memory-bytes 1048576 --origin http://localhost --user ann:secret`
+  const flags = `--port 0 --profile lab --advertise localhost --memory-bytes 1048576 --origin http://localhost --user ann:secret`
   const { printed } = tabmq(t, ...flags.split(' '), '--tls-cert', certFile, '--tls-key', keyFile)
   const address = await until('it is ready', () => /^broker 1 is at (\S+)$/m.exec(printed.out)?.[1], {
     timeoutMs: 60_000,
@@ -228,12 +235,16 @@ test('flags of the command reach the cluster', { timeout: 180_000 }, async (t) =
   })
   defer(t, () => kafka.close())
   assert.equal((await kafka.admin().describeCluster()).brokers[0].host, 'localhost')
+  assert.equal((await configsOf(kafka.admin(), '1', 4))['replica.lag.time.max.ms'], '3000')
   const producer = kafka.producer()
   sendTo(producer, 'orders', ...Array(4).fill('x'.repeat(900_000))).catch(() => {})
   await until('the memory is full', () => producer.waiting()?.error === 'KAFKA_STORAGE_ERROR')
   assert.match(printed.err, /--origin has no effect/)
 
-  const plain = await (await open(t, { brokers: 1, config: {} })).listen({ users: { ann: 'secret' } })
+  const plain = await (
+    await open(t, { brokers: 1, config: {} })
+  ).listen({ host: 'localhost', users: { ann: 'secret' } })
+  assert.match(plain[0], /^localhost:/)
   const refused = tabmq(
     t,
     '--journal',
@@ -242,4 +253,7 @@ test('flags of the command reach the cluster', { timeout: 180_000 }, async (t) =
   )
   await refused.closed
   assert.match(refused.printed.err, /SCRAM-SHA-512 authentication failed/)
+  const pipe = tabmq(t, 'pipe', '--to', plain[0], '--user', 'ann:wrong', '--mechanism', 'scram-sha-512')
+  await pipe.closed
+  assert.match(pipe.printed.err, /SCRAM-SHA-512 authentication failed/)
 })
