@@ -30,7 +30,8 @@ export class BrokerFiles {
 
   list() {
     return this.#call(() => {
-      const { path } = this.#lease
+      const { path, refusal } = this.#lease
+      if (refusal) throw new Error(refusal)
       if (fs.mkdirSync(path, { recursive: true })) syncFolder(dirname(path))
       const names = fs.readdirSync(path).filter((name) => fileOf(name) >= 0)
       return names.map((name) => [fileOf(name), fs.statSync(join(path, name)).size])
@@ -54,6 +55,7 @@ export class BrokerFiles {
       const descriptor = this.#descriptor(file)
       for (let done = 0; done < bytes.length;)
         done += fs.writeSync(descriptor, bytes, done, bytes.length - done, at + done)
+      Atomics.add(this.#lease.writes, 0, 1)
     })
   }
 

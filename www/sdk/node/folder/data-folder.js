@@ -1,9 +1,10 @@
 // The folder of a cluster with a `dataDir`: its format's version and catalog in tabmq.json, and a folder for each broker.
 // docs/STORAGE.md describes it.
-import { createHash } from 'node:crypto'
 import fs from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
+import { clearInterval, setInterval } from 'node:timers'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
+import { Generations, checksumOf } from './generations.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
 import { syncFolder } from './sync.js'
@@ -17,6 +18,10 @@ const BROKER_NAME = /^broker-\d+$/
 const HARMLESS = [NEXT_FILE, 'lost+found', '.DS_Store', '.gitignore', '.gitkeep']
 /** A process that was just killed, or another contender, may have the lock for a moment. */
 const [LOCK_TRIES, LOCK_PAUSE_MS] = [10, 60]
+/** How often the brokers that have written get a new generation. */
+const GENERATION_MS = 5000
+
+/** @typedef {import('./generations.js').Stored} Stored */
 
 /**
  * Locks a data folder until `closed` is aborted, and creates it if needed.
@@ -27,7 +32,7 @@ export async function openFolder(given, closed, waits) {
   try {
     fs.mkdirSync(path, { recursive: true })
     // Before the lock, so that a folder that is refused stays untouched.
-    readCatalog(path)
+    readStored(path)
     const release = await lock(path, closed, waits)
     try {
       closed.throwIfAborted()
@@ -45,27 +50,75 @@ export class DataFolder {
   #path
   #closed
   /** @type {Map<number, import('./lease.js').Lease>} */ #leases = new Map()
+  /** The count of each lease's writes at its last generation. @type {WeakMap<object, number>} */
+  #counted = new WeakMap()
+  /** @type {Stored | null} */ #stored
+  /** Set once the cluster has opened. @type {NodeJS.Timeout | undefined} */ #timer
 
   /** @param {string} path @param {AbortSignal} closed @param {() => void} release */
   constructor(path, closed, release) {
     this.#path = path
     this.#closed = closed
+    this.#stored = readStored(path)
+    // Under the lock, because a running cluster changes the generations.
+    const newer = brokersIn(path).find(
+      (broker) => this.#generations.mismatch(Number(broker.split('-').pop())) === 'newer',
+    )
+    if (newer)
+      throw new TabmqStartError(
+        `The data folder ${path} is an inconsistent copy: ${FILE} is older than ${basename(newer)}. It stays as it is. Put the current ${FILE} back, or delete the files broker-*/generation to accept its older settings and list of brokers.`,
+      )
     /** The catalog at the opening, as JSON; null for a new cluster. */
-    this.catalog = readCatalog(path)
+    this.catalog = this.#stored && JSON.stringify(this.#stored.catalog)
     closed.addEventListener('abort', () => {
       this.#leases.forEach(revoke)
+      clearInterval(this.#timer)
+      this.#advance()
       release()
     })
+  }
+
+  get #generations() {
+    return new Generations(this.#path, this.#stored)
   }
 
   /** Replaces the catalog in one step. @param {object} catalog */
   save(catalog) {
     this.#closed.throwIfAborted()
+    // Two generations, because a file that is only one behind passes for the result of a crash.
+    this.#counted = new WeakMap()
+    this.#write(catalog, this.#writers())
+    this.#advance()
+  }
+
+  /** The brokers that have written since their last generation. The folders of the others stay untouched. */
+  #writers() {
+    return [...this.#leases].flatMap(([id, lease]) => {
+      const writes = Atomics.load(lease.writes, 0)
+      return writes === (this.#counted.get(lease) ?? 0) ? [] : { id, lease, writes }
+    })
+  }
+
+  /** Makes all earlier copies of the writers' folders recognizable. */
+  #advance() {
+    const writers = this.#writers()
+    if (!this.#timer || writers.length === 0) return
+    try {
+      this.#write(this.#stored?.catalog, writers)
+      for (const { lease, writes } of writers) this.#counted.set(lease, writes)
+    } catch {
+      // A full folder must keep working. The next call tries again.
+    }
+  }
+
+  /** @param {Stored['catalog']} catalog @param {{ id: number }[]} writers */
+  #write(catalog, writers) {
+    const generations = this.#generations.advance(writers.map(({ id }) => id))
+    const stored = { format: 'tabmq', version: VERSION, checksum: checksumOf(catalog), generations, catalog }
     const next = join(this.#path, NEXT_FILE)
     try {
       const file = fs.openSync(next, 'w')
       try {
-        const stored = { format: 'tabmq', version: VERSION, checksum: checksumOf(catalog), catalog }
         fs.writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
         fs.fsyncSync(file)
       } finally {
@@ -73,16 +126,24 @@ export class DataFolder {
       }
       fs.renameSync(next, join(this.#path, FILE))
       syncFolder(this.#path)
+      this.#stored = stored
     } catch (error) {
       throw unusable(this.#path, error)
     }
   }
 
-  /** Gives an older folder this version, so that older builds refuse it. Its files can stay as they are. */
+  /**
+   * Called when the brokers have opened. Gives an older folder this version, so that older builds refuse it, and starts
+   * counting generations.
+   */
   upgrade() {
-    const { version, catalog } = JSON.parse(fs.readFileSync(join(this.#path, FILE), 'utf8'))
+    if (this.#closed.aborted) return
+    this.#timer ??= setInterval(() => this.#advance(), GENERATION_MS).unref()
+    this.beforeExit(() => this.#advance())
+    const { version, catalog } = this.#stored ?? {}
     try {
-      if (version < VERSION) this.save(catalog)
+      if (catalog && version !== VERSION) this.save(catalog)
+      else this.#advance()
     } catch (error) {
       // A full folder must open, so that topics can be deleted.
       console.warn(`tabmq: ${error.message}. Don't open it with an older version of tabmq.`)
@@ -106,7 +167,12 @@ export class DataFolder {
   /** Takes a broker's folder from its last thread, for the next. @param {number} id */
   lease(id) {
     this.#revoke(id)
-    const lease = newLease(this.#pathOf(id))
+    // The broker itself refuses a foreign folder.
+    const refusal =
+      this.#generations.mismatch(id) === 'older'
+        ? `its folder is an older copy than the rest of the data folder. Put the current one back, or delete broker-${id}/generation to accept the loss of its later writes`
+        : undefined
+    const lease = newLease(this.#pathOf(id), refusal)
     if (this.#closed.aborted) revoke(lease)
     this.#leases.set(id, lease)
     return lease
@@ -176,8 +242,8 @@ async function lock(path, closed, waits) {
   }
 }
 
-/** The catalog as JSON; null for an empty folder. Throws unless this version can use the folder. @param {string} path */
-function readCatalog(path) {
+/** Null for an empty folder. Throws unless this version can use it. @param {string} path @returns {Stored | null} */
+function readStored(path) {
   const names = fs.readdirSync(path)
   /** @param {string} why */
   const refused = (why) => new TabmqStartError(`The data folder ${path} ${why}. It stays as it is.`)
@@ -191,13 +257,11 @@ function readCatalog(path) {
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
   if (stored?.format !== 'tabmq' || ![1, VERSION].includes(stored.version) || !stored.catalog)
     throw refused(`has a ${FILE} that is damaged, or not a cluster's`)
+  // A changed digit in a setting could make retention delete records.
   if ('checksum' in stored && stored.checksum !== checksumOf(stored.catalog))
     throw refused(`has a ${FILE} that is damaged (if you have edited it, remove its line "checksum")`)
-  return JSON.stringify(stored.catalog)
+  return stored
 }
-
-/** A changed digit in a setting could make retention delete records. @param {object} catalog */
-const checksumOf = (catalog) => createHash('sha256').update(JSON.stringify(catalog)).digest('hex').slice(0, 16)
 
 /** @param {string} text */
 function parsed(text) {

@@ -1,14 +1,22 @@
 // A broker's thread may use its files until the cluster revokes its lease. A thread ends some time after `terminate`, and
-// must not write into a folder that somebody else has opened meanwhile. Both sides share one number.
+// must not write into a folder that somebody else has opened meanwhile. Both sides share its state.
 
 const [IDLE, IN_USE, REVOKED] = [0, 1, 2]
 /** The longest wait for a thread's call of the file system, in ms. A thread that has ended in one never returns. */
 const REVOKE_WAIT_MS = 10000
 
-/** @typedef {{ path: string, state: Int32Array }} Lease */
+/**
+ * @typedef {Object} Lease
+ * @property {string} path of a broker's folder
+ * @property {Int32Array} state
+ * @property {Int32Array} writes counts the thread's writes
+ * @property {string} [refusal] why the broker must not open the folder
+ */
 
-/** @param {string} path of a broker's folder @returns {Lease} */
-export const newLease = (path) => ({ path, state: new Int32Array(new SharedArrayBuffer(4)) })
+const sharedNumber = () => new Int32Array(new SharedArrayBuffer(4))
+
+/** @param {string} path @param {string} [refusal] @returns {Lease} */
+export const newLease = (path, refusal) => ({ path, refusal, state: sharedNumber(), writes: sharedNumber() })
 
 /** Returns when the thread's last call has ended. @param {Lease} lease */
 export function revoke({ state }) {

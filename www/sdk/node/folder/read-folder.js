@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KafkaJSNonRetriableError } from '../../base/index.js'
 import { VERSION } from './data-folder.js'
+import { Generations, checksumOf } from './generations.js'
 import { holderOf } from './lock.js'
 
 /** @typedef {import('../../salvage/salvage.js').Stored} Stored */
@@ -11,8 +12,15 @@ import { holderOf } from './lock.js'
 const FILE_BYTES_MAX = 256 << 20
 /** After an error of the disk, reading goes on at the next block. */
 const BLOCK_BYTES = 4096
+const MISMATCHES = {
+  older:
+    'is an older copy than the rest of the data folder. Its later records are missing, unless another broker has them.',
+  newer: 'is newer than tabmq.json. The data folder is an inconsistent copy, and may lack records.',
+  foreign:
+    'belongs to another broker or cluster. Move it out of the data folder and salvage again to see what is missing.',
+}
 
-/** @template T @param {string} given its path @param {(stored: Stored) => Promise<T>} work */
+/** @param {string} given its path @param {(stored: Stored) => Promise<import('../../index.js').SalvageReport>} work */
 export async function readFolder(given, work) {
   const path = resolve(given)
   const refused = (/** @type {string} */ why) => new KafkaJSNonRetriableError(`The data folder ${path} ${why}.`)
@@ -28,20 +36,31 @@ export async function readFolder(given, work) {
   await checkClosed()
   const reader = new FolderReader()
   // No refusal: the number may be what is damaged, and each batch has a checksum.
-  const version = versionOf(path)
+  const stored = storedIn(path)
+  const version = Number(stored?.version)
   if (version > VERSION) reader.failures.set('tabmq.json', `it has version ${version}, so a newer tabmq may save more`)
   for (const id of ids) reader.addBroker(Number(id), join(path, `broker-${id}`))
   const result = await work(reader)
   await checkClosed()
+  // A damaged cluster id would make every broker look foreign.
+  const isWhole = stored?.catalog && stored.checksum === checksumOf(stored.catalog)
+  const generations = new Generations(path, { ...stored, catalog: isWhole ? stored.catalog : undefined })
+  for (const broker of ids) {
+    const why = generations.mismatch(Number(broker))
+    if (!why) continue
+    // Not with `coded`, whose codes the page translates: it has no folders.
+    result.warnings.push({ code: 'folderMixed', values: { broker, why }, text: `broker-${broker} ${MISMATCHES[why]}` })
+    result.complete = false
+  }
   return result
 }
 
-/** @param {string} path */
-function versionOf(path) {
+/** @param {string} path @returns {import('./generations.js').Stored | null} */
+function storedIn(path) {
   try {
-    return Number(JSON.parse(fs.readFileSync(join(path, 'tabmq.json'), 'utf8')).version)
+    return JSON.parse(fs.readFileSync(join(path, 'tabmq.json'), 'utf8'))
   } catch {
-    return VERSION
+    return null
   }
 }
 

@@ -1,0 +1,89 @@
+// Detects a data folder whose parts were copied at different times. Each broker has a generation, a counter that is stored
+// first in its folder and then in tabmq.json. Wherever that is interrupted, the broker's is the same or one ahead.
+import { createHash } from 'node:crypto'
+import fs from 'node:fs'
+import { join } from 'node:path'
+
+const FILE = 'generation'
+/** The file is overwritten in place with so many bytes, which fit into one sector. */
+const FILE_BYTES = 128
+
+/** @typedef {{ version?: number, checksum?: string, generations?: string, catalog?: { clusterId?: string } }} Stored tabmq.json */
+
+/** @param {unknown} value */
+export const checksumOf = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16)
+
+/** @param {unknown[]} words */
+const lineOf = (words) => [checksumOf(words.map(String)), ...words].join(' ')
+
+/** None if the line is damaged, which says nothing about the age of the data. @param {string} line */
+function wordsOf(line) {
+  const [checksum, ...words] = line.trim().split(' ')
+  return checksum === checksumOf(words) ? words : []
+}
+
+/** The generations that a tabmq.json expects of its brokers. */
+export class Generations {
+  #path
+  #cluster
+  /** For a broker that is not listed. */
+  #unlisted
+  /** @type {Map<number, number>} */ #listed = new Map()
+
+  /** @param {string} path of the data folder @param {Stored | null} stored */
+  constructor(path, stored) {
+    this.#path = path
+    this.#cluster = stored?.catalog?.clusterId
+    this.#unlisted = stored?.version === 1 ? 0 : undefined
+    for (const word of wordsOf(String(stored?.generations))) {
+      const [id, generation] = word.split(':').map(Number)
+      this.#listed.set(id, generation)
+    }
+  }
+
+  /** How a broker's folder differs from the one that belongs with tabmq.json, if it does. @param {number} id */
+  mismatch(id) {
+    const found = this.#read(id)
+    if (!found) return undefined
+    if (found.id !== id || (this.#cluster && found.cluster !== this.#cluster)) return 'foreign'
+    const expected = this.#listed.get(id) ?? this.#unlisted ?? found.generation
+    if (found.generation < expected) return 'older'
+    return found.generation > expected + 1 ? 'newer' : undefined
+  }
+
+  /** Writes the next generation into these brokers' folders. Returns the line for tabmq.json. @param {number[]} ids */
+  advance(ids) {
+    const listed = new Map(this.#listed)
+    for (const id of ids.filter((id) => !this.mismatch(id))) {
+      const next = (listed.get(id) ?? this.#unlisted ?? this.#read(id)?.generation ?? 0) + 1
+      try {
+        this.#write(id, next)
+        listed.set(id, next)
+      } catch {
+        // The listed generation stays valid, and the broker reports a full or failing disk itself.
+      }
+    }
+    return lineOf([...listed].map((pair) => pair.join(':')))
+  }
+
+  /** @param {number} id @param {number} generation */
+  #write(id, generation) {
+    const file = fs.openSync(join(this.#path, `broker-${id}`, FILE), fs.constants.O_WRONLY | fs.constants.O_CREAT)
+    try {
+      fs.writeFileSync(file, `${lineOf([this.#cluster, id, generation]).padEnd(FILE_BYTES - 1)}\n`)
+      fs.fdatasyncSync(file)
+    } finally {
+      fs.closeSync(file)
+    }
+  }
+
+  /** @param {number} id */
+  #read(id) {
+    try {
+      const [cluster, owner, generation] = wordsOf(fs.readFileSync(join(this.#path, `broker-${id}`, FILE), 'utf8'))
+      return cluster ? { cluster, id: Number(owner), generation: Number(generation) } : undefined
+    } catch {
+      return undefined
+    }
+  }
+}
