@@ -193,10 +193,13 @@ test('the error of a folder names the command, which lists what is missing and w
   assert.deepEqual(await command.closed, [3, null], command.printed.err)
   assert.match(
     command.printed.out,
-    /records: 10, groups: 2\)\n.*__queues.*\nmissing: topic orders, partition 1, offsets 2 to 2\n/,
+    /records: 10, groups: 2\)\nsaved the durable queues.*\n.*__queues.*\nmissing: topic orders, partition 1, offsets 2 to 2\n/,
   )
   const { groups } = await contentsOf(await restored(t, fs.readFileSync(out)))
   assert.deepEqual(groups.billing, ['orders-1 2 메모'], 'the group goes on at the same record')
+  const { printed } = tabmq(t, '--port', '0', '--load', out)
+  await until('the command is ready', () => /^ready$/m.test(printed.out))
+  assert.match(printed.out, /^loaded the durable queues.*--amqp-port/m)
 
   const running = scratch(t)
   await open(t, { ...ONE, dataDir: running })
@@ -204,6 +207,10 @@ test('the error of a folder names the command, which lists what is missing and w
     [[dataDir], 2, /Name a data folder and a new \.zip/],
     [[dataDir, out], 2, /exists already/],
     [[dataDir, join(dataDir, 'out.zip')], 2, /inside the data folder/],
+    [[join(dataDir, 'No. 2'), `${out}2`], 2, /The data folder .*No\. 2 does not exist\. See/],
+    [[out, `${out}2`], 2, /out\.zip is not a folder/],
+    [[dataDir, join(`${out}2`, 'a.zip')], 2, /a\.zip can't be written: .* does not exist/],
+    [[dataDir, out + 'x'.repeat(255)], 1, /x can't be written: name too long/],
     [[scratch(t), `${out}2`], 1, /has no broker's folder/],
     [[running, `${out}2`], 1, /is in use by/],
   ])) {

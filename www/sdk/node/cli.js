@@ -1,7 +1,7 @@
 // `npx tabmq` without a command: a cluster on this machine, until Ctrl-C.
 import { readFileSync } from 'node:fs'
 import { TabmqFileError, TabmqSnapshotError, createCluster } from '../index.js'
-import { NAMES_IN_FILES, isOfStorage, placeAt } from '../base/index.js'
+import { JOURNAL_TOPIC, NAMES_IN_FILES, isOfStorage, placeAt } from '../base/index.js'
 import { publishedPort } from './advertised.js'
 import {
   FOR_PAGES,
@@ -51,7 +51,7 @@ const HELP = `A Kafka-compatible cluster on this machine. Without --data-dir its
     --tls-key FILE     and this key
     --control-port P   an HTTP API for tests: reset, snapshots, crashes and errors on demand; only this machine reaches it
     --ui               serves a page on the cluster: its topics, records, groups and brokers
-    --load FILE        begins with the topics and groups of a snapshot, or of a cluster that the page has exported
+    --load FILE        begins with the topics, groups and queues of a snapshot, or of a cluster that the page has exported
     --version          prints the version
     --help             prints this
 
@@ -206,7 +206,10 @@ async function runCluster() {
   })
   warnOfKeptSettings(cluster, configs, profile)
   warnOfFewBrokers(cluster)
-  const loaded = snapshot && (await cluster.restore(snapshot).catch(unlessLoaded))
+  const loadedTopics = new Set()
+  const loaded =
+    snapshot &&
+    (await cluster.restore(snapshot, { onProgress: ({ topic }) => loadedTopics.add(topic) }).catch(unlessLoaded))
   const named = Object.fromEntries(Object.entries(configs).map(([name, value]) => [configNamed(name), value]))
   const advertise = values.advertise?.flatMap((list) => list.split(','))
   const addresses = await cluster.listen({
@@ -235,6 +238,10 @@ async function runCluster() {
   if (controlUrl) console.log(`the control port is at ${controlUrl}`)
   if (loaded)
     console.log(`loaded ${load} (topics: ${loaded.topics}, records: ${loaded.records}, groups: ${loaded.groups})`)
+  if (loaded && loadedTopics.has(JOURNAL_TOPIC))
+    console.log(
+      `loaded the durable queues and their persistent messages${hasQueues ? '' : ' (to reach them, add --amqp-port 5672)'}`,
+    )
   if (ui) console.log(`the page is at ${await cluster.ui()}`)
   const kcat = `Try it with kcat, in another terminal:
     echo hello | kcat -b ${addresses[0]} -P -t greetings

@@ -1,7 +1,8 @@
 // `npx tabmq salvage`: writes what is readable in a data folder into a snapshot.
 import fs from 'node:fs'
 import { dirname, join, sep } from 'node:path'
-import { parseArgs } from 'node:util'
+import { getSystemErrorMap, parseArgs } from 'node:util'
+import { JOURNAL_TOPIC } from '../base/index.js'
 import { refuse } from './arguments.js'
 
 const HELP = `Writes everything that is readable in a data folder into a snapshot, and lists what is missing. The folder is not changed.
@@ -15,12 +16,17 @@ const HELP = `Writes everything that is readable in a data folder into a snapsho
 The exit status is 0 if nothing is missing, and 3 if the snapshot was written but may lack something.
 `
 const INCOMPLETE = 3
+/** The system calls that write the snapshot. A failed read of the folder becomes a warning instead. */
+const WRITES = ['open', 'write', 'fsync', 'rename']
 
 /** @param {string[]} args */
 export async function run(args) {
   const [dataDir, out] = pathsOf(args)
-  const report = await save(dataDir, out).catch((error) => refuse(error.message, 1))
+  const report = await save(dataDir, out).catch((error) =>
+    refuse(WRITES.includes(error.syscall) ? `${out} can't be written: ${reasonOf(error)}` : error.message, 1),
+  )
   console.log(`saved ${out} (topics: ${report.topics}, records: ${report.records}, groups: ${report.groups})`)
+  if (report.hasQueues) console.log('saved the durable queues and their persistent messages')
   for (const { topic, partition, from, to } of report.missing) {
     const offsets = to === null ? `from ${from} on` : `${from} to ${Number(to) - 1}`
     console.log(`missing: topic ${topic}, partition ${partition}, offsets ${offsets}`)
@@ -49,14 +55,32 @@ function pathsOf(args) {
     }
     const [dataDir, out, more] = positionals
     if (!dataDir || !out || more !== undefined) throw new Error('Name a data folder and a new .zip file')
+    checkFolder(dataDir, `The data folder ${dataDir}`)
+    checkFolder(dirname(out), `${out} can't be written: ${dirname(out)}`)
+    if (out.endsWith(sep)) throw new Error(`${out} names a folder, not a new .zip file`)
     const [inside, folder] = [dirname(out), dataDir].map((path) => join(fs.realpathSync(path), sep))
     if (inside.startsWith(folder)) throw new Error(`${out} is inside the data folder, which must stay unchanged`)
     if (fs.existsSync(out)) throw new Error(`${out} exists already`)
     return positionals
   } catch (error) {
-    return refuse(`${error.message.split(/\.\s/)[0]}. See npx tabmq salvage --help`, 2)
+    const why = error.code?.startsWith('ERR_PARSE_ARGS') ? error.message.split(/\.\s/)[0] : error.message
+    return refuse(`${why}. See npx tabmq salvage --help`, 2)
   }
 }
+
+/** @param {string} path @param {string} subject of the error's sentence */
+function checkFolder(path, subject) {
+  try {
+    if (fs.statSync(path).isDirectory()) return
+  } catch (cause) {
+    const why = cause.code === 'ENOENT' ? 'does not exist' : `can't be opened: ${reasonOf(cause)}`
+    throw new Error(`${subject} ${why}`, { cause })
+  }
+  throw new Error(`${subject} is not a folder`)
+}
+
+/** Such as "permission denied". @param {NodeJS.ErrnoException} error */
+const reasonOf = (error) => getSystemErrorMap().get(Number(error.errno))?.[1] ?? error.message
 
 /** The file gets its name only when it is whole. @param {string} dataDir @param {string} out */
 async function save(dataDir, out) {
@@ -65,9 +89,14 @@ async function save(dataDir, out) {
   const file = fs.openSync(partial, 'wx')
   process.on('exit', () => fs.rmSync(partial, { force: true }))
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => refuse('Interrupted. Nothing was saved.', 1))
-  const report = await salvage({ dataDir, write: (bytes) => fs.writeFileSync(file, bytes) })
+  let hasQueues = false
+  const report = await salvage({
+    dataDir,
+    write: (bytes) => fs.writeFileSync(file, bytes),
+    onProgress: ({ topic }) => (hasQueues ||= topic === JOURNAL_TOPIC),
+  })
   fs.fsyncSync(file)
   fs.closeSync(file)
   fs.renameSync(partial, out)
-  return report
+  return { ...report, hasQueues }
 }
