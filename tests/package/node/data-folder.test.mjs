@@ -212,13 +212,24 @@ testMore('a foreign, newer or damaged folder is refused untouched', async (t) =>
   for (const [name, text, message] of /** @type {const} */ ([
     ['notes.txt', 'mine', /neither empty nor a cluster's: it has notes\.txt/],
     ['tabmq.json', '{"format":"tabmq","version":3}', /has version 3, not 2, and needs a newer version of tabmq/],
-    ['tabmq.json', '{"format":"tab', /damaged/],
+    ['tabmq.json', '{"format":"tab', /damaged: .*JSON/],
   ])) {
     const dataDir = scratch(t)
     fs.writeFileSync(join(dataDir, name), text)
     await assert.rejects(createCluster({ dataDir }), { name: 'TabmqStartError', message })
     assert.deepEqual([fs.readdirSync(dataDir), contentsOf(dataDir)], [[name], [[name, Buffer.from(text)]]])
     await assert.rejects(createCluster({ dataDir: join(dataDir, name) }), /can't be used: EEXIST/)
+  }
+})
+
+testMore('a tabmq.json that an editor has saved with a byte order mark opens', async (t) => {
+  const dataDir = scratch(t)
+  const path = join(dataDir, 'tabmq.json')
+  await (await open(t, { dataDir, ...ONE })).close()
+  const text = () => `\ufeff${fs.readFileSync(path, 'utf8')}`
+  for (const encoding of /** @type {const} */ (['utf8', 'utf16le'])) {
+    fs.writeFileSync(path, text(), encoding)
+    await (await open(t, { dataDir, ...ONE })).close()
   }
 })
 

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { TabmqClusterInUseError, TabmqStartError } from '../../base/index.js'
+import { jsonText } from '../json-text.js'
 import { Generations, checksumOf } from './generations.js'
 import { newLease, revoke } from './lease.js'
 import { LOCK_NAME, lastWrites, tryLock } from './lock.js'
@@ -252,7 +253,8 @@ function readStored(path) {
     if (other) throw refused(`is neither empty nor a cluster's: it has ${other}, but no ${FILE}`)
     return null
   }
-  const stored = parsed(fs.readFileSync(join(path, FILE), 'utf8'))
+  const stored = parsed(fs.readFileSync(join(path, FILE)))
+  if (stored instanceof Error) throw refused(`has a ${FILE} that is damaged: ${stored.message}`)
   if (stored?.format === 'tabmq' && stored.version > VERSION)
     throw refused(`has version ${stored.version}, not ${VERSION}, and needs a newer version of tabmq`)
   if (stored?.format !== 'tabmq' || ![1, VERSION].includes(stored.version) || !stored.catalog)
@@ -263,12 +265,12 @@ function readStored(path) {
   return stored
 }
 
-/** @param {string} text */
-function parsed(text) {
+/** Returns the error if they are not JSON. @param {Uint8Array} bytes */
+function parsed(bytes) {
   try {
-    return JSON.parse(text)
-  } catch {
-    return null
+    return JSON.parse(jsonText(bytes))
+  } catch (error) {
+    return error
   }
 }
 

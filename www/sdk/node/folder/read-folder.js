@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KafkaJSNonRetriableError } from '../../base/index.js'
+import { jsonText } from '../json-text.js'
 import { VERSION } from './data-folder.js'
 import { Generations, checksumOf } from './generations.js'
 import { holderOf } from './lock.js'
@@ -58,7 +59,7 @@ export async function readFolder(given, work) {
 /** @param {string} path @returns {import('./generations.js').Stored | null} */
 function storedIn(path) {
   try {
-    return JSON.parse(fs.readFileSync(join(path, 'tabmq.json'), 'utf8'))
+    return JSON.parse(jsonText(fs.readFileSync(join(path, 'tabmq.json'))))
   } catch {
     return null
   }
