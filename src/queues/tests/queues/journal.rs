@@ -56,7 +56,7 @@ fn a_journal_of_format_1_gets_version_2_before_any_other_record() {
     let Record { key, value } = &h.log.records[&end];
     assert_eq!((key, value), (&bytes("09"), &Some(bytes("02"))));
     h.restart();
-    assert_eq!(h.bodies("q"), "hi");
+    assert_eq!(h.bodies("q"), "hi*");
 }
 
 #[test]
