@@ -67,7 +67,9 @@ pub(super) fn choose(replicas: &[Replica], allows_unclean: bool) -> Option<Choic
     };
     let contents = |end: LogEnd| (end.epoch, end.offset, end.condition == Condition::Damaged);
     let same = replicas.iter().filter(|replica| replica.end.map(contents) == Some(contents(best)));
-    Some(Choice { isr: same.map(|replica| replica.id).collect(), is_complete })
+    // Damaged logs may differ in what they lack. Outside the ISR, the others combine their records with the leader's.
+    let count = if best.condition == Condition::Damaged { 1 } else { replicas.len() };
+    Some(Choice { isr: same.take(count).map(|replica| replica.id).collect(), is_complete })
 }
 
 /// The log with the latest epoch, and then the longest one.
@@ -121,7 +123,7 @@ mod tests {
             ("c1:5 c1:9 c1:8", &[2]),
             ("c1:12 c2:10 c1:9", &[2]),
             ("c1:10! c1:9 c1:9", &[2, 3]),
-            ("c1:9! c1:9! c1:9!", &[1, 2, 3]),
+            ("c1:9! c1:9! c1:9!", &[1]),
             ("c1:9! c-:0< c1:2<", &[1]),
             ("c-:9 c1:5 c-:9", &[1, 3]),
             ("c1:9 c1:5 cdown", &[1]),

@@ -4,8 +4,8 @@
 //! |---|---|
 //! | a leader finds damage, and others are in sync | it stops serving, and the broker registers anew, so that another replica becomes leader |
 //! | it is alone in the ISR, but a live follower may have the records | readers are told to try again, until that follower is in sync |
-//! | no other replica has them, or all were elected with damage | reads of the damaged records are refused with CORRUPT_MESSAGE; later records are served |
-//! | a damaged replica follows, outside the ISR | it truncates its log where the damage begins, and fetches the records again |
+//! | no other replica has them, or its own repair has failed | reads of the damaged records are refused with CORRUPT_MESSAGE; later records are served |
+//! | a damaged replica follows, outside the ISR | it fetches the records again: see `repair` |
 //!
 //! Opening a log finds the damage after its checkpoint. A follower's older damage is found when it becomes leader.
 
@@ -40,7 +40,7 @@ pub(super) fn storage_was_lost(spec: &PartitionSpec, turn: &mut Turn<'_>) {
 pub(super) fn found(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId, damaged: Damaged) -> ErrorCode {
     let Some(partition) = replicas.partitions.get_mut(&log) else { return ErrorCode::NotLeaderOrFollower };
     let Damaged { at, next } = damaged;
-    if partition.damage.reported.replace(at) != Some(at) {
+    if partition.damage.reported.insert(at) {
         let TopicPartition { topic, partition } = partition.tp.clone();
         turn.fx.event(ClusterEvent::LogDamaged { topic, partition, from: at, to: next });
     }
@@ -50,9 +50,11 @@ pub(super) fn found(replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId, da
     }
     if partition.isr.len() == 1 {
         let has_copy = leader.followers().any(|(id, follower)| {
+            let is_alive = replicas.directory.is_alive(id);
+            // A follower under repair may have kept the records. If not, it gets stuck at this damage or an earlier one.
+            let may_pass = |end| end > at || is_alive && !partition.damage.reported.contains(&end);
             // Below `min.insync.replicas` the partition waits for brokers that are down in any case.
-            (replicas.directory.is_alive(id) || partition.is_under_min_isr())
-                && follower.log_end.is_none_or(|end| end > at)
+            (is_alive || partition.is_under_min_isr()) && follower.log_end.is_none_or(may_pass)
         });
         return if has_copy { ErrorCode::KafkaStorageError } else { ErrorCode::CorruptMessage };
     }

@@ -32,7 +32,7 @@ use tabmq_protocol::messages::fetch_response::{
 use tabmq_protocol::messages::{self, FetchRequest, FetchResponse};
 use tabmq_protocol::{ErrorCode, StrBytes};
 
-use super::fetch_entry::{FetchEntry, Reader, Requester, StorageRead, end_of};
+use super::fetch_entry::{DEBUGGING_REPLICA, FetchEntry, Reader, Requester, StorageRead, end_of};
 use super::leader::FollowerFetch;
 use super::purgatory::{OperationId, Purgatory};
 use super::read_ahead::{Ahead, ReadAhead};
@@ -64,6 +64,7 @@ pub(super) struct DelayedFetch {
     pub(super) requester: Requester,
     /// This broker has sent it to itself.
     is_own: bool,
+    is_for_repair: bool,
     min_bytes: usize,
     bytes_max: usize,
     deadline: Instant,
@@ -169,11 +170,13 @@ impl Fetches {
         let own_max = if follower.is_some() { i64::MAX } else { replicas.config.fetch_max_bytes() };
         let bytes_max =
             (request.max_bytes.max(0) as usize).min(own_max.max(0) as usize).min(RESPONSE_BYTES_MAX);
+        let is_for_repair = !from_client && replica.0 == DEBUGGING_REPLICA;
         Ok(DelayedFetch {
             token: call.token,
             version,
             requester,
-            is_own: !from_client && follower.is_none(),
+            is_own: !from_client && follower.is_none() && !is_for_repair,
+            is_for_repair,
             // A response can't have more than `bytes_max`, so waiting for more would never end.
             min_bytes: (request.min_bytes.max(0) as usize).min(bytes_max),
             bytes_max,
@@ -326,7 +329,12 @@ impl Fetches {
                     read_on = next.map(|next| (log, wanted.offset, next)).zip(chunks);
                 }
                 Err(found) => {
-                    *data = wanted.failed(damage::found(replicas, turn, log, found));
+                    *data = wanted.failed(match damage::found(replicas, turn, log, found) {
+                        ErrorCode::KafkaStorageError if reading.fetch.is_for_repair => {
+                            ErrorCode::CorruptMessage
+                        }
+                        error => error,
+                    });
                     // Tells the queue server where to go on. Beside an error, Kafka leaves this field at -1.
                     if replicas.partitions.get(&log).is_some_and(is_journal) {
                         data.last_stable_offset = found.next.map_or(-1, |next| next.0);
@@ -470,7 +478,7 @@ impl DelayedFetch {
     }
 
     fn reader(&self) -> Reader {
-        self.requester.reader()
+        if self.is_for_repair { Reader::Follower } else { self.requester.reader() }
     }
 
     fn is_in_session(&self) -> bool {

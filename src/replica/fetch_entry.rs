@@ -17,6 +17,9 @@ use super::directory::epoch_of;
 use super::partition::Partition;
 use super::replicas::Replicas;
 
+/// Kafka's replica id for a reader that gets all records, but is no follower. Only brokers may use it: see `repair`.
+pub(super) const DEBUGGING_REPLICA: i32 = -2;
+
 /// One partition of a fetch request.
 #[derive(Debug, Clone)]
 pub(super) struct FetchEntry {

@@ -160,6 +160,10 @@ fn take_fetched(
         replicas.storage_full && partition.gives_way() && !data.records.as_ref().is_some_and(is_taken);
     let outcome = match error {
         Some(ErrorCode::OffsetOutOfRange) => partition.out_of_range(Offset(data.log_start_offset), turn.fx),
+        Some(ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) if !refused => {
+            partition.append_kept(turn.now);
+            Outcome::Failed
+        }
         Some(_) => Outcome::Failed,
         None if diverges => {
             let epoch = LeaderEpoch(data.diverging_epoch.epoch);
@@ -179,7 +183,7 @@ fn take_fetched(
 
 /// The result of one partition's part of a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Outcome {
+pub(super) enum Outcome {
     Taken,
     /// Failed: try again after a pause.
     Failed,
@@ -190,6 +194,7 @@ enum Outcome {
 /// Where a partition's next fetch begins. `None` while it can't be fetched.
 fn position(partition: &Partition) -> Option<Position> {
     let ready = matches!(partition.role, Role::Follower { .. })
+        && !partition.damage.awaits_repair
         && partition.is_settled()
         && !partition.log.storage_failed();
     ready.then(|| Position {
@@ -230,9 +235,17 @@ impl Partition {
                     }
                 }
             }
+            self.append_kept(turn.now);
         }
         self.adopt_log_start(Offset(data.log_start_offset), turn);
         Outcome::Taken
+    }
+
+    /// Appends the records that a repair has kept for this place in the log.
+    fn append_kept(&mut self, now: Instant) {
+        while let Some(batches) = self.damage.kept_after(&self.log, self.leader_epoch)
+            && self.log.append_as_follower(&batches, now).is_ok()
+        {}
     }
 
     fn adopt_log_start(&mut self, leader_start: Offset, turn: &Turn<'_>) {
@@ -247,7 +260,7 @@ impl Partition {
     ///
     /// After clean elections the truncation is never below the high watermark. An unclean election loses committed records
     /// by design: the high watermark goes back with the log, and the event says how far.
-    fn diverged(&mut self, epoch: LeaderEpoch, leader_end: Offset, fx: &mut Effects) -> Outcome {
+    pub(super) fn diverged(&mut self, epoch: LeaderEpoch, leader_end: Offset, fx: &mut Effects) -> Outcome {
         let to = match self.log.end_offset_for_epoch(epoch) {
             Some((ours, our_end)) if ours == epoch => our_end.min(leader_end),
             Some((_, our_end)) => our_end,

@@ -1,6 +1,9 @@
 //! What a replica knows of its own losses. `damage` has its reactions.
 
-use tabmq_base::types::Offset;
+use bytes::Bytes;
+
+use tabmq_base::sorted::{SortedMap, SortedSet};
+use tabmq_base::types::{LeaderEpoch, Offset};
 use tabmq_log::PartitionLog;
 
 #[derive(Debug, Clone, Default)]
@@ -9,10 +12,23 @@ pub(super) struct KnownDamage {
     pub(super) first_offset: Option<Offset>,
     /// True if committed records may be missing at the end of the log, until the replica is in sync again.
     pub(super) has_lost_end: bool,
-    /// True if the controller put the replica into the ISR with its damage and with others, because none has a better log.
+    /// True while the replica follows with its damage, outside the ISR. It fetches nothing until `repair` is done with it.
+    pub(super) awaits_repair: bool,
+    /// True if a repair has failed, because the leader lacked the same records.
     pub(super) is_shared: bool,
-    /// The offset in the last event. Readers may find the same damage many times.
-    pub(super) reported: Option<Offset>,
+    /// What a repair has kept of the truncated log, by the offset that the leader can't read.
+    pub(super) kept: SortedMap<Offset, KeptBatches>,
+    /// The offsets at which reads have failed. Readers may find the same damage many times.
+    pub(super) reported: SortedSet<Offset>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct KeptBatches {
+    pub(super) batches: Bytes,
+    /// The epoch of the leader that lacks them.
+    pub(super) leader_epoch: LeaderEpoch,
+    /// The epoch of the record before them.
+    pub(super) previous_epoch: Option<LeaderEpoch>,
 }
 
 impl KnownDamage {
@@ -29,5 +45,25 @@ impl KnownDamage {
         }
         let has_lost_end = log.log_end_offset() < end.max(high_watermark);
         KnownDamage { first_offset: log.damaged_from(), has_lost_end, ..KnownDamage::default() }
+    }
+
+    /// Takes the replica's new role.
+    pub(super) fn assigned(&mut self, follows: bool, is_in_sync: bool) {
+        // A member of the ISR must keep every record that it has.
+        self.awaits_repair = follows && !is_in_sync && self.first_offset.is_some() && !self.is_shared;
+        if is_in_sync {
+            self.has_lost_end = false;
+            self.kept.clear();
+        }
+    }
+
+    /// The kept batches that continue a follower's log.
+    pub(super) fn kept_after(&self, log: &PartitionLog, leader_epoch: LeaderEpoch) -> Option<Bytes> {
+        let end = log.log_end_offset();
+        // A later leader may have other records before them.
+        let continues = |kept: &&KeptBatches| {
+            kept.leader_epoch == leader_epoch || kept.previous_epoch == log.epoch_at(end.plus(-1))
+        };
+        self.kept.get(&end).filter(continues).map(|kept| kept.batches.clone())
     }
 }

@@ -12,7 +12,7 @@
 //! - `pacing`: divides heavy work into steps.
 //! - `fetch_entry`, `session`, `read_ahead`: one partition of a fetch, fetch sessions, reading ahead.
 //! - `tails`: how much of each log's end stays in memory.
-//! - `follow`, `fetcher`: the follower's side.
+//! - `follow`, `fetcher`, `repair`: the follower's side.
 //! - `isr`, `isr_checks`: ISR changes through the controller.
 //! - `storage`, `checkpoint`, `retention`, `compaction`, `damage`: storage operations and periodic work.
 //!
@@ -52,6 +52,7 @@ mod purgatory;
 mod read_ahead;
 mod reclaim;
 mod record_errors;
+mod repair;
 mod replicas;
 mod retention;
 mod session;

@@ -36,6 +36,7 @@ use super::pacing::Pacing;
 use super::partition::Concerns;
 use super::produce::{self, Produces};
 use super::reclaim;
+use super::repair::Repairs;
 use super::replicas::{Chore, IoFor, Replicas};
 use super::retention::{self, Deletions};
 use super::spec::{LiveBroker, LocalRead, LocalReadId, MarkerWritten, PartitionSpec, RoleChange};
@@ -53,6 +54,7 @@ pub struct ReplicaManager {
     tails: Tails,
     checkpoint: Checkpoint,
     followers: Followers,
+    repairs: Repairs,
     produces: Produces,
     pacing: Pacing,
     markers: Markers,
@@ -81,6 +83,7 @@ impl ReplicaManager {
             tails: Tails::default(),
             checkpoint: Checkpoint::new(recovered.meta.get(HIGH_WATERMARK_CHECKPOINT_KEY)),
             followers: Followers::default(),
+            repairs: Repairs::default(),
             produces: Produces::default(),
             pacing: Pacing::new(),
             markers: Markers::default(),
@@ -179,6 +182,7 @@ impl ReplicaManager {
         if transition.changed {
             self.followers.follow(id, transition.follows);
         }
+        self.repairs.update(&self.replicas, turn.now, id, transition.changed);
         isr_checks::maybe_expand_by_any(&mut self.replicas, turn.now, id);
     }
 
@@ -264,6 +268,7 @@ impl ReplicaManager {
         from: BrokerId,
         result: PeerResult,
     ) {
+        self.repairs.answered(&mut self.replicas, turn, id, &result);
         self.followers.answered(&mut self.replicas, turn, (id, from), result);
         self.finish(turn);
     }
@@ -345,6 +350,7 @@ impl ReplicaManager {
             Some(IoFor::ReadAhead(id)) => self.fetches.read_ahead_ended(replicas, turn, id, result),
             Some(IoFor::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
             Some(IoFor::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
+            Some(IoFor::Repair(id)) => self.repairs.storage_read(replicas, turn.now, id, result),
             Some(IoFor::Checkpoint) => self.checkpoint.write_ended(&result),
         }
     }
@@ -381,6 +387,7 @@ impl ReplicaManager {
             self.replicas.chores.next(),
             self.replicas.isr_changes.next_deadline(),
             self.followers.next_deadline(),
+            self.repairs.next_deadline(),
             self.produces.next_deadline(),
             self.pacing.next_deadline(),
             self.markers.next_deadline(),
@@ -569,6 +576,7 @@ impl ReplicaManager {
 
     /// Every entry point ends with this.
     fn finish(&mut self, turn: &mut Turn<'_>) {
+        self.repairs.advance(&mut self.replicas, turn);
         self.settle(turn);
         reclaim::watch(&mut self.replicas, turn.now);
         self.followers.send(&self.replicas, turn);

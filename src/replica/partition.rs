@@ -43,8 +43,6 @@ pub(super) struct RoleTransition {
     pub(super) elected: bool,
     /// True when role, leader or leader epoch are new.
     pub(super) changed: bool,
-    /// The old and the new log end, if this broker truncated its log to fetch damaged records from the leader.
-    pub(super) cut: Option<(Offset, Offset)>,
     /// The leader that this broker follows.
     pub(super) follows: Option<BrokerId>,
 }
@@ -127,10 +125,6 @@ impl Partition {
         let new_epoch = fresh || spec.leader_epoch > self.leader_epoch;
         let changed = new_epoch || spec.leader != self.leader;
         let led = matches!(self.role, Role::Leader(_)).then_some(self.leader_epoch);
-        if self.leader.is_none() {
-            self.damage.is_shared = self.damage.first_offset.is_some() && spec.isr.len() > 1;
-        }
-        self.damage.is_shared &= spec.isr.contains(&node_id);
         // If an epoch was missed, another broker may have led in it, and followers may have truncated records that this
         // leader counts as theirs.
         let next = fresh || spec.leader_epoch <= self.leader_epoch.next();
@@ -145,15 +139,15 @@ impl Partition {
         self.leader = spec.leader;
         self.leader_epoch = spec.leader_epoch;
         self.partition_epoch = spec.partition_epoch;
-        self.damage.has_lost_end &= !self.isr.contains(&node_id);
-        let mut cut = None;
+        self.damage
+            .assigned(spec.leader.is_some_and(|leader| leader != node_id), self.isr.contains(&node_id));
         match spec.leader {
             // Stays offline until a new epoch.
             Some(leader)
                 if leader == node_id && self.damage.first_offset.is_some() && led.is_none() && !new_epoch => {
             }
             Some(leader) if leader == node_id => self.lead(now, node_id, new_epoch, next),
-            Some(_) => cut = self.follow(node_id),
+            Some(_) => self.follow(),
             None => self.role = Role::Offline,
         }
         let leads = matches!(self.role, Role::Leader(_));
@@ -161,7 +155,6 @@ impl Partition {
             resigned: led.filter(|_| !leads || new_epoch),
             elected: leads && (led.is_none() || new_epoch),
             changed,
-            cut,
             follows: spec.leader.filter(|_| matches!(self.role, Role::Follower { .. })),
         }
     }
@@ -180,20 +173,13 @@ impl Partition {
         }
     }
 
-    fn follow(&mut self, node_id: BrokerId) -> Option<(Offset, Offset)> {
+    fn follow(&mut self) {
         if mutated(Mutation::TruncateToHighWatermark) {
             self.log.truncate_to(self.high_watermark);
         }
         if !matches!(self.role, Role::Follower { .. }) {
             self.role = Role::Follower { leader_high_watermark: self.high_watermark };
         }
-        // A member of the ISR may have the only good copy of later records.
-        let at = self.damage.first_offset.take_if(|_| !self.isr.contains(&node_id))?;
-        self.damage.has_lost_end = true;
-        let from = self.log.log_end_offset();
-        let to = self.log.truncate_to(at);
-        self.log_cut();
-        Some((from, to))
     }
 
     /// Aborts the cleaning if the topic's configs don't call for it.

@@ -5,11 +5,10 @@
 //! partition's high watermark and wakes the requests that wait for it.
 
 use tabmq_base::config::BrokerConfig;
-use tabmq_base::event::ClusterEvent;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_base::time::{Duration, Instant, Timers};
 use tabmq_base::types::{BrokerEpoch, BrokerId, LeaderEpoch, LogId, TopicPartition};
-use tabmq_effects::{StorageUser, Turn};
+use tabmq_effects::{RequestId, StorageUser, Turn};
 use tabmq_log::PartitionLog;
 use tabmq_log::io::{IoId, IoOp};
 use tabmq_protocol::ErrorCode;
@@ -54,6 +53,8 @@ pub(super) enum IoFor {
     Lookup(u64),
     /// A read for a coordinator.
     Local(LocalReadId),
+    /// A read of records that a leader could not give to this fetch.
+    Repair(RequestId),
     /// The high watermark checkpoint.
     Checkpoint,
 }
@@ -198,10 +199,6 @@ impl Replicas {
         partition.reconsider_cleaning(turn.fx);
         if transition.changed {
             turn.fx.event(partition.role_event());
-        }
-        if let Some((from, to)) = transition.cut {
-            let (topic, partition) = (spec.tp.topic.clone(), spec.tp.partition);
-            turn.fx.event(ClusterEvent::Truncated { topic, partition, from, to });
         }
         if is_internal(&spec.tp.topic) {
             let tp = || spec.tp.clone();

@@ -360,7 +360,7 @@ impl Cluster {
                     self.send_on(Stream::Responses(BrokerId(0), from), HOP, response);
                 }
             }
-            (Lane::ReplicaFetch, Request::Fetch(request)) => {
+            (Lane::ReplicaFetch | Lane::DeadLetters, Request::Fetch(request)) => {
                 self.fetch_requests += 1;
                 if !self.nodes.contains_key(&to) {
                     let result = Err(PeerError::Disconnected);

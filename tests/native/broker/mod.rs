@@ -13,6 +13,7 @@ mod error_codes;
 mod every_api;
 mod internal_topics;
 mod quotas;
+mod repair;
 mod restart_of_all;
 mod share_backlog;
 mod share_fetch;

@@ -188,11 +188,11 @@ fn the_voter_with_the_longest_metadata_log_wins_although_the_others_are_a_majori
 }
 
 #[test]
-fn nothing_is_deleted_if_every_copy_is_damaged() {
+fn nothing_is_deleted_if_no_copy_can_be_repaired() {
     let (running, log) = filled(&[]);
-    for damaged in [LogId::METADATA, log] {
+    for (damaged, chunks) in [(LogId::METADATA, [0, 1, 2]), (log, [2, 2, 2])] {
         let mut bench = ended(&running, true);
-        ALL.iter().enumerate().for_each(|(at, id)| flip(&mut bench.world, *id, damaged, at));
+        ALL.iter().zip(chunks).for_each(|(id, at)| flip(&mut bench.world, *id, damaged, at));
         let stored =
             |world: &World| ALL.map(|id| [damaged, log].map(|log| world.storage(id).unwrap().chunks(log)));
         let before = stored(&bench.world);

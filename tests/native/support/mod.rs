@@ -222,9 +222,20 @@ impl Bench {
         partition: i32,
         isolation_level: i8,
     ) -> fetch_response::PartitionData {
+        self.fetch_at(broker, topic, partition, 0, isolation_level)
+    }
+
+    pub fn fetch_at(
+        &mut self,
+        broker: BrokerId,
+        topic: &str,
+        partition: i32,
+        offset: i64,
+        isolation_level: i8,
+    ) -> fetch_response::PartitionData {
         let asked = fetch_request::FetchPartition::default()
             .with_partition(partition)
-            .with_fetch_offset(0)
+            .with_fetch_offset(offset)
             .with_partition_max_bytes(1 << 20);
         let topic = fetch_request::FetchTopic::default()
             .with_topic(tabmq::protocol::messages::TopicName(StrBytes::from_string(topic.to_owned())))
@@ -240,7 +251,7 @@ impl Bench {
     }
 }
 
-fn all_values(data: fetch_response::PartitionData) -> Vec<Vec<u8>> {
+pub fn all_values(data: fetch_response::PartitionData) -> Vec<Vec<u8>> {
     assert_eq!(data.error_code, 0);
     let bytes: Bytes = data.records.unwrap_or_default();
     let found = batch::batches(&bytes).map(Result::unwrap).filter(|(header, _)| !header.is_control());
