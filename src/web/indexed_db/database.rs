@@ -22,6 +22,9 @@ use super::reading::{Reading, RowSize, text};
 use super::rows::{between_logs, bytes_of, key_of, log_key, put_rows, span, store_of, value_of};
 use super::turns::Turns;
 
+/// How many keys of chunks opening lists for each log.
+const LISTED_KEYS_EACH: u32 = 4;
+
 /// The stores of one database.
 pub struct Stores {
     pub connection: Connection,
@@ -72,8 +75,24 @@ impl Stores {
 
     /// Adds the logs that have chunks, but have lost their only row. They would begin anew, and overwrite these chunks.
     pub async fn add_logs_without_rows(&self, inventory: &mut Inventory) -> Result<(), IoError> {
-        let mut known: Vec<String> = inventory.rows.keys().map(LogId::to_string).collect();
-        known.extend([String::new(), char::MAX.to_string()]);
+        // One listing covers many small logs. After its end, each gap between two known logs takes a request.
+        let limit = LISTED_KEYS_EACH * (inventory.rows.len() as u32 + 1);
+        let list = |transaction: &IdbTransaction| {
+            transaction.object_store(CHUNKS)?.get_all_keys_with_key_and_limit(&JsValue::UNDEFINED, limit)
+        };
+        let keys = self.connection.transact(&[CHUNKS], Mode::Read, list).await?;
+        let keys: Array = keys.result().map_err(|error| thrown(&error))?.unchecked_into();
+        let mut last = None;
+        for (log, _) in keys.iter().filter_map(|key| log_key(&key)) {
+            inventory.rows.entry(*last.insert(log)).or_default();
+        }
+        if keys.length() < limit {
+            return Ok(());
+        }
+        let last = last.map(|log| log.to_string()).unwrap_or_default();
+        let mut known: Vec<String> =
+            inventory.rows.keys().map(LogId::to_string).filter(|log| *log > last).collect();
+        known.extend([last, char::MAX.to_string()]);
         known.sort_unstable();
         let mut gaps: Vec<(String, &String)> = known.iter().cloned().zip(&known[1..]).collect();
         while !gaps.is_empty() {
