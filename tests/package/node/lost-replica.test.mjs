@@ -1,4 +1,4 @@
-// Three brokers shut down, the folders of some are deleted, and the rest refill them.
+// Three brokers shut down, their folders are deleted or damaged, and they refill each other.
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { join } from 'node:path'
@@ -44,6 +44,32 @@ test('records, offsets and queues survive while any one broker keeps its folder'
     for (const id of deleted) assert.match(warnings, new RegExp(`broker ${id} has lost all records of single-\\d`))
     assert.doesNotMatch(warnings, /records of orders/)
   }
+})
+
+test('replicas that are all damaged, in different records, repair each other', async (t) => {
+  const dataDir = scratch(t)
+  const warn = t.mock.method(console, 'warn', () => {})
+  const values = ['first', 'damaged on 1', 'damaged on 2', 'damaged on 3', 'last']
+  let cluster = await open(t, { dataDir, topics: ['orders:1:3'], config: { 'min.insync.replicas': 3 } })
+  const producer = cluster.kafka().producer()
+  for (const value of values) await sendTo(producer, 'orders', value)
+  await cluster.close()
+
+  for (const id of [1, 2, 3]) {
+    const folder = join(dataDir, `broker-${id}`)
+    const [[name, bytes]] = contentsOf(folder).filter(([, content]) => content.includes(values[id]))
+    bytes[bytes.indexOf(values[id])] ^= 1
+    fs.writeFileSync(join(folder, name), bytes)
+  }
+
+  cluster = await open(t, { dataDir, config: {} })
+  assert.deepEqual((await valuesOf(cluster, 'orders')).map(String), values)
+  for (const id of [1, 2, 3]) {
+    const warning = `broker ${id} can't read orders-0 at offset ${id}`
+    await until(warning, () => warn.mock.calls.some((call) => call.arguments[0].includes(warning)))
+  }
+  await sendTo(cluster.kafka().producer(), 'orders', 'new')
+  assert.deepEqual((await valuesOf(cluster, 'orders')).map(String), [...values, 'new'])
 })
 
 testMore('the folder of another broker or cluster is refused and stays as it is', async (t) => {
