@@ -243,7 +243,7 @@ impl Partition {
 
     /// Appends the records that a repair has kept for this place in the log.
     fn append_kept(&mut self, now: Instant) {
-        while let Some(batches) = self.damage.kept_after(&self.log, self.leader_epoch)
+        while let Some(batches) = self.damage.kept.after(&self.log)
             && self.log.append_as_follower(&batches, now).is_ok()
         {}
     }

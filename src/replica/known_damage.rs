@@ -1,10 +1,10 @@
 //! What a replica knows of its own losses. `damage` has its reactions.
 
-use bytes::Bytes;
-
-use tabmq_base::sorted::{SortedMap, SortedSet};
-use tabmq_base::types::{LeaderEpoch, Offset};
+use tabmq_base::sorted::SortedSet;
+use tabmq_base::types::Offset;
 use tabmq_log::PartitionLog;
+
+use super::kept::KeptBatches;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct KnownDamage {
@@ -16,19 +16,10 @@ pub(super) struct KnownDamage {
     pub(super) awaits_repair: bool,
     /// True if a repair has failed, because the leader lacked the same records.
     pub(super) is_shared: bool,
-    /// What a repair has kept of the truncated log, by the offset that the leader can't read.
-    pub(super) kept: SortedMap<Offset, KeptBatches>,
+    /// What a repair has kept of the truncated log.
+    pub(super) kept: KeptBatches,
     /// The offsets at which reads have failed. Readers may find the same damage many times.
     pub(super) reported: SortedSet<Offset>,
-}
-
-#[derive(Debug, Clone)]
-pub(super) struct KeptBatches {
-    pub(super) batches: Bytes,
-    /// The epoch of the leader that lacks them.
-    pub(super) leader_epoch: LeaderEpoch,
-    /// The epoch of the record before them.
-    pub(super) previous_epoch: Option<LeaderEpoch>,
 }
 
 impl KnownDamage {
@@ -51,19 +42,6 @@ impl KnownDamage {
     pub(super) fn assigned(&mut self, follows: bool, is_in_sync: bool) {
         // A member of the ISR must keep every record that it has.
         self.awaits_repair = follows && !is_in_sync && self.first_offset.is_some() && !self.is_shared;
-        if is_in_sync {
-            self.has_lost_end = false;
-            self.kept.clear();
-        }
-    }
-
-    /// The kept batches that continue a follower's log.
-    pub(super) fn kept_after(&self, log: &PartitionLog, leader_epoch: LeaderEpoch) -> Option<Bytes> {
-        let end = log.log_end_offset();
-        // A later leader may have other records before them.
-        let continues = |kept: &&KeptBatches| {
-            kept.leader_epoch == leader_epoch || kept.previous_epoch == log.epoch_at(end.plus(-1))
-        };
-        self.kept.get(&end).filter(continues).map(|kept| kept.batches.clone())
+        self.has_lost_end &= !is_in_sync;
     }
 }

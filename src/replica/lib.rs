@@ -12,7 +12,7 @@
 //! - `pacing`: divides heavy work into steps.
 //! - `fetch_entry`, `session`, `read_ahead`: one partition of a fetch, fetch sessions, reading ahead.
 //! - `tails`: how much of each log's end stays in memory.
-//! - `follow`, `fetcher`, `repair`: the follower's side.
+//! - `follow`, `fetcher`, `repair`, `kept`: the follower's side.
 //! - `isr`, `isr_checks`: ISR changes through the controller.
 //! - `storage`, `checkpoint`, `retention`, `compaction`, `damage`: storage operations and periodic work.
 //!
@@ -36,6 +36,7 @@ mod follow;
 mod intake;
 mod isr;
 mod isr_checks;
+mod kept;
 mod known_damage;
 mod leader;
 mod list_offsets;

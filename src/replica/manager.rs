@@ -83,7 +83,7 @@ impl ReplicaManager {
             tails: Tails::default(),
             checkpoint: Checkpoint::new(recovered.meta.get(HIGH_WATERMARK_CHECKPOINT_KEY)),
             followers: Followers::default(),
-            repairs: Repairs::default(),
+            repairs: Repairs::new(&recovered.meta),
             produces: Produces::default(),
             pacing: Pacing::new(),
             markers: Markers::default(),
@@ -182,13 +182,14 @@ impl ReplicaManager {
         if transition.changed {
             self.followers.follow(id, transition.follows);
         }
-        self.repairs.update(&self.replicas, turn.now, id, transition.changed);
+        self.repairs.update(&mut self.replicas, turn, id, transition.changed);
         isr_checks::maybe_expand_by_any(&mut self.replicas, turn.now, id);
     }
 
     /// Deletes a replica and its log.
     fn remove(&mut self, turn: &mut Turn<'_>, id: LogId) {
         let stray = self.stored.delete_stray(&mut self.replicas, turn, id);
+        self.repairs.release(&mut self.replicas, turn, id);
         let partition = self.replicas.remove(id);
         if stray || partition.is_some() {
             self.checkpoint.forget(id);
@@ -350,7 +351,7 @@ impl ReplicaManager {
             Some(IoFor::ReadAhead(id)) => self.fetches.read_ahead_ended(replicas, turn, id, result),
             Some(IoFor::Lookup(id)) => self.lookups.storage_read(replicas, turn, id, result),
             Some(IoFor::Local(id)) => self.local_reads.storage_read(replicas, turn, id, result),
-            Some(IoFor::Repair(id)) => self.repairs.storage_read(replicas, turn.now, id, result),
+            Some(IoFor::Repair(id)) => self.repairs.io_ended(replicas, turn.now, id, result),
             Some(IoFor::Checkpoint) => self.checkpoint.write_ended(&result),
         }
     }

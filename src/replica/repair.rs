@@ -1,7 +1,7 @@
 //! Repairs a damaged follower. It truncates its log where the damage begins, and fetches the rest again.
 //!
 //! The leader's log may be damaged too, in a place where this one has the only good copy. So the follower first reads the
-//! same range from the leader, without storing it. Where that fails, it keeps its own batches in memory, and appends them
+//! same range from the leader, without storing it. Where that fails, it stores its own batches apart (`kept`), and appends them
 //! at their turn. If both logs lack a record, the follower could not fetch past it, and keeps its log as it is.
 
 use bytes::Bytes;
@@ -13,13 +13,15 @@ use tabmq_base::types::{LeaderEpoch, LogId, Offset};
 use tabmq_effects::{Asker, Lane, PeerResult, RequestId, Turn};
 use tabmq_log::ReadOutcome;
 use tabmq_log::io::IoResult;
+use tabmq_protocol::batch::batches;
 use tabmq_protocol::messages::fetch_request::{FetchPartition, FetchTopic, ReplicaState};
 use tabmq_protocol::messages::fetch_response::PartitionData;
 use tabmq_protocol::messages::{self, FetchRequest};
 use tabmq_protocol::{ErrorCode, Response};
 
-use super::fetch_entry::{DEBUGGING_REPLICA, end_of};
-use super::known_damage::KeptBatches;
+use super::directory::epoch_of;
+use super::fetch_entry::DEBUGGING_REPLICA;
+use super::kept::KeptBatches;
 use super::partition::Partition;
 use super::partitions::Partitions;
 use super::replicas::{IoFor, Replicas};
@@ -27,44 +29,79 @@ use super::replicas::{IoFor, Replicas};
 const FETCH_BYTES: i32 = 1 << 20;
 /// The bytes of one read of the follower's own log, and the most that it keeps for a partition.
 const READ_BYTES: usize = 64 << 10;
-const KEPT_BYTES_MAX: usize = 64 << 20;
+const KEPT_BYTES_MAX: usize = 16 << 20;
 const IN_FLIGHT_MAX: usize = 4;
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY: Duration = Duration::from_millis(50);
+const STORAGE_RETRY: Duration = Duration::from_secs(1);
 
 /// The followers that are reading their leaders' logs.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub(super) struct Repairs {
     checks: SortedMap<LogId, Check>,
+    /// What storage had kept for the logs that are not open yet.
+    stored: SortedMap<LogId, KeptBatches>,
 }
 
 #[derive(Debug, Clone)]
 struct Check {
     /// Each record between the damage and this offset is in the leader's log or in `kept`.
     at: Offset,
-    kept: SortedMap<Offset, KeptBatches>,
-    /// The epoch of the last record, if that is a kept one. The leader confirms that its log had the same record.
-    unconfirmed: Option<LeaderEpoch>,
+    /// The epoch of the record before `at`.
+    epoch: Option<LeaderEpoch>,
+    kept: KeptBatches,
+    /// True if that record is a kept one. The leader then has to confirm that its log had the same.
+    is_unconfirmed: bool,
+    last_fetch: Option<RequestId>,
     step: Step,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
     Due(Instant),
-    Fetching(RequestId),
-    /// Storage reads the records that this fetch could not get.
-    Reading(RequestId),
+    Fetching,
+    /// Storage reads the records that the leader could not give.
+    Reading,
     Passed,
+    Storing,
+    Stored,
     Failed,
 }
 
 impl Repairs {
+    /// `meta`: the storage's small values.
+    pub(super) fn new(meta: &SortedMap<String, Bytes>) -> Repairs {
+        Repairs { checks: SortedMap::new(), stored: KeptBatches::of_logs(meta) }
+    }
+
     /// Begins or ends the repair of a replica whose metadata has changed.
-    pub(super) fn update(&mut self, replicas: &Replicas, now: Instant, log: LogId, has_new_role: bool) {
-        match replicas.partitions.get(&log).filter(|partition| partition.damage.awaits_repair) {
-            None => drop(self.checks.remove(&log)),
-            Some(_) if self.checks.contains_key(&log) && !has_new_role => {}
-            Some(partition) => drop(self.checks.insert(log, Check::new(partition, now))),
+    pub(super) fn update(
+        &mut self,
+        replicas: &mut Replicas,
+        turn: &mut Turn<'_>,
+        log: LogId,
+        has_new_role: bool,
+    ) {
+        let Some(partition) = replicas.partitions.get_mut(&log) else { return };
+        if let Some(kept) = self.stored.remove(&log) {
+            (partition.damage.kept, partition.damage.has_lost_end) = (kept, true);
+        }
+        if !partition.damage.awaits_repair {
+            self.checks.remove(&log);
+        } else if has_new_role || !self.checks.contains_key(&log) {
+            self.checks.insert(log, Check::new(partition, turn.now));
+        }
+        if partition.isr.contains(&replicas.node_id) {
+            self.release(replicas, turn, log);
+        }
+    }
+
+    /// Deletes the kept batches of a log.
+    pub(super) fn release(&mut self, replicas: &mut Replicas, turn: &mut Turn<'_>, log: LogId) {
+        let open =
+            replicas.partitions.get_mut(&log).map(|partition| std::mem::take(&mut partition.damage.kept));
+        if self.stored.remove(&log).or(open).is_some_and(|kept| kept.bytes() > 0) {
+            replicas.ios.submit(turn, IoFor::Repair(None), KeptBatches::default().write(log));
         }
     }
 
@@ -79,8 +116,13 @@ impl Repairs {
                     check.fetch(partition, turn);
                     return true;
                 }
-                Step::Due(_) | Step::Fetching(_) | Step::Reading(_) => return true,
-                Step::Passed => truncate(partition, std::mem::take(&mut check.kept), turn),
+                Step::Passed if check.kept.bytes() > 0 => {
+                    (check.step, partition.damage.kept) = (Step::Storing, check.kept.clone());
+                    replicas.ios.submit(turn, IoFor::Repair(check.last_fetch), check.kept.write(*log));
+                    return true;
+                }
+                Step::Due(_) | Step::Fetching | Step::Reading | Step::Storing => return true,
+                Step::Passed | Step::Stored => truncate(partition, turn),
                 Step::Failed => partition.damage.is_shared = true,
             }
             partition.damage.awaits_repair = false;
@@ -98,7 +140,7 @@ impl Repairs {
         id: RequestId,
         result: &PeerResult,
     ) {
-        let Some((check, partition)) = self.at_step(&mut replicas.partitions, Step::Fetching(id)) else {
+        let Some((check, partition)) = self.sender_of(&mut replicas.partitions, id) else {
             return;
         };
         check.step = Step::Due(turn.now + RETRY);
@@ -109,30 +151,31 @@ impl Repairs {
             return replicas.ios.submit_log(turn, partition);
         }
         match partition.log.read(check.at, partition.log.log_end_offset(), READ_BYTES, true) {
-            ReadOutcome::Batches(batches) => check.keep(partition, batches, turn.now),
+            ReadOutcome::Batches(batches) => check.keep(batches, turn.now),
             ReadOutcome::OutOfRange => check.step = Step::Passed,
             ReadOutcome::NeedsIo(op) => {
-                check.step = Step::Reading(id);
-                replicas.ios.submit(turn, IoFor::Repair(id), op);
+                check.step = Step::Reading;
+                replicas.ios.submit(turn, IoFor::Repair(Some(id)), op);
             }
         }
     }
 
-    /// Takes what storage has read of a follower's own log.
-    pub(super) fn storage_read(
+    /// Takes the result of a storage operation.
+    pub(super) fn io_ended(
         &mut self,
         replicas: &mut Replicas,
         now: Instant,
-        id: RequestId,
+        id: Option<RequestId>,
         result: IoResult,
     ) {
-        let Some((check, partition)) = self.at_step(&mut replicas.partitions, Step::Reading(id)) else {
+        let Some((check, partition)) = id.and_then(|id| self.sender_of(&mut replicas.partitions, id)) else {
             return;
         };
-        check.step = Step::Due(now + RETRY);
+        check.step =
+            if matches!(result, IoResult::Done) { Step::Stored } else { Step::Due(now + STORAGE_RETRY) };
         let IoResult::Read(chunks) = result else { return };
         match partition.log.supply(&chunks, check.at, partition.log.log_end_offset(), READ_BYTES, true) {
-            Ok(batches) => check.keep(partition, batches, now),
+            Ok(batches) => check.keep(batches, now),
             Err(_) => check.step = Step::Failed,
         }
     }
@@ -144,15 +187,15 @@ impl Repairs {
     }
 
     fn in_flight(&self) -> usize {
-        self.checks.values().filter(|check| matches!(check.step, Step::Fetching(_))).count()
+        self.checks.values().filter(|check| check.step == Step::Fetching).count()
     }
 
-    fn at_step<'a>(
+    fn sender_of<'a>(
         &mut self,
         partitions: &'a mut Partitions,
-        step: Step,
+        id: RequestId,
     ) -> Option<(&mut Check, &'a mut Partition)> {
-        let (log, check) = self.checks.iter_mut().find(|(_, check)| check.step == step)?;
+        let (log, check) = self.checks.iter_mut().find(|(_, check)| check.last_fetch == Some(id))?;
         Some((check, partitions.get_mut(log)?))
     }
 }
@@ -160,7 +203,8 @@ impl Repairs {
 impl Check {
     fn new(partition: &Partition, now: Instant) -> Check {
         let at = partition.damage.first_offset.unwrap_or_default().max(partition.log.log_start_offset());
-        Check { at, kept: SortedMap::new(), unconfirmed: None, step: Step::Due(now) }
+        let (epoch, kept) = (partition.log.epoch_at(at.plus(-1)), partition.damage.kept.clone());
+        Check { at, epoch, kept, is_unconfirmed: false, last_fetch: None, step: Step::Due(now) }
     }
 
     fn fetch(&mut self, partition: &Partition, turn: &mut Turn<'_>) {
@@ -169,7 +213,7 @@ impl Check {
             .with_partition(partition.id.partition.0)
             .with_current_leader_epoch(partition.leader_epoch.0)
             .with_fetch_offset(self.at.0)
-            .with_last_fetched_epoch(self.unconfirmed.map_or(-1, |epoch| epoch.0))
+            .with_last_fetched_epoch(self.epoch.filter(|_| self.is_unconfirmed).map_or(-1, |epoch| epoch.0))
             .with_partition_max_bytes(FETCH_BYTES);
         let topic =
             FetchTopic::default().with_topic_id(partition.id.topic_id.0).with_partitions(vec![wanted]);
@@ -179,13 +223,9 @@ impl Check {
             )
             .with_topics(vec![topic]);
         // This lane is mostly idle. On that of the followers, each fetch would wait for a long poll.
-        self.step = Step::Fetching(turn.fx.request(
-            Asker::Followers,
-            leader,
-            Lane::DeadLetters,
-            body.into(),
-            TIMEOUT,
-        ));
+        self.last_fetch =
+            Some(turn.fx.request(Asker::Followers, leader, Lane::DeadLetters, body.into(), TIMEOUT));
+        self.step = Step::Fetching;
     }
 
     /// Takes any answer of the leader but damage.
@@ -198,33 +238,34 @@ impl Check {
                 return;
             }
             None => data.records.as_ref().and_then(end_of),
-            Some(ErrorCode::OffsetOutOfRange) => Some(Offset(data.log_start_offset)),
+            Some(ErrorCode::OffsetOutOfRange) => Some((Offset(data.log_start_offset), None)),
             Some(_) => return,
         };
-        match next.filter(|next| *next > self.at && *next < partition.log.log_end_offset()) {
-            Some(next) => (self.at, self.unconfirmed, self.step) = (next, None, Step::Due(turn.now)),
-            None => self.step = Step::Passed,
+        self.step = Step::Passed;
+        if let Some(next) = next.filter(|(at, _)| *at > self.at && *at < partition.log.log_end_offset()) {
+            ((self.at, self.epoch), self.is_unconfirmed, self.step) = (next, false, Step::Due(turn.now));
         }
     }
 
     /// Takes the follower's own batches from `at` on.
-    fn keep(&mut self, partition: &Partition, batches: Bytes, now: Instant) {
-        let Some(next) = end_of(&batches) else {
-            self.step = Step::Passed;
-            return;
-        };
-        let epoch_before = |offset: Offset| partition.log.epoch_at(offset.plus(-1));
-        let (leader_epoch, previous_epoch) = (partition.leader_epoch, epoch_before(self.at));
-        self.kept.insert(self.at, KeptBatches { batches, leader_epoch, previous_epoch });
-        let bytes: usize = self.kept.values().map(|kept| kept.batches.len()).sum();
-        (self.at, self.unconfirmed) = (next, epoch_before(next));
-        self.step = if bytes > KEPT_BYTES_MAX { Step::Failed } else { Step::Due(now) };
+    fn keep(&mut self, batches: Bytes, now: Instant) {
+        self.step = Step::Passed;
+        let Some(next) = end_of(&batches) else { return };
+        self.kept.insert(self.at, self.epoch, batches);
+        ((self.at, self.epoch), self.is_unconfirmed) = (next, true);
+        self.step = if self.kept.bytes() > KEPT_BYTES_MAX { Step::Failed } else { Step::Due(now) };
     }
 }
 
-fn truncate(partition: &mut Partition, kept: SortedMap<Offset, KeptBatches>, turn: &mut Turn<'_>) {
+/// The offset after the last record, and that record's epoch.
+fn end_of(records: &Bytes) -> Option<(Offset, Option<LeaderEpoch>)> {
+    let (last, _) = batches(records).map_while(Result::ok).last()?;
+    Some((last.next_offset(), epoch_of(last.partition_leader_epoch.0)))
+}
+
+fn truncate(partition: &mut Partition, turn: &mut Turn<'_>) {
     let Some(at) = partition.damage.first_offset.take() else { return };
-    (partition.damage.has_lost_end, partition.damage.kept) = (true, kept);
+    partition.damage.has_lost_end = true;
     partition.damage.reported.clear();
     let from = partition.log.log_end_offset();
     let to = partition.log.truncate_to(at);

@@ -53,8 +53,8 @@ pub(super) enum IoFor {
     Lookup(u64),
     /// A read for a coordinator.
     Local(LocalReadId),
-    /// A read of records that a leader could not give to this fetch.
-    Repair(RequestId),
+    /// A read or write that a repair waits for, with the id of its last fetch. `None` if nothing waits.
+    Repair(Option<RequestId>),
     /// The high watermark checkpoint.
     Checkpoint,
 }

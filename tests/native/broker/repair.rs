@@ -100,3 +100,30 @@ fn a_record_that_no_replica_has_costs_only_itself() {
         assert_eq!(bench.produce(bench.leader("t", 0), "t", 0, b"more"), i64::from(RECORDS));
     }
 }
+
+#[test]
+fn a_repair_that_is_interrupted_at_any_moment_loses_nothing() {
+    for segment_bytes in SEGMENT_BYTES {
+        let (world, log, ids) = stored(2, segment_bytes);
+        let mut repairing =
+            start_with_damage(&world, log, &[(ids[0], 2), (ids[0], 12), (ids[1], 5), (ids[1], 15)]);
+        let mut truncated = 0;
+        for step in 0..150 {
+            if let Some(leader) = leader_in(repairing.world.broker(ids[0]).unwrap(), "t", 0) {
+                repairing.fetch_at(leader, "t", 0, 2, 0);
+            }
+            repairing.world.run_for(Duration::from_millis(1));
+            let is_short = |id: &BrokerId| repairing.world.storage(*id).unwrap().chunks(log).len() < 12;
+            truncated += usize::from(ids.iter().any(is_short));
+            let mut ended = repairing.world.clone();
+            world
+                .ids()
+                .into_iter()
+                .for_each(|id| if step % 2 == 0 { ended.crash(id) } else { ended.halt(id) });
+            ended.run_for(Duration::from_secs(1));
+            let found = read(&mut start_with_damage(&ended, log, &[]));
+            assert_eq!(missing(&found), [0; 0], "segments of {segment_bytes} bytes, step {step}");
+        }
+        assert!(truncated > 0);
+    }
+}
