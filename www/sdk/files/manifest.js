@@ -12,8 +12,9 @@
 // start: the first offset; end: that of the next record; records: the committed ones in the .log files; bytes: of these files.
 // type: `consumer`, or `share` for a share group. An unknown field is an error that names its place.
 //
-// Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js). A
-// file without any is written as version 3, which more releases read.
+// Version 4 also has "positions": [{ "queue": 7, "topic": "orders", "partition": 0, "offset": 7 }] (positions.js).
+// Version 5 has the same fields, and a journal of queues that may have version 2. A file without a journal is written as
+// version 3, which more releases read.
 //
 // Version 2 has no `records`, `bytes` and `metadata`. Its offsets and partitions are from before the export, so its files may
 // have more. Version 1 has no share groups either: its groups have neither `type` nor `configs`.
@@ -21,11 +22,11 @@ import { JOURNAL_TOPIC, TabmqSnapshotError } from '../base/index.js'
 import { CHECKPOINT, directoryOf } from './segments.js'
 
 const FORMAT = 'tabmq cluster'
-const VERSION = 4
+const VERSION = 5
 const MANIFEST = 'manifest.json'
 const MANIFEST_BYTES_MAX = 64e6
 const FOLDER = 'topics/'
-/** The fields of a partition and of a group, by version. Version 4 has those of 3. */
+/** The fields of a partition and of a group, by version. Later versions have those of 3. */
 const FIELDS = [
   { partition: ['start', 'end'], group: ['group', 'offsets'] },
   { partition: ['start', 'end'], group: ['group', 'offsets', 'type', 'configs'] },
@@ -43,7 +44,8 @@ const FIELDS = [
 
 /** Throws if the manifest could not be read again. @param {Manifest} manifest @returns {Record<string, Uint8Array>} */
 export function written({ positions, ...rest }) {
-  const fields = positions.length > 0 ? { version: VERSION, ...rest, positions } : { version: 3, ...rest }
+  const hasQueues = rest.topics.some(({ topic }) => topic === JOURNAL_TOPIC)
+  const fields = hasQueues ? { version: VERSION, ...rest, positions } : { version: 3, ...rest }
   const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...fields }, null, 2))
   parse(bytes)
   return { [MANIFEST]: bytes }
