@@ -318,7 +318,7 @@ impl Salvage {
         self.report.warnings.extend(self.doubted.iter().map(|id| {
             coded!(
                 "brokerUnsound",
-                "The index or the write-ahead log of broker {id} is damaged or missing. More records than those listed may be lost, and deleted ones may be back.",
+                "The storage of broker {id} is damaged or missing. More records than those listed may be lost, and deleted ones may be back.",
                 id
             )
         }));

@@ -77,6 +77,10 @@ testMore("a broker that was down is current, but its older copy stays down, and 
   assert.deepEqual([await mismatches(dataDir), contentsOf(third)], [['3 older'], before])
   replace(join(dataDir, 'broker-1'), third)
   assert.deepEqual(await mismatches(dataDir), ['3 foreign'])
+  fs.rmSync(third, { recursive: true })
+  const { closed, printed } = tabmq(t, 'salvage', dataDir, join(scratch(t), 'out.zip'))
+  await closed
+  assert.match(printed.out, /npx tabmq --brokers 3 /)
 })
 
 testMore('a crash is no mismatch, and hides none', async (t) => {

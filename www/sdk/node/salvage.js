@@ -34,11 +34,21 @@ export async function run(args) {
   for (const { text } of report.warnings) console.log(`warning: ${text}`)
   console.log(report.complete ? 'Nothing is missing.' : 'The snapshot may be incomplete. Keep the data folder.')
   // With fewer brokers, the topics would get fewer replicas.
-  const brokers = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
+  const brokers = brokerCount(dataDir)
   console.log(
     `Load it into a new folder:\n    npx tabmq ${brokers > 1 ? `--brokers ${brokers} ` : ''}--data-dir NEW_DIR --load ${out}`,
   )
   process.exitCode = report.complete ? 0 : INCOMPLETE
+}
+
+/** Either a broker's folder or the catalog may be lost. @param {string} dataDir */
+function brokerCount(dataDir) {
+  const folders = fs.readdirSync(dataDir).filter((name) => /^broker-\d+$/.test(name)).length
+  try {
+    return JSON.parse(fs.readFileSync(join(dataDir, 'tabmq.json'), 'utf8')).catalog.brokers.length || folders
+  } catch {
+    return folders
+  }
 }
 
 /** @param {string[]} args */

@@ -67,7 +67,7 @@ export class DataFolder {
     )
     if (newer)
       throw new TabmqStartError(
-        `The data folder ${path} is an inconsistent copy: ${FILE} is older than ${basename(newer)}. It stays as it is. Put the current ${FILE} back, or delete the files broker-*/generation to accept its older settings and list of brokers.`,
+        `The data folder ${path} is an inconsistent copy: ${FILE} is older than ${basename(newer)}. It stays as it is. Put the current ${FILE} back, or delete the files broker-*/generation to accept its older settings and list of brokers, and any broker's folder that is as old.`,
       )
     /** The catalog at the opening, as JSON; null for a new cluster. */
     this.catalog = this.#stored && JSON.stringify(this.#stored.catalog)

@@ -71,6 +71,7 @@ export class Generations {
     const file = fs.openSync(join(this.#path, `broker-${id}`, FILE), fs.constants.O_WRONLY | fs.constants.O_CREAT)
     try {
       fs.writeFileSync(file, `${lineOf([this.#cluster, id, generation]).padEnd(FILE_BYTES - 1)}\n`)
+      fs.ftruncateSync(file, FILE_BYTES)
       fs.fdatasyncSync(file)
     } finally {
       fs.closeSync(file)
