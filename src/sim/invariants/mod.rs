@@ -134,6 +134,7 @@ impl Look<'_> {
 struct Watch {
     life: u64,
     truncations: u64,
+    is_truncating: bool,
     log_end: Offset,
     durable_end: Offset,
     high_watermark: Offset,
@@ -339,7 +340,10 @@ impl Checker {
             && watch.high_watermark == look.high_watermark
             && watch.leads == look.leads;
         let elected = look.leads.is_some() && (watch.leads != look.leads || watch.life != look.life);
-        if watch.life != look.life || watch.truncations != look.log.truncations() {
+        // A truncation that reads from storage may end lower than it began: at the start of a batch, or at damage.
+        let is_cut_further = watch.is_truncating && end < watch.log_end;
+        watch.is_truncating = look.log.is_truncating();
+        if watch.life != look.life || watch.truncations != look.log.truncations() || is_cut_further {
             watch.matched = look.log.log_start_offset();
             watch.agreed = watch.matched;
             watch.last = None;
