@@ -169,7 +169,12 @@ impl IoOp {
 
     /// True if the operation is `Done` only once it is flushed to the disk.
     pub fn flushes(&self) -> bool {
-        matches!(self, IoOp::Append { flush: true, .. } | IoOp::WriteMeta { flush: true, .. })
+        // After a failed write, a leader reuses offsets within its epoch. If a power cut undid a follower's truncation, the
+        // epochs would not show that the two logs differ.
+        matches!(
+            self,
+            IoOp::Append { flush: true, .. } | IoOp::WriteMeta { flush: true, .. } | IoOp::Truncate { .. }
+        )
     }
 }
 

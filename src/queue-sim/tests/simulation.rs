@@ -29,11 +29,13 @@ const SEEDS_MAX: u64 = 600;
 
 /// A server loads on a full disk, which is free again before its fence is committed.
 const LATE_FENCE_SEED: u64 = 19_779;
+/// A follower loses power after it has truncated the records of its leader's failed write.
+const POWER_CUT_SEED: u64 = 4_001_659;
 
 #[test]
 fn the_first_seeds_keep_all_invariants() {
     let mut reached = BTreeSet::new();
-    for seed in (1..=30).chain([LATE_FENCE_SEED]) {
+    for seed in (1..=30).chain([LATE_FENCE_SEED, POWER_CUT_SEED]) {
         let plan = Plan::draw(seed);
         let outcome = run(&plan);
         if outcome.violation.is_some() {
