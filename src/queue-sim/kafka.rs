@@ -9,7 +9,7 @@ use tabmq_client::{
     Admin, AdminCall, CallId, Client, ClientError, ClientInput, ClientOptions, Partitioner, Producer,
     ProducerOptions, TransactionalOptions,
 };
-use tabmq_protocol::batch::{BatchHeader, batches};
+use tabmq_protocol::batch::batches;
 use tabmq_protocol::records::{Record, decode_records};
 use tabmq_sim::{Said, ToClient, Wired, World};
 
@@ -102,21 +102,12 @@ pub(crate) fn compact_eagerly(topic: &str) -> AdminCall {
 
 /// The offsets of a partition's committed records on its leader, and the records that are left of them.
 pub(crate) fn committed(world: &World, tp: &TopicPartition) -> Option<(Range<Offset>, Vec<Record>)> {
-    committed_in(world, tp, |header| !header.is_control())
-}
-
-/// As `committed`, with the records of the chosen batches only.
-pub(crate) fn committed_in(
-    world: &World,
-    tp: &TopicPartition,
-    is_chosen: impl Fn(&BatchHeader) -> bool,
-) -> Option<(Range<Offset>, Vec<Record>)> {
     let id = leader(world, tp)?;
     let replicas = world.broker(id)?.replicas();
     let log = replicas.log(tp)?;
     let offsets = log.log_start_offset()..replicas.status(tp)?.high_watermark;
     let bytes = tabmq_sim::invariants::read(log, world.storage(id)?, offsets.start, offsets.end);
-    let data = batches(&bytes).map_while(Result::ok).filter(|(header, _)| is_chosen(header));
+    let data = batches(&bytes).map_while(Result::ok).filter(|(header, _)| !header.is_control());
     let records = data.flat_map(|(_, range)| decode_records(&bytes.slice(range)).expect("a valid batch"));
     let records = records.filter(|record| offsets.contains(&record.offset)).collect();
     Some((offsets, records))

@@ -129,6 +129,8 @@ pub(crate) struct Queue {
     /// Those that are delivered, or on their way to a client.
     pub held: IdMap<Entry>,
     pub held_bytes: u64,
+    /// The held entries that another server has removed. They don't become ready again.
+    pub removed_while_held: BTreeSet<MessageId>,
     pub leaving: VecDeque<Leaving>,
     pub dead: DeadLetters,
     /// The dead letters that wait for room here: the bytes of each body, and the queue that holds it.
@@ -175,6 +177,7 @@ impl Queue {
             ready: Ready::new(kind == QueueType::Quorum),
             held: IdMap::default(),
             held_bytes: 0,
+            removed_while_held: BTreeSet::new(),
             leaving: VecDeque::new(),
             dead: DeadLetters::default(),
             awaited_by: BTreeSet::new(),
@@ -295,6 +298,15 @@ impl Queue {
         self.ready.remove(entry.level, entry.message);
         self.held_bytes += u64::from(entry.body_bytes);
         self.held.insert(entry);
+    }
+
+    pub fn take_ready(&mut self, message: MessageId) -> Option<Entry> {
+        let level = self.ready.levels().find_map(|level| level.get(message.0))?.level;
+        let entry = self.ready.remove(level, message)?;
+        if let Role::Delay(due) = &mut self.role {
+            due.remove(&(entry.deadline, message));
+        }
+        Some(entry)
     }
 
     pub fn take_held(&mut self, message: MessageId) -> Option<Entry> {

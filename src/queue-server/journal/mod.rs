@@ -147,9 +147,10 @@ impl Journal {
             (_, Phase::Loading(load, _)) => load.answered(now, net, tag, answer)?,
             (ApiKey::DeleteRecords, Phase::Open(open)) => open.trim.answered(now, tag, answer),
             (_, Phase::Open(open)) => {
+                let Some(queues) = queues else { return Ok(()) };
                 if open.tail.ends(tag) {
-                    open.tail.answered(now, net, answer, &mut open.reports)?;
-                } else if let Some(queues) = queues {
+                    open.tail.answered(now, net, answer, queues, &mut open.reports)?;
+                } else {
                     open.paging.answered(now, net, tag, answer, queues, &mut open.reports)?;
                 }
             }

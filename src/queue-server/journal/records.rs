@@ -42,6 +42,8 @@ pub enum Page {
         foreign: Vec<Range<i64>>,
         /// True if a batch is from an idempotent producer. Tombstones that were written ahead are not.
         has_ordered: bool,
+        /// The keys of the tombstones that were written ahead.
+        removals: Vec<Bytes>,
         /// The offsets that were read. There may be none.
         offsets: Range<i64>,
         /// The end of the committed records.
@@ -126,6 +128,7 @@ impl Pages {
 
     fn decode(&self, fetched: &Fetched, wanted: &Range<i64>) -> Page {
         let (mut records, mut foreign, mut has_ordered) = (Vec::new(), Vec::<Range<i64>>::new(), false);
+        let mut removals = Vec::new();
         let mut offsets = wanted.start..fetched.next.min(wanted.end);
         for (header, batch) in fetched.batches.iter().filter(|(header, _)| header.base_offset.0 < wanted.end)
         {
@@ -146,6 +149,9 @@ impl Pages {
                     (one.offset.0, Record { key: one.key.unwrap_or_default(), value: one.value });
                 if is_ours || is_fence(&record) || !record.is_foreign() {
                     has_ordered |= header.producer_id.is_some() && !is_fence(&record);
+                    if header.producer_id.is_none() && record.value.is_none() {
+                        removals.push(record.key.clone());
+                    }
                     records.push((offset, record));
                 } else {
                     let from = foreign.pop_if(|last| last.end == offset).map_or(offset, |last| last.start);
@@ -153,7 +159,14 @@ impl Pages {
                 }
             }
         }
-        Page::Records { records, foreign, has_ordered, offsets, high_watermark: fetched.high_watermark }
+        Page::Records {
+            records,
+            foreign,
+            has_ordered,
+            removals,
+            offsets,
+            high_watermark: fetched.high_watermark,
+        }
     }
 }
 

@@ -3,10 +3,12 @@
 //! A broker refuses the writes of a fenced server, but only while it remembers the successor, and an idle server would
 //! never learn of it. So a server reads what follows its last record: when it is idle, when a batch of its own does not
 //! follow the last one, and before it writes or trims after a silence. It ends if it finds another server's fence.
+//! Tombstones that a replaced server has written ahead are not fenced, so it applies them.
 
 use bytes::Bytes;
 use tabmq_base::time::{Duration, Instant, earliest};
 use tabmq_client::net::{Net, Tag};
+use tabmq_queues::Queues;
 
 use super::damage::Reports;
 use super::end::End;
@@ -109,6 +111,7 @@ impl Tail {
         now: Instant,
         net: &mut Net,
         answer: Answer,
+        queues: &mut Queues,
         reports: &mut Reports,
     ) -> Result<(), End> {
         let (from, asked_at) = self.asked;
@@ -116,13 +119,14 @@ impl Tail {
             // A successor's fence may have been there. A new server reports the damage.
             Page::Damaged(_) => return Err(End::Fenced),
             Page::Searching => self.is_wanted = true,
-            Page::Records { records, foreign, has_ordered, offsets, high_watermark } => {
+            Page::Records { records, foreign, has_ordered, removals, offsets, high_watermark } => {
                 let mut fences = records.iter().filter(|(_, record)| record.key == FENCE_KEY);
                 if fences.any(|(_, fence)| fence.value.as_ref() != Some(&self.fence))
                     || has_ordered && !self.has_fenced
                 {
                     return Err(End::Fenced);
                 }
+                queues.removals_found(&removals);
                 foreign.into_iter().for_each(|offsets| reports.foreign(offsets));
                 self.checked_to = self.checked_to.max(offsets.end);
                 if offsets.end >= high_watermark {

@@ -1,7 +1,7 @@
 //! One run: starts a cluster, a queue server and its clients, lets the faults happen, and then expects everything to recover and
 //! each queue to be emptied. Kafka's invariants are checked after every step, and those of queues whenever a client sees something.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use tabmq_base::time::{Duration, Instant};
@@ -197,14 +197,10 @@ impl<'a> Run<'a> {
 
     /// Replaces a server at rest, and compares the two.
     fn reload(&mut self) -> Checked {
-        let ignored = self.removed_by_predecessor();
-        if !ignored.is_empty() {
-            self.workload.judge.reach("message removed by a predecessor");
-        }
         let durable_part = |run: &Self| {
             let queues = run.host.queues();
             queues
-                .map(|queues| journal_matches_memory::durable_part(&run.plan.layout, queues, &ignored))
+                .map(|queues| journal_matches_memory::durable_part(&run.plan.layout, queues))
                 .unwrap_or_default()
         };
         if self.was_trimmed_by_predecessor() {
@@ -226,29 +222,8 @@ impl<'a> Run<'a> {
     /// loaded them, that one rightly has more than the journal. `confirmed_kept` still asks for the reason of each removal.
     fn was_trimmed_by_predecessor(&self) -> bool {
         let start = kafka::committed(&self.world, &journal()).map_or(0, |(offsets, _)| offsets.start.0);
-        self.has_blocked_predecessor()
-            && self.host.queues().is_some_and(|queues| queues.trim_offset() < start)
-    }
-
-    /// The same holds for tombstones that are written ahead, which have no producer. Returns the ids of the waiting messages
-    /// that have one for an entry.
-    fn removed_by_predecessor(&self) -> BTreeSet<u64> {
-        const ENTRY: u8 = 17;
-        let ahead = kafka::committed_in(&self.world, &journal(), |header| header.producer_id.is_none());
-        let (true, Some(queues), Some((_, records))) =
-            (self.has_blocked_predecessor(), self.host.queues(), ahead)
-        else {
-            return BTreeSet::new();
-        };
-        let keys = records.iter().filter(|it| it.value.is_none()).filter_map(|it| it.key.as_ref());
-        let ids = keys.filter_map(|key| key.strip_prefix(&[ENTRY])?.last_chunk().copied());
-        let removed: BTreeSet<u64> = ids.map(u64::from_be_bytes).collect();
-        let waiting = queues.queues("/").flat_map(|queue| queues.ready_messages("/", queue.name));
-        waiting.map(|view| view.id.0).filter(|id| removed.contains(id)).collect()
-    }
-
-    fn has_blocked_predecessor(&self) -> bool {
         self.workload.judge.ledger.blocked.first().is_some_and(|first| *first < self.host.newest())
+            && self.host.queues().is_some_and(|queues| queues.trim_offset() < start)
     }
 
     fn journal_log(&self) -> Option<LogId> {

@@ -2,13 +2,15 @@
 
 use std::ops::Range;
 
+use bytes::Bytes;
 use tabmq_base::sorted::{SortedMap, SortedSet};
 
 use crate::entry::{Entry, QueueId};
 use crate::session::Pending;
 use crate::state::Rewrite;
 use crate::store::Fetched;
-use crate::{MessageId, Queues, Record, SessionId};
+use crate::store::record::Key;
+use crate::{Event, MessageId, Queues, Record, SessionId};
 
 impl Queues {
     /// The next records, to be written as one batch of at most 900 KiB. It never ends within what must be committed together.
@@ -43,6 +45,28 @@ impl Queues {
     pub fn removals_stored(&mut self) {
         self.store.removals_stored();
         self.wake();
+    }
+
+    /// The journal has tombstones with these keys that were written ahead. If another server wrote them, the messages are still here.
+    pub fn removals_found(&mut self, keys: &[Bytes]) {
+        for key in keys {
+            let Ok(Key::Entry(id, message)) = Key::read(key) else { continue };
+            let Some(queue) = self.queues.get_mut(&id) else { continue };
+            if let Some(entry) = queue.take_ready(message) {
+                self.remove_settled_elsewhere(id, &entry);
+            } else if queue.held.get(message.0).is_some() {
+                queue.removed_while_held.insert(message);
+            }
+        }
+        self.wake();
+    }
+
+    /// Writes the tombstones again, because this server may have copied the message's records since.
+    pub(super) fn remove_settled_elsewhere(&mut self, id: QueueId, entry: &Entry) {
+        let Some(queue) = self.queues.get_mut(&id) else { return };
+        self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: entry.message });
+        self.agenda.touch(queue);
+        self.store.remove_acked(id, entry);
     }
 
     /// The bytes of records that are not committed, taken or not.

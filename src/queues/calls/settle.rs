@@ -86,6 +86,9 @@ impl Queues {
     /// Puts an entry that was held back at its position.
     pub(super) fn make_ready(&mut self, id: QueueId, entry: Entry) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
+        if queue.removed_while_held.remove(&entry.message) {
+            return self.remove_settled_elsewhere(id, &entry);
+        }
         self.trace.emit(queue, |vhost, queue| Event::Requeued { vhost, queue, message: entry.message });
         for consumer in queue.consumers.iter().take_while(|_| queue.selection.subscribers > 0) {
             self.consumers.entry(*consumer).and_modify(|consumer| consumer.search.returned(&entry));

@@ -9,12 +9,8 @@ use tabmq_sim::invariants::{Checked, Violation};
 
 use crate::simulation::layout::{Kind, Layout, Queue};
 
-/// The durable part of a server without clients, a line for each thing. The `ignored` messages are left out.
-pub(in crate::simulation) fn durable_part(
-    layout: &Layout,
-    queues: &Queues,
-    ignored: &BTreeSet<u64>,
-) -> BTreeSet<String> {
+/// The durable part of a server without clients, a line for each thing.
+pub(in crate::simulation) fn durable_part(layout: &Layout, queues: &Queues) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     lines.extend(
         queues.exchanges("/").map(|exchange| format!("exchange {}: {:?}", exchange.name, exchange.spec)),
@@ -32,7 +28,7 @@ pub(in crate::simulation) fn durable_part(
         let is_quorum = queue.settings.kind == QueueType::Quorum;
         let mut ids: Vec<u64> = queues
             .ready_messages("/", queue.name)
-            .filter(|view| view.is_stored && !ignored.contains(&view.id.0))
+            .filter(|view| view.is_stored)
             .map(|view| view.id.0)
             .collect();
         // A quorum queue's turns between its two priorities are not stored.

@@ -99,6 +99,28 @@ fn a_server_that_could_not_fence_ends_and_changes_nothing_if_its_predecessor_wri
     assert_eq!(drain(&mut h), [0]);
 }
 
+#[test]
+fn a_successor_applies_the_acks_that_its_predecessor_stores_on_a_full_disk() {
+    let mut h = with_quota(5, 1);
+    fill(&mut h, 10_000, |number| number == 0);
+    let early = h.connect();
+    h.call(early, qos(2));
+    h.call(early, consume("q", false, Table::default()));
+    let tags = [h.next_delivery(early).tag, h.next_delivery(early).tag];
+    h.start_server();
+    // In the successor, one of the two messages is delivered and the other is ready.
+    let late = h.connect();
+    h.call(late, qos(1));
+    h.call(late, consume("q", false, Table::default()));
+    let held = h.next_delivery(late);
+    assert_eq!(number_of(&held.message.body), 1);
+    let ready = count(&h, "q");
+    tags.into_iter().for_each(|tag| h.send(early, ack(tag)));
+    h.run_until("the ready message is removed", |h| count(h, "q") == ready - 1);
+    h.send(late, Method::BasicReject { delivery_tag: held.tag, requeue: true });
+    assert_eq!(number_of(&h.next_delivery(late).message.body), 3);
+}
+
 const QUOTA: usize = 6_000_000;
 
 /// Publishes until the disks are full: to `old` the numbers that `is_old`, and the others to `q`. Returns the number of publishes.
