@@ -2,7 +2,7 @@
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
 #   quick   `make test`:      fmt native build-quick js wasm tests
-#   more    `make test-more`: build-lab clients bugs clippy build trunk wasm-firefox tests-more
+#   more    `make test-more`: clients bugs clippy build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -14,6 +14,9 @@ cd "$ROOT"
 # The longest time of one step, in seconds.
 LIMIT_S=${TABMQ_STEP_LIMIT_S:-3600}
 [[ $LIMIT_S =~ ^[1-9][0-9]*$ ]] || die "TABMQ_STEP_LIMIT_S must be a whole number of seconds, not $LIMIT_S"
+# The wasm that `make test` runs. With `release`, both tiers share one build.
+PROFILE=${TABMQ_TEST_PROFILE:-quick}
+[[ $PROFILE =~ ^(quick|release)$ ]] || die "TABMQ_TEST_PROFILE must be quick or release, not $PROFILE"
 BIN=node_modules/.bin
 
 step_fmt() {
@@ -24,7 +27,7 @@ step_fmt() {
 step_clippy() {
   cargo clippy --quiet --workspace --all-targets -- -D warnings
   # src/web and tests/web exist on wasm32 only.
-  cargo clippy --quiet --target "$WASM" --all-targets -- -D warnings
+  cargo clippy --quiet --target "$WASM" --lib --test web -- -D warnings
 }
 step_native() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --no-fail-fast; }
 step_unit() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --lib; }
@@ -58,8 +61,6 @@ step_clients() {
   fi
 }
 step_build() { scripts/build.sh; }
-# Ahead of the step `build`, much of which can use only one core.
-step_build-lab() { scripts/build-lab.sh release dist-test/ahead; }
 # Trunk must give the site that the step `build` has put into dist/.
 step_trunk() {
   trunk build --release --dist dist-test/trunk
@@ -84,8 +85,8 @@ step_tests-more() {
   cargo test --quiet --test lab --no-run
   node scripts/run-tests.mjs more
 }
-step_wasm() { scripts/test-wasm.sh chromium --quiet --profile quick --test web; }
-step_wasm-firefox() { scripts/test-wasm.sh firefox --quiet --profile quick --test web; }
+step_wasm() { scripts/test-wasm.sh chromium --quiet --profile "$PROFILE" --test web; }
+step_wasm-firefox() { scripts/test-wasm.sh firefox --quiet --profile "$PROFILE" --test web; }
 
 both_tiers() { node scripts/run-tests.mjs quick "$@" && node scripts/run-tests.mjs more "$@"; }
 step_node() { both_tiers tests/package tests/clients tests/releases; }
@@ -157,10 +158,12 @@ beside() {
 not_run() { echo "== $*: not run, because the build has failed" >>"$work/results"; }
 tier_quick() {
   beside fmt native
-  if run build-quick; then run js wasm tests || true; else not_run js wasm tests; fi
+  local build=build-quick
+  if [ "$PROFILE" = release ]; then build=build; fi
+  if run $build; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
-  beside build-lab clients bugs clippy
+  beside clients bugs clippy
   if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
 }
 

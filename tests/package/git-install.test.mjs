@@ -37,7 +37,7 @@ async function appAndRepository(t) {
 /** What `make build` has compiled from the same sources. It is dated a day later, or Cargo would take npm's clone for newer. */
 async function copyOfCompiled(copy) {
   const target = resolve(fromRoot(''), process.env.CARGO_TARGET_DIR ?? 'target')
-  for (const folder of ['release', 'lab', 'wasm32-unknown-unknown/release', 'wasm32-unknown-unknown/lab'])
+  for (const folder of ['release', 'wasm32-unknown-unknown/release'])
     await cp(join(target, folder), join(copy, folder), { recursive: true, preserveTimestamps: true })
   for (const name of await readdir(copy, { recursive: true })) {
     const later = (await stat(join(copy, name))).mtimeMs / 1000 + 24 * 3600
