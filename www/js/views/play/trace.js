@@ -5,7 +5,7 @@ import { number, rich, t, time } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 
-useStyles('./play.css', import.meta.url)
+useStyles('./trace.css', import.meta.url)
 
 const STEPS_MAX = 50
 /** The order of steps within one ms. */
