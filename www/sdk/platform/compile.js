@@ -31,9 +31,22 @@ export async function compile(given) {
 /** @param {string | URL} url @param {unknown} cause */
 const notLoaded = (url, cause) => coded('notLoaded', `{url} could not be loaded: {cause}. ${HELP}`, { url, cause })
 
+/**
+ * Takes over the download that a page has begun with a preload link. WebKit allows that only without CORS.
+ * @param {string | URL} url
+ */
+async function request(url) {
+  const links = globalThis.document?.querySelectorAll('link[rel=preload][as=fetch]:not([crossorigin])') ?? []
+  if ([...links].some((link) => /** @type {HTMLLinkElement} */ (link).href === String(url))) {
+    const response = await fetch(url, { mode: 'no-cors', credentials: 'include' })
+    if (response.type !== 'opaque') return response
+  }
+  return fetch(url)
+}
+
 /** @param {string | URL} url */
 async function fetched(url) {
-  const response = await fetch(url).catch((error) => {
+  const response = await request(url).catch((error) => {
     throw new TabmqStartError(notLoaded(url, error), { cause: error })
   })
   if (!response.ok) throw new TabmqStartError(notLoaded(url, `HTTP ${response.status}`))
