@@ -31,15 +31,7 @@ fi
 
 page() {
   scripts/build-sdk.sh "$profile" "$1"
-  scripts/copy-libraries.sh "$1"
-  cp -R www/{index.html,css,js,lessons} "$1/"
-  # Removes comments and spaces from the page's modules and style sheets, file by file. They are not bundled and keep their names.
-  find www/js -name '*.js' -print0 |
-    xargs -0 node_modules/.bin/esbuild --minify-whitespace --minify-syntax --outdir="$1/js" --outbase=www/js --log-level=warning
-  find www/js www/css -name '*.css' -print0 |
-    xargs -0 node_modules/.bin/esbuild --minify-whitespace --outdir="$1" --outbase=www --log-level=warning
-  # But each language is one file, because the page waits for it.
-  node_modules/.bin/esbuild www/js/i18n/{en,ko}.js --bundle --format=esm --minify --charset=utf8 --outdir="$1/js/i18n" --log-level=warning
+  node scripts/bundle-page.mjs "$1"
   mkdir "$1/lab"
   cp scripts/pending-lab.js "$1/lab/lab.js"
   echo building >"$1/lab/status.txt"

@@ -1,4 +1,4 @@
-// Bundles what lets amqplib run in a page (www/sdk/amqp/shims/), for bundle-sdk.mjs and copy-libraries.sh.
+// Bundles what lets amqplib run in a page (www/sdk/amqp/shims/), for bundle-sdk.mjs and bundle-page.mjs.
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { amqplibForEsbuild } from '../www/sdk/amqp/shims/plugin.js'
@@ -23,8 +23,10 @@ export async function bundleShims(outdir) {
   await build({ ...common, outdir, entryPoints: { 'amqp-plugin': shim('plugin.js') }, platform: 'node' })
 }
 
-/** Writes the page's amqp-clients.js: the shims with amqplib and @cloudamqp/amqp-client. @param {string} outdir */
-export async function bundleClients(outdir) {
-  const plugins = [ownProcess, amqplibForEsbuild({ shims: shim('index.js') })]
-  await build({ ...common, outdir, entryPoints: [here('amqp-clients.mjs')], minify: true, keepNames: true, plugins })
+/** How to build the page's amqp-clients.js: the shims with amqplib and @cloudamqp/amqp-client. */
+export const CLIENTS = {
+  ...common,
+  entryPoints: { 'vendor/amqp-clients': here('amqp-clients.mjs') },
+  keepNames: true,
+  plugins: [ownProcess, amqplibForEsbuild({ shims: shim('index.js') })],
 }

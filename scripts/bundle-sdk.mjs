@@ -116,10 +116,9 @@ const forBrowser = {
 
 /**
  * @param {string} name
- * @param {{ format: 'esm' | 'iife' | 'cjs', texts?: Record<string, string>, source?: string, node?: boolean,
- *   external?: string[] }} how
+ * @param {{ format: 'esm' | 'iife' | 'cjs', texts?: Record<string, string>, source?: string, node?: boolean }} how
  */
-async function bundle(name, { format, texts = {}, source = name, node = false, external }) {
+async function bundle(name, { format, texts = {}, source = name, node = false }) {
   // Jest has no `import()` in a CommonJS file.
   const load = format === 'cjs' ? 'require' : 'import'
   const replaced = replacing({
@@ -130,7 +129,6 @@ async function bundle(name, { format, texts = {}, source = name, node = false, e
     entryPoints: [join(sources, source)],
     outfile: join(out, name),
     bundle: true,
-    external,
     // Node prints the line of an error that nobody catches.
     minify: !node,
     sourcemap: true,
@@ -247,4 +245,4 @@ await bundleAmqp()
 await bundleShims(out)
 await bundle('elements.js', { format: 'esm' })
 await bundle('model.js', { format: 'esm' })
-await bundle('archive.js', { format: 'esm', external: ['fflate'] })
+await bundle('archive.js', { format: 'esm' })

@@ -1,4 +1,4 @@
-// `make dev`: serves the page from www/, and reloads it after each change. After a change to Rust the page comes first,
+// `make dev`: serves the page with source maps, and reloads it after each change. After a change to Rust the page comes first,
 // and the Lab follows.
 import { watch } from 'node:fs'
 import { join } from 'node:path'
@@ -9,11 +9,11 @@ import { watchTree } from './watch.mjs'
 /** Editors write a file in several steps. This long after the first one, in ms, the file is complete. */
 const SETTLED_MS = 100
 
+process.env.TABMQ_DEBUG_JS = '1'
 const site = join(root, 'dist-dev')
 let unavailable = 'tabmq is being built; the terminal shows how far it is.\n'
 const { url, reload } = await serveAtPort('make dev', {
-  // The package is served bundled, because its sources import libraries by name.
-  mounts: { '/': [join(root, 'www'), site], '/sdk/': join(site, 'sdk') },
+  mounts: { '/': site },
   reloads: true,
   unavailable: () => unavailable,
 })
@@ -41,6 +41,11 @@ async function bundleSdk() {
   if (await step([process.execPath, 'scripts/bundle-sdk.mjs', join(site, 'sdk')])) reload()
 }
 
+async function bundlePage() {
+  if (unavailable) return buildAll()
+  if (await step([process.execPath, 'scripts/bundle-page.mjs', site])) reload()
+}
+
 /** @type {Set<() => unknown>} */
 const due = new Set()
 let last = Promise.resolve()
@@ -60,7 +65,7 @@ const RUST = /\.rs$|Cargo\.toml$/
 watch(root, (_, name) => name === 'Cargo.toml' && schedule(buildAll))
 for (const folder of ['src', 'lab']) watchTree(join(root, folder), (path) => RUST.test(path) && schedule(buildAll))
 watchTree(join(root, 'www'), (path) => {
-  if (/\.(js|css|html|json)$/.test(path)) schedule(path.startsWith(join(root, 'www/sdk/')) ? bundleSdk : reload)
+  if (/\.(js|css|html|json)$/.test(path)) schedule(path.startsWith(join(root, 'www/sdk/')) ? bundleSdk : bundlePage)
 })
 say('building the page (the first time takes 2 to 3 min on 2 cores)')
 schedule(buildAll)

@@ -19,20 +19,13 @@ const PACKAGE = [
   'events',
   'readable-stream',
 ]
-/** The npm packages that copy-libraries.sh copies or bundles. The others in node_modules are tools. */
-const PAGE = [
-  'lit',
-  'uplot',
-  'fflate',
-  'uqr',
-  'vega-datasets',
-  '@codemirror/view',
-  '@codemirror/lang-javascript',
-  'amqplib',
-  '@cloudamqp/amqp-client',
-  '@stomp/stompjs',
-  'readable-stream',
-]
+/** @type {import('./bundle-page.mjs').Bundle} */
+const bundle = JSON.parse(readFileSync(join(out, 'bundle.json'), 'utf8'))
+/** The npm packages in the page's scripts, and that of its sample data. */
+const PAGE = Object.values(bundle)
+  .flatMap(({ sources }) => sources)
+  .flatMap((path) => /node_modules\/((@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [])
+  .concat('vega-datasets')
 
 /**
  * The text of a package's licence. If there are several to choose from, MIT, which is the shortest.

@@ -9,7 +9,9 @@ site=$(cd "${1:-dist}" && pwd)
 node scripts/licences.mjs "$site"
 rm -rf "$site"/sdk/{ui,examples}
 mkdir "$site/sdk/ui"
-cp -R "$site"/{index.html,js,css,vendor,lab,lessons,THIRD-PARTY-LICENSES.txt} "$site/sdk/ui/"
+cp -R "$site"/{js,css,vendor,lab,lessons,THIRD-PARTY-LICENSES.txt} "$site/sdk/ui/"
+# This copy has no wasm at that address, and an embedded lesson needs none.
+grep -v 'rel="preload".*\.wasm' "$site/index.html" >"$site/sdk/ui/index.html"
 # The page imports the package from sdk/. With these it runs wherever the package's files are served, as elements.js needs.
 mkdir "$site/sdk/ui/sdk"
 for name in index amqp model archive; do echo "export * from '../../$name.js'" >"$site/sdk/ui/sdk/$name.js"; done

@@ -1,8 +1,7 @@
 // A static web server for `make run` and the browser tests. `node scripts/serve.mjs` serves dist/ as it is, at PORT. It
 // deliberately sends no COOP/COEP headers, and a strict CSP, so that a page that works here works on any static host.
-import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -24,28 +23,17 @@ const TYPES = {
   '.wasm': 'application/wasm',
 }
 
-/** @param {string[]} hashes of the inline scripts that may run */
-const csp = (hashes) =>
-  [
-    "default-src 'self'",
-    ["script-src 'self' 'wasm-unsafe-eval'", ...hashes.map((hash) => `'sha256-${hash}'`)].join(' '),
-    // blob: is for code that people write on the page. It runs as a module in its own worker.
-    "worker-src 'self' blob:",
-    "img-src 'self' data: blob:",
-    // For `npx tabmq attach` and `npx tabmq pipe`.
-    "connect-src 'self' ws://127.0.0.1:* ws://localhost:*",
-    "object-src 'none'",
-    "base-uri 'none'",
-  ].join('; ')
-
-/** Import maps are the only inline scripts allowed, because they can't be separate files. @param {string} path */
-async function importMaps(path) {
-  if (extname(path) !== '.html') return []
-  const page = await readFile(path, 'utf8')
-  return [...page.matchAll(/<script type="importmap">([^]*?)<\/script>/g)].map(([, map]) =>
-    createHash('sha256').update(map).digest('base64'),
-  )
-}
+const CSP = [
+  "default-src 'self'",
+  "script-src 'self' 'wasm-unsafe-eval'",
+  // blob: is for code that people write on the page. It runs as a module in its own worker.
+  "worker-src 'self' blob:",
+  "img-src 'self' data: blob:",
+  // For `npx tabmq attach` and `npx tabmq pipe`.
+  "connect-src 'self' ws://127.0.0.1:* ws://localhost:*",
+  "object-src 'none'",
+  "base-uri 'none'",
+].join('; ')
 
 /** A page with this script reloads when the server tells it to. */
 const RELOADS = '/reload-after-change.js'
@@ -116,7 +104,7 @@ export async function serve({ mounts, port = 0, reloads = false, headers, unavai
     response.writeHead(200, {
       'content-type': TYPES[extname(file.path)] ?? 'application/octet-stream',
       'content-length': file.size + added.length,
-      ...(headers?.(request.url ?? '/') ?? { 'content-security-policy': csp(await importMaps(file.path)) }),
+      ...(headers?.(request.url ?? '/') ?? { 'content-security-policy': CSP }),
       'x-content-type-options': 'nosniff',
       // File names have no hash, so the browser must check for a new version.
       'cache-control': 'no-cache',

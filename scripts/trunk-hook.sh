@@ -11,14 +11,12 @@ if [ "$TRUNK_PROFILE" = release ]; then profile=release; fi
 latest=${CARGO_TARGET_DIR:-target}/trunk-hook.pid
 mkdir -p "$(dirname "$latest")"
 echo $$ >"$latest"
-# `trunk serve` adds a script that reloads the page.
+# `trunk serve` adds a script to the body, which reloads the page.
 page=$(cat "$stage/index.html")
 
 if [[ $profile = release || $page != *.well-known/trunk/ws* ]]; then
   scripts/build.sh "$profile" "$stage"
-elif scripts/build.sh quick "$stage" page; then
-  # With comments and spaces, for the debugger.
-  cp -R www/js "$stage/"
+elif TABMQ_DEBUG_JS=1 scripts/build.sh quick "$stage" page; then
   # Trunk serves nothing before its hooks have ended.
   node scripts/trunk-lab.mjs $PPID $$ "$latest" &
 else
@@ -26,4 +24,7 @@ else
   if [ -f "$TRUNK_DIST_DIR/lab/status.txt" ]; then echo failed >"$TRUNK_DIST_DIR/lab/status.txt"; fi
   exit 1
 fi
-printf '%s\n' "$page" >"$stage/index.html"
+if [[ $page = *.well-known/trunk/ws* ]]; then
+  built=$(cat "$stage/index.html")
+  printf '%s</head>%s\n' "${built%%</head>*}" "${page#*</head>}" >"$stage/index.html"
+fi

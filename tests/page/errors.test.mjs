@@ -6,6 +6,7 @@ import ofPage from '../../www/js/i18n/en/errors.js'
 import { explain, reasonOf, setLanguage } from '../../www/js/i18n/index.js'
 import { coded } from '../../www/sdk/base/coded.js'
 import { fromRoot, openChromium, startSite, until } from '../support/browser.mjs'
+import { withSources } from '../support/bundle.mjs'
 import { gateway, open, tabmq } from '../support/node.mjs'
 import { becomes, openPage, ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
@@ -155,7 +156,7 @@ testMore('the Korean page says mistakes and reasons in Korean, also in a second 
   const page = await openPage(browser, site, options)
   const loaded = await page.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => name))
   assert.deepEqual(
-    loaded.filter((name) => /i18n\/.*\ben\b/.test(name)),
+    withSources(loaded).filter((name) => /i18n\/.*\ben\b/.test(name)),
     [],
   )
   assert.deepEqual(await mistakes(page), MISTAKES)
@@ -223,7 +224,7 @@ testMore('codes cross the WebSocket of a cluster in Node, and that of a pipe to 
 testMore('a language that can not be loaded leaves the page as it is, and the page says so', async (t) => {
   const browser = await openChromium(t, { errorsAllowed: /^$|Failed to fetch/ })
   const page = await openPage(browser, await startSite(t), { query: 'demo=off&lang=en&storage=memory' })
-  await page.route('**/i18n/ko.js', (route) => route.abort())
+  await page.route('**/js/ko-*.js', (route) => route.abort())
   await page.selectOption('select[name=lang]', 'ko')
   await says(page, 'tabmq-toasts', /The texts in 한국어 could not be loaded/)
   assert.equal(await page.getAttribute('html', 'lang'), 'en')

@@ -13,7 +13,10 @@ testMore(
     const page = await openPage(browser, site, { view: 'charts' })
     await page.evaluate(async () => {
       // @ts-ignore
-      const [{ html }] = await Promise.all([import('lit'), import(new URL('./js/kit/virtual.js', location.href).href)])
+      const [{ html }] = await Promise.all([
+        import(new URL('./vendor/lit.js', location.href).href),
+        import(new URL('./js/kit/virtual.js', location.href).href),
+      ])
       const list = document.createElement('tabmq-virtual')
       Object.assign(list, { label: 'Numbers', count: 1_000_000, row: (index) => html`row ${index}` })
       list.addEventListener('pick', (event) => {
@@ -140,7 +143,7 @@ testMore('long work shows how far it is, and ends when it is cancelled', { timeo
   await page.evaluate(async () => {
     // @ts-ignore
     const [{ html, render }, { Job }] = await Promise.all([
-      import('lit'),
+      import(new URL('./vendor/lit.js', location.href).href),
       import(new URL('./js/kit/job.js', location.href).href),
     ])
     const root = document.createElement('div')

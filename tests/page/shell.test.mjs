@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import en from '../../www/js/i18n/en.js'
 import ko from '../../www/js/i18n/ko.js'
 import { openChromium, startSite, until } from '../support/browser.mjs'
+import { withSources } from '../support/bundle.mjs'
 import { becomes, goTo, openPage, says, violations } from '../support/page.mjs'
 import { testMore } from '../support/tiers.mjs'
 
@@ -35,14 +36,14 @@ testMore(
     const site = await startSite(t)
     const page = await (await openChromium(t)).context.newPage()
     const loaded = []
-    page.on('request', (request) => loaded.push(new URL(request.url()).pathname))
+    page.on('request', (request) => loaded.push(request.url()))
     await page.goto(`${site.url}/?lang=ko`)
     await page.waitForSelector('tabmq-play [data-arrived]')
-    assert.ok(loaded.includes('/js/i18n/ko.js'))
+    assert.ok(withSources(loaded).includes('/www/js/i18n/ko.js'))
     const others =
       /\/en[./]|\/views\/(topics|records|groups|transactions|charts|network|learn|code|share)\/|uplot|^\/lab\/|\bqueues\b|amqp/
     assert.deepEqual(
-      loaded.filter((path) => others.test(path)),
+      withSources(loaded).filter((path) => others.test(path)),
       [],
     )
   },
@@ -223,7 +224,7 @@ testMore('an address without a view says so, and is forgotten with the next one'
 testMore('a view whose file does not arrive says so, and the others still open', async (t) => {
   const site = await startSite(t)
   const page = await openPage(await openChromium(t), site)
-  await page.route('**/views/code/code.js', (route) => route.abort())
+  await page.route('**/js/code-*.js', (route) => route.abort())
   await page.click('[data-entry=code]')
   await says(page, '.toast.bad', /could not be loaded/)
   await goTo(page, 'share')

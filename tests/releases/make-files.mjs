@@ -125,7 +125,8 @@ async function ofSettings(page) {
 /** @param {import('node:test').TestContext} t @param {string} dist @returns {Promise<Record<string, Buffer | string>>} */
 export async function filesOf(t, dist) {
   const site = await startSite(t, { '/': dist })
-  const browser = await openChromium(t, { options: { permissions: ['clipboard-write'] } })
+  // The page of an older release has an inline import map.
+  const browser = await openChromium(t, { options: { permissions: ['clipboard-write'], bypassCSP: true } })
   const page = await browser.open(`${site.url}/?demo=off&lang=en&storage=memory#/share`)
   await ready(page)
   const files = await ofCluster(page)

@@ -1,2 +1,2 @@
-// The .zip format for the page (www/js), with fflate left out of the bundle.
+// The .zip format for the page (www/js).
 export { checkSize, inflate, pack, pathsIn, unpack, unpackInSteps } from './zip/index.js'

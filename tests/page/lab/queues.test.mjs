@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
+import { withSources } from '../../support/bundle.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { CATALOGUES, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
@@ -24,7 +25,7 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
     await page.waitForSelector('tabmq-picture [data-record]')
     const loaded = await page.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => name))
     assert.deepEqual(
-      loaded.filter((name) => /\bqueues\b/.test(new URL(name).pathname)),
+      withSources(loaded).filter((name) => /\bqueues\b/.test(name)),
       [],
     )
   })

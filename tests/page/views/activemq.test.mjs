@@ -289,7 +289,7 @@ testMore(
         for (const to of ['price.tea', 'price.cake', 'VirtualTopic.Sales'])
           client.publish({ destination: `/topic/${to}`, body: '1' })
       },
-      ['@stomp/stompjs', '/sdk/amqp.js'],
+      ['/vendor/stompjs.js', '/sdk/amqp.js'],
     )
     await becomes(
       async () => (await texts(page, '.qp-exchange b')).sort(),

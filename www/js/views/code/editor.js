@@ -89,8 +89,7 @@ class Editor extends View {
   }
 
   async firstUpdated() {
-    /** @type {typeof import('codemirror-bundle')} */
-    const mirror = await import('codemirror-bundle')
+    const mirror = await import('./codemirror.js')
     const { Decoration, EditorState, EditorView, HighlightStyle, StateEffect, StateField, tags } = mirror
     this.#mirror = mirror
     this.#mark = StateEffect.define()

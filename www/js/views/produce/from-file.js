@@ -21,7 +21,7 @@ import { recordsLink, topicOf } from './topic.js'
 const [BATCH, BATCH_CHARS] = [500, 4 << 20]
 /** The most columns that are offered as keys, and the most renamed ones that are named. */
 const [COLUMNS_OFFERED, RENAMED_SHOWN] = [1000, 20]
-/** The samples: files of vega-datasets, copied next to the page (scripts/copy-libraries.sh). */
+/** The samples: files of vega-datasets, copied next to the page (scripts/bundle-page.mjs). */
 const SAMPLES = [
   { file: 'flights-20k.json', name: 'flights.json', rows: 20000, key: 'origin' },
   { file: 'weather.csv', name: 'weather.csv', rows: 2922, key: 'location' },

@@ -1,7 +1,7 @@
 // Runs in the worker of the user's code: RabbitMQ's clients, whose connections the page relays to the queue server (relay.js).
 import { kept } from '../sandbox.js'
 
-// A worker has no import map.
+// Bundled separately, with shims for the modules of Node (scripts/bundle-amqplib.mjs).
 const url = new URL('../../../../vendor/amqp-clients.js', import.meta.url)
 /** @type {typeof import('../../../../../scripts/amqp-clients.mjs')} */
 const { amqplib, cloudamqp, Buffer, useQueues, webSocketClass } = await import(url.href)

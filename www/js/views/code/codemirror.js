@@ -1,5 +1,4 @@
-// The parts of CodeMirror that the page's editor (www/js/views/code/editor.js) uses. copy-libraries.sh bundles them
-// into one file, because CodeMirror's packages import each other by name.
+// The parts of CodeMirror that editor.js uses. They are a chunk of their own, so that the view does not wait for them.
 export { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 export { javascript } from '@codemirror/lang-javascript'
 export { HighlightStyle, bracketMatching, indentOnInput, syntaxHighlighting, syntaxTree } from '@codemirror/language'
