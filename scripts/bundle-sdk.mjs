@@ -131,7 +131,8 @@ async function bundle(name, { format, texts = {}, source = name, node = false })
     bundle: true,
     // Node prints the line of an error that nobody catches.
     minify: !node,
-    sourcemap: true,
+    // The maps would add 8 MB to the installed package.
+    sourcemap: process.env.TABMQ_DEBUG_JS === '1',
     format,
     target: 'es2022',
     legalComments: 'none',
