@@ -324,6 +324,10 @@ impl Fetches {
             && let Ok(log) = wanted.log
         {
             match wanted.fill(data, replicas.partitions.get(&log), &read, result) {
+                // A repair takes an empty response for the end of the log.
+                Ok(None) if reading.fetch.is_for_repair && data.error_code == 0 => {
+                    *data = wanted.failed(ErrorCode::KafkaStorageError);
+                }
                 Ok(chunks) => {
                     let next = data.records.as_ref().filter(|_| !reading.fetch.is_own).and_then(end_of);
                     read_on = next.map(|next| (log, wanted.offset, next)).zip(chunks);

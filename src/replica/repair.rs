@@ -150,6 +150,9 @@ impl Repairs {
             check.take(partition, data, turn);
             return replicas.ios.submit_log(turn, partition);
         }
+        if check.restart_if_deleted(partition, turn.now) {
+            return;
+        }
         match partition.log.read(check.at, partition.log.log_end_offset(), READ_BYTES, true) {
             ReadOutcome::Batches(batches) => check.keep(batches, turn.now),
             ReadOutcome::OutOfRange => check.step = Step::Passed,
@@ -174,6 +177,9 @@ impl Repairs {
         check.step =
             if matches!(result, IoResult::Done) { Step::Stored } else { Step::Due(now + STORAGE_RETRY) };
         let IoResult::Read(chunks) = result else { return };
+        if check.restart_if_deleted(partition, now) {
+            return;
+        }
         match partition.log.supply(&chunks, check.at, partition.log.log_end_offset(), READ_BYTES, true) {
             Ok(batches) => check.keep(batches, now),
             Err(_) => check.step = Step::Failed,
@@ -205,6 +211,15 @@ impl Check {
         let at = partition.damage.first_offset.unwrap_or_default().max(partition.log.log_start_offset());
         let (epoch, kept) = (partition.log.epoch_at(at.plus(-1)), partition.damage.kept.clone());
         Check { at, epoch, kept, is_unconfirmed: false, last_fetch: None, step: Step::Due(now) }
+    }
+
+    /// Starts again at the log's start, and returns true, if retention has deleted the follower's record at `at`.
+    fn restart_if_deleted(&mut self, partition: &Partition, now: Instant) -> bool {
+        let is_deleted = self.at < partition.log.log_start_offset();
+        if is_deleted {
+            *self = Check::new(partition, now);
+        }
+        is_deleted
     }
 
     fn fetch(&mut self, partition: &Partition, turn: &mut Turn<'_>) {
@@ -268,7 +283,7 @@ fn truncate(partition: &mut Partition, turn: &mut Turn<'_>) {
     partition.damage.has_lost_end = true;
     partition.damage.reported.clear();
     let from = partition.log.log_end_offset();
-    let to = partition.log.truncate_to(at);
+    let to = partition.log.truncate_to(at.max(partition.log.log_start_offset()));
     partition.log_cut();
     let (topic, partition) = (partition.tp.topic.clone(), partition.tp.partition);
     turn.fx.event(ClusterEvent::Truncated { topic, partition, from, to });

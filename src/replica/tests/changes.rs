@@ -205,7 +205,7 @@ fn a_follower_never_commits_records_that_diverge_below_its_leaders_log_start() {
     assert_eq!(cluster.status(1, &tp).log_start, Offset(1));
 }
 
-fn delete_before(cluster: &mut Cluster, leader: i32, tp: &TopicPartition, offset: i64) {
+pub(super) fn delete_before(cluster: &mut Cluster, leader: i32, tp: &TopicPartition, offset: i64) {
     cluster.run_for(20);
     cluster.with(BrokerId(leader), |manager, turn| {
         let replicas = &mut manager.replicas;
