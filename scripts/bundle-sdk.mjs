@@ -131,8 +131,8 @@ async function bundle(name, { format, texts = {}, source = name, node = false })
     bundle: true,
     // Node prints the line of an error that nobody catches.
     minify: !node,
-    // The maps would add 8 MB to the installed package.
-    sourcemap: process.env.TABMQ_DEBUG_JS === '1',
+    // The other bundles aren't minified, or mostly repeat the sources of these two.
+    sourcemap: process.env.TABMQ_DEBUG_JS === '1' || ['index.js', 'amqp.js'].includes(name),
     format,
     target: 'es2022',
     legalComments: 'none',
