@@ -111,7 +111,9 @@ export async function violations(page, rules = {}) {
       .getAnimations()
       .filter((animation) => Number.isFinite(Number(animation.effect?.getComputedTiming().endTime)))
     await Promise.allSettled(ending.map((animation) => animation.finished))
-    return /** @type {any} */ (globalThis).axe.run({ rules })
+    // Describing and transferring the nodes that pass takes longer than checking them.
+    const options = { rules, resultTypes: ['violations'], selectors: false }
+    return (await /** @type {any} */ (globalThis).axe.run(options)).violations
   }, rules)
-  return found.violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
+  return found.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
 }

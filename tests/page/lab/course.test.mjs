@@ -6,6 +6,7 @@ import { pack } from '../../../www/js/formats/packed-text.js'
 import en from '../../../www/js/i18n/en.js'
 import { CHAPTERS, LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
+import { withSources } from '../../support/bundle.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { now, overflows, reaches, visit, wording } from './tools.mjs'
@@ -150,7 +151,7 @@ testMore('a teacher', async (t) => {
     await page.selectOption('[name=setting]', '1')
     await shows(page, 2, 1)
     await reaches(page, endOf(2))
-    const asked = page.waitForRequest('**/uqr.js')
+    const asked = page.waitForRequest((request) => withSources([request.url()]).some((path) => path.includes('/uqr/')))
     await page.click('[data-do=link]')
     await asked
     await says(page, 'dialog [role=status]', wording('ko', 'present.clipboard.copied'))
