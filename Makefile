@@ -23,7 +23,7 @@ test:           ## lints, types, native tests, the simulator, wasm-bindgen-test,
 	@scripts/setup.sh test
 	@scripts/test.sh quick
 
-test-more:      ## all other tests: clippy, the release build, Firefox, WebKit, Java's and Python's clients, examples, known bugs
+test-more:      ## all other tests: clippy, ruff, go vet, the release build, Firefox, WebKit, Java's and Python's clients, examples, known bugs
 	@scripts/setup.sh more
 	@scripts/test.sh more
 

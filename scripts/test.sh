@@ -2,7 +2,7 @@
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
 #   quick   `make test`:      fmt native build-quick js wasm tests
-#   more    `make test-more`: clients bugs clippy build trunk wasm-firefox tests-more
+#   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox tests-more
 #   only by name:             unit node browser bundlers runtimes owners releases suites
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -78,6 +78,15 @@ step_js() {
   [ -f dist/lab/lab.d.ts ] || scripts/build-lab.sh
   # The last ones check the package's types with the strict settings of an app.
   for project in tsconfig.json {tests,benches}/tsconfig.json tests/package/types/tsconfig*.json; do $BIN/tsc --project "$project"; done
+}
+# A missing linter is reported in the summary. Unlike a skipped test, it does not fail CI.
+not_linted() { echo "not linted: $*" >>"$TABMQ_NOTES"; }
+step_python() {
+  scripts/setup.sh ruff
+  if [ -x "$CACHE/bin/ruff" ]; then "$CACHE/bin/ruff" check --quiet --no-cache --config ruff.toml .; else not_linted "Python (ruff is missing)"; fi
+}
+step_go() {
+  if command -v go >/dev/null; then scripts/go-vet.sh; else not_linted "Go (go is missing)"; fi
 }
 step_tests() { node scripts/run-tests.mjs quick; }
 step_tests-more() {
@@ -163,7 +172,7 @@ tier_quick() {
   if run $build; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
-  beside clients bugs clippy
+  beside python go clients bugs clippy
   if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
 }
 
