@@ -1,8 +1,8 @@
 # Each command first sets up what it needs; when everything is there that takes a moment.
-.PHONY: help run dev build check test test-more compare sim doc bench setup clean
+.PHONY: help run dev build check test test-more release-check compare sim doc bench setup clean
 
 help:           ## list these commands
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run:            ## build quickly, serve http://127.0.0.1:8080 (another port: PORT=8081) and print the address
 	@scripts/setup.sh check
@@ -26,6 +26,10 @@ test:           ## lints, types, native tests, the simulator, wasm-bindgen-test,
 test-more:      ## all other tests: clippy, ruff, go vet, the release build, Firefox, WebKit, Java's and Python's clients, examples, known bugs
 	@scripts/setup.sh more
 	@scripts/test.sh more
+
+release-check:  ## what CI leaves out: the quick build, bundlers, runtimes, old releases, clients' suites, compare, doc, a trial of the benchmarks
+	@scripts/setup.sh more
+	@scripts/test.sh release-check
 
 compare: build  ## real clients with tabmq, and with Apache Kafka, RabbitMQ and ActiveMQ (minutes; needs Java, Go, Python and micromamba)
 	@node --test --test-concurrency=1 --test-reporter=spec $(patsubst %,tests/clients/%/compare.mjs,kafka/beside-kafka kafka/logins rabbitmq rabbitmq/journal rabbitmq/suites activemq)

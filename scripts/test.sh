@@ -3,7 +3,9 @@
 #
 #   quick   `make test`:      fmt native build-quick js wasm tests
 #   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox tests-more
-#   only by name:             unit node browser bundlers runtimes owners releases suites
+#   release-check, which CI leaves out:
+#                             doc build-quick wasm-quick tests build bundlers runtimes owners releases suites compare benches
+#   parts of other steps:     unit node browser
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
 # shellcheck disable=SC2317,SC2329 # The steps are called by name.
@@ -95,6 +97,7 @@ step_tests-more() {
   node scripts/run-tests.mjs more
 }
 step_wasm() { scripts/test-wasm.sh chromium --quiet --profile "$PROFILE" --test web; }
+step_wasm-quick() { PROFILE=quick step_wasm; }
 step_wasm-firefox() { scripts/test-wasm.sh firefox --quiet --profile "$PROFILE" --test web; }
 
 both_tiers() { node scripts/run-tests.mjs quick "$@" && node scripts/run-tests.mjs more "$@"; }
@@ -114,6 +117,11 @@ step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/pack
 step_releases() { by_name tests/releases/builds.test.mjs; }
 # Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
 step_suites() { APACHE_KAFKA=1 by_name tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs; }
+# Uses the build that is in dist/.
+step_compare() { make --old-file=build compare; }
+step_doc() { make doc; }
+# Only shows that each benchmark runs.
+step_benches() { node benches/run.mjs --smoke; }
 
 # start FILE COMMAND...: starts a command in a process group of its own, so that it can be ended whole. FILE gets the group's id.
 start() {
@@ -174,6 +182,13 @@ tier_quick() {
 tier_more() {
   beside python go clients bugs clippy
   if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
+}
+# The quick build comes first, so that the release build is the one that stays in dist/.
+tier_release-check() {
+  local on_release=(bundlers runtimes owners releases suites compare benches)
+  beside doc
+  if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
+  if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi
 }
 
 if [ "${1-}" = --step ]; then "step_$2"; exit; fi
