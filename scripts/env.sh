@@ -37,6 +37,15 @@ locked() (
   "${@:2}"
 )
 
+# time_limit SECONDS PROGRAM [ARGUMENT...]: runs a program, and ends it when the time is over. macOS has no timeout, but it has Perl.
+time_limit() {
+  if command -v timeout >/dev/null; then
+    timeout "$@"
+  else
+    perl -e 'alarm shift; exec { $ARGV[0] } @ARGV or die "cannot run $ARGV[0]: $!\n"' "$@"
+  fi
+}
+
 # is_at NAME VERSION: true if the tool on PATH has this version (the tools print `name 1.2.3 ...`)
 is_at() { [ "$("$1" --version 2>/dev/null | awk 'NR == 1 { print $2 }')" = "$2" ]; }
 

@@ -8,7 +8,7 @@ cd "$ROOT"
 venv=${CARGO_TARGET_DIR:-target}/kafka-python
 if [ ! -e "$venv/ready" ]; then
   log=$(mktemp)
-  if ! { python3 -m venv "$venv" && timeout 120 "$venv/bin/pip" install --quiet kafka-python==3.0.12 && touch "$venv/ready"; } >"$log" 2>&1; then
+  if ! { python3 -m venv "$venv" && time_limit 120 "$venv/bin/pip" install --quiet kafka-python==3.0.12 && touch "$venv/ready"; } >"$log" 2>&1; then
     echo "kafka-python is not to be had: $(tail -n 1 "$log")" >&2
     echo SKIPPED
     exit 0

@@ -17,7 +17,7 @@ jars=$CACHE/kafka-$version-$(cksum <pom.xml | cut -d ' ' -f 1)
 if [ ! -e "$jars/ready" ]; then
   command -v mvn >/dev/null || skip "no mvn"
   log=$(mktemp)
-  timeout 150 mvn --batch-mode --quiet dependency:copy-dependencies -Dkafka.version="$version" -DincludeScope=runtime \
+  time_limit 150 mvn --batch-mode --quiet dependency:copy-dependencies -Dkafka.version="$version" -DincludeScope=runtime \
     -DoutputDirectory="$jars" >"$log" 2>&1 ||
     skip "$(grep -m 1 ERROR "$log" || echo 'Maven took too long')"
   touch "$jars/ready"

@@ -191,6 +191,11 @@ tier_release-check() {
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi
 }
 
+# Other systems cannot run the tests whose reason to skip ends with "on Linux only".
+has_avoidable_skips() {
+  if [ "$(uname -s)" = Linux ]; then [ -s "$TABMQ_SKIPS" ]; else grep -qv 'on Linux only)$' "$TABMQ_SKIPS"; fi
+}
+
 if [ "${1-}" = --step ]; then "step_$2"; exit; fi
 if [ $# = 0 ]; then set -- quick more; fi
 for name in "$@"; do
@@ -214,5 +219,5 @@ echo
 cat "$work/results" "$TABMQ_NOTES"
 sed 's/^/skipped: /' "$TABMQ_SKIPS"
 ! grep -q FAILED "$work/results" || die "failed after $SECONDS s"
-[ -z "${CI-}" ] || [ ! -s "$TABMQ_SKIPS" ] || die "tests were skipped, which CI does not allow"
+[ -z "${CI-}" ] || ! has_avoidable_skips || die "tests were skipped, which CI does not allow"
 echo "passed in $SECONDS s"

@@ -4,12 +4,20 @@ import { readFileSync } from 'node:fs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-/** The process of a page: the renderer that uses CPU time while the page works. @param {Page} page */
-export async function rendererOf(page) {
-  const ticks = (pid) => {
+/** The CPU time that a process has used, in hundredths of a second. @param {number} pid @returns {number} */
+function ticks(pid) {
+  // Linux's ps prints only whole seconds.
+  if (process.platform === 'linux') {
     const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13)
     return Number(user) + Number(system)
   }
+  // macOS has no /proc. Its ps prints minutes and seconds, such as 1:02.35.
+  const time = execFileSync('ps', ['-o', 'time=', '-p', String(pid)], { encoding: 'utf8' })
+  return 100 * time.split(':').reduce((sum, part) => 60 * sum + Number(part), 0)
+}
+
+/** The process of a page: the renderer that uses CPU time while the page works. @param {Page} page */
+export async function rendererOf(page) {
   const before = new Map(ownProcesses('--type=renderer').map((pid) => [pid, ticks(pid)]))
   await page.evaluate(() => {
     const end = performance.now() + 1500
@@ -21,7 +29,7 @@ export async function rendererOf(page) {
 
 /** The descendants of this process that have an argument. @param {string} argument */
 export function ownProcesses(argument) {
-  const lines = execFileSync('ps', ['-eww', '-o', 'pid=,ppid=,args='], { encoding: 'utf8' })
+  const lines = execFileSync('ps', ['-Aww', '-o', 'pid=', '-o', 'ppid=', '-o', 'args='], { encoding: 'utf8' })
     .trim()
     .split('\n')
     .map((line) => line.trim().split(/\s+/))

@@ -41,6 +41,7 @@ async function startXvfb() {
  */
 export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
   if (process.platform !== 'linux') {
+    // scripts/test.sh allows this skip in CI by its last three words.
     t.skip('WebKit is driven through WebKitGTK, which is on Linux only')
     return undefined
   }
