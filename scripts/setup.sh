@@ -9,6 +9,7 @@
 #   test        build, wasm-test, clippy, rustfmt and shellcheck; as root on Debian, Chromium's headless shell
 #   ruff        the linter for Python; only warns if it cannot be fetched
 #   more        test, ruff, Firefox, geckodriver, WebKit, Xvfb and trunk
+#   system      only the system packages of `more`. For sudo: it writes nothing to the home folder or the repository
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$ROOT"
@@ -279,5 +280,6 @@ case $* in
   test) for_tests chromium ;;
   ruff) ruff_tool ;;
   more) for_tests chromium firefox webkit; ruff_tool; firefox_driver; trunk_tool ;;
-  *) die "usage: scripts/setup.sh check|rust|build|wasm-test [firefox]|test|ruff|more" ;;
+  system) system_packages shellcheck headless-shell chromium firefox webkit ;;
+  *) die "usage: scripts/setup.sh check|rust|build|wasm-test [firefox]|test|ruff|more|system" ;;
 esac

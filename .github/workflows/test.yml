@@ -21,17 +21,31 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      # Without Java or Python, tests would be skipped, which fails the run.
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 21
+      - uses: actions/setup-python@v5
+        id: python
+        with:
+          python-version: '3.11'
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: tests/clients/kafka/beside-kafka/franz-go/go.mod
+          cache: false
       - uses: actions/cache@v4
         with:
           path: |
             ~/.cache/tabmq
             ~/.cargo/registry
             target
-          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'scripts/setup.sh') }}
-      # On Linux, setup.sh installs system packages only as root.
-      - run: sudo --preserve-env=HOME,PATH env "PATH=$PATH" scripts/setup.sh more
+          # The virtual environments in the cache link to one version of Python.
+          key: ${{ runner.os }}-${{ steps.python.outputs.python-version }}-${{ hashFiles('Cargo.lock', 'scripts/setup.sh') }}
+      # Root installs only the system packages. The other tools go into folders that the tests must be able to write to.
+      - run: sudo scripts/setup.sh system
         if: runner.os == 'Linux'
-      - run: make test test-more
+      - run: .ci/run
 
   bundlers:
     runs-on: ubuntu-latest
@@ -41,7 +55,8 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
-      - run: sudo --preserve-env=HOME,PATH env "PATH=$PATH" scripts/setup.sh test
+      - run: sudo scripts/setup.sh system
+      - run: scripts/setup.sh test
       - run: scripts/test.sh build bundlers
 
   oldest-rust:
