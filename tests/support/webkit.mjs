@@ -74,11 +74,15 @@ export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
     ...session,
     /** @param {string} selector @returns {Promise<void>} a real click, by the browser's own event path */
     async click(selector) {
-      // While the page changes its layout, the driver can't click.
+      // While the page changes its layout, the driver can't click, or misses the element.
       await until(`${selector} can be clicked`, async () => {
         const element = await call('POST', `${at}/element`, { using: 'css selector', value: selector })
+        await session.execute(
+          'window.wasHit = false; arguments[0].addEventListener("click", () => (window.wasHit = true), { once: true })',
+          [element],
+        )
         return call('POST', `${at}/element/${Object.values(element)[0]}/click`, {}).then(
-          () => true,
+          () => session.execute('return window.wasHit !== false'),
           (error) => {
             if (!/element not interactable/.test(error.message)) throw error
             return false

@@ -1,6 +1,8 @@
 // A voter that leads the quorum leaves the cluster while records are written, and voters come and go after it.
 import { flights, open, produceAll, readAll } from './scenario.js'
+import { untilWith } from './until.js'
 
+const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
 const TOPIC = 'flights'
 const idsOf = (replicas) => replicas.map(({ replicaId }) => replicaId)
 
@@ -12,7 +14,11 @@ export async function leave({ onStep }) {
     return { leaderId, voters: idsOf(voters), observers: idsOf(observers) }
   }
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 3, replicationFactor: 3 }] })
-  const before = await quorum()
+  // A leader knows of an observer once that has fetched from it.
+  const before = await until('the quorum has an observer', async () => {
+    const found = await quorum()
+    return found.observers.length > 0 && found
+  })
   const rows = (await flights()).slice(0, 8000)
   onStep("produce, and decommission the quorum's leader")
   const acked = await produceAll(cluster, TOPIC, rows, 'origin', () => cluster.decommission(before.leaderId))
