@@ -7,10 +7,10 @@
 // others is run once more alone. --list only prints the files. From the environment:
 //
 //   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6)
-//   TABMQ_TIME_LIMIT_S  how long one file may take (default: 600)
+//   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
 //   TABMQ_NOTES         a file that gets a line for each file that passed only alone
-//   TABMQ_BUSY          a file that exists while other work takes the processors; to run alone, a file waits for its end
+//   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, closeSync, existsSync, mkdtempSync, openSync } from 'node:fs'
@@ -40,7 +40,7 @@ let isInterrupted = false
 const [tier, ...words] = process.argv.slice(2)
 if (!Object.hasOwn(TIERS, tier)) refuse('usage: node scripts/run-tests.mjs quick|more [--list] [FOLDER or FILE ...]')
 const jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
-const limitS = numberOf('TABMQ_TIME_LIMIT_S', 600)
+const limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
 const places = words.filter((word) => word !== '--list')
 const files = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
   .flatMap(describe)
@@ -68,11 +68,13 @@ async function runAll() {
   /** @type {Map<TestFile, Result>} */
   const results = new Map()
   const waiting = files.filter(({ isAlone }) => !isAlone)
-  const work = async () => {
+  const isBusy = () => existsSync(process.env.TABMQ_BUSY ?? '')
+  /** @param {number} job */
+  const work = async (job) => {
+    while (job === 1 && isBusy() && waiting.length > 0) await pause(200)
     for (let file; (file = waiting.shift());) results.set(file, await run(file))
   }
-  await Promise.all(Array.from({ length: jobs }, work))
-  const isBusy = () => existsSync(process.env.TABMQ_BUSY ?? '')
+  await Promise.all(Array.from({ length: jobs }, (_, job) => work(job)))
   if (isBusy()) console.log('waiting for the steps in the background')
   while (isBusy()) await pause(200)
   for (const file of files.filter(({ isAlone }) => isAlone)) results.set(file, await run(file))

@@ -107,7 +107,7 @@ testMore('the short path takes at most 45 clicks and 15 minutes, with text and p
 
 for (const lang of ['en', 'ko']) {
   testMore(`each lesson leads by Next to its verdict and to the next lesson (${lang})`, async (t) => {
-    const page = await open(t, `#/lessons/${LESSONS[0]}`, { lang })
+    const page = await open(t, `#/lessons/${LESSONS[0]}`, { lang, options: { reducedMotion: 'reduce' } })
     for (const id of LESSONS) {
       const { steps, runs } = await lessonOf(id)
       await opens(page, id, lang)
