@@ -57,7 +57,7 @@ test("npm finds the package's name, version and command in the repository's pack
 testMore('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
   const { app, url } = await appAndRepository(t)
   const CARGO_TARGET_DIR = await copyOfCompiled(join(dirname(app), 'target'))
-  await run('npm', ['install', url], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR } })
+  await run('npm', ['install', url, '--allow-git=root'], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR } })
 
   const installed = await readdir(join(app, 'node_modules/tabmq'), { recursive: true, withFileTypes: true })
   const files = installed.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name))
@@ -75,7 +75,7 @@ testMore('without Rust the install fails with a sentence that says what to do', 
   await mkdir(commands)
   await writeFile(join(commands, 'cargo'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
   const env = { ...process.env, PATH: commands + delimiter + process.env.PATH }
-  await assert.rejects(run('npm', ['install', url], { cwd: app, env }), ({ stderr }) => {
+  await assert.rejects(run('npm', ['install', url, '--allow-git=root'], { cwd: app, env }), ({ stderr }) => {
     assert.match(stderr, /Rust is needed to build tabmq: install it from https:\/\/rustup\.rs/)
     return true
   })
