@@ -1,7 +1,7 @@
 //! Nothing comes back after a stored ack or reject, which a client knows of by tx.commit-ok. Nothing comes back on the server that
 //! has handled the ack. And a message whose dead letter was delivered is not in its queue for any later server.
 //!
-//! A server that starts on a full disk can't fence its predecessor, and may deliver what that one still removes.
+//! A server that starts on a full disk can't fence its predecessor, and may deliver what that one still removes or dead-letters.
 
 use tabmq_sim::invariants::{Checked, Violation};
 
@@ -23,7 +23,8 @@ pub(super) fn delivered(ledger: &Ledger, seen: &Seen<'_>) -> Checked {
         return violation(format!("{seen}, but server {} has delivered its dead letter", earlier.0));
     }
     let origin = seen.queue.origin.and_then(|origin| ledger.entry(origin, seen.number));
-    if origin.is_some_and(|origin| origin.stored_by.is_some() && !origin.is_rejected) {
+    let has_fenced = |server| !ledger.unfenced.contains(&server);
+    if origin.is_some_and(|origin| origin.stored_by.is_some_and(has_fenced) && !origin.is_rejected) {
         return violation(format!("{seen}, but its ack was stored"));
     }
     Ok(())
