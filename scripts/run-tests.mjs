@@ -10,6 +10,7 @@
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
 //   TABMQ_NOTES         a file that gets a line for each file that passed only alone
+//   TABMQ_OMIT          a file that lists test files to omit from the tier `more`, one a line; the notes name them
 //   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -42,9 +43,11 @@ if (!Object.hasOwn(TIERS, tier)) refuse('usage: node scripts/run-tests.mjs quick
 const jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
 const limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
 const places = words.filter((word) => word !== '--list')
-const files = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
+const found = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
   .flatMap(describe)
   .sort((a, b) => b.cost - a.cost || a.name.localeCompare(b.name))
+const toOmit = tier === 'more' && process.env.TABMQ_OMIT ? readFileSync(process.env.TABMQ_OMIT, 'utf8').split('\n') : []
+const files = found.filter(({ name }) => !toOmit.includes(name))
 if (files.length === 0) refuse(`${places.join(' ')} has no tests of the tier ${tier}`)
 if (words.includes('--list')) for (const { name } of files) console.log(name)
 else process.exitCode = await runAll()
@@ -79,7 +82,7 @@ async function runAll() {
   while (isBusy()) await pause(200)
   for (const file of files.filter(({ isAlone }) => isAlone)) results.set(file, await run(file))
 
-  const notes = []
+  const notes = found.filter((file) => !files.includes(file)).map(({ name }) => `omitted: ${name}`)
   for (const [file, { failure, hadCompany }] of results) {
     if (!failure || !hadCompany) continue
     console.log(`once more, alone: ${file.name}`)

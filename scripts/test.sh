@@ -4,7 +4,7 @@
 #   quick   `make test`:      fmt native build-quick js wasm tests
 #   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox tests-more
 #   release-check, which CI leaves out:
-#                             doc build-quick wasm-quick tests build bundlers runtimes owners releases suites compare benches
+#                             doc build-quick wasm-quick tests build tests-more bundlers runtimes owners releases suites compare benches
 #   parts of other steps:     unit node browser
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -185,7 +185,7 @@ tier_more() {
 }
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
-  local on_release=(bundlers runtimes owners releases suites compare benches)
+  local on_release=(tests-more bundlers runtimes owners releases suites compare benches)
   beside doc
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi

@@ -77,6 +77,17 @@ test('each test runs in its own tier, and only a real skip is listed', async (t)
   assert.equal(await read('skips'), 'earlier\nplain.test.mjs: needs #1 (no Java)\n')
 })
 
+test('an omitted file is named, and its quick tests still run', async (t) => {
+  const { run, path } = await prepare(t, {
+    slow: `${TIERS}test('passes', () => {})\ntestMore('fails', () => { throw new Error('ran') })`,
+    other: `${TIERS}testMore('passes', () => {})`,
+  })
+  await writeFile(path('omit'), '# A comment\nslow.test.mjs\n')
+  const env = { TABMQ_OMIT: path('omit') }
+  assert.match((await run('more', env).ended).printed, /^omitted: slow.test.mjs\n1 of 1 files passed/m)
+  assert.match((await run('quick', env).ended).printed, /^ok .* slow.test.mjs$/m)
+})
+
 test('a file that fails beside others is run again alone, and fails the run only if it fails again', async (t) => {
   const { run, read, path } = await prepare(t, {
     broken: `${PLAIN}test('broken', () => { throw new Error('the reason') })`,
