@@ -5,7 +5,7 @@
 #   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox tests-more
 #   release-check, which CI leaves out:
 #                             doc build-quick wasm-quick tests build tests-more bundlers runtimes owners releases suites compare benches
-#   parts of other steps:     unit node browser
+#   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
 # shellcheck disable=SC2317,SC2329 # The steps are called by name.
@@ -63,6 +63,7 @@ step_clients() {
   fi
 }
 step_build() { scripts/build.sh; }
+step_build-lab() { scripts/build-lab.sh release dist-test/ahead; }
 # Trunk must give the site that the step `build` has put into dist/.
 step_trunk() {
   trunk build --release --dist dist-test/trunk
