@@ -22,8 +22,9 @@ pub(super) struct Candidacy {
 impl Candidacy {
     /// Begins a round of votes.
     pub(super) fn new(node: &mut Node, now: Instant, leader: Option<BrokerId>) -> Candidacy {
-        // A node that is not a voter has no vote of its own.
-        let granted = node.is_voter().then_some(node.id).into_iter().collect();
+        // A node that is not a voter has no vote of its own, unless it replaces its lost storage.
+        let granted =
+            (node.is_voter() || node.restart.replaces_itself).then_some(node.id).into_iter().collect();
         Candidacy {
             leader,
             granted,

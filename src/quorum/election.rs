@@ -97,6 +97,11 @@ impl Role {
         // Damaged metadata is better than none.
         let up_to_date = up_to_date && !(node.restart.is_damaged && theirs.1 == Offset::ZERO);
         self.see_epoch(node, turn, epoch);
+        let needs_new_storage = asked.voter_directory_id.is_nil() && theirs.1 > Offset::ZERO;
+        if needs_new_storage && !up_to_date && node.is_lost_voter() && !self.hears_leader() {
+            node.restart.replaces_itself = true;
+            self.voters_changed(node, turn.now);
+        }
         if asked.pre_vote {
             // A node that hears its leader grants no pre-vote.
             return Ok(up_to_date && (!self.hears_leader() || mutated(Mutation::PreVoteWhileLed)));

@@ -42,6 +42,8 @@ pub(super) struct Restart {
     pub(super) lost_voters: SortedSet<BrokerId>,
     /// The lost voters whose new storage is asked in this election.
     pub(super) replaced_voters: SortedSet<BrokerId>,
+    /// True if this node is a lost voter whose new storage has a longer log than a candidate that needs its vote.
+    pub(super) replaces_itself: bool,
 }
 
 /// See the file's head.
@@ -148,7 +150,9 @@ impl Node {
     pub(super) fn may_start_election(&self) -> bool {
         let open = self.voters.latest().is_some_and(|(offset, _)| offset >= self.high_watermark);
         !self.restart.is_damaged
-            && (self.is_voter() || (open && self.voters.leaves_out(self.id, self.state.directory)))
+            && (self.is_voter()
+                || self.restart.replaces_itself
+                || (open && self.voters.leaves_out(self.id, self.state.directory)))
     }
 
     /// Counts a voter's response, which names `epoch`: it was sent after the pause, from the storage that the voter votes

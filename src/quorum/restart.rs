@@ -7,6 +7,7 @@
 //! | its log is empty | it needs all voters, however long that takes |
 //! | its metadata is damaged | it starts as an empty storage would, but starts no election, and deletes nothing until it has a leader |
 //! | a majority of the voters has lost its storage | the new storages vote, all of them must agree, and the winner makes them voters |
+//! | one of these new storages has fetched a longer log than the candidate has | it starts an election itself, in which all must agree |
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_base::time::Instant;
@@ -26,7 +27,16 @@ impl Node {
     pub(super) fn count_lost_voters(&mut self) {
         let replaces = self.has_lost_majority();
         let lost = std::mem::take(&mut self.restart.lost_voters);
-        self.restart.replaced_voters = if replaces { lost } else { SortedSet::new() };
+        if self.restart.replaces_itself {
+            self.restart.replaced_voters.extend(lost.into_iter().chain([self.id]));
+        } else {
+            self.restart.replaced_voters = if replaces { lost } else { SortedSet::new() };
+        }
+    }
+
+    /// True if the voters include this node's id, but with another storage.
+    pub(super) fn is_lost_voter(&self) -> bool {
+        self.voters.directory(self.id).is_some() && !self.is_voter()
     }
 
     /// The number of votes that win this election.

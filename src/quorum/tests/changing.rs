@@ -318,3 +318,32 @@ fn voters_are_known_after_a_start_from_a_snapshot() {
     all.commit("b");
     assert_eq!(voters(&all, id(3)), [1, 2]);
 }
+
+#[test]
+fn a_new_storage_with_the_longest_log_leads_once_the_majority_is_lost() {
+    for wipes_leader in [false, true] {
+        let (mut all, leader) = settled(3, 3);
+        let others: Vec<_> = [1, 2, 3].map(id).into_iter().filter(|node| *node != leader).collect();
+        let (lost, behind) = (others[0], others[1]);
+        all.crash(lost);
+        all.storages.remove(&lost);
+        if !wipes_leader {
+            all.ask(leader, remove(leader, directory(&all, leader)));
+            all.until("two voters are left", |all| voters(all, behind).len() == 2);
+        }
+        all.isolate(behind, true);
+        all.append(leader, "b");
+        all.start(lost);
+        let end = all.quorum(leader).log_end_offset();
+        all.until("the new storage has the log", |all| all.quorum(lost).log_end_offset() >= end);
+        all.crash(leader);
+        if wipes_leader {
+            all.storages.remove(&leader);
+            all.start(leader);
+        }
+        all.isolate(behind, false);
+        assert_eq!(all.elected(), lost);
+        all.commit("c");
+        assert_eq!(all.nodes[&behind].values, ["a", "b", "c"]);
+    }
+}
