@@ -28,7 +28,8 @@ const IN_FLIGHT_BYTES: usize = 512 << 10;
 /// After this long without a commit, a batch is sent alone.
 const PIPELINE_IDLE_MAX: Duration = Duration::from_secs(1);
 /// How long tombstones wait for other records. An ack then shares its write with the next publish, and does not delay it.
-const TOMBSTONE_LINGER: Duration = Duration::from_millis(2);
+/// They leave at once if a client waits for them.
+const TOMBSTONE_LINGER: Duration = Duration::from_millis(10);
 /// A batch of this many bytes takes no more records, and does not wait.
 const FULL_BYTES: usize = 64 * 1024;
 /// While a batch waits for its response, the metadata is refreshed this often: the leader may be gone without a word.
@@ -125,7 +126,8 @@ impl Writer {
                 self.open_until =
                     earliest(self.open_until, Some(if lingers { now + TOMBSTONE_LINGER } else { now }));
             }
-            if self.open.0.is_empty() || self.open_until.is_some_and(|at| at > now) {
+            let is_awaited = self.batches.is_empty() && queues.has_waiting_outputs();
+            if self.open.0.is_empty() || !is_awaited && self.open_until.is_some_and(|at| at > now) {
                 return;
             }
             self.seal(now);

@@ -31,6 +31,14 @@ impl Queues {
         self.store.write_copies(self.now);
     }
 
+    /// True if a response or a delivery waits for a commit, a read or a topic.
+    #[doc(hidden)]
+    pub fn has_waiting_outputs(&self) -> bool {
+        !(self.agenda.waiting_sessions.is_empty()
+            && self.agenda.syncs.is_empty()
+            && self.agenda.confirms.is_empty())
+    }
+
     /// True if `next_removals` would give some.
     pub fn has_removals(&self) -> bool {
         self.store.has_removals()

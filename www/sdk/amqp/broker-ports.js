@@ -1,7 +1,7 @@
 // The queue server's connections to brokers, in its worker: a MessagePort to a broker's worker, or a TCP socket. The
 // host only passes a port to its broker, and reports when that broker has ended. With the broker's acceptor, the
 // worker passes the port itself.
-import { addressOf, countGarbage } from '../base/index.js'
+import { addressOf, countGarbage, postBytes } from '../base/index.js'
 import { tcp } from '../platform/index.js'
 
 export class BrokerPorts {
@@ -23,7 +23,8 @@ export class BrokerPorts {
   #unreachable
 
   /**
-   * @param {import('./messages.js').Journal} journal @param {(input: import('./driver.js').Input) => void} take
+   * @param {import('./messages.js').Journal} journal
+   * @param {(input: import('./driver.js').Input, isUrgent?: boolean) => void} take
    * @param {(message: import('./messages.js').FromWorker, transfer?: Transferable[]) => void} post
    * @param {(reason: string) => void} unreachable is called if none of the journal's TCP addresses can be reached
    */
@@ -45,11 +46,11 @@ export class BrokerPorts {
     end.onmessage = ({ data }) => {
       if (data === null) return this.closed(conn)
       if (!(data instanceof ArrayBuffer)) return
-      this.#take((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)))
       this.received += data.byteLength
       countGarbage(data.byteLength)
       // A socket is paused until its bytes are reported.
       if (this.#route) end.postMessage(data.byteLength)
+      this.#take((server, now) => server.brokerBytes(now, conn, new Uint8Array(data)), true)
     }
     this.#take((server, now) => server.brokerOpened(now, conn))
   }
@@ -86,8 +87,8 @@ export class BrokerPorts {
 
   /** @param {number} conn @param {Uint8Array} bytes a view of the wasm's memory */
   send(conn, bytes) {
-    const { buffer } = bytes.slice()
-    this.#ports.get(conn)?.postMessage(buffer, [buffer])
+    const port = this.#ports.get(conn)
+    if (port) postBytes(port, bytes.slice().buffer)
   }
 
   /** Closes a connection for the server. Returns false if it was closed already. @param {number} conn */

@@ -1,7 +1,7 @@
 // The connections of clients, in the queue server's worker. Each is a MessagePort that carries, both ways: an
 // ArrayBuffer of bytes; a number, for so many more bytes that were read; and `null`, which closes it. A port with
 // users first posts them, as a list of [name, password].
-import { countGarbage } from '../base/index.js'
+import { countGarbage, postBytes } from '../base/index.js'
 
 /** The server reports after it has read so many bytes. */
 const REPORT_BYTES = 64 << 10
@@ -55,8 +55,7 @@ export class ClientPorts {
     const client = this.#clients.get(socket)
     if (!client) return
     client.unconfirmed += bytes.length
-    const { buffer } = bytes.slice()
-    client.port.postMessage(buffer, [buffer])
+    postBytes(client.port, bytes.slice().buffer)
   }
 
   /** @param {number} socket @param {number} bytes */

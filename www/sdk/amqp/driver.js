@@ -52,7 +52,7 @@ export class Driver {
     this.#memory = memory
     this.#post = post
     this.#isRemote = Boolean(journal.tcp)
-    const take = (/** @type {Input} */ input) => this.#take(input)
+    const take = this.#take.bind(this)
     this.#clients = new ClientPorts(take)
     this.#brokers = new BrokerPorts(journal, take, post, (reason) => this.#end({ cause: 'unreachable', reason }))
     const places = journal.servers.map((server) => /** @type {[string, number]} */ (placeAt(server)))
@@ -168,13 +168,14 @@ export class Driver {
     }
   }
 
-  /** @param {Input} input */
-  #take(input) {
+  /** @param {Input} input @param {boolean} [isUrgent] the turn does not wait for other inputs */
+  #take(input, isUrgent) {
     if (this.#isEnded) return
     this.#inputs.push(input)
     if (this.#isDue || this.#isPaused) return
     this.#isDue = true
-    nextTask(this.#turn)
+    if (isUrgent) this.#turn()
+    else nextTask(this.#turn)
   }
 
   #turn = () => {

@@ -1,5 +1,6 @@
 // A client's end of a connection to the queue server: a MessagePort as a stream of bytes with a window. Both ways the
 // port carries an ArrayBuffer for bytes, a number for so many more bytes that were read, and `null` for the end.
+import { postBytes } from '../base/index.js'
 import { inNextTask } from './next-task.js'
 
 /** A sender waits while so many of its bytes are not reported as read. */
@@ -102,7 +103,7 @@ export class PortStream {
       const chunk = this.#first < this.#chunks.length ? this.#chunks[this.#first++] : this.#takeOpen()
       this.waitingBytes -= chunk.byteLength
       this.#unreportedByServer += chunk.byteLength
-      this.#port.postMessage(chunk, [chunk])
+      postBytes(this.#port, chunk)
     }
     if (this.#first * 2 >= this.#chunks.length) {
       this.#chunks = this.#chunks.slice(this.#first)

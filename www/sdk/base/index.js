@@ -65,6 +65,7 @@ export {
   whole,
   wholeOf,
 } from './options.js'
+export { postBytes } from './post-bytes.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
 export { Value } from './value.js'

@@ -3,7 +3,7 @@
 // Flow control, both ways: a socket is paused while the server has not used a window of its bytes, and the server learns
 // which of its bytes the socket has taken. So a connection costs a bounded amount of memory, whatever its client does.
 import { once } from 'node:events'
-import { addressOf } from '../base/index.js'
+import { addressOf, postBytes } from '../base/index.js'
 import { bind, plain } from './bind.js'
 
 /** A socket is paused while the queue server has more of its bytes than this still to use. */
@@ -12,6 +12,8 @@ const WINDOW_BYTES = 1024 * 1024
 const LINGER_MS = 5000
 /** The same when the port closes, in ms. */
 export const LAST_LINGER_MS = 500
+/** Each report wakes the server's thread, so written bytes are reported in steps of this size. */
+const REPORT_BYTES = 64 << 10
 /** After this silence TCP asks whether the client's machine is still there, in ms. A client may have no heartbeats. */
 const KEEP_ALIVE_MS = 60000
 /** The most connections at the same time. Further ones are closed at once. */
@@ -75,6 +77,7 @@ export function join(socket, port) {
   /** @type {Uint8Array[]} */ let outgoing = []
   /** Bytes that the server has still to use. */
   let ahead = 0
+  let unreported = 0
   let isEnded = false
   /** @type {NodeJS.Timeout | undefined} */ let linger
 
@@ -85,7 +88,15 @@ export function join(socket, port) {
     let at = 0
     for (const chunk of incoming) at += chunk.copy(bytes, at)
     incoming = []
-    port.postMessage(bytes.buffer, [bytes.buffer])
+    postBytes(port, bytes.buffer)
+  }
+
+  /** @param {number} length */
+  function written(length) {
+    unreported += length
+    if (unreported < REPORT_BYTES) return
+    port.postMessage(unreported)
+    unreported = 0
   }
 
   function write() {
@@ -94,7 +105,7 @@ export function join(socket, port) {
     const length = lengthOf(outgoing) + last.length
     socket.cork()
     for (const chunk of outgoing) socket.write(chunk)
-    socket.write(last, (error) => error || isEnded || port.postMessage(length))
+    socket.write(last, (error) => error || isEnded || written(length))
     socket.uncork()
     outgoing = []
   }
