@@ -1,7 +1,7 @@
 //! Virtual hosts, users, permissions and policies.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::access::{Access, Hashing, Permission, User};
 use tabmq_queues::policy::Policy;
 use tabmq_queues::{Error, Name, Queues, VhostSpec};
@@ -33,21 +33,21 @@ pub fn vhost(call: &Call, name: &str) -> Reply<Json> {
 
 fn vhost_with_totals(queues: &Queues, name: &str) -> Reply<Json> {
     let spec = queues.vhost(name).ok_or_else(not_found)?;
-    let state = object! { "tracing": false, "cluster_state": object! { "rabbit@tabmq": "running" } };
+    let state = json!({ "tracing": false, "cluster_state": json!({ "rabbit@tabmq": "running" }) });
     let defined = merged(vhost_json(name, spec), vhost_metadata(spec));
     Ok(merged(merged(defined, state), status::totals(queues, &[name.into()])))
 }
 
 pub fn vhost_json(name: &str, spec: &VhostSpec) -> Json {
-    object! { "name": name, "metadata": vhost_metadata(spec) }
+    json!({ "name": name, "metadata": vhost_metadata(spec) })
 }
 
 fn vhost_metadata(spec: &VhostSpec) -> Json {
-    object! {
+    json!({
         "description": &*spec.description,
         "tags": spec.tags.clone(),
         "default_queue_type": spec.default_queue_type.as_deref().unwrap_or("classic"),
-    }
+    })
 }
 
 pub fn put_vhost(call: &mut Call, name: &str) -> Reply {
@@ -95,13 +95,13 @@ pub fn user(call: &Call, name: &str) -> Reply<Json> {
 }
 
 fn user_json(name: &str, user: &User) -> Json {
-    object! {
+    json!({
         "name": name,
         "password_hash": BASE64_STANDARD.encode(&user.password_hash),
         "hashing_algorithm": if user.hashing == Hashing::Sha512 { SHA512 } else { SHA256 },
         "tags": user.tags.clone(),
-        "limits": object! {},
-    }
+        "limits": json!({}),
+    })
 }
 
 pub fn put_user(call: &mut Call, name: &str) -> Reply {
@@ -166,13 +166,13 @@ pub fn permission(call: &Call, vhost: &str, user: &str) -> Reply<Json> {
 }
 
 fn permission_json(vhost: &str, user: &str, permission: &Permission) -> Json {
-    object! {
+    json!({
         "user": user,
         "vhost": vhost,
         "configure": permission.pattern(Access::Configure),
         "write": permission.pattern(Access::Write),
         "read": permission.pattern(Access::Read),
-    }
+    })
 }
 
 pub fn put_permission(call: &mut Call, vhost: &str, user: &str) -> Reply {
@@ -203,14 +203,14 @@ pub fn policy(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
 }
 
 fn policy_json(vhost: &str, name: &str, policy: &Policy) -> Json {
-    object! {
+    json!({
         "vhost": vhost,
         "name": name,
         "pattern": policy.pattern(),
         "apply-to": &*policy.apply_to,
         "priority": policy.priority,
         "definition": table_json(&policy.definition),
-    }
+    })
 }
 
 pub fn put_policy(call: &mut Call, vhost: &str, name: &str) -> Reply {

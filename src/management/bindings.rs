@@ -2,7 +2,7 @@
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use bytes::Bytes;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::{Binding, Destination, Error, Name, Table};
 
 use crate::call::Call;
@@ -55,7 +55,7 @@ pub fn post(call: &mut Call, ends: &Ends) -> Reply {
     let key = escaped(properties_key(&binding)).replace("%7E", "~");
     let location = format!("{}/{key}", escaped(parts(&ends.destination).1));
     call.queues.bind(call.session, ends.source, binding)?;
-    Ok(Response::json(201, &object! { "location": location }))
+    Ok(Response::json(201, &json!({ "location": location })))
 }
 
 pub fn binding_of(fields: Fields, destination: Destination) -> Result<Binding, Error> {
@@ -110,14 +110,14 @@ fn binding_json(vhost: &str, source: &str, binding: &Binding) -> Json {
 /// What was declared.
 pub fn binding_definition(vhost: &str, source: &str, binding: &Binding) -> Json {
     let (kind, destination) = parts(&binding.destination);
-    object! {
+    json!({
         "source": source,
         "vhost": vhost,
         "destination": destination,
         "destination_type": kind,
         "routing_key": text_json(&binding.key),
         "arguments": table_json(&binding.arguments),
-    }
+    })
 }
 
 /// The type and the name.

@@ -1,6 +1,6 @@
 //! Connections, channels and consumers.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::{ConnectionId, ConnectionView, ConsumerView, Queues, SessionView, Value};
 
 use crate::call::Call;
@@ -105,7 +105,7 @@ pub fn label<'a>(connection: &ConnectionView<'a>) -> Option<&'a str> {
 fn connection_json(call: &Call, connection: &ConnectionView) -> Json {
     let client = connection.client;
     let (host, port) = address(client.name.split_once(" -> ").map_or("", |(_, own)| own));
-    let mut json = object! {
+    let mut json = json!({
         "vhost": &*client.vhost,
         "user": &*client.user,
         "node": NODE,
@@ -118,7 +118,7 @@ fn connection_json(call: &Call, connection: &ConnectionView) -> Json {
         "channels": connection.sessions,
         "connected_at": connection.connected_at.0,
         "client_properties": table_json(&client.properties),
-    };
+    });
     if let Some(label) = label(connection) {
         json["user_provided_name"] = label.into();
     }
@@ -128,7 +128,7 @@ fn connection_json(call: &Call, connection: &ConnectionView) -> Json {
 pub fn connection_details(connection: &ConnectionView) -> Json {
     let name = &connection.client.name;
     let (host, port) = address(name.split_once(" -> ").map_or("", |(peer, _)| peer));
-    object! { "name": &**name, "peer_host": host, "peer_port": port }
+    json!({ "name": &**name, "peer_host": host, "peer_port": port })
 }
 
 /// The parts of `host:port`. A connection in a page has none.
@@ -143,7 +143,7 @@ fn channel_list(queues: &Queues, connection: &ConnectionView) -> Vec<Json> {
 
 fn channel_json(connection: &ConnectionView, session: &SessionView) -> Json {
     let (client, number) = (connection.client, session.id.number);
-    object! {
+    json!({
         "name": format!("{} ({number})", client.name),
         "number": number,
         "vhost": &*client.vhost,
@@ -155,25 +155,25 @@ fn channel_json(connection: &ConnectionView, session: &SessionView) -> Json {
         "messages_unconfirmed": session.unconfirmed,
         "global_prefetch_count": session.prefetch,
         "connection_details": connection_details(connection),
-    }
+    })
 }
 
 pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> Json {
     let number = consumer.session.number;
     let channel = queues.connection(consumer.session.connection).map(|connection| {
-        let details = object! {
+        let details = json!({
             "name": format!("{} ({number})", connection.client.name),
             "number": number,
             "connection_name": &*connection.client.name,
             "user": &*connection.client.user,
             "node": NODE,
-        };
+        });
         merged(connection_details(&connection), details)
     });
     let is_single = queues.queue(vhost, consumer.queue).is_some_and(|queue| queue.settings.single_active);
-    object! {
+    json!({
         "consumer_tag": text_json(&consumer.spec.tag),
-        "queue": object! { "name": &**consumer.queue, "vhost": vhost },
+        "queue": json!({ "name": &**consumer.queue, "vhost": vhost }),
         "channel_details": channel,
         "ack_required": !consumer.spec.no_ack,
         "exclusive": consumer.spec.exclusive,
@@ -185,5 +185,5 @@ pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> J
             (true, true) => "single_active",
             (true, false) => "waiting",
         },
-    }
+    })
 }

@@ -1,6 +1,6 @@
 //! `GET /api/definitions`: all that was declared, in a form that `import.rs` and RabbitMQ read.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::{Destination, QueueView};
 
 use crate::call::Call;
@@ -27,22 +27,22 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
         });
         bindings.extend(lasting.map(|(source, it)| bindings::binding_definition(&vhost, source, it)));
     }
-    let mut lists = object! {
+    let mut lists = json!({
         "exchanges": exchanges,
         "queues": queues,
         "bindings": bindings,
         "policies": accounts::policies(call, vhost)?,
         "parameters": Vec::<Json>::new(),
-    };
+    });
     let rest = match vhost {
         Some(vhost) => {
             let lists = lists.as_object_mut().into_iter().flat_map(|lists| lists.values_mut());
             for item in lists.filter_map(Json::as_array_mut).flatten().filter_map(Json::as_object_mut) {
                 item.remove("vhost");
             }
-            object! { "rabbitmq_definition_format": "single_virtual_host", "original_vhost_name": vhost }
+            json!({ "rabbitmq_definition_format": "single_virtual_host", "original_vhost_name": vhost })
         }
-        None => object! {
+        None => json!({
             "rabbitmq_definition_format": "cluster",
             "original_cluster_name": NODE,
             "vhosts": Json::from_iter(all.vhosts().map(|(name, spec)| accounts::vhost_json(name, spec))),
@@ -50,7 +50,7 @@ pub fn definitions(call: &Call, vhost: Option<&str>) -> Reply<Json> {
             "permissions": accounts::permissions(call, None, None)?,
             "topic_permissions": Vec::<Json>::new(),
             "global_parameters": Vec::<Json>::new(),
-        },
+        }),
     };
-    Ok(merged(merged(lists, rest), object! { "rabbit_version": VERSION, "rabbitmq_version": VERSION }))
+    Ok(merged(merged(lists, rest), json!({ "rabbit_version": VERSION, "rabbitmq_version": VERSION })))
 }

@@ -5,7 +5,7 @@
 //!
 //! The response is 204, or 200 with `{ ignored }`: a sentence for each thing that was not loaded.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_base::sorted::SortedSet;
 use tabmq_queues::settings::{ExchangeSettings, QueueSettings, Resource};
 use tabmq_queues::{ConnectionId, Destination, Error, Name, Options, Queues, SessionId};
@@ -54,7 +54,7 @@ pub fn definitions(call: &mut Call, vhost: Option<&str>) -> Reply {
     Ok(if ignored.is_empty() {
         Response::empty(204)
     } else {
-        Response::json(200, &object! { "ignored": ignored })
+        Response::json(200, &json!({ "ignored": ignored }))
     })
 }
 

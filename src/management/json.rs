@@ -5,26 +5,10 @@ use bytes::Bytes;
 use serde_json::{Map, Value as Json};
 use tabmq_queues::{Error, ErrorKind, Table, Value};
 
-/// An object of these fields. `serde_json::json!` makes several times as much code, and the wasm's size counts.
-macro_rules! object {
-    ($($name:literal: $value:expr),* $(,)?) => {
-        $crate::json::object_of(&[$($name),*], &mut [$(serde_json::Value::from($value)),*])
-    };
-}
-
 /// The most bytes of a name, a routing key, a property or a key of a table: what AMQP can carry.
 pub const SHORT_BYTES_MAX: usize = 255;
 /// The most levels of arrays and tables in a table.
 const DEPTH_MAX: usize = 64;
-
-#[inline(never)]
-pub fn object_of(names: &[&str], values: &mut [Json]) -> Json {
-    let mut fields = Map::new();
-    for (name, value) in names.iter().zip(values) {
-        fields.insert((*name).to_owned(), value.take());
-    }
-    Json::Object(fields)
-}
 
 /// An object with the fields of both.
 pub fn merged(mut one: Json, other: Json) -> Json {

@@ -6,9 +6,6 @@
 // Unit tests run natively only.
 #![cfg(not(all(test, target_arch = "wasm32")))]
 
-#[macro_use]
-mod json;
-
 mod accounts;
 mod audit;
 mod bindings;
@@ -17,6 +14,7 @@ mod clients;
 mod export;
 mod import;
 mod jms;
+mod json;
 mod listing;
 mod login;
 mod message;

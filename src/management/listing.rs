@@ -4,7 +4,7 @@
 use std::cmp::Ordering;
 
 use regex_lite::RegexBuilder;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_base::sorted::sort_short;
 
 use crate::response::{Reply, Response, bad_request};
@@ -66,7 +66,7 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
         return Err(Response::error(400, "page_out_of_range", reason));
     }
     let items: Vec<Json> = items.into_iter().skip(skipped).take(size).collect();
-    Ok(object! {
+    Ok(json!({
         "total_count": total,
         "filtered_count": filtered,
         "item_count": items.len(),
@@ -74,7 +74,7 @@ fn paged(mut items: Vec<Json>, page: &str, columns: &[Vec<&str>], url: &Url) -> 
         "page_size": size,
         "page_count": filtered.div_ceil(size),
         "items": selected(items.into(), columns),
-    })
+    }))
 }
 
 /// Only these columns of each item; all of them if none is named.

@@ -2,7 +2,7 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::{Delivery, Error, Message, Properties};
 
 use crate::json::{Fields, invalid, merged, short, table_json, text_json};
@@ -68,13 +68,13 @@ fn properties_of(fields: Fields) -> Result<Properties, Error> {
 /// An item of the response to `get`.
 pub fn delivery_json(delivery: &Delivery, format: Format) -> Json {
     let message = &delivery.message;
-    let json = object! {
+    let json = json!({
         "redelivered": delivery.redelivered,
         "exchange": &*message.exchange,
         "routing_key": text_json(&message.routing_key),
         "message_count": delivery.remaining,
         "properties": properties_json(delivery),
-    };
+    });
     merged(payload_json(&message.body, format), json)
 }
 
@@ -84,14 +84,14 @@ pub fn payload_json(body: &[u8], format: Format) -> Json {
         Ok(text) if !format.is_base64 => (text.to_owned(), "string"),
         _ => (BASE64_STANDARD.encode(shown), "base64"),
     };
-    object! { "payload": payload, "payload_encoding": encoding, "payload_bytes": body.len() }
+    json!({ "payload": payload, "payload_encoding": encoding, "payload_bytes": body.len() })
 }
 
 fn properties_json(delivery: &Delivery) -> Json {
     let properties = &delivery.message.properties;
     let text = |bytes: &Option<Bytes>| bytes.as_deref().map(text_json);
     let extra = Some(&delivery.extra_headers).filter(|extra| !extra.0.is_empty());
-    let mut json = object! {
+    let mut json = json!({
         "content_type": text(&properties.content_type),
         "content_encoding": text(&properties.content_encoding),
         "headers": properties.headers.iter().chain(extra).map(table_json).reduce(merged),
@@ -106,7 +106,7 @@ fn properties_json(delivery: &Delivery) -> Json {
         "user_id": text(&properties.user_id),
         "app_id": text(&properties.app_id),
         "cluster_id": text(&properties.cluster_id),
-    };
+    });
     if let Json::Object(fields) = &mut json {
         fields.retain(|_, value| !value.is_null());
         // As RabbitMQ writes an empty object here.

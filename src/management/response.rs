@@ -1,6 +1,6 @@
 //! Responses, and RabbitMQ's forms of a refusal.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::{Error, ErrorKind};
 
 /// A response.
@@ -18,7 +18,7 @@ pub(crate) type Reply<T = Response> = Result<T, Response>;
 impl Response {
     /// A refusal: `{ error, reason }`.
     pub fn error(status: u16, error: &str, reason: impl AsRef<str>) -> Self {
-        Self::json(status, &object! { "error": error, "reason": reason.as_ref() })
+        Self::json(status, &json!({ "error": error, "reason": reason.as_ref() }))
     }
 
     pub(crate) fn json(status: u16, body: &Json) -> Self {

@@ -1,6 +1,6 @@
 //! The endpoints.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::jms::AddressKind;
 
 use crate::bindings::Ends;
@@ -68,7 +68,7 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
     let within = path.get(1).copied();
     Some(match *path {
         ["overview"] => status::overview(call),
-        ["cluster-name"] => Ok(object! { "name": status::NODE }),
+        ["cluster-name"] => Ok(json!({ "name": status::NODE })),
         ["version"] => Ok(status::VERSION.into()),
         ["nodes"] => status::node(call, status::NODE).map(|node| vec![node].into()),
         ["nodes", name] => status::node(call, name),

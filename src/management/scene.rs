@@ -1,6 +1,6 @@
 //! All that the page's picture draws of a virtual host, in one response.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::jms::{self, Address, AddressKind};
 use tabmq_queues::settings::{ExchangeSettings, Resource};
 use tabmq_queues::{ConsumerView, MessageView, QueueView, Queues, Value};
@@ -34,17 +34,17 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
         let resource = Resource { what: "exchange", name: exchange.name, vhost };
         let settings = ExchangeSettings::new(resource, exchange.spec, exchange.policy.map(|(_, policy)| policy));
         let alternate = settings.ok().and_then(|settings| settings.alternate);
-        object! { "name": &**exchange.name, "type": &*exchange.spec.kind, "alternate_exchange": alternate.as_deref() }
+        json!({ "name": &**exchange.name, "type": &*exchange.spec.kind, "alternate_exchange": alternate.as_deref() })
     });
     let bindings = queues.bindings(vhost).filter(|(source, _)| is_drawn(source)).map(|(source, binding)| {
         let (kind, destination) = bindings::parts(&binding.destination);
-        object! {
+        json!({
             "source": &**source,
             "destination": destination,
             "destination_type": kind,
             "routing_key": text_json(&binding.key),
             "arguments": table_json(&binding.arguments),
-        }
+        })
     });
     let all_queues = shown.iter().map(|queue| {
         queue_json(queue, queues.ready_messages(vhost, queue.name).take(messages).map(message_json).collect())
@@ -52,13 +52,13 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
     let consumers = shown.iter().flat_map(|queue| queues.consumers_of(vhost, queue.name)).map(|consumer| {
         consumer_json(&consumer, queues.held_messages(consumer.id).take(messages).map(message_json).collect())
     });
-    object! {
+    json!({
         "exchanges": Json::from_iter(exchanges),
         "bindings": Json::from_iter(bindings),
         "queues": Json::from_iter(all_queues),
         "consumers": Json::from_iter(consumers),
         "connections": connections(queues, vhost),
-    }
+    })
 }
 
 fn has_only_advisories(queue: &QueueView) -> bool {
@@ -71,7 +71,7 @@ pub(crate) fn messages_wanted(call: &Call) -> Reply<usize> {
 }
 
 pub(crate) fn queue_json(queue: &QueueView, messages: Json) -> Json {
-    object! {
+    json!({
         "name": &**queue.name,
         "type": queue.settings.kind.as_str(),
         "durable": queue.spec.durable,
@@ -81,11 +81,11 @@ pub(crate) fn queue_json(queue: &QueueView, messages: Json) -> Json {
         "dead_letter_exchange": queue.settings.dead_letter_exchange.as_deref(),
         "dead_letter_routing_key": queue.settings.dead_letter_key.as_deref().map(text_json),
         "messages": messages,
-    }
+    })
 }
 
 pub(crate) fn consumer_json(consumer: &ConsumerView, messages: Json) -> Json {
-    object! {
+    json!({
         "id": consumer.id.0,
         "tag": text_json(&consumer.spec.tag),
         "queue": &**consumer.queue,
@@ -95,13 +95,13 @@ pub(crate) fn consumer_json(consumer: &ConsumerView, messages: Json) -> Json {
         "active": consumer.is_active,
         "unacked": consumer.unacked,
         "messages": messages,
-    }
+    })
 }
 
 pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
     let connections = clients::listed(queues).filter(|it| *it.client.vhost == *vhost);
     connections
-        .map(|it| object! { "id": it.id.0, "name": &*it.client.name, "label": clients::label(&it) })
+        .map(|it| json!({ "id": it.id.0, "name": &*it.client.name, "label": clients::label(&it) }))
         .collect()
 }
 
@@ -111,10 +111,10 @@ pub(crate) fn message_json(view: MessageView) -> Json {
         // The cut can fall within a character.
         String::from_utf8_lossy(start).trim_end_matches('\u{fffd}').to_owned()
     });
-    object! {
+    json!({
         "id": view.id.0,
         "routing_key": view.message.map(|message| text_json(&message.routing_key)),
         "text": text,
         "redelivered": view.redelivered,
-    }
+    })
 }

@@ -1,6 +1,6 @@
 //! The overview, the node and the health checks. The queue server counts as a cluster of one node.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::{Counters, Name, Queues};
 
 use crate::call::Call;
@@ -31,8 +31,8 @@ pub fn overview(call: &Call) -> Reply<Json> {
     let (connections, channels) =
         connections.fold((0, 0), |(n, channels), it| (n + 1, channels + it.sessions));
     let sum = |count: &dyn Fn(&str) -> usize| vhosts.iter().map(|vhost| count(vhost)).sum::<usize>();
-    let exchange_type = |name: &str| object! { "name": name, "description": "", "enabled": true };
-    Ok(object! {
+    let exchange_type = |name: &str| json!({ "name": name, "description": "", "enabled": true });
+    Ok(json!({
         "management_version": VERSION,
         "rabbitmq_version": VERSION,
         "product_name": "tabmq",
@@ -46,19 +46,19 @@ pub fn overview(call: &Call) -> Reply<Json> {
         "disable_stats": false,
         "enable_queue_totals": false,
         "statistics_db_event_queue": 0,
-        "exchange_types": ["direct", "fanout", "headers", "topic", "x-delayed-message"].map(exchange_type),
+        "exchange_types": (["direct", "fanout", "headers", "topic", "x-delayed-message"].map(exchange_type)),
         "message_stats": message_stats(queues.counters()),
         "queue_totals": totals(queues, &vhosts),
-        "object_totals": object! {
+        "object_totals": json!({
             "connections": connections,
             "channels": channels,
             "consumers": sum(&|vhost| queues.consumers(vhost).count()),
             "exchanges": sum(&|vhost| queues.exchanges(vhost).count()),
             "queues": sum(&|vhost| queues.queues(vhost).count()),
-        },
+        }),
         "listeners": Vec::<Json>::new(),
         "contexts": Vec::<Json>::new(),
-    })
+    }))
 }
 
 /// The numbers of messages in all queues of these virtual hosts.
@@ -69,17 +69,17 @@ pub fn totals(queues: &Queues, vhosts: &[Name]) -> Json {
 }
 
 pub fn message_counts(ready: u64, unacked: u64) -> Json {
-    object! { "messages": ready + unacked, "messages_ready": ready, "messages_unacknowledged": unacked }
+    json!({ "messages": ready + unacked, "messages_ready": ready, "messages_unacknowledged": unacked })
 }
 
 /// Counts without rates, as RabbitMQ has them with `rates_mode` none.
 pub fn message_stats(counters: Counters) -> Json {
-    object! {
+    json!({
         "publish": counters.published,
         "deliver_get": counters.delivered,
         "ack": counters.acked,
         "redeliver": counters.redelivered,
-    }
+    })
 }
 
 pub fn node(call: &Call, name: &str) -> Reply<Json> {
@@ -87,7 +87,7 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
     if name != NODE {
         return Err(not_found());
     }
-    Ok(object! {
+    Ok(json!({
         "name": NODE,
         "type": "disc",
         "running": true,
@@ -96,7 +96,7 @@ pub fn node(call: &Call, name: &str) -> Reply<Json> {
         "disk_free_alarm": call.blocked.map(resource) == Some("disk"),
         "partitions": Vec::<Json>::new(),
         "enabled_plugins": ["rabbitmq_delayed_message_exchange", "rabbitmq_management"],
-    })
+    }))
 }
 
 /// RabbitMQ's alarm for a reason to block publishers. A journal that is unavailable counts as its disk.
@@ -106,19 +106,19 @@ fn resource(reason: &str) -> &'static str {
 
 pub fn whoami(call: &Call) -> Json {
     let name = call.caller.user.as_deref().unwrap_or("");
-    object! { "name": name, "tags": call.caller.tags.clone(), "is_internal_user": true }
+    json!({ "name": name, "tags": call.caller.tags.clone(), "is_internal_user": true })
 }
 
 pub fn feature_flags() -> Json {
     let flag = |name: &str| {
-        object! {
+        json!({
             "name": name,
             "desc": "",
             "doc_url": "",
             "state": "enabled",
             "stability": "required",
             "provided_by": "rabbit",
-        }
+        })
     };
     FEATURE_FLAGS.map(flag).into()
 }
@@ -126,28 +126,28 @@ pub fn feature_flags() -> Json {
 pub fn aliveness(call: &Call, vhost: &str) -> Reply<Json> {
     call.see(vhost)?;
     allowed(call.caller.has_access(vhost, call.queues), "Access refused.")?;
-    Ok(object! { "status": "ok" })
+    Ok(json!({ "status": "ok" }))
 }
 
 /// A check of `/api/health/checks/`. A server that answers has loaded its journal, so only an alarm can fail one.
 pub fn health(call: &Call, check: &[&str]) -> Reply<Json> {
-    let ok = object! { "status": "ok" };
-    let failed = |facts| Err(Response::json(503, &merged(object! { "status": "failed" }, facts)));
+    let ok = json!({ "status": "ok" });
+    let failed = |facts| Err(Response::json(503, &merged(json!({ "status": "failed" }), facts)));
     match *check {
         ["alarms" | "local-alarms"] => call.blocked.map_or(Ok(ok), |why| {
-            failed(object! {
+            failed(json!({
                 "reason": format!("There are alarms in effect: publishers are blocked ({why})"),
-                "alarms": [object! { "node": NODE, "resource": resource(why) }],
-            })
+                "alarms": [json!({ "node": NODE, "resource": resource(why) })],
+            }))
         }),
         ["protocol-listener", protocols] => {
             let is_served = |name: &&str| matches!(&*name.to_ascii_lowercase(), "amqp" | "amqp091" | "http");
             let missing: Vec<&str> = protocols.split(',').filter(|name| !is_served(name)).collect();
             if missing.is_empty() {
-                return Ok(merged(ok, object! { "protocols": ["amqp", "http"] }));
+                return Ok(merged(ok, json!({ "protocols": ["amqp", "http"] })));
             }
             failed(
-                object! { "reason": "No active listener", "missing": missing, "protocols": ["amqp", "http"] },
+                json!({ "reason": "No active listener", "missing": missing, "protocols": ["amqp", "http"] }),
             )
         }
         ["virtual-hosts" | "is-in-service" | "ready-to-serve-clients" | "node-is-quorum-critical"]

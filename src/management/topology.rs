@@ -1,6 +1,6 @@
 //! Exchanges and queues.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_base::sorted::sort_short;
 use tabmq_queues::policy::Policy;
 use tabmq_queues::settings::QueueType;
@@ -37,7 +37,7 @@ fn exchange_json(vhost: &str, exchange: &ExchangeView) -> Json {
 
 /// What was declared.
 pub fn exchange_definition(vhost: &str, exchange: &ExchangeView) -> Json {
-    object! {
+    json!({
         "name": &**exchange.name,
         "vhost": vhost,
         "type": &*exchange.spec.kind,
@@ -45,7 +45,7 @@ pub fn exchange_definition(vhost: &str, exchange: &ExchangeView) -> Json {
         "auto_delete": exchange.spec.auto_delete,
         "internal": exchange.spec.internal,
         "arguments": table_json(&exchange.spec.arguments),
-    }
+    })
 }
 
 pub fn put_exchange(call: &mut Call, vhost: &str, name: &str) -> Reply {
@@ -95,19 +95,19 @@ pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
 
 fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
     let definition = |(_, policy): (&Name, &Policy)| table_json(&policy.definition);
-    let state = object! {
+    let state = json!({
         "type": queue.settings.kind.as_str(),
         "exclusive": queue.owner.is_some(),
         "node": status::NODE,
         "state": "running",
         "consumers": queue.consumers,
         "policy": queue.policy.map(|(name, _)| &**name),
-        "effective_policy_definition": queue.policy.map_or(object! {}, definition),
+        "effective_policy_definition": queue.policy.map_or(json!({}), definition),
         "message_bytes": queue.ready_bytes + queue.unacked_bytes,
         "message_bytes_ready": queue.ready_bytes,
         "message_bytes_unacknowledged": queue.unacked_bytes,
         "message_stats": status::message_stats(queue.counters),
-    };
+    });
     let counts = status::message_counts(queue.ready, queue.unacked);
     let mut json = merged(merged(queue_definition(vhost, queue), state), counts);
     if queue.settings.kind == QueueType::Quorum {
@@ -133,14 +133,14 @@ fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
 
 /// What was declared. The arguments always have the type, so that they mean the same in any virtual host.
 pub fn queue_definition(vhost: &str, queue: &QueueView) -> Json {
-    let kind = object! { "x-queue-type": queue.settings.kind.as_str() };
-    object! {
+    let kind = json!({ "x-queue-type": queue.settings.kind.as_str() });
+    json!({
         "name": &**queue.name,
         "vhost": vhost,
         "durable": queue.spec.durable,
         "auto_delete": queue.spec.auto_delete,
         "arguments": merged(table_json(&queue.spec.arguments), kind),
-    }
+    })
 }
 
 pub fn put_queue(call: &mut Call, vhost: &str, name: &str) -> Reply {

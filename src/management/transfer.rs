@@ -3,7 +3,7 @@
 //! A request that takes messages asks for some, and then for a barrier, which comes after them. At the barrier it asks for more,
 //! or ends.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_queues::access::Access;
 use tabmq_queues::{Delivery, DeliveryId, Message, Name, Outcome, Output, Queues, SessionId, Value};
 
@@ -151,7 +151,7 @@ impl Transfer {
             (Self::Declare(response), Output::Barrier(_)) => return Some(response.clone()),
             (Self::Publish { is_routed }, Output::Confirm { accepted, .. }) => {
                 return Some(match accepted {
-                    true => Response::json(200, &object! { "routed": *is_routed }),
+                    true => Response::json(200, &json!({ "routed": *is_routed })),
                     false => bad_request("rejected Unable to publish message. Check queue limits."),
                 });
             }
@@ -179,7 +179,7 @@ impl Transfer {
             (Self::Retry(retry), Output::Barrier(_)) => {
                 if !retry.ask(session, queues).unwrap_or(false) {
                     let left = queues.queue(&retry.vhost, &retry.queue).map_or(0, |it| it.ready + it.unacked);
-                    return Some(Response::json(200, &object! { "retried": retry.retried, "left": left }));
+                    return Some(Response::json(200, &json!({ "retried": retry.retried, "left": left })));
                 }
                 // Waiting for the commit keeps a long retry from filling memory with records, and lets clients have their turn.
                 queues.barrier(session, true);

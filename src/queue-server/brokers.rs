@@ -5,29 +5,6 @@ use std::convert::Infallible;
 
 use tabmq_base::sorted::SortedSet;
 use tabmq_client::{ClientInput, ConnId, NetOutput};
-use tabmq_protocol::{ApiKey, ApiList, Wire};
-
-/// The protocol of all three clients. The schemas of the other APIs would only enlarge the wasm.
-pub const WIRE: Wire = Wire::only::<Used>();
-
-struct Used;
-
-impl ApiList for Used {
-    const KEYS: &[ApiKey] = &[
-        ApiKey::ApiVersions,
-        ApiKey::CreateTopics,
-        ApiKey::DeleteRecords,
-        ApiKey::DeleteTopics,
-        ApiKey::DescribeCluster,
-        ApiKey::DescribeConfigs,
-        ApiKey::Fetch,
-        ApiKey::FindCoordinator,
-        ApiKey::InitProducerId,
-        ApiKey::ListOffsets,
-        ApiKey::Metadata,
-        ApiKey::Produce,
-    ];
-}
 
 /// The client that a connection belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

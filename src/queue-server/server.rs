@@ -11,7 +11,7 @@ use tabmq_client::ClientOptions;
 use tabmq_client::net::Net;
 use tabmq_queues::{ConnectionId, PortUsers, Queues};
 
-use crate::brokers::{Brokers, Owner, WIRE, renumbered};
+use crate::brokers::{Brokers, Owner, renumbered};
 use crate::host::{Input, Options, Output, SocketId, State};
 use crate::journal::{Damage, End, Journal, Stall};
 use crate::protocol::Block;
@@ -62,7 +62,7 @@ impl Server {
     /// A server that begins to load in its first turn.
     pub fn new(now: Instant, options: Options) -> Self {
         let Options { bootstrap, seed, cache_bytes } = options;
-        let mut net = Net::with_wire("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT, WIRE);
+        let mut net = Net::new("tabmq-queues".to_owned(), bootstrap.clone(), BROKER_TIMEOUT);
         let streams = ClientOptions {
             client_id: "tabmq-streams".to_owned(),
             bootstrap,

@@ -179,23 +179,9 @@ pub(super) fn items(value: &str) -> Vec<&str> {
     items
 }
 
-/// Reads a number like `0.25`, `-1` or `25e-2`. The value is exact for up to 15 digits. That of the standard library is exact for
-/// any number of digits, but the tables for it add 13 kB to the gzipped wasm.
+/// Reads a number like `0.25`, `-1` or `25e-2`, but not `NaN` or `inf`.
 pub(super) fn decimal(text: &str) -> Option<f64> {
-    let (number, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let whole = whole.strip_prefix(['+', '-']).unwrap_or(whole);
-    if whole.is_empty() && fraction.is_empty() {
-        return None;
-    }
-    let mut value = 0.0;
-    for digit in whole.chars().chain(fraction.chars()) {
-        value = value * 10.0 + f64::from(digit.to_digit(10)?);
-    }
-    let zeros = exponent.parse::<i32>().ok()?.saturating_sub(fraction.len() as i32);
-    let power = 10f64.powi(zeros.saturating_abs());
-    let value = if zeros < 0 { value / power } else { value * power };
-    Some(if number.starts_with('-') { -value } else { value }).filter(|value| !value.is_nan())
+    text.parse().ok().filter(|_| text.contains(|letter: char| letter.is_ascii_digit()))
 }
 
 fn bounded<N: PartialOrd + std::fmt::Display>(number: N, min: N, max: N, widest: N) -> Result<String, Coded> {
@@ -284,25 +270,10 @@ mod tests {
     }
 
     #[test]
-    fn decimals_are_read_as_by_the_standard_library() {
-        for text in [
-            "0",
-            "0.5",
-            ".5",
-            "5.",
-            "-0.25",
-            "+1",
-            "0.3",
-            "0.29",
-            "0.1234567890123",
-            "25e-2",
-            "1E3",
-            "12.5e1",
-        ] {
-            assert_eq!(decimal(text), text.parse().ok(), "{text}");
-        }
-        assert!((decimal("0.3333333333333333333333").unwrap() - 1.0 / 3.0).abs() < 1e-15);
-        for wrong in ["", ".", "-", "e1", "1e", "1.-5", "1.+5", "0x1", "1,5", "1.5.5", "NaN", "0.5é"] {
+    fn only_numbers_are_decimals() {
+        assert_eq!(decimal("-25e-2"), Some(-0.25));
+        for wrong in ["", ".", "-", "e1", "1e", "1.-5", "1.+5", "0x1", "1,5", "1.5.5", "NaN", "inf", "0.5é"]
+        {
             assert_eq!(decimal(wrong), None, "{wrong}");
         }
     }

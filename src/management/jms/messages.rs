@@ -1,6 +1,6 @@
 //! A queue's messages with the fields of JMS, and the retry of those in `ActiveMQ.DLQ`.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_jms::{BodyKind, JmsMessage};
 use tabmq_queues::jms::{Address, AddressKind, VHOST, fields};
 use tabmq_queues::{Delivery, Message, Queues, SessionId};
@@ -28,7 +28,7 @@ pub fn retry(call: &mut Call, queue: &str) -> Reply<Transfer> {
 
 pub(super) fn message_json(delivery: &Delivery, format: Format) -> Json {
     let message = JmsMessage::of(&delivery.message, delivery.message_id);
-    let json = object! {
+    let json = json!({
         "id": text_json(&message.id),
         "destination": Address::of(&delivery.message).to_string(),
         "died_in": died_in(&delivery.message).map(|address| address.to_string()),
@@ -43,7 +43,7 @@ pub(super) fn message_json(delivery: &Delivery, format: Format) -> Json {
         "type": message.kind.as_deref().map(text_json),
         "class": class_of(message.body_kind),
         "properties": table_json(&message.properties),
-    };
+    });
     merged(json, payload_json(&message.body, format))
 }
 

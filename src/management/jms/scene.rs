@@ -1,6 +1,6 @@
 //! The scene of `crate::scene` in the terms of JMS. A topic stands where an exchange does, and a selector where a key does.
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::jms::{self, Address, AddressKind, VHOST, fields};
 use tabmq_queues::{Destination, MessageView, Name, QueueView, Queues, Table, Value};
@@ -33,20 +33,20 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
     let shown = Vec::from_iter(queues.queues(VHOST).filter(is_shown));
 
     let exchanges =
-        topics.iter().map(|(name, sent)| object! { "name": &**name, "type": "topic", "enqueued": *sent });
+        topics.iter().map(|(name, sent)| json!({ "name": &**name, "type": "topic", "enqueued": *sent }));
     let bindings = links.iter().map(|(topic, queue)| {
         let selector = queues.queue(VHOST, queue).and_then(|queue| selector_in(&queue.spec.arguments));
-        object! {
+        json!({
             "source": &**topic,
             "destination": &**queue,
             "destination_type": "queue",
             "routing_key": selector.unwrap_or(""),
-            "arguments": object! {},
-        }
+            "arguments": json!({}),
+        })
     });
     let all_queues = shown.iter().map(|queue| {
         let ready = queues.ready_messages(VHOST, queue.name).take(messages);
-        let more = object! {
+        let more = json!({
             "dead_letter_exchange": Json::Null,
             "dead_letter_routing_key": Json::Null,
             "subscription": Address::of_queue(queue.name).is_none().then(|| subscription_json(&queue.spec.arguments)),
@@ -54,16 +54,16 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
             "enqueued": queue.counters.published,
             "dispatched": queue.counters.delivered,
             "dequeued": dequeued(queue),
-        };
+        });
         merged(queue_json(queue, ready.map(jms_message_json).collect()), more)
     });
     let consumers = shown.iter().flat_map(|queue| queues.consumers_of(VHOST, queue.name)).map(|consumer| {
         let held = queues.held_messages(consumer.id).take(messages);
         let more =
-            object! { "selector": selector_in(&consumer.spec.arguments), "groups": queues.groups_of(consumer.id) };
+            json!({ "selector": selector_in(&consumer.spec.arguments), "groups": queues.groups_of(consumer.id) });
         merged(consumer_json(&consumer, held.map(jms_message_json).collect()), more)
     });
-    object! {
+    json!({
         "jms": true,
         "exchanges": Json::from_iter(exchanges),
         "bindings": Json::from_iter(bindings),
@@ -71,7 +71,7 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
         "consumers": Json::from_iter(consumers),
         "connections": connections(queues, VHOST),
         "scheduled": queues.scheduled().count(),
-    }
+    })
 }
 
 /// The messages that have left, by any way. Acks alone would miss `ack:auto`, and the difference alone those from the journal.
@@ -125,12 +125,12 @@ fn topic_of(exchange: &str, key: &[u8]) -> Option<Address> {
 fn subscription_json(arguments: &Table) -> Json {
     let text = |name| arguments.get(name).and_then(Value::as_str);
     let topics = Address::parse_list(text(jms::TOPICS).unwrap_or(""), AddressKind::Topic);
-    object! {
+    json!({
         "client_id": text(jms::CLIENT_ID).unwrap_or(""),
         "name": text(jms::SUBSCRIPTION_NAME),
         "topics": Json::from_iter(topics.iter().map(|topic| topic.key().to_string())),
         "selector": selector_in(arguments),
-    }
+    })
 }
 
 /// With its group, and the first of the properties that a selector could ask for.
@@ -142,9 +142,9 @@ fn jms_message_json(view: MessageView) -> Json {
         let value = String::from_iter(value.to_string().chars().take(VALUE_CHARS_MAX));
         format!("{}={value}", String::from_utf8_lossy(name))
     });
-    let more = object! {
+    let more = json!({
         "group": fields::text(message, fields::GROUP_ID).map(|name| text_json(name)),
         "properties": Json::from_iter(properties),
-    };
+    });
     merged(message_json(view), more)
 }

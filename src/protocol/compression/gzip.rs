@@ -1,78 +1,28 @@
-//! gzip (RFC 1952):
-//!
-//! ```text
-//!  0  magic     0x1f 0x8b
-//!  2  method    8, deflate
-//!  3  flags     which of the optional fields there are
-//!  4  time, level, operating system: 6 bytes
-//! 10  optional  extra field, file name, comment, checksum of the header
-//!     records   deflated
-//!     crc       u32, CRC-32 of the records
-//!     length    u32, of the records
-//! ```
-//!
-//! Numbers are little-endian.
+//! gzip (RFC 1952).
 
 use std::io::Write;
 
-use flate2::bufread::DeflateDecoder;
-use flate2::write::DeflateEncoder;
+use flate2::bufread::GzDecoder;
+use flate2::write::GzEncoder;
 
 use crate::batch::BatchError;
-use crate::checksum::crc32;
-
-const BROKEN: BatchError = BatchError::Records("the gzip data is broken");
-/// No optional fields, no time, an unknown operating system.
-const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
-const HEADER_CRC: u8 = 2;
-const EXTRA: u8 = 4;
-const NAME: u8 = 8;
-const COMMENT: u8 = 16;
 
 pub(super) fn compress(records: &[u8]) -> Result<Vec<u8>, BatchError> {
-    let mut encoder = DeflateEncoder::new(HEADER.to_vec(), flate2::Compression::default());
+    let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::default());
     let written = encoder.write_all(records).and_then(|()| encoder.finish());
-    let mut bytes = written.map_err(|_| BatchError::Records("gzip refused the records"))?;
-    bytes.extend_from_slice(&trailer(records));
-    Ok(bytes)
+    written.map_err(|_| BatchError::Records("gzip refused the records"))
 }
 
 pub(super) fn decompress(bytes: &[u8]) -> Result<Vec<u8>, BatchError> {
-    let mut decoder = DeflateDecoder::new(after_header(bytes).ok_or(BROKEN)?);
-    // If the data is cut short, this is no error, but then the trailer is missing.
-    let records = super::read_bounded(&mut decoder, BROKEN)?;
-    if decoder.get_ref().starts_with(&trailer(&records)) { Ok(records) } else { Err(BROKEN) }
-}
-
-fn trailer(records: &[u8]) -> [u8; 8] {
-    (u64::from(crc32(records)) | (records.len() as u64) << 32).to_le_bytes()
-}
-
-fn after_header(bytes: &[u8]) -> Option<&[u8]> {
-    let (&[0x1f, 0x8b, 8, flags, ..], mut rest) = bytes.split_first_chunk::<{ HEADER.len() }>()? else {
-        return None;
-    };
-    if flags & EXTRA != 0 {
-        let (length, after) = rest.split_first_chunk()?;
-        rest = after.get(usize::from(u16::from_le_bytes(*length))..)?;
-    }
-    for text in [NAME, COMMENT] {
-        if flags & text != 0 {
-            let end = rest.iter().position(|byte| *byte == 0)?;
-            rest = rest.get(end + 1..)?;
-        }
-    }
-    if flags & HEADER_CRC != 0 {
-        let header = bytes.get(..bytes.len() - rest.len())?;
-        rest = rest.strip_prefix(&(crc32(header) as u16).to_le_bytes())?;
-    }
-    // The higher flags are reserved.
-    (flags < 2 * COMMENT).then_some(rest)
+    super::read_bounded(&mut GzDecoder::new(bytes), BatchError::Records("the gzip data is broken"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::checksum::crc32;
+
+    const HEADER_CRC: u8 = 2;
 
     #[test]
     fn optional_fields_are_skipped() {

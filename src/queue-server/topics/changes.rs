@@ -18,7 +18,6 @@ use tabmq_queues::{Message, Name, Queues};
 
 use super::catalog::Catalog;
 use super::convert::to_record;
-use crate::brokers::WIRE;
 use crate::creation::{Creation, Progress};
 use crate::partition::{Failure, REQUEST_TIMEOUT, wire_topic};
 use crate::retry::{Answer, Retry};
@@ -85,7 +84,7 @@ impl Changes {
             create_topics: false,
         };
         let (topics, busy, requests, appends) = Default::default();
-        let producer = Producer::uncompressed(options, seed, WIRE);
+        let producer = Producer::uncompressed(options, seed, tabmq_protocol::Wire::ALL);
         Self { topics, busy, requests, appends, producer, producer_at: None }
     }
 

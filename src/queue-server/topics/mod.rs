@@ -17,7 +17,7 @@ use tabmq_protocol::ApiKey;
 use tabmq_queues::{Queues, ReaderId, TopicRequest};
 
 use crate::JOURNAL_TOPIC;
-use crate::brokers::{Brokers, Owner, WIRE};
+use crate::brokers::{Brokers, Owner};
 use crate::creation::Creation;
 use catalog::Catalog;
 use changes::{Change, Changes};
@@ -35,8 +35,7 @@ pub struct Topics {
 impl Topics {
     /// It connects in its first `advance`.
     pub fn new(client: ClientOptions, seed: u64) -> Self {
-        let mut net =
-            Net::with_wire(client.client_id.clone(), client.bootstrap.clone(), client.request_timeout, WIRE);
+        let mut net = Net::new(client.client_id.clone(), client.bootstrap.clone(), client.request_timeout);
         net.forbid_creation();
         Self {
             net,

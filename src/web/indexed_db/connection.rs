@@ -294,7 +294,5 @@ fn named(name: &str, message: &str) -> IoError {
 pub(super) fn io_error(error: impl Into<rexie::Error>) -> IoError {
     // This has the browser's own message. `Display` would add a text for each of rexie's errors to the wasm.
     let text = format!("{:?}", error.into());
-    // JavaScript's search, because Rust's would add 1 kB to the wasm.
-    let is_full = js_sys::JsString::from(text.as_str()).includes("QuotaExceeded", 0);
-    if is_full { IoError::QuotaExceeded } else { IoError::Other(text) }
+    if text.contains("QuotaExceeded") { IoError::QuotaExceeded } else { IoError::Other(text) }
 }
