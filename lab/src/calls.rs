@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tabmq::event::ClusterEvent;
-use tabmq::types::{BrokerId, PartitionIndex};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{BrokerId, PartitionIndex};
 
 use crate::actors::Actor;
 use crate::command::Broker;

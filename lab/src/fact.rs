@@ -4,12 +4,12 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use serde::{Serialize, Serializer};
-use tabmq::coded;
-use tabmq::coded::Coded;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::ApiKey;
-use tabmq::time::{Duration, Instant};
-use tabmq::types::{BrokerId, Offset, TopicPartition};
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::time::{Duration, Instant};
+use tabmq_base::types::{BrokerId, Offset, TopicPartition};
+use tabmq_protocol::ApiKey;
 
 use crate::command::{Command, Name, Timed};
 use crate::queues::step::QueueFact;

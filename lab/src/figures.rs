@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use tabmq::protocol::ErrorCode;
-use tabmq::protocol::error::wire_name;
-use tabmq::types::{Offset, TopicPartition};
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_protocol::ErrorCode;
+use tabmq_protocol::error::wire_name;
 
 use crate::command::{Feature, Name};
 use crate::fact::{Place, Process, RecordId};

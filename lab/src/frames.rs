@@ -3,11 +3,11 @@
 use std::str::FromStr;
 
 use bytes::Bytes;
-use tabmq::protocol::batch::batches;
-use tabmq::protocol::error::wire_name;
-use tabmq::protocol::records::{Record, RecordHeader, decode_records};
-use tabmq::protocol::{ApiKey, ErrorCode, Request, Response, decode_request, decode_response};
-use tabmq::types::{Offset, TopicPartition};
+use tabmq_base::types::{Offset, TopicPartition};
+use tabmq_protocol::batch::batches;
+use tabmq_protocol::error::wire_name;
+use tabmq_protocol::records::{Record, RecordHeader, decode_records};
+use tabmq_protocol::{ApiKey, ErrorCode, Request, Response, decode_request, decode_response};
 
 use crate::fact::{About, Frame, Place, RecordId};
 

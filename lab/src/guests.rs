@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use tabmq::protocol::{Request, decode_request, encode_request};
-use tabmq::sim::{ClientConn, Latencies, ToClient, World};
-use tabmq::time::Duration;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Duration;
+use tabmq_base::types::BrokerId;
+use tabmq_protocol::{Request, decode_request, encode_request};
+use tabmq_sim::{ClientConn, Latencies, ToClient, World};
 
 use crate::command::Name;
 use crate::frames::body;

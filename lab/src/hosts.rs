@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use tabmq::coded;
-use tabmq::coded::Coded;
-use tabmq::sim::Impairment;
-use tabmq::types::BrokerId;
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
+use tabmq_base::types::BrokerId;
+use tabmq_sim::Impairment;
 
 use crate::command::{BROKERS_MAX, Broker};
 use crate::fact::{Node, Process, What};

@@ -1,7 +1,7 @@
 //! Reads JSON that people wrote. Each error says where it is.
 
 use std::fmt;
-use tabmq::coded::Coded;
+use tabmq_base::coded::Coded;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

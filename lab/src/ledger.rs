@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use tabmq::event::ClusterEvent;
-use tabmq::protocol::ApiKey;
-use tabmq::types::{
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::types::{
     BrokerId, LeaderEpoch, LogId, Offset, PartitionEpoch, ProducerId, TopicName, TopicPartition,
 };
+use tabmq_protocol::ApiKey;
 
 use crate::command::{Content, Name};
 use crate::fact::{Fact, Node, Place, RecordId, is_internal, type_of};

@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use tabmq::log::PartitionLog;
-use tabmq::protocol::batch::{BatchHeader, batches};
-use tabmq::protocol::marker::TxnMarker;
-use tabmq::protocol::records::{Record, decode_records};
-use tabmq::sim::World;
-use tabmq::sim::invariants::read;
-use tabmq::sim::storage::FaultyStorage;
-use tabmq::types::{BrokerId, Offset, TopicPartition};
+use tabmq_base::types::{BrokerId, Offset, TopicPartition};
+use tabmq_log::PartitionLog;
+use tabmq_protocol::batch::{BatchHeader, batches};
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::{Record, decode_records};
+use tabmq_sim::World;
+use tabmq_sim::invariants::read;
+use tabmq_sim::storage::FaultyStorage;
 
 use crate::command::{Content, Name};
 use crate::fact::{Node, Place, RecordId, What};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use tabmq::event::ClusterEvent;
-use tabmq::rng::Rng;
-use tabmq::sim::invariants::{Checker, Violation};
-use tabmq::sim::{Tapped, World};
-use tabmq::types::{BrokerId, LogId};
+use tabmq_base::event::ClusterEvent;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::{BrokerId, LogId};
+use tabmq_sim::invariants::{Checker, Violation};
+use tabmq_sim::{Tapped, World};
 
 use crate::fact::{Node, What};
 use crate::ledger::Ledger;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use tabmq::client::{Admin, AdminCall, AdminReply, CallId, NewTopic};
-use tabmq::coded;
-use tabmq::coded::Coded;
-use tabmq::sim::Said;
-use tabmq::types::BrokerId;
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
+use tabmq_base::types::BrokerId;
+use tabmq_client::{Admin, AdminCall, AdminReply, CallId, NewTopic};
+use tabmq_sim::Said;
 
 use crate::actors::{Line, client_options};
 use crate::command::{Configs, Name, TopicSpec};

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use tabmq::effects::Lane;
-use tabmq::log::io::IoOp;
-use tabmq::protocol::{ApiKey, decode_request, decode_response};
-use tabmq::sim::{ClientConn, Tapped, Ticket, Wire, World};
-use tabmq::types::{BrokerId, TopicPartition};
+use tabmq_base::types::{BrokerId, TopicPartition};
+use tabmq_effects::Lane;
+use tabmq_log::io::IoOp;
+use tabmq_protocol::{ApiKey, decode_request, decode_response};
+use tabmq_sim::{ClientConn, Tapped, Ticket, Wire, World};
 
 use crate::command::Name;
 use crate::fact::{About, Fact, FactId, Frame, Node, RecordId, What, run_time};

@@ -13,7 +13,7 @@ use crate::fact::{Fact, What};
 use crate::input::{InputError, Read, require};
 use crate::script::{COMMANDS_MAX, Script};
 use crate::stage::Stage;
-use tabmq::coded::Coded;
+use tabmq_base::coded::Coded;
 
 /// With more copies, every second one is dropped, and the time between them doubles.
 const COPIES_MAX: usize = 20;

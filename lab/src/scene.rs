@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde_json::{Value, json};
-use tabmq::client::murmur2;
-use tabmq::protocol::marker::TxnMarker;
-use tabmq::protocol::records::decode_records;
-use tabmq::types::{BrokerId, Offset, TopicPartition};
+use tabmq_base::types::{BrokerId, Offset, TopicPartition};
+use tabmq_client::murmur2;
+use tabmq_protocol::marker::TxnMarker;
+use tabmq_protocol::records::decode_records;
 
 use crate::actors::{Actor, Spec};
 use crate::command::Name;

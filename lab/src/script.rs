@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::types::BrokerId;
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::types::BrokerId;
 
 use crate::command::{Broker, Configs, Feature, PARTITIONS_MAX, Time, Timed};
 use crate::input::{InputError, Read, read, read_versioned, require, whole};

@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use tabmq::client::AdminCall;
-use tabmq::coded;
-use tabmq::rng::Rng;
-use tabmq::sim::{Impairment, Latencies, World};
-use tabmq::types::BrokerId;
+use tabmq_base::coded;
+use tabmq_base::rng::Rng;
+use tabmq_base::types::BrokerId;
+use tabmq_client::AdminCall;
+use tabmq_sim::{Impairment, Latencies, World};
 
 use crate::actors::{Actor, Spec};
 use crate::command::{Command, Name, TIME_MAX, Timed};

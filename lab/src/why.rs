@@ -7,10 +7,10 @@
 use std::rc::Rc;
 
 use serde::{Deserialize, Serialize};
-use tabmq::event::ClusterEvent::{self, *};
-use tabmq::event::GroupMember;
-use tabmq::protocol::ApiKey;
-use tabmq::types::{BrokerId, PartitionIndex, TopicName};
+use tabmq_base::event::ClusterEvent::{self, *};
+use tabmq_base::event::GroupMember;
+use tabmq_base::types::{BrokerId, PartitionIndex, TopicName};
+use tabmq_protocol::ApiKey;
 
 use crate::command::{Command, Name, TopicSpec};
 use crate::fact::{About, Fact, FactId, Frame, Node, Process, What};

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use tabmq::client::{ConsumerEvent, FetchedBatch};
-use tabmq::types::TopicPartition;
+use tabmq_base::types::TopicPartition;
+use tabmq_client::{ConsumerEvent, FetchedBatch};
 
 use super::line::{fail, note};
 use super::outlet::POISON;

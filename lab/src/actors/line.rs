@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 
-use tabmq::client::{CallId, Client, ClientError, ClientInput, ClientOptions, FailureKind};
-use tabmq::protocol::error::wire_name;
-use tabmq::sim::{Said, ToClient, Wired};
-use tabmq::time::Instant;
-use tabmq::types::BrokerId;
+use tabmq_base::time::Instant;
+use tabmq_base::types::BrokerId;
+use tabmq_client::{CallId, Client, ClientError, ClientInput, ClientOptions, FailureKind};
+use tabmq_protocol::error::wire_name;
+use tabmq_sim::{Said, ToClient, Wired};
 
 use crate::command::Name;
 use crate::fact::{Node, RecordId, What, duration};

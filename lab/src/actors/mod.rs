@@ -11,10 +11,10 @@ mod worker;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use tabmq::coded;
-use tabmq::protocol::ApiKey;
-use tabmq::protocol::error::wire_name;
-use tabmq::sim::ToClient;
+use tabmq_base::coded;
+use tabmq_protocol::ApiKey;
+use tabmq_protocol::error::wire_name;
+use tabmq_sim::ToClient;
 
 use crate::command::{ConsumerSpec, Content, Name, ProducerSpec, Protocol};
 use crate::fact::{Node, Process, RecordId, What};

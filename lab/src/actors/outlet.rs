@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use tabmq::client::{
+use tabmq_base::types::{BrokerId, Compression, Offset, TopicName, TopicPartition};
+use tabmq_client::{
     CallId, Partitioner, Producer, ProducerCall, ProducerOptions, ProducerRecord, ProducerReply, SendResult,
 };
-use tabmq::sim::Said;
-use tabmq::types::{BrokerId, Compression, Offset, TopicName, TopicPartition};
+use tabmq_sim::Said;
 
 use super::line::{Line, client_options, fail, note};
 use crate::command::{Acks, Content, Name};

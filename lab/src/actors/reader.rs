@@ -12,12 +12,12 @@
 
 use std::rc::Rc;
 
-use tabmq::client::{
+use tabmq_base::types::TopicName;
+use tabmq_client::{
     Assignor, CallId, Consumer, ConsumerCall, ConsumerOptions, ConsumerReply, GroupProtocol, ProducerCall,
     ProducerOptions, TransactionalOptions,
 };
-use tabmq::sim::Said;
-use tabmq::types::TopicName;
+use tabmq_sim::Said;
 
 use super::desk::{Desk, Task};
 use super::line::{Line, client_options, fail};

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use tabmq::client::{Partitioner, ProducerOptions};
-use tabmq::types::BrokerId;
+use tabmq_base::types::BrokerId;
+use tabmq_client::{Partitioner, ProducerOptions};
 
 use super::outlet::{Draft, Outlet, producer_options};
 use super::status::Status;

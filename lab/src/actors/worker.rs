@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use tabmq::client::{CallId, Outcome, ShareCall, ShareConsumer, ShareOptions, ShareReply};
-use tabmq::sim::Said;
+use tabmq_client::{CallId, Outcome, ShareCall, ShareConsumer, ShareOptions, ShareReply};
+use tabmq_sim::Said;
 
 use super::desk::Desk;
 use super::line::{Line, client_options, fail};

@@ -3,11 +3,11 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use bytes::Bytes;
-use tabmq::coded;
-use tabmq::coded::Coded;
-use tabmq::queue_server::ProtocolKind;
-use tabmq::queue_sim::{Host, Method, methods};
-use tabmq::queues::{Table, Value};
+use tabmq_base::coded;
+use tabmq_base::coded::Coded;
+use tabmq_queue_server::ProtocolKind;
+use tabmq_queue_sim::{Host, Method, methods};
+use tabmq_queues::{Table, Value};
 
 use super::connection::{Connection, Said};
 use super::spec::{BindingSpec, ExchangeSpec, QueueSpec};

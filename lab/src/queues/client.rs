@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use tabmq::coded;
-use tabmq::queue_server::ProtocolKind;
-use tabmq::queue_sim::{Heard, Host};
+use tabmq_base::coded;
+use tabmq_queue_server::ProtocolKind;
+use tabmq_queue_sim::{Heard, Host};
 
 use super::connection::{Connection, Said};
 use super::ledger::Ledger;

@@ -3,10 +3,10 @@
 
 use std::collections::VecDeque;
 
-use tabmq::queue_server::{ProtocolKind, SocketId};
-use tabmq::queue_sim::{AmqpClient, Heard, Host, Login, Method, Received};
-use tabmq::queues::Message;
-use tabmq::stomp::frame::Frame;
+use tabmq_queue_server::{ProtocolKind, SocketId};
+use tabmq_queue_sim::{AmqpClient, Heard, Host, Login, Method, Received};
+use tabmq_queues::Message;
+use tabmq_stomp::frame::Frame;
 
 use super::jms::stomp::StompClient;
 use crate::command::Name;

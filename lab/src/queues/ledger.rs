@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tabmq::queues::{Event, MessageId};
+use tabmq_queues::{Event, MessageId};
 
 use super::jms::spec::Destination;
 use super::jms::subscriptions::subject_of;

@@ -21,12 +21,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use serde_json::{Value, json};
-use tabmq::coded;
-use tabmq::management;
-use tabmq::queue_server::State;
-use tabmq::queue_sim::{Heard, Host};
-use tabmq::queues::{ConnectionId, Event};
-use tabmq::sim::ToClient;
+use tabmq_base::coded;
+use tabmq_management as management;
+use tabmq_queue_server::State;
+use tabmq_queue_sim::{Heard, Host};
+use tabmq_queues::{ConnectionId, Event};
+use tabmq_sim::ToClient;
 
 use crate::command::{Command, Name};
 use crate::fact::{FactId, Node, Process, What, duration};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-use tabmq::queue_sim::{Method, methods};
+use tabmq_queue_sim::{Method, methods};
 
 use super::connection::{Connection, Said};
 use super::ledger::Ledger;

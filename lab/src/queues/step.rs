@@ -1,7 +1,7 @@
 //! What the queue server or one of its clients has done with messages: the facts of a run with queues.
 
 use serde::Serialize;
-use tabmq::queues::{DeathReason, DropReason};
+use tabmq_queues::{DeathReason, DropReason};
 
 use crate::command::Name;
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
 use bytes::Bytes;
-use tabmq::queue_sim::{Method, Received, methods};
-use tabmq::queues::Table;
-use tabmq::stomp::frame::Frame;
+use tabmq_queue_sim::{Method, Received, methods};
+use tabmq_queues::Table;
+use tabmq_stomp::frame::Frame;
 
 use super::connection::{Connection, Said};
 use super::ledger::{Ledger, number_in};

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use serde::Deserialize;
 use serde_json::Value;
-use tabmq::selector::Selector;
+use tabmq_selector::Selector;
 
 use super::subscriptions;
 use crate::command::{Count, Name, Pace};

@@ -1,7 +1,7 @@
 //! The client's side of STOMP 1.2: the frames that senders and receivers write, and those that they read.
 
 use bytes::Bytes;
-use tabmq::stomp::frame::{Frame, Splitter, Version, Writer};
+use tabmq_stomp::frame::{Frame, Splitter, Version, Writer};
 
 use super::spec::{ReceiverSpec, SenderSpec};
 use crate::queues::publisher::{Outgoing, POISON};

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-use tabmq::queues::jms::{Address, CLIENT_ID, VHOST};
-use tabmq::queues::{self, Event, Queues};
+use tabmq_queues::jms::{Address, CLIENT_ID, VHOST};
+use tabmq_queues::{self as queues, Event, Queues};
 
 use crate::command::Name;
 
