@@ -209,7 +209,7 @@ testMore(
         Object.defineProperty(globalThis, name, { get })
     })
     const wasms = []
-    context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm$/) ?? [])))
+    context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm\b/) ?? [])))
     /** @type {() => void} */ let letLoad
     const mayLoad = new Promise((resolve) => (letLoad = () => resolve(null)))
     await context.route('**/lessons/acks-1.*', (route) => mayLoad.then(() => route.continue()))

@@ -11,6 +11,7 @@ const FOLDERS = { '/sdk/': PACKAGE, '/': join(PACKAGE, 'ui') }
 /** @type {Record<string, string>} */
 const TYPES = {
   '.css': 'text/css',
+  '.gz': 'application/gzip',
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript',
   '.json': 'application/json',
