@@ -12,8 +12,6 @@ case $#-${1-}-${2-} in
   *) die "usage: scripts/build-wasm.sh sdk|queues|lab release|quick FOLDER" ;;
 esac
 profile=$2
-# Function names would take a third of the file, and only a stack trace uses them.
-if [ "$2" = release ]; then options+=(--remove-name-section --remove-producers-section); fi
 
 scripts/setup.sh rust
 # Chooses the Rust that setup.sh may have installed.
@@ -30,6 +28,11 @@ bind() {
   if ! $is_fresh; then
     rm -rf "$bound"
     "$(find_bindgen)" --target=web ${options[@]+"${options[@]}"} --out-dir="$bound" --out-name="$name" "$compiled"
+    # Merges the crates' copies of generic functions, groups similar ones for gzip, and drops their names.
+    if [ "$profile" = release ]; then
+      node_modules/.bin/wasm-opt --duplicate-function-elimination --reorder-functions-by-name --strip-producers \
+        "$bound/${name}_bg.wasm" --output "$bound/${name}_bg.wasm"
+    fi
     touch "$bound/.done"
   fi
   mkdir -p "$1"
