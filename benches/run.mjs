@@ -9,17 +9,23 @@ import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 
 /**
  * Each is a folder with a bench.mjs. `seconds`: about what it takes on two idle cores. `prepares`: it exports `prepare`,
- * which compiles or downloads. `native`: it needs no build of the package.
- * @type {Record<string, { what: string, seconds: number, prepares?: boolean, native?: boolean }>}
+ * which compiles or downloads. `native`: it needs no build of the package. `printsOnly`: docs/BENCHMARKS.md has no
+ * table for it.
+ * @type {Record<string, { what: string, seconds: number, prepares?: boolean, native?: boolean, printsOnly?: boolean }>}
  */
 const BENCHMARKS = {
   sizes: { what: 'what a page downloads', seconds: 2 },
   'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
-  reopen: { what: 'reopening a stored cluster, beside the last release', seconds: 150, prepares: true },
+  reopen: {
+    what: 'reopening a stored cluster, beside the last release',
+    seconds: 150,
+    prepares: true,
+    printsOnly: true,
+  },
   stores: { what: 'throughput beside plain IndexedDB and SQLite', seconds: 125, prepares: true },
   kafka: { what: 'kafkajs with tabmq and with Apache Kafka (needs Java and Maven)', seconds: 190, prepares: true },
   folder: { what: 'a data folder beside Apache Kafka (needs Java and Maven)', seconds: 70, prepares: true },
-  salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90 },
+  salvage: { what: 'the memory of `tabmq salvage` for 1 GB', seconds: 90, printsOnly: true },
   rabbitmq: { what: 'amqplib with tabmq and with RabbitMQ (needs micromamba)', seconds: 340, prepares: true },
   activemq: { what: 'STOMP and JMS with tabmq and with ActiveMQ (needs Java and Maven)', seconds: 150, prepares: true },
   transactions: { what: 'transactions beside plain sends, share groups beside consumer groups', seconds: 35 },
@@ -28,11 +34,11 @@ const BENCHMARKS = {
   idle: { what: 'the processor time of a cluster to which nothing is sent', seconds: 230 },
   'take-over': { what: "from the end of the owner's tab to the next ack", seconds: 35 },
   large: { what: 'writing, reading and opening large logs', seconds: 240 },
-  flushes: { what: 'calls of fsync for each ack (needs strace)', seconds: 8 },
-  page: { what: "the first screen's CPU time; frames and long tasks under load", seconds: 80 },
-  lab: { what: "the Lab's replay, seeks and memory", seconds: 12 },
-  log: { what: 'the log as native code', seconds: 15, prepares: true, native: true },
-  simulator: { what: 'events per second of the simulator', seconds: 8, prepares: true, native: true },
+  flushes: { what: 'calls of fsync for each ack (needs strace)', seconds: 8, printsOnly: true },
+  page: { what: "the first screen's CPU time; frames and long tasks under load", seconds: 80, printsOnly: true },
+  lab: { what: "the Lab's replay, seeks and memory", seconds: 12, printsOnly: true },
+  log: { what: 'the log as native code', seconds: 15, prepares: true, native: true, printsOnly: true },
+  simulator: { what: 'events per second of the simulator', seconds: 8, prepares: true, native: true, printsOnly: true },
 }
 const PREPARE_SECONDS_MAX = 1800
 
@@ -42,7 +48,7 @@ ${Object.entries(BENCHMARKS)
   .map(([name, { what }]) => `  ${name.padEnd(17)}${what}`)
   .join('\n')}
 
-  --write          put the tables and the hardware into docs/BENCHMARKS.md
+  --write          update the tables of docs/BENCHMARKS.md, each with its hardware
   --dist FOLDER    measure this build instead of dist/
   --baseline DIR   the build that reopen compares with, instead of the last release's
   --scale N        N times as many rounds
@@ -124,13 +130,13 @@ if (!given.prepare) {
   const ready = names.filter((name) => !problems.has(name))
   const begun = performance.now()
   for (const [at, name] of ready.entries()) {
-    const { what, seconds } = BENCHMARKS[name]
+    const { what, seconds, printsOnly } = BENCHMARKS[name]
     console.log(`\n== ${name} (${at + 1} of ${ready.length}): ${what}`)
     const started = performance.now()
     const secondsMax = limit ?? 2 * seconds * scale + 30
     const problem = await supervise({ ...settings, name, step: 'measure' }, secondsMax, (id, table) => {
       console.log(`\n${table}\n`)
-      if (given.write) publish(fromRoot('docs/BENCHMARKS.md'), { [id]: table, hardware })
+      if (given.write && !printsOnly) publish(fromRoot('docs/BENCHMARKS.md'), id, `${table}\n\n${hardware}`)
     })
     if (problem) problems.set(name, problem)
     console.log(`== ${name}: ${problem?.outcome ?? 'done'} after ${Math.round((performance.now() - started) / 1000)} s`)

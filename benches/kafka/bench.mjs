@@ -50,11 +50,9 @@ async function startAll(brokers) {
     // Left out with three brokers, where it would take a quarter of the time.
     ...(brokers === 1 && { '`attach`': overTcp(attached) }),
     'in the page': (round) => call('kafkajs', round),
-    'in the page, without commits': (round) => call('kafkajs', { ...round, autoCommit: false }),
     'in the page, old records': (round) => call('kafkajs', { ...round, later: 3 * round.batches }),
     'in the page, in memory': (round) => call('kafkajsInMemory', round),
     "in the page, tabmq's client": (round) => call('ownClient', round),
-    'the bare log': (round) => call('bare', round),
   }
 }
 

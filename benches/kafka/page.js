@@ -1,10 +1,8 @@
 // The tab of servers.mjs, which calls these functions through a WebSocket.
 import { Buffer, Kafka } from '/dist-test/kafkajs.js'
 import { createCluster } from '/sdk/index.js'
-import { startBareLog } from '../harness/bare-log.js'
 import { NO_JOIN_DELAY } from '../harness/cluster.js'
-import { timed } from '../harness/figures.js'
-import { BATCH_RECORDS, RECORD_BYTES, writeAndRead } from './workload.js'
+import { writeAndRead } from './workload.js'
 
 /** @typedef {import('./workload.js').Round} Round */
 
@@ -38,26 +36,8 @@ export function ownClient(round) {
   return writeAndRead(kafka, (bytes) => /** @type {Buffer} */ (bytes), round)
 }
 
-/** The same bytes without a client or a broker. @param {Round} round */
-export async function bare({ topic, replicas, batches }) {
-  const log = startBareLog(topic, replicas, 1)
-  const send = () => log.send(BATCH_RECORDS * RECORD_BYTES)
-  await send()
-  const writeMs = await timed(async () => {
-    for (let sent = 0; sent < batches; sent++) await send()
-  })
-  let missing = (batches + 1) * BATCH_RECORDS * RECORD_BYTES
-  const readMs = await timed(async () => {
-    for (let row = 0, rows; (rows = await log.read(row)).length > 0; row += rows.length)
-      for (const { length } of rows) missing -= length
-  })
-  log.close()
-  if (missing !== 0) throw new Error(`The bare log lacks ${missing} bytes.`)
-  return { write: (1000 * batches * BATCH_RECORDS) / writeMs, read: (1000 * (batches + 1) * BATCH_RECORDS) / readMs }
-}
-
 /** @type {Record<string, (...args: never[]) => Promise<unknown>>} */
-const CALLS = { open, kafkajs, kafkajsInMemory, ownClient, bare }
+const CALLS = { open, kafkajs, kafkajsInMemory, ownClient }
 const driver = new WebSocket(`ws://127.0.0.1:${location.search.slice(1)}`)
 driver.onmessage = async ({ data }) => {
   /** @type {{ name: string, args: never[] }} */

@@ -2,10 +2,10 @@
 import { noise } from '../harness/cluster.js'
 import { timed } from '../harness/figures.js'
 
-export const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
+const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
 
 /**
- * @typedef {{ topic: string, replicas: number, batches: number, later?: number, autoCommit?: boolean }} Round `later`
+ * @typedef {{ topic: string, replicas: number, batches: number, later?: number }} Round `later`
  *   batches go to another topic before the reading, and push the first ones out of the cache
  * @typedef {{ write: number, read: number }} Rates records per second
  */
@@ -15,7 +15,7 @@ export const [BATCH_RECORDS, RECORD_BYTES] = [100, 1024]
  * @param {import('kafkajs').Kafka} kafka @param {(bytes: Uint8Array) => Buffer} toValue what this client sends for bytes
  * @param {Round} round @returns {Promise<Rates>}
  */
-export async function writeAndRead(kafka, toValue, { topic, replicas, batches, later = 0, autoCommit = true }) {
+export async function writeAndRead(kafka, toValue, { topic, replicas, batches, later = 0 }) {
   const [admin, producer] = [kafka.admin(), kafka.producer()]
   const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 50 })
   await Promise.all([admin.connect(), producer.connect(), consumer.connect()])
@@ -37,7 +37,6 @@ export async function writeAndRead(kafka, toValue, { topic, replicas, batches, l
   const read = await new Promise((resolve, reject) => {
     let [count, begun] = [0, 0]
     const running = consumer.run({
-      autoCommit,
       async eachBatch({ batch }) {
         // The time begins after the first fetch, so that joining the group does not count.
         if (begun === 0) begun = performance.now()

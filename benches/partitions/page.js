@@ -1,12 +1,9 @@
 import { createCluster } from '/sdk/index.js'
-import { startBareLog } from '../harness/bare-log.js'
 import { NO_JOIN_DELAY, REPLICATED, createTopic, noise } from '../harness/cluster.js'
 import { median, timed } from '../harness/figures.js'
 
 const topic = 'orders'
 const [SEND_RECORDS, RECORD_BYTES] = [1000, 100]
-/** A stored batch's header, its seal, and its place in a bundle. */
-const BATCH_BYTES = 61 + 12 + 12
 const OPTIONS = { ...REPLICATED, config: { ...REPLICATED.config, ...NO_JOIN_DELAY } }
 
 /** @type {import('/sdk/index.js').Cluster} */
@@ -53,28 +50,6 @@ export async function throughput(sends) {
   await producer.disconnect()
   return (1000 * sends * SEND_RECORDS) / ms
 }
-
-/** The same for the bare log, with the bytes of those records and batches. @param {number} partitions @param {number} sends */
-export async function bareThroughput(partitions, sends) {
-  const batches = partitions * (1 - (1 - 1 / partitions) ** SEND_RECORDS)
-  const bytes = SEND_RECORDS * (RECORD_BYTES + 15) + BATCH_BYTES * batches
-  const log = startBareLog('bare', 3, partitions)
-  await log.send(bytes)
-  const ms = await timed(async () => {
-    for (let sent = 0; sent < sends; sent++) await log.send(bytes)
-  })
-  log.close()
-  return (1000 * sends * SEND_RECORDS) / ms
-}
-
-/** Returns the ms until the stored bare log has taken a record. @param {number} partitions */
-export const bareReopen = (partitions) =>
-  timed(async () => {
-    const log = startBareLog('bare', 3, partitions)
-    await log.open()
-    await log.send(RECORD_BYTES)
-    log.close()
-  })
 
 /** The median ms from the send of a record to its consumer. @param {number} numPartitions @param {number} count */
 export async function latency(numPartitions, count) {

@@ -11,7 +11,6 @@ import { shell } from '../harness/tools.mjs'
 const STORES = [
   ['records', 'a raw put for each record'],
   ['chunks', 'packed chunks'],
-  ['fencedChunks', 'packed chunks, fenced'],
   ['sqlite', 'SQLite on OPFS'],
   ['inMemory', 'tabmq in memory'],
   ['tabmq', '**tabmq**'],
@@ -30,26 +29,24 @@ export async function measure() {
 
   /** @param {(results: Results) => string} text */
   const cell = (text) => (text(engines[0]) ? engines.map(text).join(' / ') : '')
-  const [rates, ratios, limits] = /** @type {string[][][]} */ ([[], [], []])
+  const [rates, ratios] = /** @type {string[][][]} */ ([[], []])
   for (const size of Object.keys(SIZES)) {
     for (const [store, label] of STORES) {
-      /** @param {(theirs: number[], ours: number[]) => string} text @param {Name} own */
-      const row = (text, own = 'tabmq') => [
+      /** @param {(theirs: number[], ours: number[]) => string} text */
+      const row = (text) => [
         `${size}: ${label}`,
         ...COLUMNS.map((column) =>
           cell((results) => {
-            const [theirs, ours] = [store, own].map((name) => results.get(`${size} ${name} ${column}`))
+            const [theirs, ours] = [store, 'tabmq'].map((name) => results.get(`${size} ${name} ${column}`))
             return theirs && ours ? text(theirs, ours) : ''
           }),
         ),
       ]
       rates.push(row((theirs) => whole(median(theirs))))
-      if (store !== 'tabmq') ratios.push(row(quotient))
-      if (store === 'chunks') limits.push([size, ...row(quotient, 'fencedChunks').slice(-2)])
+      if (store !== 'tabmq' && store !== 'inMemory') ratios.push(row(quotient))
     }
   }
   await report('stores-ratios', ["tabmq's rate divided by that of", ...COLUMNS], ratios)
-  await report('stores-fence', ['fenced chunks, of packed ones', BATCHES, READ], limits)
   await report('stores-rates', ['records/s', ...COLUMNS], rates)
 }
 
@@ -77,8 +74,8 @@ async function measureWith(engine) {
           const key = `${size} ${store} ${column}`
           results.set(key, [...(results.get(key) ?? []), rate])
         }
-        // A single record's time hardly depends on its size. Its fence costs tabmq no request.
-        if (bytes === 100 && store !== 'fencedChunks') note(SINGLY, (await run(1, 1)).write)
+        // A single record's time hardly depends on its size.
+        if (bytes === 100) note(SINGLY, (await run(1, 1)).write)
         // The stores in a worker take one call at a time.
         if (bytes === 100 && (store === 'records' || store === 'tabmq')) note(OUTSTANDING, (await run(1, 256)).write)
         const { write, read } = await run(1000, 1)

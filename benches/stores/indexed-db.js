@@ -2,21 +2,17 @@
 
 /** @typedef {import('./workload.js').Store} Store */
 
-const [LOG, FENCE] = ['log', 'fence']
-/** A log's name in the keys of tabmq's format, and the number of writes after which it deletes their numbers. */
-const [LOG_ID, TIDY_EVERY] = ['7a942256-550b-420e-bf4d-e5d7eac01494-0', 64]
+const LOG = 'log'
 
 /** One `put` for each record. @returns {Promise<Store>} */
 export const openRecords = () => open('records', 5000)
 
 /**
  * One `put` for each write, of all its records in one value: the least that any log has to do.
- * @param {boolean} isFenced each write also adds its number to a second store, which stops a former owner; and the keys are
- *   those of tabmq's format
  * @returns {Promise<Store>}
  */
-export async function openChunks(isFenced) {
-  const { write, readAll, destroy } = await open('chunks', 16, isFenced)
+export async function openChunks() {
+  const { write, readAll, destroy } = await open('chunks', 16)
   return {
     write: (values) => write([pack(values)]),
     async readAll() {
@@ -30,26 +26,17 @@ export async function openChunks(isFenced) {
 }
 
 /** @param {string} name @param {number} valuesPerRead @returns {Promise<Store>} */
-async function open(name, valuesPerRead, isFenced = false) {
-  const stores = isFenced ? [LOG, FENCE] : [LOG]
+async function open(name, valuesPerRead) {
   const opening = indexedDB.open(name)
-  opening.onupgradeneeded = () => stores.forEach((store) => opening.result.createObjectStore(store))
+  opening.onupgradeneeded = () => opening.result.createObjectStore(LOG)
   const database = await resultOf(opening)
   let end = 0
-  /** @param {number} at */
-  const keyOf = (at) => (isFenced ? [LOG_ID, at] : at)
-  /** @param {IDBObjectStore} store */
-  function fence(store) {
-    store.add(null, [1, 1, end])
-    if (end % TIDY_EVERY === 0) store.delete(IDBKeyRange.bound([1, 1, end - TIDY_EVERY], [1, 1, end - 1]))
-  }
   return {
     write: (values) =>
       new Promise((resolve, reject) => {
-        const transaction = database.transaction(stores, 'readwrite', { durability: 'relaxed' })
-        if (isFenced) fence(transaction.objectStore(FENCE))
+        const transaction = database.transaction(LOG, 'readwrite', { durability: 'relaxed' })
         const log = transaction.objectStore(LOG)
-        for (const value of values) log.put(value, keyOf(end++))
+        for (const value of values) log.put(value, end++)
         transaction.oncomplete = resolve
         transaction.onabort = () => reject(transaction.error)
         transaction.commit()
@@ -58,7 +45,7 @@ async function open(name, valuesPerRead, isFenced = false) {
       const log = database.transaction(LOG).objectStore(LOG)
       const values = []
       for (let from = 0; from < end; from += valuesPerRead)
-        values.push(...(await resultOf(log.getAll(IDBKeyRange.lowerBound(keyOf(from)), valuesPerRead))))
+        values.push(...(await resultOf(log.getAll(IDBKeyRange.lowerBound(from), valuesPerRead))))
       return values
     },
     destroy() {

@@ -18,15 +18,9 @@ const inWorker = (name, argument) =>
 /** @type {Measure} */
 export const records = async (load) => writeAndRead(await openRecords(), load)
 
-/** @type {Measure} */
-export const chunks = (load) => withChunks(load, false)
-
-/** @type {Measure} */
-export const fencedChunks = (load) => withChunks(load, true)
-
-/** The records begin and end in the page, as those of tabmq do. @param {import('./workload.js').Load} load @param {boolean} isFenced */
-async function withChunks(load, isFenced) {
-  await inWorker('open', isFenced)
+/** The records begin and end in the page, as those of tabmq do. @type {Measure} */
+export async function chunks(load) {
+  await inWorker('open')
   /** @type {import('./workload.js').Store} */
   const store = {
     write: (values) => inWorker('write', values),

@@ -9,7 +9,7 @@ let chunks
 /** @type {Record<string, (argument: never) => unknown>} */
 const CALLS = {
   sqlite: async (load) => writeAndRead(await openSqlite(), load),
-  open: async (isFenced) => void (chunks = await openChunks(isFenced)),
+  open: async () => void (chunks = await openChunks()),
   write: async (values) => void (await chunks.write(values)),
   readAll: () => chunks.readAll(),
   destroy: () => chunks.destroy(),

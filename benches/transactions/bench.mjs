@@ -25,7 +25,6 @@ export async function measure() {
     'transactions, of that',
     'consumer group, records/s',
     'share group, of that',
-    'its limit',
   ]
   await report('transactions', header, rows)
 }
@@ -35,15 +34,5 @@ function row(cluster, results) {
   const transactions = results.map(({ transactional, plain }) => transactional / plain)
   const shares = results.map(({ share, group }) => share / group)
   const [plain, group] = [column(results, 'plain'), column(results, 'group')].map((rates) => whole(median(rates)))
-  return [
-    cluster,
-    plain,
-    spread(transactions, ratio),
-    group,
-    spread(shares, ratio),
-    spread(
-      results.map(({ shareLimit, group }) => shareLimit / group),
-      ratio,
-    ),
-  ]
+  return [cluster, plain, spread(transactions, ratio), group, spread(shares, ratio)]
 }

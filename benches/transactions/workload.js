@@ -1,14 +1,12 @@
 // Plain sends and transactions, then a consumer group and a share group, in Node or in a page.
 import { NO_JOIN_DELAY, createTopic, noise, timeOfReading } from '../harness/cluster.js'
-import { median, timed } from '../harness/figures.js'
+import { timed } from '../harness/figures.js'
 
 const [BATCH_RECORDS, RECORD_BYTES, TRANSACTIONS] = [1000, 100, 20]
-/** `share.partition.max.record.locks` */
-const LOCKS = 2000
 
 /**
  * @typedef {{ brokers: number, batches: number, rounds: number }} Plan `batches` are sent plainly, and read by each group
- * @typedef {Record<'plain' | 'transactional' | 'group' | 'share' | 'shareLimit', number>} Rates records per second
+ * @typedef {Record<'plain' | 'transactional' | 'group' | 'share', number>} Rates records per second
  */
 
 /** @param {typeof import('/sdk/index.js').createCluster} createCluster @param {Plan} plan @returns {Promise<Rates[]>} */
@@ -41,13 +39,9 @@ async function round(cluster, topic, batches) {
     await transaction.send({ topic, messages })
     await transaction.commit()
   })
-  const writes = []
-  for (let sent = 0; sent < TRANSACTIONS; sent++)
-    writes.push(await timed(() => producer.send({ topic, messages: messages.slice(0, 1) })))
-  const shareLimit = (1000 * LOCKS) / (median(writes) + (LOCKS * groupMs) / count)
   await admin.deleteTopics({ topics: [topic] })
   await Promise.all([admin, producer, inTransactions].map((client) => client.disconnect()))
-  return { plain, transactional, group: (1000 * count) / groupMs, share: (1000 * count) / shareMs, shareLimit }
+  return { plain, transactional, group: (1000 * count) / groupMs, share: (1000 * count) / shareMs }
 }
 
 /** Sends one batch more than it measures: the first opens the connections. @param {number} batches @param {() => unknown} send */
