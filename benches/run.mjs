@@ -16,6 +16,7 @@ import { chromiumVersion, fromRoot } from './harness/tools.mjs'
 const BENCHMARKS = {
   sizes: { what: 'what a page downloads', seconds: 2 },
   'start-up': { what: 'opening a cluster in Chromium and in Node; a first visit of the page', seconds: 30 },
+  baseline: { what: 'speed, a first visit and size, beside the last release', seconds: 240, prepares: true },
   reopen: {
     what: 'reopening a stored cluster, beside the last release',
     seconds: 150,
@@ -50,7 +51,7 @@ ${Object.entries(BENCHMARKS)
 
   --write          update the tables of docs/BENCHMARKS.md, each with its hardware
   --dist FOLDER    measure this build instead of dist/
-  --baseline DIR   the build that reopen compares with, instead of the last release's
+  --baseline DIR   the build that baseline and reopen compare with, instead of the last release's
   --scale N        N times as many rounds
   --smoke          the smallest sizes, only to see that a benchmark runs
   --prepare        only compile and download what the benchmarks need
@@ -88,12 +89,15 @@ function wholeNumber(option) {
   return /^[1-9]\d{0,3}$/.test(text) ? Number(text) : refuse(`--${option} takes a whole number from 1 to 9999.`)
 }
 
-/** Only the release build's figures are published. Another one may be named for a comparison. */
-function checkBuild() {
+/**
+ * Only the release build's figures are published. Another one may be named for a comparison.
+ * @param {string} dist @param {boolean} isNamed by an option
+ */
+function checkBuild(dist, isNamed) {
   if (!existsSync(join(dist, 'sdk/index.js'))) refuse(`There is no build in ${dist}: run \`make build\`.`)
   const file = join(dist, 'profile.txt')
   const profile = existsSync(file) ? readFileSync(file, 'utf8').trim() : 'release'
-  if (profile !== 'release' && (given.write || !(given.dist || given.smoke)))
+  if (profile !== 'release' && (given.write || !(isNamed || given.smoke)))
     refuse(`${dist} has the profile "${profile}", not "release": run \`make build\`.`)
 }
 
@@ -109,9 +113,9 @@ const [scale = 1, limit] = [wholeNumber('scale'), wholeNumber('limit')]
 if (given.write && (given.smoke || scale > 1))
   refuse('--write takes neither --smoke nor --scale, because the page states the sizes and rounds.')
 const dist = given.dist ? resolve(given.dist) : fromRoot('dist')
-if (!given.prepare && names.some((name) => !BENCHMARKS[name].native)) checkBuild()
+if (!given.prepare && names.some((name) => !BENCHMARKS[name].native)) checkBuild(dist, Boolean(given.dist))
 const baseline = given.baseline && resolve(given.baseline)
-if (baseline && !existsSync(join(baseline, 'sdk/index.js'))) refuse(`There is no build in ${baseline}.`)
+if (baseline) checkBuild(baseline, true)
 const settings = { dist, baseline, scale, smoke: given.smoke ?? false }
 
 /** The benchmarks that were skipped or have failed. @type {Map<string, import('./harness/supervise.mjs').Problem>} */

@@ -72,6 +72,15 @@ export async function openChromium(engine) {
 }
 
 /**
+ * Opens an empty page on a new origin, which serves the given build and has its own storage.
+ * @param {import('playwright-core').Page} page @param {string} dist
+ */
+export async function visitBuild(page, dist) {
+  const { url } = await serve({ mounts: { '/': dist, '/benches/': fromRoot('benches') } })
+  await page.goto(`${url}/benches/harness/blank.html`)
+}
+
+/**
  * Calls functions of the running benchmark's page.js in a tab.
  * @template {Record<string, (...args: never[]) => unknown>} M
  * @param {import('playwright-core').Page} page @returns {Call<M>}

@@ -37,8 +37,8 @@ export const stopAll = () =>
   )
 
 /** Runs the package's command, and returns the address that it prints. @param {string[]} args @param {RegExp} address */
-export async function startTabmq(args, address) {
-  const printed = start(process.execPath, [join(job.dist, 'sdk/cli.js'), ...args, '--port', '0'])
+export async function startTabmq(args, address, dist = job.dist) {
+  const printed = start(process.execPath, [join(dist, 'sdk/cli.js'), ...args, '--port', '0'])
   await until(() => address.test(printed()))
   return String(address.exec(printed())?.[1])
 }

@@ -1,18 +1,13 @@
 import { createCluster } from '/sdk/index.js'
-import { NO_JOIN_DELAY, REPLICATED, createTopic, noise } from '../harness/cluster.js'
+import { NO_JOIN_DELAY, REPLICATED, createTopic } from '../harness/cluster.js'
 import { median, timed } from '../harness/figures.js'
+import { keyed, produceRate } from './workload.js'
 
 const topic = 'orders'
-const [SEND_RECORDS, RECORD_BYTES] = [1000, 100]
 const OPTIONS = { ...REPLICATED, config: { ...REPLICATED.config, ...NO_JOIN_DELAY } }
 
 /** @type {import('/sdk/index.js').Cluster} */
 let cluster
-
-const values = Array.from({ length: SEND_RECORDS }, () => noise(RECORD_BYTES))
-let keys = 0
-/** Records whose keys spread them over all partitions. @param {number} count */
-const keyed = (count) => values.slice(0, count).map((value) => ({ key: `${keys++}`, value }))
 
 /** A record for each partition. @param {number} length */
 const inEach = (length) => Array.from({ length }, (_, partition) => ({ partition, value: 'one' }))
@@ -39,17 +34,8 @@ export const reopen = () =>
       .send({ topic, acks: -1, messages: keyed(1) })
   })
 
-/** Records per second, of sends that follow each other. @param {number} sends */
-export async function throughput(sends) {
-  const producer = cluster.kafka().producer()
-  const send = () => producer.send({ topic, acks: -1, messages: keyed(SEND_RECORDS) })
-  await send()
-  const ms = await timed(async () => {
-    for (let sent = 0; sent < sends; sent++) await send()
-  })
-  await producer.disconnect()
-  return (1000 * sends * SEND_RECORDS) / ms
-}
+/** @param {number} sends */
+export const throughput = (sends) => produceRate(cluster, topic, sends)
 
 /** The median ms from the send of a record to its consumer. @param {number} numPartitions @param {number} count */
 export async function latency(numPartitions, count) {

@@ -31,9 +31,9 @@ export async function measure() {
 /** @param {string} url @returns {Setup} */
 const overTcp = (url) => workload(() => amqplib.connect(url, { noDelay: true }), Buffer)
 
-/** @param {number} brokers */
-const inNode = async (brokers) =>
-  overTcp(await startTabmq(['--brokers', `${brokers}`, '--amqp-port', '0'], /(amqp:\/\/\S+)\s/))
+/** @param {number} brokers @param {string} [dist] */
+export const inNode = async (brokers, dist) =>
+  overTcp(await startTabmq(['--brokers', `${brokers}`, '--amqp-port', '0'], /(amqp:\/\/\S+)\s/, dist))
 
 /** @param {number} brokers */
 async function inTab(brokers) {

@@ -1,24 +1,17 @@
 // How long a healthy cluster of three brokers takes to reopen, with this build and with the last release.
-import { execFileSync, spawnSync } from 'node:child_process'
-import { serve } from '../../scripts/serve.mjs'
-import { callsOf, openChromium } from '../harness/browser.mjs'
+import { spawnSync } from 'node:child_process'
+import { callsOf, openChromium, visitBuild } from '../harness/browser.mjs'
 import { median, ratio, spread } from '../harness/figures.js'
 import { job, progress, report, rounds, scratchFolder, sized } from '../harness/job.mjs'
+import { baselineBuild } from '../harness/release.mjs'
 import { fromRoot } from '../harness/tools.mjs'
-
-const RELEASE = '3576a2af'
 
 /** Opens a cluster, and closes it or ends it abruptly. Gives the time of the opening. @typedef {(closes: boolean) => Promise<number>} Open */
 
-/** The folder of the build to compare with. */
-export function prepare() {
-  if (job.baseline) return job.baseline
-  const args = [fromRoot('scripts/build-release.mjs'), RELEASE]
-  return execFileSync(process.execPath, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim()
-}
+export const prepare = baselineBuild
 
 export async function measure() {
-  const [builds, sizes, rows] = [[job.dist, prepare()], sized([3, 300], [3]), /** @type {string[][]} */ ([])]
+  const [builds, sizes, rows] = [[job.dist, baselineBuild()], sized([3, 300], [3]), /** @type {string[][]} */ ([])]
   for (const partitions of sizes) {
     const opens = await Promise.all(builds.map((dist) => inFolder(dist, partitions)))
     rows.push(...(await compare(`data folder, ${partitions} partitions`, 'SIGKILL', opens)))
@@ -65,9 +58,7 @@ async function inFolder(dist, partitions) {
 
 /** @param {import('playwright-core').Page} page @param {string} dist @param {number} partitions @returns {Promise<Open>} */
 async function inTab(page, dist, partitions) {
-  // An origin of its own, and so its own storage.
-  const site = await serve({ mounts: { '/': dist, '/benches/': fromRoot('benches') } })
-  await page.goto(`${site.url}/benches/harness/blank.html`)
+  await visitBuild(page, dist)
   /** @type {import('../harness/browser.mjs').Call<typeof import('./page.js')>} */
   const call = callsOf(page)
   return async (closes) => {

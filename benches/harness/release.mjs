@@ -1,0 +1,14 @@
+// The release that benchmarks compare this build with.
+import { execFileSync } from 'node:child_process'
+import { job } from './job.mjs'
+import { fromRoot } from './tools.mjs'
+
+/** 0.3.0, which docs/BENCHMARKS.md names too. */
+const RELEASE = '3576a2af'
+
+/** The folder of `--baseline`, or else that of the release, which is built on first use. */
+export function baselineBuild() {
+  if (job.baseline) return job.baseline
+  const args = [fromRoot('scripts/build-release.mjs'), RELEASE]
+  return execFileSync(process.execPath, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim()
+}
