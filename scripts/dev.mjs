@@ -1,9 +1,9 @@
 // `make dev`: serves the page with source maps, and reloads it after each change. After a change to Rust the page comes first,
-// and the Lab follows.
+// and the Lab and the docs follow.
 import { watch } from 'node:fs'
 import { join } from 'node:path'
 import { serveAtPort } from './serve.mjs'
-import { followWithLab, giveUpLab, root, say, step } from './steps.mjs'
+import { followWithDocs, followWithLab, giveUpLab, root, say, step } from './steps.mjs'
 import { watchTree } from './watch.mjs'
 
 /** Editors write a file in several steps. This long after the first one, in ms, the file is complete. */
@@ -33,7 +33,7 @@ async function buildAll() {
   unavailable = ''
   reload()
   const abort = new AbortController()
-  lab = { abort, done: followWithLab(site, abort.signal) }
+  lab = { abort, done: followWithLab(site, abort.signal).then(() => followWithDocs(site, abort.signal)) }
 }
 
 async function bundleSdk() {

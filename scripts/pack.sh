@@ -13,8 +13,8 @@ cp -R "$site"/{js,css,vendor,lab,lessons,THIRD-PARTY-LICENSES.txt} "$site/sdk/ui
 gzip -n "$site/sdk/ui/lab/lab_bg.wasm"
 mv "$site"/sdk/ui/lab/{lab,glue}.js
 cp scripts/packed-lab.js "$site/sdk/ui/lab/lab.js"
-# This copy has no wasm at that address, and an embedded lesson needs none.
-grep -v 'rel="preload".*\.wasm' "$site/index.html" >"$site/sdk/ui/index.html"
+# This copy has no wasm at that address, and an embedded lesson needs none. It has no docs site either.
+grep -v -e 'rel="preload".*\.wasm' -e 'rel="help"' "$site/index.html" >"$site/sdk/ui/index.html"
 # The page imports the package from sdk/. With these it runs wherever the package's files are served, as elements.js needs.
 mkdir "$site/sdk/ui/sdk"
 for name in index amqp model archive; do echo "export * from '../../$name.js'" >"$site/sdk/ui/sdk/$name.js"; done

@@ -1,7 +1,7 @@
-// `make run`: builds the page with the profile `quick`, and serves it while the Lab and the package's tarball follow.
+// `make run`: builds the page with the profile `quick`, and serves it while the Lab, the tarball and the docs follow.
 import { join } from 'node:path'
 import { serveAtPort } from './serve.mjs'
-import { followWithLab, root, say, step } from './steps.mjs'
+import { followWithDocs, followWithLab, root, say, step } from './steps.mjs'
 
 const site = join(root, 'dist')
 let unavailable = 'tabmq is being built; the terminal shows how far it is.\n'
@@ -16,5 +16,6 @@ console.log(address)
 
 if ((await followWithLab(site)) && !(await step(['scripts/build.sh', 'quick', site, 'pack'])))
   say('dist/tabmq.tgz could not be packed, for the reason above')
+await followWithDocs(site)
 // The compiler's lines have pushed it out of sight.
 console.log(address)

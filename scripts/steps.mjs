@@ -42,6 +42,18 @@ export function step([program, ...args], signal) {
   })
 }
 
+/**
+ * Builds the docs of a site whose page is served.
+ * @param {string} site its absolute path @param {AbortSignal} [signal] ends it, because another build follows
+ * @returns {Promise<boolean>} true if it succeeded
+ */
+export async function followWithDocs(site, signal) {
+  if (signal?.aborted) return false
+  const isBuilt = await step(['scripts/build.sh', 'quick', site, 'docs'], signal)
+  if (!signal?.aborted) say(isBuilt ? 'the docs are ready' : 'the docs could not be built, for the reason above')
+  return isBuilt
+}
+
 /** Tells a page that waits for the Lab of this site that none will come. @param {string} site */
 export function giveUpLab(site) {
   const status = join(site, 'lab/status.txt')

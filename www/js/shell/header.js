@@ -24,6 +24,13 @@ const ICONS = {
 const icon = (/** @type {string} */ name) =>
   html`<svg viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]}></path></svg>`
 
+/** The package's copy of the page has no docs. They open in a new tab, because leaving this one stops its brokers. */
+function docsLink() {
+  const url = document.querySelector('link[rel=help]')?.getAttribute('href')
+  if (!url) return ''
+  return html`<a href=${url} target="_blank" hreflang="en" title=${t('shell.docsTitle')}>${t('shell.docs')}</a>`
+}
+
 class Header extends View {
   static properties = { shown: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
   /** Play and Inspect open at the tab at which they were left. @type {Record<string, string>} */
@@ -79,7 +86,7 @@ class Header extends View {
         ${icon('more')}
       </button>
       <div class="tools" id="tools" popover>
-        ${here?.isSimulated ? '' : this.#cluster()}
+        ${here?.isSimulated ? '' : this.#cluster()} ${docsLink()}
         <select
           name="lang"
           aria-label=${t('shell.language')}

@@ -1,5 +1,7 @@
 export default {
-  'shell.title': 'tabmq: a Kafka-compatible cluster in this tab',
+  'shell.title': 'tabmq: a Kafka-, RabbitMQ- and ActiveMQ-compatible cluster in this tab',
+  'shell.docs': 'Docs',
+  'shell.docsTitle': 'Open the documentation in a new tab',
   'shell.skip': 'Skip to the content',
   'shell.cluster': 'Cluster',
   'shell.starting': 'Starting the brokers…',

@@ -1,5 +1,7 @@
 export default {
-  'shell.title': 'tabmq: 이 탭 안에서 돌아가는 카프카 호환 클러스터',
+  'shell.title': 'tabmq: 이 탭 안에서 돌아가는 카프카·RabbitMQ·ActiveMQ 호환 클러스터',
+  'shell.docs': '문서',
+  'shell.docsTitle': '새 탭에서 문서(영어) 열기',
   'shell.skip': '본문으로 건너뛰기',
   'shell.cluster': '클러스터',
   'shell.starting': '브로커를 시작하는 중…',

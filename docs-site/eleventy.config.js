@@ -1,0 +1,77 @@
+// The site must work at any path and under the page's CSP, so it has only relative URLs, and no inline script or style.
+import { readFileSync } from 'node:fs'
+import syntaxHighlight from '@11ty/eleventy-plugin-syntaxhighlight'
+import Slugger from 'github-slugger'
+import { ASSETS, collectSources, navigation, targetOf } from './sources.mjs'
+
+/** @typedef {import('markdown-it').StateCore} State */
+
+const sources = collectSources()
+
+/** Points links and images at the site's files. @param {State} state */
+function rewriteLinks({ tokens, env: { source } }) {
+  for (const token of tokens.flatMap(({ children }) => children ?? [])) {
+    const attribute = token.type === 'image' ? 'src' : 'href'
+    const link = token.attrGet(attribute)
+    const target = link && targetOf(source, link)
+    if (!target) continue
+    if (!sources.has(target)) throw new Error(`${source} links to ${link}, which is not in the repository`)
+    token.attrSet(attribute, link.replace(/^[^#]*/, sources.get(target).url))
+  }
+}
+
+/** Gives the headings the same anchors as on GitHub. @param {State} state */
+function addAnchors({ tokens }) {
+  const slugger = new Slugger()
+  tokens.forEach((token, at) => {
+    if (token.type === 'heading_open')
+      token.attrSet('id', slugger.slug(tokens[at + 1].children.map(({ content }) => content).join('')))
+  })
+}
+
+/** The CSP forbids the `style` that aligns a column. @param {State} state */
+function alignCells({ tokens }) {
+  for (const token of tokens) {
+    const side = token.attrGet('style')?.split(':')[1]
+    if (side) token.attrs = [['align', side]]
+  }
+}
+
+/** @param {import('@11ty/eleventy/UserConfig').default} eleventy */
+export default function configure(eleventy) {
+  eleventy.addPlugin(syntaxHighlight)
+  eleventy.amendLibrary('md', (markdown) => {
+    // Eleventy turns indented code off.
+    markdown.enable('code')
+    for (const rule of [rewriteLinks, addAnchors, alignCells]) markdown.core.ruler.push(rule.name, rule)
+    // Long config names would push a table's last column out of sight.
+    markdown.renderer.rules.code_inline = (tokens, at) =>
+      `<code>${markdown.utils.escapeHtml(tokens[at].content).replace(/(?<=[a-z]{2}[._/,])(?=[a-z]{3})/gi, '<wbr>')}</code>`
+  })
+  // These may scroll sideways, which must work with a keyboard, too.
+  eleventy.addTransform('focusable', (html) => html.replace(/<(pre|table)\b/g, '$& tabindex="0"'))
+  eleventy.addFilter('headings', (html) =>
+    [...html.matchAll(/<h([1-3]) id="(.*?)">(.*?)<\/h\1>/g)].map(([, level, id, text]) => ({ level, id, text })),
+  )
+
+  eleventy.addTemplate('_includes/layout.njk', readFileSync('layout.njk', 'utf8'))
+  const groups = navigation()
+  const order = groups.flatMap(({ pages }) => pages)
+  for (const [source, { url, markdown }] of sources) {
+    if (markdown === undefined) {
+      eleventy.addPassthroughCopy({ [`../${source}`]: url })
+      continue
+    }
+    const at = order.findIndex((page) => page.url === url)
+    const neighbours = at < 0 ? {} : { previous: order[at - 1], next: order[at + 1] }
+    // The changelog mentions everything, and would crowd out the pages that explain it.
+    const isSearched = source.endsWith('.md') && source !== 'CHANGELOG.md'
+    const data = { layout: 'layout.njk', permalink: url, source, groups, isSearched, ...neighbours }
+    eleventy.addTemplate(`${url}.md`, markdown, data)
+  }
+
+  for (const [path, url] of Object.entries(ASSETS)) eleventy.addPassthroughCopy({ [`../${path}`]: url })
+  for (const name of ['docs.css', 'docs.js', 'icon.svg']) eleventy.addPassthroughCopy(name)
+  eleventy.addPassthroughCopy({ 'node_modules/pagefind/LICENSE/LICENSE': 'pagefind/LICENSE.txt' })
+  return { templateFormats: ['md'], markdownTemplateEngine: false }
+}

@@ -1,0 +1,15 @@
+// Prints a hash of everything that the docs site is generated from.
+import { createHash } from 'node:crypto'
+import { readFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { ASSETS, ROOT, collectSources } from './sources.mjs'
+
+const sources = collectSources()
+const generator = readdirSync(join(ROOT, 'docs-site'), { withFileTypes: true })
+  .filter((entry) => entry.isFile())
+  .map(({ name }) => `docs-site/${name}`)
+
+const hash = createHash('sha256')
+for (const path of [...sources.keys(), ...Object.keys(ASSETS), ...generator.sort(), 'scripts/build-docs.sh'])
+  hash.update(`\0${path}\0`).update(sources.get(path)?.markdown ?? readFileSync(join(ROOT, path)))
+console.log(hash.digest('hex'))
