@@ -5,7 +5,7 @@ import importX, { createNodeResolver } from 'eslint-plugin-import-x'
 import globals from 'globals'
 
 /** The page's folders, lowest first. Each may import from itself and from the folders before it. */
-const PAGE_LAYERS = ['formats', 'i18n', 'kit', 'commands', 'lab', 'source', 'state', 'work', 'views', 'shell']
+const PAGE_LAYERS = ['formats', 'i18n', 'kit', 'commands', 'lab', 'source', 'state', 'work', 'queues', 'views', 'shell']
 
 const upwards = PAGE_LAYERS.flatMap((layer, at) => {
   const above = PAGE_LAYERS.slice(at + 1).map((name) => `./www/js/${name}`)
