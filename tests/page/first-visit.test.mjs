@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import en from '../../www/js/i18n/en.js'
-import { fromRoot, openChromium, startSite } from '../support/browser.mjs'
+import { MOTION, fromRoot, openChromium, startSite } from '../support/browser.mjs'
 import { ready, says } from '../support/page.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
@@ -22,7 +22,7 @@ test('each label that the first visit names is on the page under that name', () 
 })
 
 test('a first visitor sends a message with one Enter, and gets to a killed leader in six clicks', async (t) => {
-  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en`)
+  const page = await (await openChromium(t, { options: MOTION })).open(`${(await startSite(t)).url}/?lang=en`)
   await page.waitForSelector('[name=message]:focus')
   await page.evaluate(() => {
     globalThis.clicks = 0
@@ -64,7 +64,7 @@ test('a first visitor sends a message with one Enter, and gets to a killed leade
 })
 
 testMore('the first visit can be gone as it is written', { timeout: 280_000 }, async (t) => {
-  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en`)
+  const page = await (await openChromium(t, { options: MOTION })).open(`${(await startSite(t)).url}/?lang=en`)
   await ready(page)
   const press = (name) => page.locator('button, summary').getByText(name).first().click()
   const go = async (name) => {

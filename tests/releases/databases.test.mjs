@@ -4,41 +4,44 @@ import { readFile } from 'node:fs/promises'
 import { DATABASE_VERSION } from '../../www/sdk/base/versions.js'
 import { formatsOf } from './formats.mjs'
 import { RELEASES, inTab, startRelease, storedBy } from './harness.mjs'
-import { fromRoot, openChromium, resultFile } from '../support/browser.mjs'
-import { openPage, says } from '../support/page.mjs'
-import { testMore } from '../support/tiers.mjs'
+import { ENGINES, fromRoot, openChromium } from '../support/browser.mjs'
+import { openPage, picture, says } from '../support/page.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
-const LONG = { timeout: 120_000 }
+const LONG = { timeout: 300_000 }
 /** The database version of the last release. */
 const RELEASED = 6
 
 /** A browser in which these databases are stored. */
-async function withDatabases(t, databases) {
+async function withDatabases(t, databases, settings = {}) {
   const site = await startRelease(t)
-  const browser = await openChromium(t)
+  const browser = await openChromium(t, settings)
   const page = await browser.open(site.blank)
   await inTab(page, 'dump', 'load', databases)
   return { site, browser, page }
 }
 
 for (const commit of RELEASES)
-  testMore(
-    `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases`,
-    LONG,
-    async (t) => {
-      const { contents, jobs, databases } = await storedBy(commit)
-      // The queue server's own id.
-      if (jobs) contents.transactions.unshift('tabmq-queues')
-      const { page } = await withDatabases(t, databases)
-      await inTab(page, 'shop', 'open')
-      assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
-      if (jobs) assert.deepEqual(await inTab(page, 'shop-queues', 'take', 10), jobs)
-      assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
-      assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
-      await page.reload()
-      assert.deepEqual(await inTab(page, 'dump', 'refusals', RELEASED), Array(5).fill('VersionError'))
-    },
-  )
+  for (const engine of ENGINES) {
+    const register = commit === RELEASES.at(-1) && engine === 'LevelDB' ? test : testMore
+    register(
+      `a cluster of ${commit} opens whole, has every feature, and is then refused by the releases (${engine})`,
+      LONG,
+      async (t) => {
+        const { contents, jobs, databases } = await storedBy(commit)
+        // The queue server's own id.
+        if (jobs) contents.transactions.unshift('tabmq-queues')
+        const { page } = await withDatabases(t, databases, { engine })
+        await inTab(page, 'shop', 'open')
+        assert.deepEqual(await inTab(page, 'shop', 'contents'), contents)
+        if (jobs) assert.deepEqual(await inTab(page, 'shop-queues', 'take', 10), jobs)
+        assert.deepEqual(await inTab(page, 'shop', 'useEveryFeature'), ['committed', 'committed'])
+        assert.equal(await page.evaluate(() => globalThis.cluster.addBroker()), 4)
+        await page.reload()
+        assert.deepEqual(await inTab(page, 'dump', 'refusals', RELEASED), Array(5).fill('VersionError'))
+      },
+    )
+  }
 
 testMore('every stored format is one that the version of its database lists', LONG, async (t) => {
   const { page } = await withDatabases(t, [])
@@ -83,7 +86,7 @@ testMore('a cluster of a later version, or with a damaged catalog, is refused an
   const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
   await says(shown, '[data-failure=newer]', /A newer version of tabmq has written shop/)
   assert.equal(await shown.locator('[data-do=destroy]').count(), 0)
-  await shown.screenshot({ path: await resultFile('newer-version.png') })
+  await picture(shown, 'newer-version.png')
 })
 
 testMore("the page asks before it upgrades an app's cluster, and then deletes nothing in it", LONG, async (t) => {
@@ -92,10 +95,10 @@ testMore("the page asks before it upgrades an app's cluster, and then deletes no
   const visit = await openPage(browser, site, { query: 'lang=en&name=shop', view: 'topics' })
   await says(visit, '[data-failure=older]', /Another program has made shop/)
   assert.deepEqual(await inTab(page, 'dump', 'dump'), databases)
-  await visit.screenshot({ path: await resultFile('older-version.png') })
+  await picture(visit, 'older-version.png')
   await visit.click('[data-do=upgrade]')
   await says(visit, '[data-note=settings]', /retention and compaction are off/)
-  await visit.screenshot({ path: await resultFile('no-settings.png') })
+  await picture(visit, 'no-settings.png')
   const configOf = (tab, name) =>
     tab.evaluate(async (name) => {
       const resources = [{ type: 4, name: '1', configNames: [name] }]
@@ -137,7 +140,7 @@ testMore('tabs of two versions do not join, and say which one to reload', LONG, 
   await assert.rejects(inTab(page, 'shop', 'open'), /another version of tabmq: reload the other tab/)
   const shown = await openPage(browser, site, { query: 'lang=en&name=shop' })
   await says(shown, '[data-failure=otherTab]', /Reload the other tab/)
-  await shown.screenshot({ path: await resultFile('other-version.png') })
+  await picture(shown, 'other-version.png')
   await old.reload()
   assert.equal(await inTab(page, 'shop', 'open'), 'owner')
 

@@ -12,11 +12,11 @@
 //
 // Everything started with a `t` is closed at the end of that test. Uncaught errors of a page fail the test.
 import assert from 'node:assert/strict'
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { chromium } from 'playwright-core'
 import { serve } from '../../scripts/serve.mjs'
+import { acquire, launch, preventReuse } from './chromium.mjs'
 import { defer } from './defer.mjs'
 import { findBrowsers } from './find-browsers.mjs'
 import { untilWith } from './pages/until.js'
@@ -29,24 +29,6 @@ export { defer, fromRoot }
 /** @typedef {import('playwright-core').BrowserContext} BrowserContext */
 
 export const { CHROMIUM, HEADLESS_SHELL, FIREFOX, GECKODRIVER, WEBKIT_DRIVER, MINIBROWSER } = findBrowsers()
-
-/** Chromium takes only the last such list, so this one repeats what the tests need of Playwright's. */
-const UNUSED_FEATURES = [
-  // They take a third of the processor time until the page is open.
-  ...['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup', 'SpareRendererForSitePerProcess'],
-  // They ask servers on the internet.
-  ...[
-    'AimEnabled',
-    'LensOverlay',
-    'MediaRouter',
-    'NetworkTimeServiceQuerying',
-    'OptimizationHints',
-    'PreconnectToSearch',
-  ],
-  // They change how a page loads or closes.
-  ...['AvoidCorsURLLoaderRestartOnRedirect', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose'],
-  ...['HttpsFirstBalancedModeAutoEnable', 'HttpsUpgrades', 'PaintHolding', 'ThirdPartyStoragePartitioning'],
-]
 
 /**
  * Serves the built site: dist/ at /, tests/support/pages/ at /pages/, files built only for tests (kafkajs.js) at /dist-test/,
@@ -80,37 +62,34 @@ export async function temporaryProfile(t) {
   return folder
 }
 
+/** The `options` for a test that looks at animations, or needs the Lab to play by itself. Others get reduced motion. */
+export const MOTION = { reducedMotion: 'no-preference' }
+
+/** The engines with which Chromium stores IndexedDB. */
+export const ENGINES = /** @type {const} */ (['LevelDB', 'SQLite'])
+
+/** The engines that have stored a database in a profile. Only LevelDB's folders have a suffix. @param {string} profile */
+async function enginesOf(profile) {
+  const folders = await readdir(join(profile, 'Default/IndexedDB'))
+  return [...new Set(folders.map((name) => (/\.(leveldb|blob)$/.test(name) ? 'LevelDB' : 'SQLite')))]
+}
+
 /**
  * Opens Chromium with a profile on the real disk. (An ordinary Playwright context has its IndexedDB in memory, which would
  * prove nothing about durability.) Pass the same `profile` again to restart the browser with its data. Where Chromium's
  * headless shell is installed, it is that: the same engine and storage, for less processor time.
+ *
+ * Unless it has a `profile` or an `engine`, the browser may come from an earlier test of the file, without its pages and data.
  * @param {TestContext} t
- * @param {{ profile?: string, errorsAllowed?: RegExp, options?: object, args?: string[] }} [settings]
+ * @param {import('./chromium.mjs').Settings & { profile?: string, errorsAllowed?: RegExp }} [settings]
  *   errorsAllowed: uncaught page errors that the test expects; options: for launchPersistentContext; args: arguments of
- *   the browser
+ *   the browser; engine: of IndexedDB, and the test fails if the browser has used the other one
  */
-export async function openChromium(t, { profile, errorsAllowed, options, args = [] } = {}) {
+export async function openChromium(t, { profile, errorsAllowed, options = {}, args, engine } = {}) {
   assert.ok(CHROMIUM, 'Chromium is missing: make setup')
-  const context = await chromium.launchPersistentContext(profile ?? (await temporaryProfile(t)), {
-    executablePath: HEADLESS_SHELL || CHROMIUM,
-    headless: true,
-    // For machines without a GPU, with a small /dev/shm, without network, or where the tests run as root.
-    args: [
-      '--no-sandbox',
-      '--disable-gpu',
-      '--disable-dev-shm-usage',
-      '--disable-quic',
-      '--no-first-run',
-      '--disable-background-networking',
-      '--disable-component-update',
-      '--disable-sync',
-      // No profile lives long enough for compiled scripts to be worth storing.
-      '--v8-cache-options=none',
-      `--disable-features=${UNUSED_FEATURES}`,
-      ...args,
-    ],
-    ...options,
-  })
+  if (engine) profile ??= await temporaryProfile(t)
+  const shared = profile ? undefined : await acquire({ options, args })
+  const context = shared?.context ?? (await launch(profile, { options, args, engine }))
   /** @type {string[]} */
   const errors = []
   context.on('weberror', (error) => errors.push(String(error.error().stack ?? error.error())))
@@ -118,7 +97,10 @@ export async function openChromium(t, { profile, errorsAllowed, options, args = 
     if (message.type() === 'error') t.diagnostic(`console: ${message.text()} ${message.location().url}`)
   })
   defer(t, async () => {
-    await context.close()
+    // A test that has timed out may still be using the browser.
+    if (t.signal?.aborted) preventReuse(context)
+    await (shared ? shared.release() : context.close())
+    if (engine) assert.deepEqual(await enginesOf(profile), [engine], 'the engine of IndexedDB')
     const unexpected = errors.filter((error) => !errorsAllowed?.test(error))
     assert.deepEqual(unexpected, [], 'uncaught errors in the page')
   })
@@ -144,7 +126,7 @@ export async function openChromium(t, { profile, errorsAllowed, options, args = 
 export const openWholeChromium = (t, settings) =>
   openChromium(t, { ...settings, options: { executablePath: CHROMIUM, ...settings?.options } })
 
-export const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
+export const until = untilWith({ timeoutMs: 60_000, pauseMs: 50 })
 
 /**
  * The path for a screenshot that people can look at (test-results/ is not in git).

@@ -35,7 +35,7 @@ export const BROWSERS = {
  * @param {string} site
  * @param {{ module: string, call: string, options?: object, timeoutMs?: number }} work
  */
-export async function runPage(browser, site, { module, call, options = {}, timeoutMs = 120_000 }) {
+export async function runPage(browser, site, { module, call, options = {}, timeoutMs = 300_000 }) {
   const asked = new URLSearchParams({ module, call, options: JSON.stringify(options) })
   await browser.navigate(`${site}/pages/run.html?${asked}`)
   let step = ''

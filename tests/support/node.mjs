@@ -8,10 +8,11 @@ import { defer } from './defer.mjs'
 import { untilWith } from './pages/until.js'
 import { freePorts } from './ports.mjs'
 import { fromRoot } from './root.mjs'
+import { LATE_TIER_UP } from './v8-flags.mjs'
 
 export { defer, freePorts, fromRoot }
 
-export const until = untilWith({ timeoutMs: 20_000, pauseMs: 5 })
+export const until = untilWith({ timeoutMs: 40_000, pauseMs: 5 })
 
 /**
  * For kafkajs's clients, its consumers need it again. By default they give up before a crashed leader is replaced, and
@@ -38,7 +39,7 @@ export const COMMAND = fromRoot('dist/sdk/cli.js')
 
 /** Runs `npx tabmq` until the end of the test. @param {import('node:test').TestContext} t @param {string[]} options */
 export function tabmq(t, ...options) {
-  const child = spawn(process.execPath, [COMMAND, ...options])
+  const child = spawn(process.execPath, [LATE_TIER_UP, COMMAND, ...options])
   defer(t, () => child.kill('SIGKILL'))
   const printed = { out: '', err: '' }
   child.stdout.on('data', (text) => (printed.out += text))

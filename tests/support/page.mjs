@@ -87,12 +87,12 @@ export const cancelWhen = (page, name, { beyond = 0, words = '' } = {}) =>
   )
 
 /**
- * Takes a screenshot for people, after all animations. It is not part of the test: CI takes none, nor does a machine that
- * is too busy. @param {Page} page @param {string} name
+ * Takes a screenshot for people, after all animations. It is not part of the test, and is taken only if
+ * TABMQ_SCREENSHOTS is set. @param {Page} page @param {string} name
  */
 export async function picture(page, name) {
   await page.evaluate(() => scrollTo(0, 0))
-  if (process.env.CI) return
+  if (!process.env.TABMQ_SCREENSHOTS) return
   await page.screenshot({ path: await resultFile(name), fullPage: true, animations: 'disabled' }).catch((error) => {
     if (error.name !== 'TimeoutError') throw error
   })

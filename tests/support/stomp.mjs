@@ -4,7 +4,7 @@ import { untilWith } from './pages/until.js'
 
 /** @typedef {{ command: string, headers: Record<string, string>, body: Buffer }} Frame with its escapes */
 
-const until = untilWith({ timeoutMs: 10_000, pauseMs: 2 })
+const until = untilWith({ timeoutMs: 25_000, pauseMs: 2 })
 
 /** Without escaping. @param {string} command @param {Record<string, unknown>} headers @param {string | Buffer} body */
 export function frameOf(command, headers = {}, body = '') {

@@ -1,39 +1,39 @@
 // Confirmed messages survive a killed browser and a full disk.
 import assert from 'node:assert/strict'
-import { openWholeChromium, temporaryProfile, until } from '../../support/browser.mjs'
-import { ownProcesses } from '../../support/processes.mjs'
+import { ENGINES, openWholeChromium, temporaryProfile, until } from '../../support/browser.mjs'
+import { killerOf } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
 import { numbers, openTab, startShopSite } from './tools.mjs'
 
 const ROUNDS = Number(process.env.TABMQ_KILL_ROUNDS ?? 3)
 
-testMore(
-  `after kill -9 of the whole browser each confirmed message is there, once and in order (${ROUNDS} rounds)`,
-  { timeout: 60_000 + ROUNDS * 60_000 },
-  async (t) => {
-    const [site, profile] = [await startShopSite(t), await temporaryProfile(t)]
-    let next = 0
-    for (let round = 0; ; round++) {
-      const tab = await openTab(await openWholeChromium(t, { profile }), site)
-      await tab.openAll()
-      // Also those whose confirm had not come.
-      const stored = await tab.ready()
-      assert.ok(stored >= next, `round ${round}: ${stored} of ${next} confirmed messages`)
-      if (round === ROUNDS) {
-        assert.deepEqual(await tab.drain(), numbers(stored))
-        return t.diagnostic(`${ROUNDS} kills, ${stored} messages, none lost`)
+for (const engine of ENGINES)
+  testMore(
+    `after kill -9 of the whole browser each confirmed message is there, once and in order (${engine}, ${ROUNDS} rounds)`,
+    { timeout: 60_000 + ROUNDS * 60_000 },
+    async (t) => {
+      const [site, profile] = [await startShopSite(t), await temporaryProfile(t)]
+      let next = 0
+      for (let round = 0; ; round++) {
+        const tab = await openTab(await openWholeChromium(t, { profile, engine }), site)
+        await tab.openAll()
+        // Also those whose confirm had not come.
+        const stored = await tab.ready()
+        assert.ok(stored >= next, `round ${round}: ${stored} of ${next} confirmed messages`)
+        if (round === ROUNDS) {
+          assert.deepEqual(await tab.drain(), numbers(stored))
+          return t.diagnostic(`${ROUNDS} kills, ${stored} messages, none lost`)
+        }
+        // The page's memory is lost in the crash.
+        await tab.page.exposeFunction('confirmedUpTo', (/** @type {number} */ number) => (next = number + 1))
+        const kill = killerOf(profile)
+        const publishing = tab.publishForever(stored).catch(() => {})
+        await until('messages are confirmed', () => next > stored + 30 + round * 7)
+        kill()
+        await publishing
       }
-      // The page's memory is lost in the crash.
-      await tab.page.exposeFunction('confirmedUpTo', (/** @type {number} */ number) => (next = number + 1))
-      const pids = ownProcesses(`--user-data-dir=${profile}`)
-      const publishing = tab.publishForever(stored).catch(() => {})
-      await until('messages are confirmed', () => next > stored + 30 + round * 7)
-      // The browser leads a group of processes.
-      process.kill(-pids[0], 'SIGKILL')
-      await publishing
-    }
-  },
-)
+    },
+  )
 
 testMore('a full disk blocks publishers, until consumers have emptied the queue', { timeout: 300_000 }, async (t) => {
   const [site, browser] = [await startShopSite(t), await openWholeChromium(t)]

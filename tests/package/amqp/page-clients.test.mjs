@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { WebSocketServer } from 'ws'
 import { defer, fromRoot, openChromium, startSite, temporaryProfile } from '../../support/browser.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const CODE_VIEW = '/vendor/amqp-clients.js'
 
@@ -42,7 +42,7 @@ testMore("an app bundles amqplib with the package's plugin, and gets no globals"
   checkAmqplib((await run(t, 'amqplib', '/app/app.js', { '/app/': folder })).result)
 })
 
-testMore("@cloudamqp/amqp-client works, and the page's other WebSockets too", { timeout: 180_000 }, async (t) => {
+test("@cloudamqp/amqp-client works, and the page's other WebSockets too", { timeout: 180_000 }, async (t) => {
   const { page, result } = await run(t, 'cloudamqp', CODE_VIEW)
   const { refused, lost, ...rest } = result
   assert.match(refused, /ACCESS_REFUSED/)

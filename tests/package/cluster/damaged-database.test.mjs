@@ -43,16 +43,19 @@ async function start(t) {
 
 /** The databases of a filled cluster, the catalog's first. @param {import('playwright-core').Page} page @param {number} brokers */
 const filled = (page, brokers) =>
-  page.evaluate(async (options) => {
-    const { tabmq, fill, dump } = globalThis.tools
-    for (const { name } of await indexedDB.databases()) indexedDB.deleteDatabase(name)
-    const cluster = await tabmq.createCluster({ name: 'test', ...options })
-    await fill(cluster)
-    // It stores its high watermarks, which a running broker does every five seconds.
-    if (options.brokers === 1) await cluster.stop(1)
-    await cluster.close()
-    return dump()
-  }, optionsOf(brokers))
+  page
+    .evaluate(async (options) => {
+      const { tabmq, fill, dump } = globalThis.tools
+      for (const { name } of await indexedDB.databases()) indexedDB.deleteDatabase(name)
+      const cluster = await tabmq.createCluster({ name: 'test', ...options })
+      await fill(cluster)
+      // It stores its high watermarks, which a running broker does every five seconds.
+      if (options.brokers === 1) await cluster.stop(1)
+      await cluster.close()
+      // Playwright transfers one string much faster than thousands of values.
+      return JSON.stringify(await dump())
+    }, optionsOf(brokers))
+    .then(JSON.parse)
 
 /** @param {import('playwright-core').Page} page @param {object[]} databases */
 const reopened = (page, databases) =>
@@ -60,10 +63,10 @@ const reopened = (page, databases) =>
     const [{ tabmq, load, served, dump }, warnings] = [globalThis.tools, []]
     console.warn = (warning) => warnings.push(warning)
     for (const { name } of await indexedDB.databases()) indexedDB.deleteDatabase(name)
-    await load(databases)
+    await load(JSON.parse(databases))
     const found = await served(tabmq, { name: 'test' })
-    return { found, warnings, left: found.refusal && (await dump()) }
-  }, databases)
+    return { found, warnings, left: found.refusal && JSON.stringify(await dump()) }
+  }, JSON.stringify(databases))
 
 testMore('damage to a row costs one broker only its damaged batches, and three brokers nothing', async (t) => {
   const page = await start(t)
@@ -88,7 +91,7 @@ testMore('damage to a row costs one broker only its damaged batches, and three b
         if (found.refusal) {
           assert.ok(brokers === 1 || kind === 'the catalog', found.refusal)
           for (const store of ['chunks', 'segments'])
-            assert.deepEqual(left[broker].stores[store], databases[broker].stores[store])
+            assert.deepEqual(JSON.parse(left)[broker].stores[store], databases[broker].stores[store])
         }
         await assertOnlyDamageIsLost({ brokers, before, after, found, warnings, salvaged })
       })

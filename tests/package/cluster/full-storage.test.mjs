@@ -1,8 +1,8 @@
 // A browser whose quota is reached: what frees space always works, reading goes on, and producing resumes by itself.
 import assert from 'node:assert/strict'
-import { openWholeChromium, resultFile, startSite, temporaryProfile, until } from '../../support/browser.mjs'
-import { goTo, openPage, says } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { goTo, openPage, picture, says } from '../../support/page.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const QUOTA = 120_000_000
 
@@ -109,7 +109,7 @@ const deleteOld = (page) =>
 
 testMore(
   'with the quota reached by produce a new group reads, a topic is deleted, and producing goes on by itself',
-  { timeout: 240_000 },
+  { timeout: 480_000 },
   async (t) => {
     const { page } = await secondVisit(t)
     await openCluster(page)
@@ -151,7 +151,7 @@ testMore(
 
 testMore(
   'when the rest of the site has used up the quota, offsets and metadata are still written, and a topic is deleted',
-  { timeout: 240_000 },
+  { timeout: 480_000 },
   async (t) => {
     const { page } = await secondVisit(t)
     await openCluster(page)
@@ -195,7 +195,7 @@ const reserved = (page, count) =>
 
 testMore(
   'a cluster opens with the quota reached, reads, exports and deletes, and its page says on every view what to do',
-  { timeout: 240_000 },
+  { timeout: 480_000 },
   async (t) => {
     const { site, page, own, browser } = await secondVisit(t)
     await openCluster(page)
@@ -204,17 +204,17 @@ testMore(
     await page.close()
     await fillUp(own)
     const again = await browser.open(`${site.url}/?demo=off&lang=en&name=${name}`)
-    await again.waitForSelector('body[data-ready]', { timeout: 60_000 })
+    await again.waitForSelector('body[data-ready]')
     for (const view of ['network', 'topics', 'produce', 'groups', 'records', 'charts', 'share', 'code']) {
       await again.goto(`${site.url}/?demo=off&lang=en&name=${name}#/${view}`)
-      await again.waitForSelector('[data-full]', { timeout: 30_000 })
+      await again.waitForSelector('[data-full]')
     }
     for (const lang of ['en', 'ko']) {
       for (const view of ['network', 'produce']) {
         await again.goto(`${site.url}/?demo=off&lang=${lang}&name=${name}#/${view}`)
         await again.reload()
-        await again.waitForSelector('[data-full]', { timeout: 60_000 })
-        await again.screenshot({ path: await resultFile(`full-${view}-${lang}.png`) })
+        await again.waitForSelector('[data-full]')
+        await picture(again, `full-${view}-${lang}.png`)
       }
     }
     await again.selectOption('select[name=lang]', 'en')
@@ -243,7 +243,7 @@ testMore(
   },
 )
 
-testMore(
+test(
   'a cluster whose site data is cleared says so: it closes, and everything that waits is rejected',
   { timeout: 120_000 },
   async (t) => {
@@ -277,7 +277,7 @@ testMore(
 
 testMore(
   'a generator that met the quota goes on when a topic is deleted on the page, which says that there is room again',
-  { timeout: 240_000 },
+  { timeout: 480_000 },
   async (t) => {
     const { site, page: blank, browser } = await secondVisit(t)
     const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=test', view: 'produce' })

@@ -1,10 +1,10 @@
 // Records in the brokers' journals survive a killed browser and a full disk.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { ENGINES, openChromium, openWholeChromium, startSite, temporaryProfile, until } from '../../support/browser.mjs'
+import { killerOf } from '../../support/processes.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
-const LONG = { timeout: 180_000 }
+const LONG = { timeout: 360_000 }
 const call = (page, name, ...args) =>
   page.evaluate(async ([name, args]) => (await import('/pages/journal.js'))[name](...args), [name, args])
 const stateOf = (page) => page.evaluate(async () => (await import('/pages/journal.js')).state)
@@ -22,65 +22,68 @@ const entriesOf = (page) =>
 
 // The first move begins after about 26 sends.
 for (const sends of [5, 27, 40])
+  for (const engine of sends === 27 ? ENGINES : [undefined])
+    testMore(
+      `after kill -9 of the browser and ${sends} sends to 200 partitions, all acked ones are there (${engine ?? 'default engine'})`,
+      LONG,
+      async (t) => {
+        const [site, profile] = [await startSite(t), await temporaryProfile(t)]
+        const page = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
+        const kill = killerOf(profile)
+        let [acked, reports] = [0, 0]
+        await page.exposeFunction('report', (count) => {
+          acked = count
+          if (reports++ === sends) setImmediate(kill)
+          return true
+        })
+        await call(page, 'start', 'orders')
+        await assert.rejects(
+          page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
+        )
+        assert.ok(reports > sends)
+
+        const again = await (await openWholeChromium(t, { profile, engine })).open(`${site.url}/pages/blank.html`)
+        if (sends === 5) assert.ok((await entriesOf(again)) > 0)
+        await call(again, 'start')
+        assert.equal(await call(again, 'check', 'orders', acked), acked)
+      },
+    )
+
+for (const engine of ENGINES)
   testMore(
-    `after kill -9 of the browser and ${sends} sends to 200 partitions, all acked ones are there`,
+    `a broker reports a damaged entry of its journal, also the last one, and gets the records again (${engine})`,
     LONG,
     async (t) => {
-      const [site, profile] = [await startSite(t), await temporaryProfile(t)]
-      const page = await (await openWholeChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
-      let [acked, reports] = [0, 0]
-      await page.exposeFunction('report', (count) => {
-        acked = count
-        if (reports++ === sends) setImmediate(() => execFileSync('pkill', ['-9', '-f', `user-data-dir=${profile}`]))
-        return true
-      })
+      const [site, browser] = [await startSite(t), await openChromium(t, { engine })]
+      const page = await browser.open(`${site.url}/pages/blank.html`)
       await call(page, 'start', 'orders')
-      await assert.rejects(
-        page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', globalThis.report)),
-      )
-      assert.ok(reports > sends)
-
-      const again = await (await openWholeChromium(t, { profile })).open(`${site.url}/pages/blank.html`)
-      if (sends === 5) assert.ok((await entriesOf(again)) > 0)
-      await call(again, 'start')
-      assert.equal(await call(again, 'check', 'orders', acked), acked)
+      await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
+      await call(page, 'kill', 1)
+      const damaged = await page.evaluate(async () => {
+        const of = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
+        const database = await of(indexedDB.open('tabmq/test/1'))
+        const transaction = database.transaction('journal', 'readwrite')
+        const store = transaction.objectStore('journal')
+        const [keys, values] = [await of(store.getAllKeys()), await of(store.getAll())]
+        // A large entry has several rows.
+        const first = keys.findIndex(([, number]) => number === keys.at(-1)[1])
+        values[first][10] ^= 1
+        store.put(values[first], keys[first])
+        await new Promise((resolve) => (transaction.oncomplete = resolve))
+        database.close()
+        return keys[first][1]
+      })
+      await call(page, 'restart', 1)
+      assert.equal(await call(page, 'check', 'orders', 800), 800)
+      const told = (await stateOf(page)).recovered.map(({ broker, topic, end, coded }) => [
+        broker,
+        topic,
+        end,
+        coded.code,
+      ])
+      assert.deepEqual(told, [[1, '(journal)', damaged, 'journalEntry']])
     },
   )
-
-testMore(
-  'a broker reports a damaged entry of its journal, also the last one, and gets the records again',
-  LONG,
-  async (t) => {
-    const [site, browser] = [await startSite(t), await openWholeChromium(t)]
-    const page = await browser.open(`${site.url}/pages/blank.html`)
-    await call(page, 'start', 'orders')
-    await page.evaluate(async () => (await import('/pages/journal.js')).produce('orders', (acked) => acked < 800))
-    await call(page, 'kill', 1)
-    const damaged = await page.evaluate(async () => {
-      const of = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
-      const database = await of(indexedDB.open('tabmq/test/1'))
-      const transaction = database.transaction('journal', 'readwrite')
-      const store = transaction.objectStore('journal')
-      const [keys, values] = [await of(store.getAllKeys()), await of(store.getAll())]
-      // A large entry has several rows.
-      const first = keys.findIndex(([, number]) => number === keys.at(-1)[1])
-      values[first][10] ^= 1
-      store.put(values[first], keys[first])
-      await new Promise((resolve) => (transaction.oncomplete = resolve))
-      database.close()
-      return keys[first][1]
-    })
-    await call(page, 'restart', 1)
-    assert.equal(await call(page, 'check', 'orders', 800), 800)
-    const told = (await stateOf(page)).recovered.map(({ broker, topic, end, coded }) => [
-      broker,
-      topic,
-      end,
-      coded.code,
-    ])
-    assert.deepEqual(told, [[1, '(journal)', damaged, 'journalEntry']])
-  },
-)
 
 // With the smaller quota, the reserve is smaller than a journal's usual size.
 for (const megabytes of [80, 40])

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const ids = (/** @type {number[]} */ list) => list.sort().join()
 
@@ -38,7 +38,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
   )
 }
 
-testMore(
+test(
   'a voter that the quorum or a topic can not do without is told why, and stays',
   { timeout: 120_000 },
   async (t) => {

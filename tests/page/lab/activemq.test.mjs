@@ -1,17 +1,17 @@
 // The chapter about ActiveMQ as a learner and a teacher meet it, and senders and receivers in free play.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
+import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
-import { CATALOGUES, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
+import { CATALOGUES, overflows, reaches, saved, scrub, seesFlight, visit, wording } from './tools.mjs'
 
 const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 
 async function open(t, hash, lang = 'en') {
-  const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 720 } } })
+  const browser = await openChromium(t, { options: MOTION })
   return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}${hash}`)
 }
 
@@ -65,7 +65,7 @@ testMore('a learner takes the lessons about subscriptions, selectors and groups'
     await page.selectOption('[name=setting]', '1')
     await shows(page, 0, 1)
     await page.click('[data-do=next]')
-    await page.waitForSelector('.qp .pic-flight')
+    await seesFlight(page)
     await page.selectOption('[name=speed]', 'Infinity')
     await reaches(page, endOf(await lessonOf('queue-or-topic')))
     await becomes(() => page.locator('.qp-consumer .done').count(), 8)

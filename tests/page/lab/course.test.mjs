@@ -8,8 +8,8 @@ import { CHAPTERS, LESSONS, SHORT_PATH } from '../../../www/js/lab/course.js'
 import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
-import { now, overflows, reaches, visit, wording } from './tools.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
+import { now, overflows, reaches, visit, withFewFrames, wording } from './tools.mjs'
 
 /** The statements that a released page has under `#/note/`, in its order. */
 const RELEASED = [
@@ -35,8 +35,8 @@ const isInSight = (page, selector) =>
 
 async function open(t, hash, { lang = 'en', options = {} } = {}) {
   const site = await startSite(t)
-  const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 720 }, ...options } })
-  return browser.open(`${site.url}/?storage=memory&lang=${lang}${hash}`)
+  const browser = await openChromium(t, { options })
+  return withFewFrames(await browser.open(`${site.url}/?storage=memory&lang=${lang}${hash}`))
 }
 
 testMore('each statement opens its lesson and has its released address, and no cluster starts', async (t) => {
@@ -107,7 +107,7 @@ testMore('the short path takes at most 45 clicks and 15 minutes, with text and p
 
 for (const lang of ['en', 'ko']) {
   testMore(`each lesson leads by Next to its verdict and to the next lesson (${lang})`, async (t) => {
-    const page = await open(t, `#/lessons/${LESSONS[0]}`, { lang, options: { reducedMotion: 'reduce' } })
+    const page = await open(t, `#/lessons/${LESSONS[0]}`, { lang })
     for (const id of LESSONS) {
       const { steps, runs } = await lessonOf(id)
       await opens(page, id, lang)
@@ -128,7 +128,7 @@ for (const lang of ['en', 'ko']) {
   })
 }
 
-testMore('what a release has stored counts, and an opened address does not', async (t) => {
+test('what a release has stored counts, and an opened address does not', async (t) => {
   const page = await open(t, '#/lessons/idle-consumer?step=2')
   await page.waitForSelector('.lesson-verdict')
   await page.evaluate(() => {

@@ -1,7 +1,7 @@
 // The Lab for free play: clock, messages, causes, traces, ledger, forks and files.
 import assert from 'node:assert/strict'
 import { pack } from '../../../www/js/formats/packed-text.js'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { MOTION, openChromium, startSite, until } from '../../support/browser.mjs'
 import { nativeDigests, now, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
@@ -16,7 +16,9 @@ const address = (time, script) => `#/lab?t=${time}&script=${pack(JSON.stringify(
 const digest = (page) => page.getAttribute('[data-digest]', 'data-digest')
 
 async function openLab(t, lang, time, script) {
-  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=${lang}${address(time, script)}`)
+  const page = await (
+    await openChromium(t, { options: MOTION })
+  ).open(`${(await startSite(t)).url}/?lang=${lang}${address(time, script)}`)
   await reaches(page, time)
   return page
 }

@@ -140,9 +140,7 @@ test("the page has the engine's layers; a step adds its own, and version 1 shows
 })
 
 async function openCourse(t) {
-  const browser = await openChromium(t, {
-    options: { viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' },
-  })
+  const browser = await openChromium(t)
   return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=en#/learn`)
 }
 

@@ -10,9 +10,9 @@ import * as ofQueues from '../../../www/js/lab/queues/commands.js'
 import { defer } from '../../support/defer.mjs'
 import { BROWSERS, runPage } from '../../support/every-browser.mjs'
 import { fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
-import { CATALOGUES, nativeDigests, overflows, saved, visit, wording } from './tools.mjs'
+import { CATALOGUES, nativeDigests, overflows, saved, visit, withFewFrames, wording } from './tools.mjs'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const [en, ko, texts] = [CATALOGUES.en.glossary, CATALOGUES.ko.glossary, CATALOGUES.en.texts]
 const COMMANDS = { ...ofKafka.COMMANDS, ...ofQueues.COMMANDS }
@@ -26,7 +26,7 @@ const textsOf = (part) =>
   typeof part !== 'object' || !part ? [] : 'en' in part || 'ko' in part ? [part] : Object.values(part).flatMap(textsOf)
 const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 
-testMore('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
+test('the course has each lesson once, in both languages, and the glossary has each of their terms', async () => {
   assert.deepEqual((await readdir(fromRoot('www/lessons'))).sort(), LESSONS.map((id) => `${id}.json`).sort())
   for (const id of LESSONS) {
     const lesson = await lessonOf(id)
@@ -43,7 +43,7 @@ testMore('the course has each lesson once, in both languages, and the glossary h
   }
 })
 
-testMore("the forms offer each of the engine's commands and figures, in words", async () => {
+test("the forms offer each of the engine's commands and figures, in words", async () => {
   const variants = async (file, name) => {
     const [, body] = new RegExp(`pub enum ${name} \\{(.*?)\\n\\}`, 's').exec(
       await readFile(fromRoot(`lab/src/${file}`), 'utf8'),
@@ -85,6 +85,7 @@ for (const lang of ['en', 'ko']) {
   testMore(`a learner and a teacher (${lang})`, async (t) => {
     const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 800 } } })
     const page = await browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}#/learn`)
+    await withFewFrames(page)
     const words = (...keys) => wording(lang, ...keys)
     const lesson = await lessonOf('acks-1')
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { pack } from '../../../www/js/formats/packed-text.js'
 import { inMotion } from '../../../www/js/views/lab/flights.js'
-import { openChromium, startSite } from '../../support/browser.mjs'
+import { MOTION, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 import { overflows, reaches, scrub, visit } from './tools.mjs'
@@ -15,7 +15,9 @@ const SHOP = [
 const address = (time, commands) => `#/lab?t=${time}&script=${pack(JSON.stringify({ version: 1, commands }))}`
 
 async function openLab(t, time, commands) {
-  const page = await (await openChromium(t)).open(`${(await startSite(t)).url}/?lang=en${address(time, commands)}`)
+  const page = await (
+    await openChromium(t, { options: MOTION })
+  ).open(`${(await startSite(t)).url}/?lang=en${address(time, commands)}`)
   await reaches(page, time)
   return page
 }

@@ -1,18 +1,18 @@
 // The chapter about RabbitMQ as a learner and a teacher meet it, and queues in free play.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
-import { fromRoot, openChromium, startSite } from '../../support/browser.mjs'
+import { MOTION, fromRoot, openChromium, startSite } from '../../support/browser.mjs'
 import { withSources } from '../../support/bundle.mjs'
 import { becomes, says, violations } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
-import { CATALOGUES, overflows, reaches, saved, scrub, visit, wording } from './tools.mjs'
+import { CATALOGUES, overflows, reaches, saved, scrub, seesFlight, visit, wording } from './tools.mjs'
 
 const lessonOf = async (id) => JSON.parse(await readFile(fromRoot(`www/lessons/${id}.json`), 'utf8'))
 const endOf = ({ steps }, step = steps.length) => steps.slice(0, step + 1).reduce((sum, { ms }) => sum + ms, 0)
 const shows = (page, step, run = 0) => page.waitForSelector(`.lesson[data-step="${step}"][data-run="${run}"]`)
 
 async function open(t, hash, lang = 'en') {
-  const browser = await openChromium(t, { options: { viewport: { width: 1280, height: 720 } } })
+  const browser = await openChromium(t, { options: MOTION })
   return browser.open(`${(await startSite(t)).url}/?demo=off&storage=memory&lang=${lang}${hash}`)
 }
 
@@ -33,10 +33,10 @@ testMore('a learner takes the lesson about a worker that dies', async (t) => {
   await t.test('predicts, sees the ticket go back, and gets the verdict', async () => {
     await page.click('.lesson-all')
     await page.click('[data-statement=deliveries] h3 a')
+    await seesFlight(page)
     await page.focus('.lesson-text [data-term=queueAck]')
     assert.ok((await page.innerText('.tip')).includes(CATALOGUES.ko.glossary.queueAck.text))
     await page.keyboard.press('Escape')
-    await page.waitForSelector('.qp .pic-flight')
     await page.locator('[name=prediction]').last().check()
     await page.selectOption('[name=speed]', 'Infinity')
     await page.click('[data-do=next]')

@@ -1,12 +1,12 @@
 // A run of the Lab as the source of all views.
 import assert from 'node:assert/strict'
-import { openChromium, startSite } from '../../support/browser.mjs'
+import { MOTION, openChromium, startSite } from '../../support/browser.mjs'
 import { becomes, goTo, ready, says } from '../../support/page.mjs'
 import { testMore } from '../../support/tiers.mjs'
 
 testMore('all views show a run of the Lab', { timeout: 180_000 }, async (t) => {
   const site = await startSite(t)
-  const browser = await openChromium(t)
+  const browser = await openChromium(t, { options: MOTION })
   const page = await browser.open(`${site.url}/?lang=en#/lab?t=6000`)
   const clock = () => page.locator('[data-now]').evaluate(({ dataset }) => ({ ...dataset }))
   const script = () => page.evaluate(() => new URLSearchParams(location.hash.split('?')[1]).get('script'))

@@ -27,6 +27,22 @@ export function wording(lang, ...keys) {
   return new RegExp(texts.map((text) => text.replace(/[.()?|+]/g, '\\$&').replace(/\{[^}]+\}/g, '.*?')).join('.*?'))
 }
 
+/**
+ * Gives a page five frames a second. The Lab's clock keeps its speed, and draws the picture less often.
+ * @param {Page} page
+ */
+export async function withFewFrames(page) {
+  await page.evaluate(() => {
+    window.requestAnimationFrame = (draw) => window.setTimeout(() => draw(performance.now()), 200)
+    window.cancelAnimationFrame = (id) => clearTimeout(id)
+  })
+  return page
+}
+
+/** Waits for a message on its way in the picture of queues. It looks at every frame, as a flight is short. @param {Page} page */
+export const seesFlight = (page) =>
+  page.waitForFunction(() => document.querySelector('.qp .pic-flight')?.checkVisibility())
+
 /** The time on the clock, in ms. @param {Page} page */
 export const now = async (page) => Number(await page.getAttribute('[data-now]', 'data-now'))
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { headline } from '../../../www/js/state/ledger/headline.js'
 import { Spans } from '../../../www/js/state/ledger/spans.js'
-import { openChromium, startSite, until } from '../../support/browser.mjs'
+import { MOTION, openChromium, startSite, until } from '../../support/browser.mjs'
 import { open as openInNode, tabmq } from '../../support/node.mjs'
 import { becomes, goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
@@ -58,7 +58,7 @@ test("the ledger's headline is the worst of all that happened", () => {
 })
 
 testMore('a message is seen in its order: chip, cell, copies, chip, arrival', async (t) => {
-  const page = await open(t)
+  const page = await open(t, undefined, MOTION)
   // All three wait for the one topic that the first creates.
   for (const text of ['one', 'two', 'three']) await send(page, text)
   await becomes(async () => (await texts(page, '.pic-received .own')).sort(), ['one', 'three', 'two'])
@@ -120,7 +120,7 @@ testMore('a message is seen in its order: chip, cell, copies, chip, arrival', as
 })
 
 testMore("the demo leaves the user's message in sight, and its clients can be controlled", async (t) => {
-  const page = await open(t, 'lang=en')
+  const page = await open(t, 'lang=en', MOTION)
   // Before the demo has its topic.
   await send(page, 'mine')
   await arrives(page, 'mine')
@@ -173,7 +173,7 @@ testMore("the demo leaves the user's message in sight, and its clients can be co
 })
 
 testMore('Play is true in a second tab and after a reload, and draws nothing while hidden', async (t) => {
-  const page = await open(t, 'lang=en')
+  const page = await open(t, 'lang=en', MOTION)
   await send(page, 'first')
   await arrives(page, 'first')
   const isTrue = async (tab, text) => {
@@ -221,7 +221,7 @@ testMore('Play is true in a second tab and after a reload, and draws nothing whi
 })
 
 testMore('Play shows the topic that the user made or sent to elsewhere', async (t) => {
-  const page = await open(t, 'lang=en', { reducedMotion: 'reduce' })
+  const page = await open(t, 'lang=en')
   const shows = (topic) => becomes(() => page.inputValue('[name=play-topic]'), topic)
   const elsewhere = async (work, topic) => {
     await goTo(page, 'code')
@@ -288,7 +288,7 @@ testMore('with all links cut Play says why a message waits, and a cluster with o
 })
 
 testMore('Play stays usable with large things, also on a phone', { timeout: 280_000 }, async (t) => {
-  const page = await open(t, 'demo=off&lang=en&storage=memory', { viewport: { width: 390, height: 740 } })
+  const page = await open(t, 'demo=off&lang=en&storage=memory', { ...MOTION, viewport: { width: 390, height: 740 } })
   const fits = async (text) => {
     await arrives(page, text)
     const { y, height } = await page.locator('.pic-received .own').first().boundingBox()
@@ -316,7 +316,7 @@ testMore('Play stays usable with large things, also on a phone', { timeout: 280_
 })
 
 testMore('Play works on a run of the Lab, on a cluster in Node, and through a pipe', async (t) => {
-  const browser = await openChromium(t)
+  const browser = await openChromium(t, { options: MOTION })
   const lab = await openPage(browser, await startSite(t), { query: 'source=lab&lang=en', view: 'play' })
   await send(lab, 'simulated')
   await arrives(lab, 'simulated')

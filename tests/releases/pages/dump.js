@@ -8,10 +8,12 @@ const done = (request) =>
 
 const plain = (value) =>
   value instanceof Uint8Array
-    ? { base64: btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join('')) }
+    ? { base64: value.toBase64?.() ?? btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join('')) }
     : value
 const revived = (value) =>
-  value?.base64 === undefined ? value : Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0))
+  value?.base64 === undefined
+    ? value
+    : (Uint8Array.fromBase64?.(value.base64) ?? Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0)))
 
 /** `[{ name, version, stores: { STORE: [[key, value], …] } }, …]`, by name. */
 export async function dump() {

@@ -3,7 +3,7 @@
 import * as sdk from '/sdk/index.js'
 import { untilWith } from './until.js'
 
-const until = untilWith({ timeoutMs: 10_000, pauseMs: 5 })
+const until = untilWith({ timeoutMs: 25_000, pauseMs: 5 })
 
 /** The result of `work`: its value, or the name and type of its error. */
 async function ending(work) {

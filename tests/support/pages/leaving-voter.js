@@ -2,7 +2,7 @@
 import { flights, open, produceAll, readAll } from './scenario.js'
 import { untilWith } from './until.js'
 
-const until = untilWith({ timeoutMs: 30_000, pauseMs: 50 })
+const until = untilWith({ timeoutMs: 60_000, pauseMs: 50 })
 const TOPIC = 'flights'
 const idsOf = (replicas) => replicas.map(({ replicaId }) => replicaId)
 

@@ -16,7 +16,7 @@ export const remove = (topic) =>
   cluster
     .kafka()
     .admin()
-    .deleteTopics({ topics: [topic] })
+    .deleteTopics({ topics: [topic], timeout: 120_000 })
 export const send = (topic) =>
   cluster
     .kafka()

@@ -69,6 +69,20 @@ export async function endLoad() {
   return { acked: load.acked, failed: load.failed }
 }
 
+/** Waits until each broker has stored this high watermark for the three partitions of `orders`. @param {number} offset */
+export async function checkpointed(offset) {
+  const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)))
+  const { cluster } = here()
+  for (const { id } of cluster.brokers()) {
+    const database = await done(indexedDB.open(`tabmq/${cluster.name}/${id}`))
+    await reach(`broker ${id} has stored its high watermarks`, async () => {
+      const bytes = await done(database.transaction('meta').objectStore('meta').get('replication-offset-checkpoint'))
+      return new TextDecoder().decode(bytes).split(` ${offset}\n`).length > 3
+    })
+    database.close()
+  }
+}
+
 /**
  * A client whose connections stay open although the owner of the brokers changes. Normal clients don't behave like this, but
  * messages that are still on their way to a worker have the same effect.
