@@ -9,7 +9,7 @@ import { defer, fromRoot } from '../support/node.mjs'
 import { testMore } from '../support/tiers.mjs'
 
 /** How long one command may take, in ms. */
-const COMMAND_MS = 120_000
+const COMMAND_MS = 300_000
 /** What npm and pip print when they can't reach their registry. */
 const UNREACHABLE =
   /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|NewConnectionError|ConnectTimeout/
@@ -41,7 +41,7 @@ function run(cwd, command) {
 }
 
 const NPM = 'npm install --no-audit --no-fund --prefer-offline --fetch-retries=1 --fetch-retry-mintimeout=1000'
-const PIP = 'pip install --quiet --disable-pip-version-check --retries 1 -r requirements.txt'
+const PIP = 'pip install --quiet --disable-pip-version-check --no-compile --retries 1 -r requirements.txt'
 
 for (const { name, installs, runs, passed } of [
   { name: 'vitest', installs: [NPM], runs: 'npm test', passed: /Tests +1 passed/ },

@@ -1,4 +1,5 @@
 // The package as npm installs it from a git URL, outside the checkout.
+// Takes minutes: npm builds the package.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -11,6 +12,8 @@ import { fromRoot } from '../support/root.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
 const run = promisify(execFile)
+/** npm installs the clone's own dependencies too, and has them in its cache. */
+const ENV = { ...process.env, npm_config_prefer_offline: 'true', npm_config_audit: 'false' }
 const PROGRAM = `
 import { createCluster } from 'tabmq'
 const cluster = await createCluster({ brokers: 1, profile: 'lab' })
@@ -57,7 +60,7 @@ test("npm finds the package's name, version and command in the repository's pack
 testMore('an install from a git URL has the files of the tarball, and they produce and consume', async (t) => {
   const { app, url } = await appAndRepository(t)
   const CARGO_TARGET_DIR = await copyOfCompiled(join(dirname(app), 'target'))
-  await run('npm', ['install', url, '--allow-git=root'], { cwd: app, env: { ...process.env, CARGO_TARGET_DIR } })
+  await run('npm', ['install', url, '--allow-git=root'], { cwd: app, env: { ...ENV, CARGO_TARGET_DIR } })
 
   const installed = await readdir(join(app, 'node_modules/tabmq'), { recursive: true, withFileTypes: true })
   const files = installed.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name))
@@ -74,7 +77,7 @@ testMore('without Rust the install fails with a sentence that says what to do', 
   const commands = join(app, 'commands')
   await mkdir(commands)
   await writeFile(join(commands, 'cargo'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
-  const env = { ...process.env, PATH: commands + delimiter + process.env.PATH }
+  const env = { ...ENV, PATH: commands + delimiter + process.env.PATH }
   await assert.rejects(run('npm', ['install', url, '--allow-git=root'], { cwd: app, env }), ({ stderr }) => {
     assert.match(stderr, /Rust is needed to build tabmq: install it from https:\/\/rustup\.rs/)
     return true

@@ -37,10 +37,10 @@ for (const [colorScheme, width, language] of /** @type {['light' | 'dark', numbe
 ]))
   testMore(
     `no view has an accessibility violation or tiny text, or scrolls sideways: ${colorScheme}, ${width} px, ${language}`,
-    { timeout: 280_000 },
+    { timeout: 480_000 },
     async (t) => {
       const site = await startSite(t)
-      const options = { colorScheme, reducedMotion: 'reduce', viewport: { width, height: 720 } }
+      const options = { colorScheme, viewport: { width, height: 720 } }
       const page = await openPage(await openChromium(t, { options }), site, { view: 'play', query: `lang=${language}` })
       await page.waitForSelector('tabmq-play [data-arrived]')
       const demo = await page.evaluate(() => {

@@ -1,4 +1,5 @@
 // "Copy as" gives commands for other tools. They run as they are, and do what the page did.
+// Takes minutes: each of Kafka's commands starts a JVM.
 import assert from 'node:assert/strict'
 import { execFile, execFileSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
@@ -9,6 +10,7 @@ import { SERVER, js, sh } from '../../www/js/commands/quoting.js'
 import { CHANGES, SOURCE_CHANGES } from '../../www/js/state/actions.js'
 import { DEFAULTS as GENERATOR } from '../../www/js/work/generators.js'
 import { DEFAULTS as MEMBER } from '../../www/js/work/members.js'
+import { BRIEFLY } from '../support/activemq.mjs'
 import { SCRIPT } from '../support/apache.mjs'
 import { temporaryProfile } from '../support/browser.mjs'
 import { fromRoot, open, until } from '../support/node.mjs'
@@ -359,12 +361,19 @@ testMore('the code for kafkajs runs in Node, does what it says, and ends', { tim
 
 testMore("the commands run with Kafka's own scripts", { timeout: 600_000 }, async (t) => {
   if (execFileSync(SCRIPT, { encoding: 'utf8', input: '', stdio: 'pipe' }) === 'SKIPPED\n') return t.skip('no Java')
+  // A JVM starts much faster with an archive of the classes that an earlier one has loaded.
+  const [archive, flags] = [join(await temporaryProfile(t), 'kafka.jsa'), `${BRIEFLY.join(' ')} -Xlog:disable`]
+  const launcher = `use_archive() {
+    if [ -e ${archive} ]; then option=SharedArchiveFile; else option=ArchiveClassesAtExit; fi
+    export JAVA_FLAGS="${flags} -XX:$option=${archive}"
+  }`
   // A consumer replaces the shell, so that the test can end it.
   const scripts = Object.entries(CLASSES).map(
-    ([name, main]) => `${name}() { ${name.includes('console-consumer') ? 'exec' : ''} ${sh(SCRIPT)} ${main} "$@"; }`,
+    ([name, main]) =>
+      `${name}() { use_archive; ${name.includes('console-consumer') ? 'exec' : ''} ${sh(SCRIPT)} ${main} "$@"; }`,
   )
   const messages = [0, 5, 7, 9, 13, NASTY.length + 4, -1].map((at) => MESSAGES.at(at))
-  await walk(t, 'kafka-', (code) => ['bash', ['-ec', `${scripts.join('\n')}\n${code}`]], messages)
+  await walk(t, 'kafka-', (code) => ['bash', ['-ec', [launcher, ...scripts, code].join('\n')]], messages)
 })
 
 test('everything that a person can do has its words, and they are JavaScript', async () => {

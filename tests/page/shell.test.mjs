@@ -5,7 +5,7 @@ import ko from '../../www/js/i18n/ko.js'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { withSources } from '../support/bundle.mjs'
 import { becomes, goTo, openPage, says, violations } from '../support/page.mjs'
-import { testMore } from '../support/tiers.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -221,7 +221,7 @@ testMore('an address without a view says so, and is forgotten with the next one'
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth))
 })
 
-testMore('a view whose file does not arrive says so, and the others still open', async (t) => {
+test('a view whose file does not arrive says so, and the others still open', async (t) => {
   const site = await startSite(t)
   const page = await openPage(await openChromium(t), site)
   await page.route('**/js/code-*.js', (route) => route.abort())

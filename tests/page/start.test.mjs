@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../support/browser.mjs'
 import { becomes, goTo, openPage, picture, ready, says, violations } from '../support/page.mjs'
-import { testMore } from '../support/tiers.mjs'
+import { test, testMore } from '../support/tiers.mjs'
 
 /** @param {import('playwright-core').Page} page */
 const brokers = (page) => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.brokers().length)
@@ -131,19 +131,15 @@ testMore(
   },
 )
 
-testMore(
-  'an address with a name that no cluster can have leads to the first cluster',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=a/b' })
-    await says(page, '[data-failure=address]', /a name that no cluster can have.*1 to 100 letters, digits/)
-    await Promise.all([page.waitForEvent('load'), page.click('[data-do=first]')])
-    await ready(page)
-    assert.equal(await brokers(page), 3)
-  },
-)
+test('an address with a name that no cluster can have leads to the first cluster', { timeout: 120_000 }, async (t) => {
+  const site = await startSite(t)
+  const browser = await openChromium(t)
+  const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=a/b' })
+  await says(page, '[data-failure=address]', /a name that no cluster can have.*1 to 100 letters, digits/)
+  await Promise.all([page.waitForEvent('load'), page.click('[data-do=first]')])
+  await ready(page)
+  assert.equal(await brokers(page), 3)
+})
 
 testMore('without Web Locks the page says what to do, in Korean too', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)

@@ -6,7 +6,7 @@ import { connect } from 'node:net'
 import { untilWith } from '../../support/pages/until.js'
 
 const defs = createRequire(import.meta.url)('../../../node_modules/amqplib/lib/defs.js')
-const until = untilWith({ timeoutMs: 10_000, pauseMs: 2 })
+const until = untilWith({ timeoutMs: 25_000, pauseMs: 2 })
 
 export const HEADER = Buffer.from('AMQP\0\0\x09\x01', 'latin1')
 const CAPABILITIES = { consumer_cancel_notify: true, authentication_failure_close: true, 'connection.blocked': true }

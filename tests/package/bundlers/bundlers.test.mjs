@@ -4,9 +4,10 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, openChromium } from '../../support/browser.mjs'
+import { freePorts } from '../../support/ports.mjs'
 import { testByName } from '../../support/tiers.mjs'
 import { BUILDS, SERVERS } from './apps.mjs'
-import { bundlers, freePort, makeApp, pack, run, startServer } from './tools.mjs'
+import { bundlers, makeApp, pack, run, startServer } from './tools.mjs'
 
 /** Most sites have no Content-Security-Policy. */
 const plain = () => ({})
@@ -19,7 +20,7 @@ async function openTwice(context, url) {
     const page = await context.newPage()
     pages.push(page)
     await page.goto(url)
-    await page.waitForFunction(() => 'outcome' in globalThis, null, { timeout: 60_000 })
+    await page.waitForFunction(() => 'outcome' in globalThis)
     found.push(await page.evaluate(() => /** @type {any} */ (globalThis).outcome))
   }
   for (const page of pages) await page.close()
@@ -32,9 +33,9 @@ const RIGHT = [
   { role: 'joined', ...read },
 ]
 
-testByName('an app works with each bundler, built and in development', { timeout: 900_000 }, async (t) => {
+testByName('an app works with each bundler, built and in development', { timeout: 1_800_000 }, async (t) => {
   const { folder, missing } = await bundlers()
-  if (missing) return t.skip(missing)
+  if (missing) return process.env.CI ? assert.fail(missing) : t.skip(missing)
   const archive = await pack(t, folder)
   // Next's development tools print a message at each start.
   const { context } = await openChromium(t)
@@ -64,7 +65,7 @@ testByName('an app works with each bundler, built and in development', { timeout
   for (const [name, { command, files }] of Object.entries(SERVERS)) {
     await t.test(`${name}: the development server`, async (t) => {
       const app = await makeApp(t, folder, archive, files)
-      const port = await freePort()
+      const port = await freePorts(1)
       const url = `http://127.0.0.1:${port}/`
       await startServer(
         t,

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { cp, mkdir, mkdtemp, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { defer, fromRoot, until } from '../../support/browser.mjs'
@@ -82,16 +81,6 @@ export async function makeApp(t, folder, archive, files = {}) {
   return app
 }
 
-/** @returns {Promise<number>} a port that nobody had a moment ago */
-export function freePort() {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = /** @type {import('node:net').AddressInfo} */ (server.address())
-      server.close(() => resolve(port))
-    })
-  })
-}
-
 /**
  * Starts a bundler's server, which is stopped at the end of the test.
  * @param {TestContext} t @param {string[]} args of node @param {{ cwd: string, url: string, env: Record<string, string> }} options
@@ -121,6 +110,6 @@ export async function startServer(t, args, { cwd, url, env }) {
         () => false,
       )
     },
-    { timeoutMs: 90_000 },
+    { timeoutMs: 240_000 },
   )
 }

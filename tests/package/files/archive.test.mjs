@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { zipSync } from 'fflate'
 import { pack, unpack } from '../../../www/sdk/archive.js'
 import { capped } from '../../support/capped.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const bytesOf = (text) => new TextEncoder().encode(text)
 const FILES = { 'a/one.log': bytesOf('one '.repeat(20)), 'a/empty': bytesOf(''), 'b/둘.txt': bytesOf('two') }
@@ -69,7 +69,7 @@ testMore('each flipped bit and each cut gives the same files, or a refusal with 
   }
 })
 
-testMore('a directory that lies is refused', () => {
+test('a directory that lies is refused', () => {
   const whole = Buffer.from(pack({ a: bytesOf('first'), b: bytesOf('other') }))
   const [directory, entryBytes] = [whole.indexOf('PK\x01\x02'), 47]
   const [first, second] = [0, 1].map((n) =>

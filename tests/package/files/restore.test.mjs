@@ -8,7 +8,7 @@ import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import { checkTopicFiles } from '../../../dist/sdk/node.js'
 import { NOTHING, contentsOf, recordsOf } from '../../support/contents.mjs'
 import { defer, open, tabmq, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('../../../dist/sdk/node.js').Cluster} Cluster */
 
@@ -189,7 +189,7 @@ testMore('a restore that fails or is cancelled half way leaves topics, groups an
   assert.deepEqual(await contentsOf(cluster), before)
 })
 
-testMore('a restore that cannot be undone names what is left', async (t) => {
+test('a restore that cannot be undone names what is left', async (t) => {
   const cluster = await open(t, ALONE)
   for (const topic of ['a', 'b']) await create(cluster, topic)
   const file = await cluster.snapshot()
@@ -263,7 +263,7 @@ testMore(
   },
 )
 
-testMore('an import refuses files that show a missing segment, unless the checkpoint is left out too', async (t) => {
+test('an import refuses files that show a missing segment, unless the checkpoint is left out too', async (t) => {
   const cluster = await open(t, ALONE)
   await fill(cluster)
   const files = await cluster.exportTopic('t')

@@ -17,7 +17,8 @@ testMore(
       const { actions, drive, modes, prepare } = await import('/pages/consuming.js')
       const cluster = await prepare()
       const wrong = []
-      for (const mode of modes) {
+      // Each case has its own group and mostly waits, so the modes run side by side.
+      const tryMode = async (mode) => {
         for (const action of actions) {
           if (action === 'break' && mode !== 'iterator') continue
           for (const [protocol, records] of Object.entries(points)) {
@@ -31,6 +32,7 @@ testMore(
           }
         }
       }
+      await Promise.all(modes.map(tryMode))
       return wrong
     }, POINTS)
     assert.deepEqual(wrong, [])

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 import { openChromium, startSite } from '../../support/browser.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const OFFSET = 'TabmqOptionError: offset'
 
@@ -151,7 +151,7 @@ testMore('what programs written for kafkajs rely on is so here', { timeout: 180_
   assert.deepEqual(Object.keys(seen).sort(), Object.keys(RIGHT).sort())
 })
 
-testMore(
+test(
   'when its cluster is closed nothing waits, and what is called afterwards is refused at once',
   { timeout: 60_000 },
   async (t) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { logLevel } from '../../../dist/sdk/node.js'
 import { defer, open, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @param {import('node:test').TestContext} t @param {object} [options] */
 async function start(t, options = {}) {
@@ -36,7 +36,7 @@ for (const profile of ['lab', 'kafka'])
     await until('all are handled', () => handled === 3)
   })
 
-testMore('a consumer that stops after each task does not use up the deliveries of the others', async (t) => {
+test('a consumer that stops after each task does not use up the deliveries of the others', async (t) => {
   const { worker } = await withTasks(t, 9)
   for (let round = 0; round < 6; round++) {
     for await (const { message, deliveryCount } of worker) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import WebSocket from 'ws'
 import { freePorts, gateway, open, tabmq, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { DEFINITIONS, api, client, fileOf, serving, take, takenPort } from './queue-tools.mjs'
 
 const JSON_TEXT = JSON.stringify({ ...DEFINITIONS, parameters: [{ name: 'copy', component: 'shovel' }] }, null, 2)
@@ -90,7 +90,7 @@ testMore('with --journal, the command says why it gets no transactional id', asy
   const [journal] = await (await open(t, { brokers: 1, config })).listen()
   const { printed } = tabmq(t, '--journal', journal, '--amqp-port', '0')
   const reason = /^tabmq: the queue server waits, .*COORDINATOR_NOT_AVAILABLE.*replication\.factor/m
-  await until('the reason is printed', () => reason.test(printed.err), { timeoutMs: 20_000 })
+  await until('the reason is printed', () => reason.test(printed.err))
 })
 
 testMore('a dead letter that its topic refuses is dropped with a warning', async (t) => {
@@ -127,7 +127,7 @@ testMore('with --journal, an address other than loopback needs another password 
   await client(t, amqpUrl.replace('//', '//guest:other@'))
 })
 
-testMore('attach leads both ports to the queues of one page after another', async (t) => {
+test('attach leads both ports to the queues of one page after another', async (t) => {
   const { url, printed } = await gateway(t, 'attach', '--port', '0', '--amqp-port', '0', '--management-port', '0')
   const cluster = await open(t, { brokers: 1, config: {} })
   const used = url()

@@ -6,7 +6,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { TabmqClusterInUseError, createCluster } from '../../../dist/sdk/node.js'
 import { COMMAND, defer, fromRoot, kafkajs, open, sendTo, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { contentsOf, filesIn, scratch, valuesOf } from './folder-tools.mjs'
 import { client } from './queue-tools.mjs'
 
@@ -33,39 +33,36 @@ async function command(t, folder, options = [], env = {}) {
 /** @param {Parameters<typeof valuesOf>} args */
 const textsOf = async (...args) => (await valuesOf(...args)).map(String)
 
-testMore(
-  'a reopened folder has its brokers, settings, records, offsets and queues, until it is destroyed',
-  async (t) => {
-    const dataDir = join(scratch(t), 'a folder', 'with a path that is too long for the address of a socket'.repeat(2))
-    const first = await open(t, { dataDir })
-    const admin = first.kafka().admin()
-    await sendTo(first.kafka().producer(), 'orders', 'a', 'b')
-    await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
-    const { channel } = await client(t, (await first.listen({ amqpPort: 0 })).amqpUrl)
-    await channel.assertQueue('jobs', { durable: true })
-    channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
-    await channel.waitForConfirms()
-    await first.kill(1)
-    await first.start(1)
-    const [added, { clusterId }] = [await first.addBroker(), await admin.describeCluster()]
-    await first.close()
+test('a reopened folder has its brokers, settings, records, offsets and queues, until it is destroyed', async (t) => {
+  const dataDir = join(scratch(t), 'a folder', 'with a path that is too long for the address of a socket'.repeat(2))
+  const first = await open(t, { dataDir })
+  const admin = first.kafka().admin()
+  await sendTo(first.kafka().producer(), 'orders', 'a', 'b')
+  await admin.setOffsets({ groupId: 'shipping', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] })
+  const { channel } = await client(t, (await first.listen({ amqpPort: 0 })).amqpUrl)
+  await channel.assertQueue('jobs', { durable: true })
+  channel.sendToQueue('jobs', Buffer.from('kept'), { persistent: true })
+  await channel.waitForConfirms()
+  await first.kill(1)
+  await first.start(1)
+  const [added, { clusterId }] = [await first.addBroker(), await admin.describeCluster()]
+  await first.close()
 
-    await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
-    const second = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
-    assert.deepEqual([second.settings, second.brokers().length], [first.settings, 4])
-    assert.equal((await second.kafka().admin().describeCluster()).clusterId, clusterId)
-    assert.deepEqual(await textsOf(second, 'orders'), ['a', 'b'])
-    const [{ partitions }] = await second.kafka().admin().fetchOffsets({ groupId: 'shipping' })
-    assert.equal(partitions[0].offset, '1')
-    const again = await client(t, (await second.listen({ amqpPort: 0 })).amqpUrl)
-    assert.equal(String(Object(await again.channel.get('jobs')).content), 'kept')
-    await second.decommission(added)
-    assert.equal(fs.existsSync(join(dataDir, `broker-${added}`)), false)
-    fs.writeFileSync(join(dataDir, 'notes.txt'), 'mine')
-    await second.destroy()
-    assert.deepEqual(fs.readdirSync(dataDir), ['notes.txt'])
-  },
-)
+  await assert.rejects(createCluster({ dataDir, brokers: 2 }), { name: 'TabmqOptionError' })
+  const second = await open(t, { dataDir, brokers: undefined, profile: undefined, config: {} })
+  assert.deepEqual([second.settings, second.brokers().length], [first.settings, 4])
+  assert.equal((await second.kafka().admin().describeCluster()).clusterId, clusterId)
+  assert.deepEqual(await textsOf(second, 'orders'), ['a', 'b'])
+  const [{ partitions }] = await second.kafka().admin().fetchOffsets({ groupId: 'shipping' })
+  assert.equal(partitions[0].offset, '1')
+  const again = await client(t, (await second.listen({ amqpPort: 0 })).amqpUrl)
+  assert.equal(String(Object(await again.channel.get('jobs')).content), 'kept')
+  await second.decommission(added)
+  assert.equal(fs.existsSync(join(dataDir, `broker-${added}`)), false)
+  fs.writeFileSync(join(dataDir, 'notes.txt'), 'mine')
+  await second.destroy()
+  assert.deepEqual(fs.readdirSync(dataDir), ['notes.txt'])
+})
 
 testMore(
   'kill -9 while producing loses nothing that was acknowledged',
@@ -208,7 +205,7 @@ testMore('a folder has one cluster at a time, and the lock of a killed process i
   assert.deepEqual(fs.readdirSync(dataDir).sort(), ['broker-1', 'tabmq.json'])
 })
 
-testMore('a foreign, newer or damaged folder is refused untouched', async (t) => {
+test('a foreign, newer or damaged folder is refused untouched', async (t) => {
   for (const [name, text, message] of /** @type {const} */ ([
     ['notes.txt', 'mine', /neither empty nor a cluster's: it has notes\.txt/],
     ['tabmq.json', '{"format":"tabmq","version":3}', /has version 3, not 2, and needs a newer version of tabmq/],
@@ -222,7 +219,7 @@ testMore('a foreign, newer or damaged folder is refused untouched', async (t) =>
   }
 })
 
-testMore('a tabmq.json that an editor has saved with a byte order mark opens', async (t) => {
+test('a tabmq.json that an editor has saved with a byte order mark opens', async (t) => {
   const dataDir = scratch(t)
   const path = join(dataDir, 'tabmq.json')
   await (await open(t, { dataDir, ...ONE })).close()

@@ -1,7 +1,7 @@
 // An idle cluster sleeps, and every fault wakes it.
 import assert from 'node:assert/strict'
 import { defer, open, sendTo, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** Three brokers with one replicated partition, once they answer a client but send no heartbeats. */
 async function asleep(t) {
@@ -38,7 +38,7 @@ const FAULTS = {
     Promise.all([1, 2, 3].filter((other) => other !== id).map((other) => cluster.setLink(id, other, { cut: true }))),
 }
 
-testMore('a cluster sleeps beside a waiting consumer, and delivers a record without an election', async (t) => {
+test('a cluster sleeps beside a waiting consumer, and delivers a record without an election', async (t) => {
   const { producer, read, events } = await asleep(t)
   await sendTo(producer, 'orders', 'second')
   await until('the record', () => read.length === 2)

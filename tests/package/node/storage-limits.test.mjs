@@ -44,9 +44,13 @@ for (const [brokers, place] of /** @type {const} */ ([
         .kafka()
         .producer()
         .send({ topic: 'files', messages: [{ value }] })
-      const producer = kafkajs([...(await cluster.listen())]).producer()
+      // A slow machine can make kafkajs retry, which must not store the value again.
+      const timeout = 300_000
+      const producer = kafkajs([...(await cluster.listen())], { requestTimeout: timeout }).producer({
+        idempotent: true,
+      })
       await producer.connect()
-      await producer.send({ topic: 'files', messages: [{ value }] }).finally(() => producer.disconnect())
+      await producer.send({ topic: 'files', timeout, messages: [{ value }] }).finally(() => producer.disconnect())
       if (dataDir) {
         await cluster.close()
         cluster = await open(t, options)

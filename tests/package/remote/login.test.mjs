@@ -4,7 +4,7 @@ import { logLevel } from '../../../dist/sdk/node.js'
 import { certificate } from '../../support/certificates.mjs'
 import { ALICE, USERS, checkLogins, pipe, reach } from '../../support/logins.mjs'
 import { freePorts, kafkajs, open, sendTo } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const ONE = { brokers: 1, config: {} }
 
@@ -48,7 +48,7 @@ testMore(
   },
 )
 
-testMore('the object `sasl` may be one that kafkajs has used', async (t) => {
+test('the object `sasl` may be one that kafkajs has used', async (t) => {
   const brokers = await (await open(t, ONE)).listen({ users: USERS })
   const sasl = /** @type {const} */ ({ mechanism: 'plain', ...ALICE })
   const admin = kafkajs(brokers, { sasl }).admin()

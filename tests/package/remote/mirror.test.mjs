@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { CompressionTypes, connectKafka, createCluster, logLevel, mirror } from '../../../dist/sdk/node.js'
 import { defer, open, sendTo, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {{ kafka(): import('../../../dist/sdk/node.js').Kafka }} Cluster */
 
@@ -205,7 +205,7 @@ for (const end of ['source', 'target'])
     },
   )
 
-testMore('a topic with a small limit is copied, also its records that fit only when compressed', async (t) => {
+test('a topic with a small limit is copied, also its records that fit only when compressed', async (t) => {
   const { from, to } = await both(t)
   const [admin, producer] = [from.kafka().admin(), from.kafka().producer()]
   const configEntries = [{ name: 'max.message.bytes', value: '2000' }]

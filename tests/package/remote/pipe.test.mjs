@@ -7,7 +7,7 @@ import { createServer as createTlsServer } from 'node:tls'
 import WebSocket from 'ws'
 import { connectKafka, logLevel } from '../../../dist/sdk/node.js'
 import { defer, fetchRequest, gateway, open, socketTo, tabmq, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** Kinds of messages: see tunnel.js. */
 const [BYTES, REPORT, END] = [0, 1, 2]
@@ -139,7 +139,7 @@ testMore('pages reach the brokers of the cluster, also a new one, and nothing el
   await reach(t, { url: url() })
 })
 
-testMore('an address can be used by several pages, and is refused to pages of other sites', async (t) => {
+test('an address can be used by several pages, and is refused to pages of other sites', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {} })
   const [address] = await cluster.listen()
   const { url } = await gateway(t, 'pipe', '--to', address)

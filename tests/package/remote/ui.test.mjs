@@ -6,7 +6,7 @@ import { serialize } from '@ungap/structured-clone'
 import { WebSocket, WebSocketServer } from 'ws'
 import { joinCluster } from '../../../dist/sdk/node.js'
 import { defer, open, until } from '../../support/node.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 testMore(
   'a program that has joined a cluster produces, consumes, kills brokers, and learns when the cluster ends',
@@ -82,7 +82,7 @@ testMore('a wrong address is named, and a port in use is refused', async (t) => 
   await joined.close()
 })
 
-testMore('no request and no message ends the process that runs the cluster', async (t) => {
+test('no request and no message ends the process that runs the cluster', async (t) => {
   const cluster = await open(t, { brokers: 1, config: {}, tabs: 'exclusive' })
   const url = new URL(await cluster.ui())
   const { status } = await fetch(url, { headers: { range: 'bytes=5-1' } })

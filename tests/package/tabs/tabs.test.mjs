@@ -269,6 +269,8 @@ testMore(
       await deaf.admin.fetchTopicOffsets('orders')
     })
     assert.equal(await send('before'), 'acked')
+    // If this write came after the takeover, a broker would learn that it is fenced, and stop answering.
+    await third.evaluate(async () => (await import('/pages/tabs.js')).checkpointed(1))
     await third.evaluate(() => /** @type {any} */ (globalThis).deaf.close())
 
     // Freezes only the page's own thread; its workers keep running.

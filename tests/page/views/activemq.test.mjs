@@ -1,7 +1,7 @@
 // ActiveMQ on the page, as a user drives it: Play with its STOMP clients, and Inspect's destinations.
 import assert from 'node:assert/strict'
 import { becomes, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { MARKUP, SENTENCE, choose, holds, open, submit, texts, waitsIn } from './queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -121,7 +121,7 @@ testMore(
   },
 )
 
-testMore('the sentence says why a message waits, and an error ends with its reason', async (t) => {
+test('the sentence says why a message waits, and an error ends with its reason', async (t) => {
   const page = await openExample(t)
   await send(page, '/queue/cafe.orders', { properties: 'kind=soup', group: '' }, 'soup')
   await says(page, SENTENCE, /no consumer’s selector matches kind=soup/)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 const EDITOR = '[data-editor=code]'
 /** @param {import('playwright-core').Page} page */
@@ -179,7 +179,7 @@ testMore(
   },
 )
 
-testMore('the code that "Copy as" shows runs here as it is', { timeout: 120_000 }, async (t) => {
+test('the code that "Copy as" shows runs here as it is', { timeout: 120_000 }, async (t) => {
   const page = await openPage(await openChromium(t), await startSite(t), { view: 'code' })
   const value = '`${a}` \'"\\\n하나 שלום'
   const deedsOf = (topic) => [

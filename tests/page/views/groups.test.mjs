@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -67,7 +67,7 @@ testMore(
       topics: 'orders',
       members: '2',
       assignor: 'roundrobin',
-      sessionTimeout: '60000',
+      sessionTimeout: '600000',
     })
     await page.waitForSelector('tabmq-group')
     assert.equal(new URL(page.url()).hash, '#/groups/shop')
@@ -288,7 +288,7 @@ testMore(
   },
 )
 
-testMore('a group of another client is shown with its members and what they have', { timeout: 120_000 }, async (t) => {
+test('a group of another client is shown with its members and what they have', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { view: 'groups', query: 'demo=off&lang=ko' })

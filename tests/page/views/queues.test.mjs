@@ -1,7 +1,8 @@
 // Queues on the page, as a user drives them: Play, a dropped definitions.json, Inspect and Code.
 import assert from 'node:assert/strict'
+import { until } from '../../support/browser.mjs'
 import { becomes, goTo, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 import { MARKUP, SENTENCE, choose, holds, open, submit, texts, waitsIn } from './queue-tools.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -171,70 +172,67 @@ testMore(
         delete server.api
         return count
       })
-    assert.ok((await askedMeanwhile()) > 0)
+    await until('Play asks while it is seen', askedMeanwhile)
     await goTo(page, 'share')
     assert.equal(await askedMeanwhile(), 0)
   },
 )
 
-testMore(
-  'a dropped definitions.json is drawn and played, whatever its users; a wrong one changes nothing',
-  async (t) => {
-    const page = await open(t, { view: 'topics', query: 'demo=off&storage=memory' })
-    const queue = (vhost, name, given = {}) => ({ vhost, name, durable: true, auto_delete: false, arguments: given })
-    for (const [content, reason] of /** @type {[unknown, RegExp][]} */ ([
-      ['a,b\n1,2', /It is not JSON/],
-      [[1], /It has no queues/],
-      [null, /It has no queues/],
-      [{ queues: [7] }, /“queues” must be a list of objects/],
-      [{ queues: [queue('/', 'good'), queue('/', 'bad', { 'x-message-ttl': -1 })] }, /x-message-ttl/],
-    ])) {
-      await drop(page, content)
-      await says(page, '.toast.bad', new RegExp(`definitions.json was not imported.*${reason.source}`))
-      await page.click('.toast.bad button')
-    }
-    await says(page, SENTENCE, /has no queue/)
+test('a dropped definitions.json is drawn and played, whatever its users; a wrong one changes nothing', async (t) => {
+  const page = await open(t, { view: 'topics', query: 'demo=off&storage=memory' })
+  const queue = (vhost, name, given = {}) => ({ vhost, name, durable: true, auto_delete: false, arguments: given })
+  for (const [content, reason] of /** @type {[unknown, RegExp][]} */ ([
+    ['a,b\n1,2', /It is not JSON/],
+    [[1], /It has no queues/],
+    [null, /It has no queues/],
+    [{ queues: [7] }, /“queues” must be a list of objects/],
+    [{ queues: [queue('/', 'good'), queue('/', 'bad', { 'x-message-ttl': -1 })] }, /x-message-ttl/],
+  ])) {
+    await drop(page, content)
+    await says(page, '.toast.bad', new RegExp(`definitions.json was not imported.*${reason.source}`))
+    await page.click('.toast.bad button')
+  }
+  await says(page, SENTENCE, /has no queue/)
 
-    const names = Array.from({ length: 1000 }, (_, n) => `job-${n}`)
-    const definitions = {
-      vhosts: [{ name: 'shop' }, { name: 'a/b' }],
-      users: ['guest', 'tabmq-page', 'admin'].map((name) => ({ name, password: 'secret', tags: [] })),
-      permissions: [{ user: 'tabmq-page', vhost: 'shop', configure: '^$', write: '^$', read: '^$' }],
-      exchanges: [{ vhost: 'shop', name: 'jobs', type: 'direct', durable: true }],
-      queues: [queue('a/b', 'only'), ...names.map((name) => queue('shop', name))],
-      bindings: names.map((name) => ({
-        vhost: 'shop',
-        source: 'jobs',
-        destination: name,
-        destination_type: 'queue',
-        routing_key: name,
-      })),
-    }
-    await page.setInputFiles('[name=definitions]', {
-      name: 'shop.json',
-      mimeType: 'application/json',
-      buffer: Buffer.from(JSON.stringify(definitions)),
-    })
-    await says(page, '[data-drawn]', /Queues: 1,000\. At most 60 queues/)
-    assert.equal(await page.locator('.qp-queue').count(), 60)
-    await page.fill('[name=filter]', 'job-999')
-    await send(page, 'job-999', 'found')
-    await waitsIn(page, 'job-999', ['found'])
-    await page.selectOption('[name=vhost]', 'a/b')
-    await page.waitForSelector('[data-node="queue:only"]')
-    await page.click('main .primary')
-    await waitsIn(page, 'only', ['only'])
-    assert.equal(new URL(page.url()).hash, '#/rabbitmq/a%2Fb')
+  const names = Array.from({ length: 1000 }, (_, n) => `job-${n}`)
+  const definitions = {
+    vhosts: [{ name: 'shop' }, { name: 'a/b' }],
+    users: ['guest', 'tabmq-page', 'admin'].map((name) => ({ name, password: 'secret', tags: [] })),
+    permissions: [{ user: 'tabmq-page', vhost: 'shop', configure: '^$', write: '^$', read: '^$' }],
+    exchanges: [{ vhost: 'shop', name: 'jobs', type: 'direct', durable: true }],
+    queues: [queue('a/b', 'only'), ...names.map((name) => queue('shop', name))],
+    bindings: names.map((name) => ({
+      vhost: 'shop',
+      source: 'jobs',
+      destination: name,
+      destination_type: 'queue',
+      routing_key: name,
+    })),
+  }
+  await page.setInputFiles('[name=definitions]', {
+    name: 'shop.json',
+    mimeType: 'application/json',
+    buffer: Buffer.from(JSON.stringify(definitions)),
+  })
+  await says(page, '[data-drawn]', /Queues: 1,000\. At most 60 queues/)
+  assert.equal(await page.locator('.qp-queue').count(), 60)
+  await page.fill('[name=filter]', 'job-999')
+  await send(page, 'job-999', 'found')
+  await waitsIn(page, 'job-999', ['found'])
+  await page.selectOption('[name=vhost]', 'a/b')
+  await page.waitForSelector('[data-node="queue:only"]')
+  await page.click('main .primary')
+  await waitsIn(page, 'only', ['only'])
+  assert.equal(new URL(page.url()).hash, '#/rabbitmq/a%2Fb')
 
-    // A drop zone keeps its files.
-    await page.evaluate(() => void (location.hash = '#/produce'))
-    await page.waitForSelector('.drop', { state: 'attached' })
-    await drop(page, [{ a: 1 }], '.drop')
-    await goTo(page, 'queues')
-    await says(page, 'main h2', /1,001 queues/)
-    assert.equal(await page.locator('.toast.bad').count(), 0)
-  },
-)
+  // A drop zone keeps its files.
+  await page.evaluate(() => void (location.hash = '#/produce'))
+  await page.waitForSelector('.drop', { state: 'attached' })
+  await drop(page, [{ a: 1 }], '.drop')
+  await goTo(page, 'queues')
+  await says(page, 'main h2', /1,001 queues/)
+  assert.equal(await page.locator('.toast.bad').count(), 0)
+})
 
 testMore('Inspect counts, browses, retries dead letters, purges, unbinds and deletes', async (t) => {
   const page = await openExample(t)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, openPage, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -149,7 +149,7 @@ testMore(
   },
 )
 
-testMore(
+test(
   'a record is shown in full: key, value as JSON, text and hex, headers, and the facts of its batch',
   { timeout: 120_000 },
   async (t) => {

@@ -7,7 +7,7 @@ import { DEFAULTS as MEMBER } from '../../../www/js/work/members.js'
 import { decode, encode } from '../../../www/js/views/share/scenario.js'
 import { openChromium, resultFile, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, goTo, openPage, picture, ready, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** Fills a cluster with two topics, one of them with a config, and a group that has read some records. @param {import('playwright-core').Page} page */
 const fill = (page) =>
@@ -238,29 +238,26 @@ const SCENARIO = {
 /** Any JSON as the text of a link. @param {any} value */
 const linkOf = (value) => `2.${Buffer.from(deflateSync(Buffer.from(JSON.stringify(value)))).toString('base64url')}`
 
-testMore(
-  'a scenario comes back from its link as it was, and one of twenty topics fits into two thousand characters',
-  () => {
-    assert.deepEqual(decode(encode(SCENARIO)), { scenario: SCENARIO, unknown: [] })
-    const large = {
-      ...SCENARIO,
-      shown: 'topic-7',
-      demo: true,
-      topics: Array.from({ length: 20 }, (_, n) => ({ ...SCENARIO.topics[0], topic: `topic-${n}` })),
-      generators: Array.from({ length: 10 }, (_, n) => ({ ...SCENARIO.generators[0], topic: `topic-${n}` })),
-    }
-    assert.ok(encode(large).length < 2000)
-    assert.deepEqual(decode(encode(large)).scenario, large)
-    assert.match(encode(SCENARIO), /^2\./, 'the releases read only version 1, and know no demo')
-    const random = Array.from({ length: 200 }, () => ({
-      ...SCENARIO.topics[0],
-      topic: Math.random().toString(36).repeat(3),
-    }))
-    assert.throws(() => encode({ ...SCENARIO, topics: random }), { why: 'long' })
-  },
-)
+test('a scenario comes back from its link as it was, and one of twenty topics fits into two thousand characters', () => {
+  assert.deepEqual(decode(encode(SCENARIO)), { scenario: SCENARIO, unknown: [] })
+  const large = {
+    ...SCENARIO,
+    shown: 'topic-7',
+    demo: true,
+    topics: Array.from({ length: 20 }, (_, n) => ({ ...SCENARIO.topics[0], topic: `topic-${n}` })),
+    generators: Array.from({ length: 10 }, (_, n) => ({ ...SCENARIO.generators[0], topic: `topic-${n}` })),
+  }
+  assert.ok(encode(large).length < 2000)
+  assert.deepEqual(decode(encode(large)).scenario, large)
+  assert.match(encode(SCENARIO), /^2\./, 'the releases read only version 1, and know no demo')
+  const random = Array.from({ length: 200 }, () => ({
+    ...SCENARIO.topics[0],
+    topic: Math.random().toString(36).repeat(3),
+  }))
+  assert.throws(() => encode({ ...SCENARIO, topics: random }), { why: 'long' })
+})
 
-testMore('a bad link says which part; what the page does not know is named', () => {
+test('a bad link says which part; what the page does not know is named', () => {
   const wrong = (change, facts) => {
     const value = structuredClone(/** @type {any} */ (SCENARIO))
     change(value)

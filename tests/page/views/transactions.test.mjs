@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
 import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
-import { testMore } from '../../support/tiers.mjs'
+import { test, testMore } from '../../support/tiers.mjs'
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -122,7 +122,7 @@ testMore(
   },
 )
 
-testMore(
+test(
   "another program's transaction is aborted from the page, its producer is fenced, and consumers read on",
   { timeout: 180_000 },
   async (t) => {
