@@ -23,11 +23,11 @@ test:           ## lints, types, native tests, the simulator, wasm-bindgen-test,
 	@scripts/setup.sh test
 	@scripts/test.sh quick
 
-test-more:      ## all other tests: clippy, ruff, go vet, the release build, Firefox, WebKit, Java's and Python's clients, examples, known bugs
+test-more:      ## all other tests: clippy, ruff, go vet, the release build, Firefox, WebKit, Java's and Python's clients, examples, bundlers, runtimes, known bugs
 	@scripts/setup.sh more
 	@scripts/test.sh more
 
-release-check:  ## what CI leaves out: the quick build, the slowest tests, bundlers, runtimes, old releases, clients' suites, compare, doc, a trial of the benchmarks
+release-check:  ## what CI leaves out: the quick build, old releases, clients' suites, compare, doc, a trial of the benchmarks
 	@scripts/setup.sh more
 	@scripts/test.sh release-check
 

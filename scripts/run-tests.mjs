@@ -3,14 +3,12 @@
 //   node scripts/run-tests.mjs quick|more [--list] [FOLDER or FILE ...]
 //
 // tests/support/tiers.mjs says how a test gets its tier. A file that depends on timing has a line `// Runs alone: REASON`.
-// Files with many tests begin first, and before them those with a line `// Takes minutes: REASON`. A file that fails beside
-// others is run once more alone. --list only prints the files. From the environment:
+// Files with many tests begin first, and before them those with a line `// Takes minutes: REASON`.
+// --list only prints the files. From the environment:
 //
 //   TABMQ_JOBS          how many files run at a time (default: one more than the processors, at most 6)
 //   TABMQ_TIME_LIMIT_S  how long one file may take (default: 1200)
 //   TABMQ_SKIPS         a file that gets a line for each skipped test; without it they are listed at the end
-//   TABMQ_NOTES         a file that gets a line for each file that passed only alone
-//   TABMQ_OMIT          a file that lists test files to omit from the tier `more`, one a line; the notes name them
 //   TABMQ_BUSY          a file that exists while other work takes the processors; meanwhile one file fewer runs, and none alone
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -21,6 +19,7 @@ import { join, relative, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { findBrowsers } from '../tests/support/find-browsers.mjs'
 import { fromRoot } from '../tests/support/root.mjs'
+import { LATE_TIER_UP } from '../tests/support/v8-flags.mjs'
 
 /** The functions of tests/support/tiers.mjs that register tests in each tier. @type {Record<string, string[]>} */
 const TIERS = { quick: ['test', 'testIn'], more: ['testMore', 'testIn'] }
@@ -31,7 +30,7 @@ const GRACE_MS = 2000
 
 /**
  * @typedef {{ path: string, name: string, cost: number, hasBrowser: boolean, isAlone: boolean }} TestFile
- * @typedef {{ failure?: string, skips: string[], hadCompany: boolean }} Result
+ * @typedef {{ failure?: string, skips: string[] }} Result
  */
 
 /** The files that are running, by the id of their process group. @type {Map<number, Result>} */
@@ -43,11 +42,9 @@ if (!Object.hasOwn(TIERS, tier)) refuse('usage: node scripts/run-tests.mjs quick
 const jobs = numberOf('TABMQ_JOBS', Math.min(availableParallelism() + 1, 6))
 const limitS = numberOf('TABMQ_TIME_LIMIT_S', 1200)
 const places = words.filter((word) => word !== '--list')
-const found = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
+const files = [...new Set((places.length > 0 ? places : [fromRoot('tests')]).flatMap(find))]
   .flatMap(describe)
   .sort((a, b) => b.cost - a.cost || a.name.localeCompare(b.name))
-const toOmit = tier === 'more' && process.env.TABMQ_OMIT ? readFileSync(process.env.TABMQ_OMIT, 'utf8').split('\n') : []
-const files = found.filter(({ name }) => !toOmit.includes(name))
 if (files.length === 0) refuse(`${places.join(' ')} has no tests of the tier ${tier}`)
 if (words.includes('--list')) for (const { name } of files) console.log(name)
 else process.exitCode = await runAll()
@@ -82,19 +79,8 @@ async function runAll() {
   while (isBusy()) await pause(200)
   for (const file of files.filter(({ isAlone }) => isAlone)) results.set(file, await run(file))
 
-  const notes = found.filter((file) => !files.includes(file)).map(({ name }) => `omitted: ${name}`)
-  for (const [file, { failure, hadCompany }] of results) {
-    if (!failure || !hadCompany) continue
-    console.log(`once more, alone: ${file.name}`)
-    const result = await run(file)
-    results.set(file, result)
-    if (!result.failure) notes.push(`passed only alone: ${file.name}`)
-  }
-
   const skips = [...results.values()].flatMap((result) => result.skips)
   if (!append('TABMQ_SKIPS', skips)) for (const skip of skips) console.log(`skipped: ${skip}`)
-  append('TABMQ_NOTES', notes)
-  for (const note of notes) console.log(note)
   const failed = [...results].filter(([, { failure }]) => failure)
   for (const [{ name }, { failure }] of failed) console.log(`${failure}: ${name}`)
   console.log(`${files.length - failed.length} of ${files.length} files passed in ${secondsSince(begun)} s`)
@@ -112,7 +98,7 @@ async function run({ path, name }) {
     `--test-reporter=${reporter}`,
     `--test-reporter-destination=${to}`,
   ])
-  const child = spawn(process.execPath, ['--test', ...reporters, path], {
+  const child = spawn(process.execPath, [LATE_TIER_UP, '--test', ...reporters, path], {
     cwd: fromRoot(''),
     // With NODE_TEST_CONTEXT, Node takes this for a test within a test, and runs nothing.
     env: { ...process.env, TABMQ_TIER: tier, NODE_TEST_CONTEXT: undefined },
@@ -123,9 +109,8 @@ async function run({ path, name }) {
   await once(child, 'spawn')
   const group = Number(child.pid)
   /** @type {Result} */
-  const result = { skips: [], hadCompany: false }
+  const result = { skips: [] }
   running.set(group, result)
-  if (running.size > 1) for (const each of running.values()) each.hadCompany = true
 
   const late = setTimeout(() => {
     result.failure = `not done after ${limitS} s`

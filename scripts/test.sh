@@ -2,9 +2,9 @@
 # Runs steps of the tests, and prints the time of each: scripts/test.sh STEP...
 #
 #   quick   `make test`:      fmt native build-quick js wasm tests
-#   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox tests-more
+#   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox runtimes bundlers tests-more
 #   release-check, which CI leaves out:
-#                             doc build-quick wasm-quick tests build tests-more bundlers runtimes owners releases suites compare benches
+#                             doc build-quick wasm-quick tests build owners releases suites compare benches
 #   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -181,12 +181,13 @@ tier_quick() {
   if run $build; then run js wasm tests || true; else not_run js wasm tests; fi
 }
 tier_more() {
+  local on_release=(trunk wasm-firefox runtimes bundlers tests-more)
   beside python go clients bugs clippy
-  if run build; then run trunk wasm-firefox tests-more || true; else not_run trunk wasm-firefox tests-more; fi
+  if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi
 }
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
-  local on_release=(tests-more bundlers runtimes owners releases suites compare benches)
+  local on_release=(owners releases suites compare benches)
   beside doc
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi

@@ -47,18 +47,6 @@ jobs:
         if: runner.os == 'Linux'
       - run: .ci/run
 
-  bundlers:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-      - run: sudo scripts/setup.sh system
-      - run: scripts/setup.sh test
-      - run: scripts/test.sh build bundlers
-
   oldest-rust:
     runs-on: ubuntu-latest
     steps:

@@ -27,7 +27,6 @@ async function prepare(t, files) {
       env: {
         ...process.env,
         TABMQ_SKIPS: '',
-        TABMQ_NOTES: '',
         TABMQ_BUSY: '',
         TABMQ_TIME_LIMIT_S: '',
         TABMQ_JOBS: '2',
@@ -77,34 +76,22 @@ test('each test runs in its own tier, and only a real skip is listed', async (t)
   assert.equal(await read('skips'), 'earlier\nplain.test.mjs: needs #1 (no Java)\n')
 })
 
-test('an omitted file is named, and its quick tests still run', async (t) => {
-  const { run, path } = await prepare(t, {
-    slow: `${TIERS}test('passes', () => {})\ntestMore('fails', () => { throw new Error('ran') })`,
-    other: `${TIERS}testMore('passes', () => {})`,
-  })
-  await writeFile(path('omit'), '# A comment\nslow.test.mjs\n')
-  const env = { TABMQ_OMIT: path('omit') }
-  assert.match((await run('more', env).ended).printed, /^omitted: slow.test.mjs\n1 of 1 files passed/m)
-  assert.match((await run('quick', env).ended).printed, /^ok .* slow.test.mjs$/m)
-})
-
-test('a file that fails beside others is run again alone, and fails the run only if it fails again', async (t) => {
-  const { run, read, path } = await prepare(t, {
-    broken: `${PLAIN}test('broken', () => { throw new Error('the reason') })`,
+test('a file that fails beside others fails the run, even if it would pass a second time', async (t) => {
+  const { run } = await prepare(t, {
+    other: `${PLAIN}test('passes', () => {})`,
     flaky: `${PLAIN}${FS}test('flaky', () => {
       if (fs.existsSync(here('tried'))) return
       fs.writeFileSync(here('tried'), '')
       throw new Error('the first time')
     })`,
   })
-  const { code, printed } = await run('quick', { TABMQ_NOTES: path('notes') }).ended
+  const { code, printed } = await run('quick').ended
   assert.equal(code, 1)
-  assert.match(printed, /the reason/)
-  assert.match(printed, /^passed only alone: flaky.test.mjs\nfailed: broken.test.mjs\n1 of 2 files passed/m)
-  assert.equal(await read('notes'), 'passed only alone: flaky.test.mjs\n')
+  assert.match(printed, /the first time/)
+  assert.match(printed, /^failed: flaky.test.mjs\n1 of 2 files passed/m)
 })
 
-test('a file that runs alone begins after the others, and has one try', async (t) => {
+test('a file that runs alone begins after the others', async (t) => {
   const { run } = await prepare(t, {
     alone: `// Runs alone: a reason\n${PLAIN}test('fails', () => { throw new Error('no') })`,
     other: `${PLAIN}test('passes', () => {})`,
