@@ -92,7 +92,7 @@ export async function openChromium(t, { profile, errorsAllowed, options = {}, ar
   const context = shared?.context ?? (await launch(profile, { options, args, engine }))
   /** @type {string[]} */
   const errors = []
-  context.on('weberror', (error) => errors.push(String(error.error().stack ?? error.error())))
+  context.on('weberror', (error) => errors.push(String(error.error().stack || error.error())))
   context.on('console', (message) => {
     if (message.type() === 'error') t.diagnostic(`console: ${message.text()} ${message.location().url}`)
   })

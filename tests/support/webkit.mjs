@@ -59,8 +59,6 @@ export async function openWebKit(t, { scriptTimeoutMs = 60_000 } = {}) {
     env: {
       ...process.env,
       DISPLAY: display,
-      // Without a GPU, compositing emulates OpenGL on the CPU.
-      WEBKIT_DISABLE_COMPOSITING_MODE: '1',
       // MiniBrowser keeps its profile in these; the user's own stays untouched.
       HOME: home,
       XDG_CACHE_HOME: join(home, 'cache'),
