@@ -607,9 +607,13 @@ export class Ownership {
   toQueues(message, port) {
     const owning = this.#owning
     if (!owning?.cluster) return this.#joined?.toQueues(message, port)
-    // Later, as from another tab. Not `queueMicrotask`, which the fake timers of tests replace.
+    // Later, as from another tab. Not `queueMicrotask`, which the fake timers of tests replace, and not
+    // `Promise.resolve().then(…)`, which Parcel mistakes for a dynamic import.
     /** @type {import('./queue-router.js').Deliver} */
-    const deliver = (...sent) => void Promise.resolve().then(() => this.#owning === owning && this.#fromQueues(...sent))
+    const deliver = async (...sent) => {
+      await undefined
+      if (this.#owning === owning) this.#fromQueues(...sent)
+    }
     owning.router.take(this.#host, deliver, message, port)
   }
 
