@@ -3,14 +3,13 @@
 # kept in target/, and is generated again only after a change.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
-cd "$ROOT"
 
 # The repository has a docs/, too, which this would replace.
 [ -f "${1-}/profile.txt" ] || die "usage: scripts/build-docs.sh SITE, where the page is built in SITE"
 site=$(cd "$1" && pwd)
 cache=${CARGO_TARGET_DIR:-target}/docs-site
 case $cache in /*) ;; *) cache=$ROOT/$cache ;; esac
-cd docs-site
+cd "$ROOT/docs-site"
 
 generate() {
   local output
