@@ -62,7 +62,7 @@ export async function temporaryProfile(t) {
   return folder
 }
 
-/** The `options` for a test that looks at animations, or needs the Lab to play by itself. Others get reduced motion. */
+/** The `options` for a test that looks at animations, or needs free play to run by itself. Others get reduced motion. */
 export const MOTION = { reducedMotion: 'no-preference' }
 
 /** The engines with which Chromium stores IndexedDB. */

@@ -12,7 +12,7 @@ export const test = inTier('quick')
 /** For `make test-more`: slow tests, and those that need the release build, another browser or another language. */
 export const testMore = inTier('more')
 
-/** For neither: a step of scripts/test.sh names the file. */
+/** For a file that a step of scripts/test.sh names. */
 export const testByName = inTier('by name')
 
 /** For a loop over the browsers: Chromium's round is for `make test`. @param {string} browser */
