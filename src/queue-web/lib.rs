@@ -1,5 +1,5 @@
 //! The queue server for JavaScript. Ports, timers and the clock are in `www/sdk/amqp/driver.js`: a call into this
-//! crate takes one input or ends a turn, and a turn gives its outputs to a [`Sink`].
+//! crate takes one input or ends a turn, and a turn gives its outputs to a `Sink`.
 
 #![cfg(target_arch = "wasm32")]
 
