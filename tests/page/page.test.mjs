@@ -299,7 +299,14 @@ testMore(
     // A headless browser refuses unless the permission is granted.
     await page.click('.storage button')
     await says(page, '[data-note=storage].bad', /did not agree/)
-    await devtools.send('Browser.grantPermissions', { origin: site.url, permissions: ['durableStorage'] })
+    // Granted only when the page asks, because the page removes the button as soon as it sees the permission.
+    await page.exposeFunction('grant', () =>
+      devtools.send('Browser.grantPermissions', { origin: site.url, permissions: ['durableStorage'] }),
+    )
+    await page.evaluate(() => {
+      const persist = navigator.storage.persist.bind(navigator.storage)
+      navigator.storage.persist = () => /** @type {any} */ (globalThis).grant().then(persist)
+    })
     await page.click('.storage button')
     await page.waitForSelector('[data-persisted]')
     await says(page, '[data-note=storage]', /will not clear this data/)
