@@ -57,21 +57,3 @@ pub use tabmq_storage as storage;
 #[cfg(all(target_arch = "wasm32", feature = "web"))]
 #[doc(inline)]
 pub use tabmq_web as web;
-
-mod api;
-
-pub use api::error::{Error, ErrorKind};
-#[cfg(not(target_arch = "wasm32"))]
-pub use api::tcp::{TcpCluster, TcpClusterBuilder};
-#[cfg(feature = "web")]
-pub use api::web::admin::{Admin, NewTopic, Partition};
-#[cfg(feature = "web")]
-pub use api::web::cluster::{Cluster, ClusterBuilder};
-#[cfg(feature = "web")]
-pub use api::web::consumer::{Consumer, ConsumerBuilder, Message};
-#[cfg(feature = "web")]
-pub use api::web::events::{Event, Events};
-#[cfg(feature = "web")]
-pub use api::web::producer::{Delivery, Producer, Record};
-#[doc(inline)]
-pub use tabmq_base::config::Profile;

@@ -14,4 +14,3 @@ mod protocol;
 mod sim;
 mod sources;
 mod support;
-mod tcp_cluster;

@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-use tabmq::{Profile, TcpCluster};
+use super::tcp::TcpCluster;
+use crate::support;
 
 /// The output of a script in `tests/clients/kafka/python`.
 fn run(script: &str, bootstrap: &str) -> String {
@@ -23,10 +24,8 @@ fn run(script: &str, bootstrap: &str) -> String {
 #[test]
 #[ignore = "needs Python: make test-more"]
 fn kafka_pythons_producer_consumer_group_and_admin_work() {
-    let builder = TcpCluster::builder().brokers(3).profile(Profile::Lab);
-    let cluster =
-        builder.config("min.insync.replicas", 2).config("default.replication.factor", 3).start().unwrap();
-    let printed = run("clients.py", &cluster.bootstrap_servers());
+    let cluster = TcpCluster::start(support::configs(3), 0);
+    let printed = run("clients.py", &cluster.bootstrap);
     let expected = "topics ['orders']\n\
                     produced 2000\n\
                     consumed 2000 the same\n\

@@ -3,3 +3,4 @@
 mod kafka_clients;
 mod kafka_python;
 mod kafka_tools;
+mod tcp;
