@@ -1,1 +1,3 @@
-export default { esbuild: { jsx: 'automatic' } }
+import react from '@vitejs/plugin-react'
+
+export default { plugins: [react()] }

@@ -1,4 +1,4 @@
 import { mount } from 'svelte'
-import List from './List.svelte'
+import App from './App.svelte'
 
-mount(List, { target: document.querySelector('main') })
+mount(App, { target: document.querySelector('main') })

@@ -26,12 +26,7 @@ for (const [name, open] of Object.entries(BROWSERS)) {
     const browser = await open(t)
     if (!browser) return
     const options = { bundle: '/app/built/worker.js' }
-    const found = await runPage(browser, site.url, {
-      module: 'worker-kinds',
-      call: 'useWorkers',
-      options,
-      timeoutMs: 90_000,
-    })
+    const found = await runPage(browser, site.url, { module: 'worker-kinds', call: 'useWorkers', options, timeoutMs: 90_000 })
     for (const [kind, { read, ended, noPort }] of Object.entries(found.kinds)) {
       assert.equal(read, 'two apples', `${kind}: ${read}`)
       assert.match(ended, /has ended this lent client/)

@@ -25,7 +25,4 @@ function serve(event) {
 }
 
 self.addEventListener('message', serve)
-self.addEventListener('connect', (event) => {
-  const [port] = /** @type {MessageEvent} */ (event).ports
-  port.onmessage = serve
-})
+self.addEventListener('connect', (/** @type {MessageEvent} */ { ports: [port] }) => (port.onmessage = serve))

@@ -2,22 +2,16 @@
 import { createCluster } from '/sdk/index.js'
 
 export async function useForeignValues() {
-  const frame = /** @type {Window & typeof globalThis} */ (
-    document.body.appendChild(document.createElement('iframe')).contentWindow
-  )
+  const frame = /** @type {Window & typeof globalThis} */ (document.body.appendChild(document.createElement('iframe')).contentWindow)
   const topic = 'orders'
   const cluster = await createCluster({ profile: 'lab', topics: [topic] })
   const kafka = cluster.kafka()
   const timestamp = new frame.Date()
   const headers = new frame.Headers({ trace: '1' })
-  // @ts-expect-error: a Date is accepted, although kafkajs's type lacks it.
   await kafka.producer().send({ topic, messages: [{ value: frame.Uint8Array.of(104, 105), timestamp, headers }] })
 
   const files = Object.entries(await cluster.exportTopic(topic))
-  await cluster.importTopic(
-    'copy',
-    Object.fromEntries(files.map(([path, bytes]) => [path, new frame.Uint8Array(bytes)])),
-  )
+  await cluster.importTopic('copy', Object.fromEntries(files.map(([path, bytes]) => [path, new frame.Uint8Array(bytes)])))
   const snapshot = new frame.Uint8Array(await cluster.snapshot())
   await cluster.reset()
   await cluster.restore(snapshot)

@@ -1,16 +1,5 @@
 // The options of `openQueues`, and the arguments of the management API.
-import {
-  DAY_MS,
-  TabmqOptionError,
-  abortSignal,
-  anything,
-  by,
-  check,
-  placeAt,
-  text,
-  unproxied,
-  whole,
-} from '../base/index.js'
+import { DAY_MS, TabmqOptionError, abortSignal, anything, by, check, placeAt, text, unproxied, whole } from '../base/index.js'
 import { mechanismOf } from '../sasl/index.js'
 
 /** The most characters of a request's body, and of definitions. */

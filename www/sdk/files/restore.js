@@ -1,14 +1,5 @@
 // Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
-import {
-  BATCH_BYTES_MAX,
-  ConfigResourceTypes,
-  JOURNAL_TOPIC,
-  TabmqFileError,
-  TabmqOptionError,
-  TabmqSnapshotError,
-  messageOf,
-  tagOf,
-} from '../base/index.js'
+import { BATCH_BYTES_MAX, ConfigResourceTypes, JOURNAL_TOPIC, TabmqFileError, TabmqOptionError, TabmqSnapshotError, messageOf, tagOf } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'

@@ -1,20 +1,6 @@
 // Export and import of a topic: Kafka's own files, over Kafka's protocol.
 import { FilesReader } from '../tabmq.js'
-import {
-  DAY_MS,
-  TabmqFileError,
-  TabmqOptionError,
-  abortSignal,
-  breaks,
-  by,
-  check,
-  flag,
-  func,
-  list,
-  tagOf,
-  topicExists,
-  whole,
-} from '../base/index.js'
+import { DAY_MS, TabmqFileError, TabmqOptionError, abortSignal, breaks, by, check, flag, func, list, tagOf, topicExists, whole } from '../base/index.js'
 import { asking, needsModule } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
 import { ImportedTransactions } from './imported-transactions.js'

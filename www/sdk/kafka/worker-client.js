@@ -78,12 +78,7 @@ export async function clientOf(port) {
   /** @type {import('../messages.js').To<import('../messages.js').ToLender>} */ const lender = port
   let next = 0
   /** @type {{ version?: number, module?: WebAssembly.Module, servers?: string[], wasmUrl?: string }} */
-  const {
-    version,
-    module,
-    servers = [],
-    wasmUrl,
-  } = await new Promise((resolve) => {
+  const { version, module, servers = [], wasmUrl } = await new Promise((resolve) => {
     // A page with an earlier release sends no details, and fails the check of the version.
     let details = {}
     port.onmessageerror = () => resolve(details)

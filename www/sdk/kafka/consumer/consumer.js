@@ -1,26 +1,7 @@
 // A consumer in kafkajs's shape. It keeps the subscription, starts runs (run.js), and passes calls to the
 // current one.
 import { AdminHost } from '../../tabmq.js'
-import {
-  DAY_MS,
-  JOURNAL_TOPIC,
-  KafkaJSNonRetriableError,
-  TabmqOptionError,
-  abortSignal,
-  anything,
-  by,
-  check,
-  checkGroupId,
-  flag,
-  func,
-  givenPartitionOf,
-  offsetOf,
-  oneOf,
-  partitionOf,
-  tagOf,
-  topicOf,
-  whole,
-} from '../../base/index.js'
+import { DAY_MS, JOURNAL_TOPIC, KafkaJSNonRetriableError, TabmqOptionError, abortSignal, anything, by, check, checkGroupId, flag, func, givenPartitionOf, offsetOf, oneOf, partitionOf, tagOf, topicOf, whole } from '../../base/index.js'
 import { asking, endWith } from '../../platform/index.js'
 import { ClientEvents, NETWORK_OPTIONS, allBecause, retryOptions } from '../common/index.js'
 import { groupOf } from '../admin/index.js'

@@ -37,9 +37,10 @@ export async function beginnings(shared, topic, from, signal) {
   if (from === undefined || WORDS.includes(/** @type {string} */ (from))) return []
   const admin = new Admin(shared, { signal })
   try {
-    const found = isDate(from)
-      ? await admin.fetchTopicOffsetsByTimestamp(topic, from.getTime())
-      : named(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
+    const found =
+      isDate(from)
+        ? await admin.fetchTopicOffsetsByTimestamp(topic, from.getTime())
+        : named(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
     return found.map(({ partition, offset }) => /** @type {Place} */ ([topic, partition, offsetOf(offset)]))
   } catch (error) {
     if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return []
