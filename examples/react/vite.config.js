@@ -1,3 +1,1 @@
-import react from '@vitejs/plugin-react'
-
-export default { plugins: [react()] }
+export default { esbuild: { jsx: 'automatic' } }

@@ -1,10 +1,11 @@
 <script>
-  const { items, add, put, remove } = $props()
+  import { items, put, remove } from './list.js'
+
   let typed = $state('')
 
-  function submit(event) {
+  async function add(event) {
     event.preventDefault()
-    add(typed)
+    await put(typed, { isBought: false })
     typed = ''
   }
 </script>
@@ -14,7 +15,7 @@
 {:else if !$items.isReady}
   <p>Loading…</p>
 {:else}
-  <form onsubmit={submit}><input aria-label="Item" required bind:value={typed} /> <button>Add</button></form>
+  <form onsubmit={add}><input aria-label="Item" required bind:value={typed} /> <button>Add</button></form>
   <ul>
     {#each $items.rows as [name, { isBought }] (name)}
       <li>

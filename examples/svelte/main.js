@@ -1,4 +1,4 @@
 import { mount } from 'svelte'
-import App from './App.svelte'
+import List from './List.svelte'
 
-mount(App, { target: document.querySelector('main') })
+mount(List, { target: document.querySelector('main') })

@@ -89,7 +89,7 @@ export interface ClusterOptions {
   wait?: boolean
   /** True: this tab becomes the owner, as with `cluster.takeOver()`. Default false. */
   takeOver?: boolean
-  /** Closes the cluster, while it opens or later. `AbortSignal.timeout()` limits only the time for opening. */
+  /** Ends the wait for the cluster, and closes it. */
   signal?: AbortSignal
   /**
    * The URL of tabmq_bg.wasm, in Node also its path. Needed only if the bundler did not copy the file: see BUNDLERS.md.
@@ -662,7 +662,7 @@ export interface MirrorOptions {
  */
 export function mirror(options: MirrorOptions): Promise<{ records: number }>
 
-/** Call this in a dedicated, shared or service worker, with the port from `cluster.lend()`. */
+/** Call this in a worker, with the port from `cluster.lend()`. */
 export function clientOf(port: Port): Promise<{ kafka(options?: KafkaOptions): Kafka }>
 export interface FetchBatchesOptions {
   topic: string
@@ -823,7 +823,7 @@ export interface Kafka {
   consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>
   shareConsumer<T = any>(options: ShareConsumerOptions<T> & { decode: 'json' }): ShareConsumer<T>
   shareConsumer<T = Value>(options: ShareConsumerOptions<T>): ShareConsumer<T>
-  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See FRAMEWORKS.md. */
+  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See TABLES.md. */
   table<T = any>(options: TableOptions<T> & { decode: 'json' }): Table<T>
   table<T = Value>(options: TableOptions<T>): Table<T>
   logger(): Logger
@@ -1267,10 +1267,7 @@ export interface Consumer<T = Value> extends AsyncDisposable, AsyncIterable<Each
    * when that record is finished. In Firefox and Safari such a call can take requestTimeout: see KAFKAJS.md.
    */
   stop(): Promise<void>
-  /**
-   * Like `stop`. Both reject a pending `connect`, `subscribe` or `run`. You can connect, subscribe and run the consumer
-   * again.
-   */
+  /** Like `stop`. You can connect, subscribe and run the consumer again. */
   disconnect(): Promise<void>
 }
 

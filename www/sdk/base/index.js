@@ -1,6 +1,6 @@
 // What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
 export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
-export { asBytes, tagOf } from './bytes.js'
+export { asBytes } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
 export {
@@ -12,6 +12,7 @@ export {
   NAMES_IN_FILES,
   QUEUE_LINK,
   DEFINE_QUEUES,
+  DEVTOOLS_LINK,
 } from './constants.js'
 export { entriesOf } from './entries.js'
 export {
@@ -55,7 +56,6 @@ export {
   flag,
   func,
   givenPartitionOf,
-  isDate,
   list,
   offsetOf,
   oneOf,
@@ -67,7 +67,6 @@ export {
   wholeOf,
 } from './options.js'
 export { postBytes } from './post-bytes.js'
-export { unproxied } from './proxies.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
 export { Value } from './value.js'

@@ -1,5 +1,13 @@
 // Restores a snapshot whole, or not at all: all files are checked first, and a failure after that is undone.
-import { BATCH_BYTES_MAX, ConfigResourceTypes, JOURNAL_TOPIC, TabmqFileError, TabmqOptionError, TabmqSnapshotError, messageOf, tagOf } from '../base/index.js'
+import {
+  BATCH_BYTES_MAX,
+  ConfigResourceTypes,
+  JOURNAL_TOPIC,
+  TabmqFileError,
+  TabmqOptionError,
+  TabmqSnapshotError,
+  messageOf,
+} from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
 import { Admin, KEEP, ownConfigs, topicIdOf } from '../kafka/index.js'
@@ -37,7 +45,7 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
  * @param {import('./unfinished.js').UnfinishedRestores} unfinished
  */
 export function restore(cluster, file, given, holdQueues, startTopics, unfinished) {
-  if (tagOf(file) !== 'Uint8Array') throw new TabmqOptionError('file', 'must be a Uint8Array')
+  if (!(file instanceof Uint8Array)) throw new TabmqOptionError('file', 'must be a Uint8Array')
   return withAdmin(cluster, given, (tools) => unfinished.alone(() => run(tools), tools.signal))
 
   /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */

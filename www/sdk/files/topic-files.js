@@ -1,6 +1,19 @@
 // Export and import of a topic: Kafka's own files, over Kafka's protocol.
 import { FilesReader } from '../tabmq.js'
-import { DAY_MS, TabmqFileError, TabmqOptionError, abortSignal, breaks, by, check, flag, func, list, tagOf, topicExists, whole } from '../base/index.js'
+import {
+  DAY_MS,
+  TabmqFileError,
+  TabmqOptionError,
+  abortSignal,
+  breaks,
+  by,
+  check,
+  flag,
+  func,
+  list,
+  topicExists,
+  whole,
+} from '../base/index.js'
 import { asking, needsModule } from '../platform/index.js'
 import { Kafka } from '../kafka/index.js'
 import { ImportedTransactions } from './imported-transactions.js'
@@ -199,7 +212,7 @@ export async function checkFiles(files, { signal, onProgress, isDense }) {
   if (files === null || typeof files !== 'object' || Array.isArray(files))
     throw new TabmqOptionError('files', 'must be an object of bytes by path')
   const entries = Object.entries(files)
-  const wrong = entries.find(([, bytes]) => tagOf(bytes) !== 'Uint8Array')
+  const wrong = entries.find(([, bytes]) => !(bytes instanceof Uint8Array))
   if (wrong) throw new TabmqOptionError('files', `'${wrong[0]}' must be a Uint8Array`)
   const reader = new FilesReader()
   const of = sum(entries.map(([, bytes]) => bytes.length))

@@ -129,8 +129,4 @@ export class Kafka {
     }
     return { copier, close }
   }
-
-  get [Symbol.toStringTag]() {
-    return 'Kafka'
-  }
 }

@@ -119,8 +119,4 @@ export class Table {
     this.#unlisten()
     this.#ending.abort(reason)
   }
-
-  get [Symbol.toStringTag]() {
-    return 'Table'
-  }
 }

@@ -5,8 +5,8 @@
 //   const kafka = (await clientOf(port)).kafka({ clientId: 'w' }) // worker
 //
 // The worker connects directly to the brokers' workers. The messages on the port are in messages.d.ts.
-import { KafkaJSNonRetriableError, MESSAGES_VERSION, TabmqOptionError, because, otherScript } from '../base/index.js'
-import { closingForMany, openModule, useModule, wasmUrlOf } from '../platform/index.js'
+import { KafkaJSNonRetriableError, MESSAGES_VERSION, because, otherScript } from '../base/index.js'
+import { closingForMany, useModule } from '../platform/index.js'
 import { Kafka } from './kafka.js'
 
 /**
@@ -43,9 +43,7 @@ export function lend({ end: cluster, module, connect, ended }) {
       closed()
     }
   }
-  const details = { version: MESSAGES_VERSION, servers: cluster.bootstrapServers() }
-  worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module) })
-  worker.postMessage({ type: 'hello', ...details, module })
+  worker.postMessage({ type: 'hello', version: MESSAGES_VERSION, module, servers: cluster.bootstrapServers() })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
   const over = () => worker.postMessage({ type: 'over', ...because(cluster.closed.reason) })
   if (cluster.closed.aborted) over()
@@ -58,7 +56,6 @@ export function lend({ end: cluster, module, connect, ended }) {
       isEnded = true
       unwatch()
       cluster.closed.removeEventListener('abort', over)
-      worker.postMessage({ type: 'over', reason: 'The page has ended this lent client' })
       port1.onmessage = null
       port1.close()
       for (const id of [...told.keys()]) close(id)
@@ -69,7 +66,6 @@ export function lend({ end: cluster, module, connect, ended }) {
 
 /** The worker's end. @param {MessagePort} port the port from `cluster.lend()` */
 export async function clientOf(port) {
-  if (typeof port?.postMessage !== 'function') throw new TabmqOptionError('port', 'must be the port of cluster.lend()')
   /** @type {Map<number, MessagePort>} */
   const open = new Map()
   /** @type {Set<(group: string) => void>} */
@@ -77,17 +73,11 @@ export async function clientOf(port) {
   const closing = closingForMany()
   /** @type {import('../messages.js').To<import('../messages.js').ToLender>} */ const lender = port
   let next = 0
-  /** @type {{ version?: number, module?: WebAssembly.Module, servers?: string[], wasmUrl?: string }} */
-  const { version, module, servers = [], wasmUrl } = await new Promise((resolve) => {
-    // A page with an earlier release sends no details, and fails the check of the version.
-    let details = {}
-    port.onmessageerror = () => resolve(details)
+  /** @type {{ version: number, module: WebAssembly.Module, servers: string[] }} */
+  const { version, module, servers } = await new Promise((resolve) => {
     port.onmessage = ({ data }) => {
       /** @type {import('../messages.js').FromLender} */ const message = data
       switch (message.type) {
-        case 'details':
-          details = message
-          return
         case 'hello':
           return resolve(message)
         case 'closed': {
@@ -104,7 +94,7 @@ export async function clientOf(port) {
     }
   })
   if (version !== MESSAGES_VERSION) throw new KafkaJSNonRetriableError(otherScript('This worker'))
-  await (module ? useModule(module) : openModule(wasmUrl))
+  await useModule(module)
   /** @type {import('./kafka.js').ClusterEnd} */
   const cluster = {
     closed: closing.signal,

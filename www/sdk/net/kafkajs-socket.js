@@ -118,8 +118,4 @@ export class PortSocket {
   #emit(name, ...args) {
     for (const listener of this.#listeners.get(name) ?? []) listener(...args)
   }
-
-  get [Symbol.toStringTag]() {
-    return 'PortSocket'
-  }
 }

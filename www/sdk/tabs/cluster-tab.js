@@ -1,5 +1,6 @@
 // A cluster as a tab uses it, whether the brokers are this tab's workers or another's (ownership.js).
 import {
+  DEVTOOLS_LINK,
   KafkaJSNonRetriableError,
   PORT_MAX,
   QUEUE_LINK,
@@ -23,7 +24,6 @@ import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions, createS
 import { workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
 import { queueLink } from './queue-link.js'
-import { afterTransitions, transition } from './transitions.js'
 import { Visit } from './websocket-join.js'
 
 /** @param {import('../index.js').ClusterOptions} [given] */
@@ -31,43 +31,20 @@ export async function createCluster(given = {}) {
   const { signal, ...rest } = given ?? {}
   const options = checkOptions(rest, storageRule)
   check({ signal }, { signal: abortSignal }).signal?.throwIfAborted()
-  const opening = open(options, signal)
-  // With `wait`, it may be pending for as long as another tab is open.
-  return options.wait ? opening : transition('open', storageKeyOf(options), opening)
-}
-
-/** @typedef {import('../cluster/options.js').ClusterOptions} Options */
-
-/** Identifies a cluster's stored data; undefined for a cluster in memory. @param {Options} options */
-const storageKeyOf = ({ storage, name, dataDir }) => (storage === 'indexeddb' ? name : dataDir)
-
-/** @param {Options} options @param {AbortSignal | undefined} signal */
-async function open(options, signal) {
   const feed = new Feed()
   const ownership = new Ownership(options, feed)
-  const key = storageKeyOf(options)
+  const isStored = options.storage === 'indexeddb' || options.dataDir !== undefined
   try {
-    await asking(() => ownership.open(afterTransitions(key)), signal)
-    const cluster = new ClusterTab(options.name, feed, ownership, key, options.topics)
+    await asking(() => ownership.open(), signal)
+    const cluster = new ClusterTab(options.name, feed, ownership, isStored, options.topics)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
     await createStartTopics(cluster, options.topics, { signal })
-    cluster.closed.throwIfAborted()
-    if (signal) closeOnAbort(cluster, signal)
     return cluster
   } catch (error) {
-    void transition('end', key, ownership.close())
-    if (key !== undefined) pointToSalvage(error, options)
+    ownership.close()
+    if (isStored) pointToSalvage(error, options)
     throw error
   }
-}
-
-/** @param {ClusterTab} cluster @param {AbortSignal} signal */
-function closeOnAbort(cluster, signal) {
-  signal.throwIfAborted()
-  // Programs pass `AbortSignal.timeout()` as a time limit for opening.
-  const close = () => signal.reason?.name === 'TimeoutError' || cluster.close()
-  signal.addEventListener('abort', close)
-  cluster.closed.addEventListener('abort', () => signal.removeEventListener('abort', close))
 }
 
 /** Joins a cluster that runs in Node. @param {string | URL} url the address from `ui` */
@@ -104,18 +81,15 @@ export class ClusterTab {
   /** Made at the first `reset`. @type {Reset | null} */ #reset = null
   #lent = 0
   #isStored
-  #storageKey
   #queueLink
   #startTopics
   #unfinished
 
   /**
    * @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership
-   * @param {string} [storageKey] @param {import('../index.js').TopicSpec[]} [startTopics]
+   * @param {import('../index.js').TopicSpec[]} [startTopics]
    */
-  constructor(name, feed, ownership, storageKey, startTopics = []) {
-    const isStored = storageKey !== undefined
-    this.#storageKey = storageKey
+  constructor(name, feed, ownership, isStored = false, startTopics = []) {
     this.#startTopics = startTopics
     this.#isStored = isStored
     this.#feed = feed
@@ -130,6 +104,13 @@ export class ClusterTab {
     const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
     if (ownership instanceof Ownership)
       ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
+    /** @type {import('../embed/types.js').ClusterLink['observe']} */
+    const observe = (listener, replay) => {
+      if (replay) for (const event of feed.snapshot().past) listener(withMemberPairs(event))
+      return feed.watch((event) => listener(withMemberPairs(event)))
+    }
+    // A closure, so that it also works through a proxy.
+    Object.defineProperty(this, DEVTOOLS_LINK, { value: () => ({ cluster: tab, observe }), configurable: true })
   }
 
   /** @param {ClusterTab} cluster */
@@ -442,22 +423,16 @@ export class ClusterTab {
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
   close() {
-    const close = async () => this.#ownership.close()
-    return Handlers.close(this.closed, () =>
-      transition('end', this.#storageKey, this.#queueLink.queues?.close().then(close) ?? close()),
-    )
+    const close = () => this.#ownership.close()
+    return Handlers.close(this.closed, () => this.#queueLink.queues?.close().then(close) ?? close())
   }
 
   /** Closes the cluster in all tabs, and deletes its data. */
   async destroy() {
-    return transition('end', this.#storageKey, this.#ownership.destroy())
+    return this.#ownership.destroy()
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.close()
-  }
-
-  get [Symbol.toStringTag]() {
-    return 'Cluster'
   }
 }

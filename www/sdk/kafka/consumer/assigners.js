@@ -34,10 +34,6 @@ class AssignersCluster {
   findTopicPartitionMetadata(topic) {
     return this.#topics.get(topic) ?? []
   }
-
-  get [Symbol.toStringTag]() {
-    return 'AssignersCluster'
-  }
 }
 
 export class Assigners {

@@ -100,17 +100,12 @@ export class ShareConsumer {
   }
 
   /** Does nothing: connections open when they are needed. */
-  connect() {
-    return this.#runs.unlessStopped(this.#events.emit(EVENTS.CONNECT))
+  async connect() {
+    this.#events.emit(EVENTS.CONNECT)
   }
 
   /** @type {Api['subscribe']} */
-  subscribe(given) {
-    return this.#runs.unlessStopped(this.#subscribe(given))
-  }
-
-  /** @type {Api['subscribe']} */
-  async #subscribe(given) {
+  async subscribe(given) {
     const { topic, topics, fromBeginning } = check(given, SUBSCRIPTION)
     if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
     this.#warnOfIgnored('subscribe', given, { topic: topics !== undefined && 'topics replaces it' })
@@ -144,6 +139,7 @@ export class ShareConsumer {
 
   /** @param {(hasRecord: boolean) => void} inBody */
   async *#iterate(inBody) {
+    if (this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is running already')
     this.#checkTopics()
     yield* this.#runs.iterate({ ...check({}, RUN), inBody })
   }
@@ -177,9 +173,5 @@ export class ShareConsumer {
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
-  }
-
-  get [Symbol.toStringTag]() {
-    return 'ShareConsumer'
   }
 }
