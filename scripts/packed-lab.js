@@ -1,19 +1,24 @@
-// Replaces the Lab's glue in the package's worker. The wasm arrives in the first message, gzipped and in base64.
-import glue from 'part:glue'
+// The package's ui/lab/lab.js. The package stores the Lab's wasm gzipped, because most of its users never open the Lab.
+/** @type {unknown} */
+export let LabRun
+/** @type {unknown} */
+export let playLesson
 
-export { LabRun, playLesson } from 'part:glue'
+const GZIP_MAGIC = 0x1f
 
 export default async function init() {
-  /** @type {string} */
-  const text = await new Promise((resolve) => {
-    /** @param {MessageEvent<string>} event */
-    const receive = (event) => {
-      event.stopImmediatePropagation()
-      resolve(atob(event.data))
-    }
-    addEventListener('message', receive, { once: true })
-  })
-  const gzipped = new Uint8Array(text.length).map((_, at) => text.charCodeAt(at))
-  const stream = new Response(gzipped).body?.pipeThrough(new DecompressionStream('gzip'))
-  return glue({ module_or_path: await new Response(stream).arrayBuffer() })
+  const url = new URL('lab_bg.wasm.gz', import.meta.url)
+  const [lab, response] = await Promise.all([import(new URL('glue.js', url).href), fetch(url)])
+  if (!response.ok) throw new Error(`${url} could not be loaded: HTTP ${response.status}`)
+  try {
+    let bytes = await response.arrayBuffer()
+    // Some servers send a .gz file with Content-Encoding, and then the browser has decompressed it.
+    if (new Uint8Array(bytes)[0] === GZIP_MAGIC)
+      bytes = await new Response(new Response(bytes).body?.pipeThrough(new DecompressionStream('gzip'))).arrayBuffer()
+    ;({ LabRun, playLesson } = lab)
+    return await lab.default({ module_or_path: bytes })
+  } catch (cause) {
+    // The browser's errors name no file, and Chromium's for broken gzip data is "Failed to fetch".
+    throw new Error(`${url} could not be loaded as gzipped WebAssembly (${cause})`, { cause })
+  }
 }

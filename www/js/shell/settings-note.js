@@ -3,20 +3,12 @@ import { html } from 'lit'
 import { confirm } from '../kit/dialog.js'
 import { withOption } from '../kit/router.js'
 import { app } from '../app.js'
-import { host } from '../host.js'
 import { t } from '../i18n/index.js'
 import { adopt, isOwn } from '../state/clusters.js'
 
 export function settingsNote() {
   const { source } = app
-  if (
-    !source ||
-    host?.lease ||
-    source.isFar ||
-    source.role === 'closed' ||
-    source.cluster.settings !== null ||
-    isOwn(source.name)
-  )
+  if (!source || source.isFar || source.role === 'closed' || source.cluster.settings !== null || isOwn(source.name))
     return ''
   return html`<p class="elsewhere" role="status" data-note="settings">
     <span>${t('shell.noSettings')}</span>

@@ -12,7 +12,6 @@ export {
   NAMES_IN_FILES,
   QUEUE_LINK,
   DEFINE_QUEUES,
-  DEVTOOLS_LINK,
 } from './constants.js'
 export { entriesOf } from './entries.js'
 export {

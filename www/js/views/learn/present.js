@@ -4,7 +4,6 @@
 import { html } from 'lit'
 import { lang, t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
-import { hasUrl } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
@@ -39,10 +38,9 @@ class Present extends View {
   }
 
   render() {
-    const link = html`<button type="button" class="quiet" data-do="link" @click=${() => shareLink(this.hash())}>
-      ${t('present.link')}
-    </button>`
-    return html`${hasUrl ? link : ''}
+    return html`<button type="button" class="quiet" data-do="link" @click=${() => shareLink(this.hash())}>
+        ${t('present.link')}
+      </button>
       <button type="button" class="quiet" data-do="present" @click=${() => this.#present(!isPresenting())}>
         ${t(isPresenting() ? 'present.end' : 'present.begin')}
       </button>`

@@ -1,7 +1,6 @@
 // Play, the first screen: send a message, and watch it arrive. It is drawn only after a change, and never while hidden.
 import { html } from 'lit'
 import { app } from '../../app.js'
-import { host } from '../../host.js'
 import { createTopic } from '../../demo.js'
 import { t } from '../../i18n/index.js'
 import { navigate, route } from '../../kit/router.js'
@@ -61,7 +60,7 @@ class Play extends View {
     /** The first partition that is drawn. */ this.from = 0
     this.room = 6
     /** @type {Selection | null} */ this.selection = null
-    /** @type {Layer[]} */ this.layers = host?.mode === 'devtools' ? ['commits'] : ['copies']
+    /** @type {Layer[]} */ this.layers = ['copies']
     this.showsLedger = false
     for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'pointerleave'])
       this.addEventListener(type, ({ target }) => {
@@ -213,7 +212,7 @@ class Play extends View {
   #demo() {
     const { demo, source, store } = app
     // The cluster of a program must not get the demo's topic by a slip.
-    const isInUse = source.isFar || host?.lease || store.userTopics().length > 0
+    const isInUse = source.isFar || store.userTopics().length > 0
     if (demo.state === 'none' && isInUse && this.topic !== demo.topic) return ''
     const runs = demo.state === 'running' || demo.state === 'starting'
     const toggle = async () => {

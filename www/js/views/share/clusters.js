@@ -4,7 +4,6 @@ import { stylesReady, useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
 import { confirm, openDialog } from '../../kit/dialog.js'
-import { visit } from '../../kit/router.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import {
@@ -106,7 +105,7 @@ class Clusters extends View {
   /** @param {Record<string, any>} values */
   #create({ name, brokers, profile }) {
     remember(name, { brokers: Number(brokers), profile })
-    visit(addressOf(name))
+    location.assign(addressOf(name))
   }
 
   /** @param {string} name @param {boolean} open */
@@ -118,7 +117,7 @@ class Clusters extends View {
       if (open) {
         if (app.demo.state === 'running') await app.demo.stop()
         await destroyOpen(app.source.cluster)
-        visit(addressOf(FIRST))
+        location.assign(addressOf(FIRST))
         if (name === FIRST) location.reload()
         return
       }
