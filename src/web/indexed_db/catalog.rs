@@ -1,17 +1,15 @@
 //! A cluster's catalog: a small database that lists the cluster's brokers.
 
-use bytes::Bytes;
+use rexie::{Rexie, Store, TransactionMode};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
-use web_sys::IdbObjectStore;
 
 use tabmq_log::io::IoError;
-use tabmq_storage::Storage;
 
 use super::IndexedDb;
-use super::connection::thrown;
-use super::rows::value_of;
-use super::turns::change;
+use super::connection::{ATTEMPTS_MAX, io_error, open_without_logs};
+use super::migrations::META;
+use super::rows::{bytes_of, value_of};
 
 const KEY: &str = "cluster";
 const OWNER: &str = "owner";
@@ -19,41 +17,80 @@ const OWNER: &str = "owner";
 /// The text of the catalog in database `name`, if there is one.
 #[wasm_bindgen(js_name = readCatalog)]
 pub async fn read_catalog(name: String) -> Result<Option<String>, JsValue> {
-    let db = IndexedDb::open(&name).await.map_err(js_error)?;
-    let inventory = db.inventory().await.map_err(js_error)?;
-    db.close();
-    Ok(inventory.meta.get(KEY).map(|bytes| String::from_utf8_lossy(bytes).into_owned()))
+    let read = async |store: &Store| store.get(KEY.into()).await.map_err(io_error);
+    let value = transact(&name, TransactionMode::ReadOnly, read).await?;
+    Ok(value.map(|value| String::from_utf8_lossy(&bytes_of(&value)).into_owned()))
 }
 
 /// Writes the catalog as the owner with number `epoch`. Fails if there is a later owner.
 #[wasm_bindgen(js_name = writeCatalog)]
 pub async fn write_catalog(name: String, text: String, epoch: f64) -> Result<(), JsValue> {
-    let db = IndexedDb::open(&name).await.map_err(js_error)?;
-    let write = move |store: &IdbObjectStore, last: JsValue| {
-        if last.as_f64().is_some_and(|last| last > epoch) {
+    transact(&name, TransactionMode::ReadWrite, async |store| {
+        if last_owner(store).await? > epoch {
             return Err(IoError::Other("another tab has taken the cluster over".to_owned()));
         }
-        let value = value_of(&Bytes::copy_from_slice(text.as_bytes()));
-        store.put_with_key(&value, &KEY.into()).map(drop).map_err(|error| thrown(&error))
-    };
-    let written = change(db.connection(), |store| store.get(&OWNER.into()), write).await;
-    db.close();
-    written.map_err(js_error)
+        store.put(&value_of(text.as_bytes()), Some(&KEY.into())).await.map(drop).map_err(io_error)
+    })
+    .await
 }
 
 /// Returns the number for a new owner of the cluster whose catalog is database `name`. It is greater than that of every
 /// earlier owner, even if the cluster has been destroyed and created again since.
 #[wasm_bindgen(js_name = beginOwnership)]
 pub async fn begin_ownership(name: String) -> Result<f64, JsValue> {
-    let db = IndexedDb::open(&name).await.map_err(js_error)?;
-    let begin = |store: &IdbObjectStore, last: JsValue| {
-        let epoch = js_sys::Date::now().max(last.as_f64().unwrap_or(0.0) + 1.0);
-        store.put_with_key(&epoch.into(), &OWNER.into()).map_err(|error| thrown(&error))?;
+    transact(&name, TransactionMode::ReadWrite, async |store| {
+        let epoch = js_sys::Date::now().max(last_owner(store).await? + 1.0);
+        store.put(&epoch.into(), Some(&OWNER.into())).await.map_err(io_error)?;
         Ok(epoch)
-    };
-    let epoch = change(db.connection(), |store| store.get(&OWNER.into()), begin).await;
-    db.close();
-    epoch.map_err(js_error)
+    })
+    .await
+}
+
+async fn last_owner(store: &Store) -> Result<f64, IoError> {
+    Ok(store.get(OWNER.into()).await.map_err(io_error)?.and_then(|last| last.as_f64()).unwrap_or(0.0))
+}
+
+/// Runs `work` in one transaction, and again if the browser closes the connection meanwhile.
+async fn transact<T>(
+    name: &str,
+    mode: TransactionMode,
+    work: impl AsyncFn(&Store) -> Result<T, IoError>,
+) -> Result<T, JsValue> {
+    let mut attempts = 0;
+    loop {
+        let database = open_without_logs(name).await.map_err(js_error)?;
+        let result = attempt(&database, mode, &work).await;
+        let is_closed = result.is_err() && database.transaction(&[META], TransactionMode::ReadOnly).is_err();
+        if matches!(result, Err(IoError::QuotaExceeded)) {
+            // As `Connection::recount`.
+            let _ = attempt(&database, mode, &async |store: &Store| {
+                store.delete(0.into()).await.map_err(io_error)
+            })
+            .await;
+        }
+        database.close();
+        attempts += 1;
+        if !is_closed {
+            return result.map_err(js_error);
+        } else if attempts == ATTEMPTS_MAX {
+            return Err(js_error(IoError::Other("the browser keeps closing the database".to_owned())));
+        }
+    }
+}
+
+async fn attempt<T>(
+    database: &Rexie,
+    mode: TransactionMode,
+    work: &impl AsyncFn(&Store) -> Result<T, IoError>,
+) -> Result<T, IoError> {
+    let transaction = database.transaction(&[META], mode).map_err(io_error)?;
+    let result = work(&transaction.store(META).map_err(io_error)?).await?;
+    // rexie does not say why a commit has failed. After requests that have succeeded, the usual cause is lack of space.
+    if transaction.done().await.map_err(io_error)?.is_aborted() {
+        Err(IoError::QuotaExceeded)
+    } else {
+        Ok(result)
+    }
 }
 
 /// Makes the browser free some of the space of the rows that the broker with database `name` has deleted, and count

@@ -12,6 +12,7 @@ use std::rc::Rc;
 
 use futures_channel::oneshot;
 use js_sys::{Array, Object, Reflect};
+use rexie::{ObjectStore, Rexie};
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
@@ -22,12 +23,12 @@ use web_sys::{
 
 use tabmq_log::io::IoError;
 
-use super::migrations::{META, VERSION, migrate};
+use super::migrations::{META, STORES, VERSION, migrate};
 use super::webkit::keeps_what_workers_leave;
 use crate::names::name;
 
 /// Maximum number of attempts for a transaction whose connection the browser closes.
-const ATTEMPTS_MAX: usize = 3;
+pub const ATTEMPTS_MAX: usize = 3;
 
 pub struct Connection {
     name: String,
@@ -241,9 +242,20 @@ async fn open(name: &str, may_create: bool) -> Result<Open, IoError> {
     }
 }
 
+/// Opens or creates a database that has no logs, so that a migration only has to add the missing stores.
+pub(super) async fn open_without_logs(name: &str) -> Result<Rexie, IoError> {
+    let builder = Rexie::builder(name).version(VERSION);
+    let builder =
+        STORES.iter().fold(builder, |builder, store| builder.add_object_store(ObjectStore::new(store)));
+    builder.build().await.map_err(|error| match error {
+        rexie::Error::IdbError(idb::Error::DomException(exception)) => refused(name, Some(exception)),
+        error => io_error(error),
+    })
+}
+
 /// Deletes the database `name`.
 pub(super) async fn delete_database(name: &str) -> Result<(), IoError> {
-    rexie::Rexie::delete(name).await.map_err(io_error)
+    Rexie::delete(name).await.map_err(io_error)
 }
 
 fn watched(database: IdbDatabase) -> Open {
@@ -292,7 +304,12 @@ fn named(name: &str, message: &str) -> IoError {
 
 /// A failure of rexie's, in the storage's terms.
 pub(super) fn io_error(error: impl Into<rexie::Error>) -> IoError {
-    // This has the browser's own message. `Display` would add a text for each of rexie's errors to the wasm.
-    let text = format!("{:?}", error.into());
-    if text.contains("QuotaExceeded") { IoError::QuotaExceeded } else { IoError::Other(text) }
+    match error.into() {
+        rexie::Error::IdbError(idb::Error::DomException(exception)) => why(Some(exception)),
+        rexie::Error::IdbError(error) if error.to_string().contains("QuotaExceeded") => {
+            IoError::QuotaExceeded
+        }
+        rexie::Error::IdbError(error) => IoError::Other(error.to_string()),
+        error => IoError::Other(error.to_string()),
+    }
 }

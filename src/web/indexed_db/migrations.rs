@@ -19,6 +19,9 @@ pub const CHUNKS: &str = "chunks";
 /// The entries of the journal, with keys like those of chunks.
 pub const JOURNAL: &str = "journal";
 
+/// The stores of the current version.
+pub const STORES: [&str; 4] = [META, SEGMENTS, CHUNKS, JOURNAL];
+
 type Step = fn(&IdbDatabase, &IdbTransaction) -> Result<(), JsValue>;
 
 /// The step with index n migrates from version n to n + 1.

@@ -24,7 +24,7 @@ use tabmq_base::types::LogId;
 use tabmq_log::io::{IoError, IoOp};
 use tabmq_storage::journal::ENTRIES;
 
-use super::connection::{Connection, Mode, delete_database, thrown};
+use super::connection::{Connection, Mode, delete_database, open_without_logs, thrown};
 use super::migrations::{CHUNKS, JOURNAL, SEGMENTS};
 use super::rows::{log_key, store_of};
 
@@ -175,6 +175,6 @@ async fn search(connection: &Connection) -> Result<(), IoError> {
 /// compaction, when old and new files are both there; and it keeps that figure until another write succeeds.
 pub(super) async fn count_anew(database: &str) -> Result<(), IoError> {
     let passing = format!("{database}/passing");
-    Connection::open(&passing).await?.close();
+    open_without_logs(&passing).await?.close();
     delete_database(&passing).await
 }

@@ -233,7 +233,7 @@ async fn aborts_when_told_at_once(connection: &Connection, taken: Turn) -> bool 
 
 /// A transaction in two steps on the store of small values: `answer` gets the result of the request that `ask` makes,
 /// and makes the requests that depend on it. An error of `answer` undoes everything.
-pub async fn change<T: 'static>(
+async fn change<T: 'static>(
     connection: &Connection,
     ask: impl Fn(&IdbObjectStore) -> Result<IdbRequest, JsValue>,
     answer: impl Fn(&IdbObjectStore, JsValue) -> Result<T, IoError> + 'static,
