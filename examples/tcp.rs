@@ -2,36 +2,23 @@
 //! with storage in memory. `cargo run --example tcp -- [BROKERS [PORT [NAME=VALUE...]]]` prints the bootstrap address
 //! and runs until you stop it. By default there are 3 brokers, on ports from 19092 on.
 
-#[path = "../tests/native/other_clients/tcp.rs"]
-mod tcp;
-
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::types::BrokerId;
-
-fn main() {
+#[cfg(not(target_arch = "wasm32"))]
+fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut arguments = std::env::args().skip(1);
-    let brokers: i32 = arguments.next().map_or(3, |count| count.parse().expect("the number of brokers"));
-    let port: u16 = arguments.next().map_or(19092, |port| port.parse().expect("a port"));
-    let configs: Vec<String> = arguments.collect();
-    let voters: Vec<BrokerId> = (1..=brokers.min(3)).map(BrokerId).collect();
-    let brokers = (1..=brokers).map(|id| {
-        let mut config = BrokerConfig::new(Profile::Kafka, BrokerId(id), voters.clone());
-        config.cluster_id = "tcp".to_owned();
-        // Kafka's defaults are for three brokers: with fewer, internal topics could not be created.
-        let few = [
-            ("offsets.topic.replication.factor", voters.len().to_string()),
-            ("transaction.state.log.replication.factor", voters.len().to_string()),
-            ("transaction.state.log.min.isr", voters.len().min(2).to_string()),
-        ];
-        let given = configs.iter().map(|config| config.split_once('=').expect("NAME=VALUE"));
-        for (name, value) in few.iter().map(|(name, value)| (*name, value.as_str())).chain(given) {
-            config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
-        }
-        config
-    });
-    let cluster = tcp::TcpCluster::start(brokers.collect(), port);
-    println!("{}", cluster.bootstrap);
+    let brokers = arguments.next().map_or(Ok(3), |count| count.parse())?;
+    let port = arguments.next().map_or(Ok(19092), |port| port.parse())?;
+    let mut builder = tabmq::TcpCluster::builder().brokers(brokers).port(port);
+    for config in arguments {
+        let (name, value) = config.split_once('=').ok_or("a config must be NAME=VALUE")?;
+        builder = builder.config(name, value);
+    }
+    let cluster = builder.start()?;
+    println!("{}", cluster.bootstrap_servers());
     loop {
         std::thread::park();
     }
 }
+
+// `cargo test` builds the examples for every target.
+#[cfg(target_arch = "wasm32")]
+fn main() {}

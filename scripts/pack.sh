@@ -18,7 +18,7 @@ grep -v -e 'rel="preload".*\.wasm' -e 'rel="help"' "$site/index.html" >"$site/sd
 # The page imports the package from sdk/. With these it runs wherever the package's files are served, as elements.js needs.
 mkdir "$site/sdk/ui/sdk"
 for name in index amqp model archive; do echo "export * from '../../$name.js'" >"$site/sdk/ui/sdk/$name.js"; done
-tar -cf - --exclude={node_modules,venv,dist,__pycache__,.pytest_cache,package-lock.json} examples/*/ | tar -xf - -C "$site/sdk"
+tar -cf - --exclude={rust-\*,node_modules,venv,dist,__pycache__,.pytest_cache,package-lock.json} examples/*/ | tar -xf - -C "$site/sdk"
 sed 's|docs/||g' examples/README.md >"$site/sdk/examples/README.md"
 # npm prints the name of the file, which has the version in it.
 packed=$(npm pack --silent --pack-destination "$site" "$site/sdk")

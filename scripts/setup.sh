@@ -9,6 +9,8 @@
 #   test        build, wasm-test, clippy, rustfmt and shellcheck; as root on Debian, Chromium's headless shell
 #   ruff        the linter for Python; only warns if it cannot be fetched
 #   more        test, ruff, Firefox, geckodriver, WebKit, Xvfb and trunk
+#   kcat        the Kafka client, for the step `suites`
+#   wasm-pack   for the step `rust`
 #   system      only the system packages of `more`. For sudo: it writes nothing to the home folder or the repository
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
@@ -18,6 +20,7 @@ TRUNK_VERSION=0.21.14
 GECKODRIVER_VERSION=0.37.1
 SHELLCHECK_VERSION=0.11.0
 RUFF_VERSION=0.16.9
+WASM_PACK_VERSION=0.14.0
 CPU=$(uname -m | sed 's/^arm64$/aarch64/')
 
 is_root() { [ "$(id -u)" = 0 ]; }
@@ -172,7 +175,7 @@ missing() {
         if [ -z "$WEBKIT_DRIVER" ] || [ -z "$MINIBROWSER" ]; then echo WebKitWebDriver webkit2gtk-driver - -; fi
         command -v Xvfb >/dev/null || echo Xvfb xvfb - -
         ;;
-      shellcheck) command -v shellcheck >/dev/null || echo shellcheck shellcheck - shellcheck ;;
+      shellcheck | kcat) command -v "$name" >/dev/null || echo "$name $name - $name" ;;
     esac
   done
 }
@@ -251,6 +254,14 @@ trunk_tool() {
     trunk --locked --no-default-features --features rustls
 }
 
+wasm_pack_tool() {
+  local os=unknown-linux-musl
+  if is_mac; then os=apple-darwin; fi
+  locked "$CACHE/bin/wasm-pack" tool wasm-pack $WASM_PACK_VERSION 4 \
+    "https://github.com/wasm-bindgen/wasm-pack/releases/download/v$WASM_PACK_VERSION/wasm-pack-v$WASM_PACK_VERSION-$CPU-$os.tar.gz" \
+    wasm-pack --locked
+}
+
 for_rust() {
   node_and_cargo
   has_wasm || locked "Rust's $WASM target" wasm_target
@@ -280,6 +291,8 @@ case $* in
   test) for_tests chromium ;;
   ruff) ruff_tool ;;
   more) for_tests chromium firefox webkit; ruff_tool; firefox_driver; trunk_tool ;;
+  kcat) system_packages kcat ;;
+  wasm-pack) wasm_pack_tool ;;
   system) system_packages shellcheck headless-shell chromium firefox webkit ;;
-  *) die "usage: scripts/setup.sh check|rust|build|wasm-test [firefox]|test|ruff|more|system" ;;
+  *) die "usage: scripts/setup.sh check|rust|build|wasm-test [firefox]|test|ruff|more|kcat|wasm-pack|system" ;;
 esac

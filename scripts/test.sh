@@ -4,7 +4,7 @@
 #   quick   `make test`:      fmt native build-quick js wasm tests
 #   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox runtimes bundlers tests-more
 #   release-check, which CI leaves out:
-#                             doc build-quick wasm-quick tests build owners releases suites compare benches
+#                             doc build-quick wasm-quick tests build owners releases rust suites compare benches
 #   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -23,13 +23,13 @@ BIN=node_modules/.bin
 
 step_fmt() {
   cargo fmt --all -- --check
-  rustfmt --check --edition 2024 scripts/bindgen/*.rs
+  rustfmt --check --edition 2024 scripts/bindgen/*.rs examples/rust-*/*/*.rs
   $BIN/prettier --check --log-level=warn .
 }
 step_clippy() {
   cargo clippy --quiet --workspace --all-targets -- -D warnings
   # src/web and tests/web exist on wasm32 only.
-  cargo clippy --quiet --target "$WASM" --lib --test web -- -D warnings
+  cargo clippy --quiet --target "$WASM" --lib --test web --examples -- -D warnings
 }
 step_native() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --no-fail-fast; }
 step_unit() { RUSTC_WRAPPER=${RUSTC_WRAPPER:-$ROOT/scripts/rustc-for-tests.sh} cargo test --quiet --lib; }
@@ -116,8 +116,16 @@ step_runtimes() {
 step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
 # The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
 step_releases() { by_name tests/releases/builds.test.mjs; }
-# Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python, Go and kcat.
-step_suites() { APACHE_KAFKA=1 by_name tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs; }
+# The Rust examples, outside the checkout.
+step_rust() {
+  scripts/setup.sh wasm-pack
+  by_name tests/rust/examples.test.mjs
+}
+# Beside Apache Kafka: the clients' own tests, and the page. Needs Java, Maven, Python and Go.
+step_suites() {
+  scripts/setup.sh kcat
+  APACHE_KAFKA=1 by_name tests/clients/kafka/beside-kafka/{suites,releases}.test.mjs tests/page/pipe-ui.test.mjs
+}
 # Uses the build that is in dist/.
 step_compare() { make --old-file=build compare; }
 step_doc() { make doc; }
@@ -187,7 +195,7 @@ tier_more() {
 }
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
-  local on_release=(owners releases suites compare benches)
+  local on_release=(owners releases rust suites compare benches)
   beside doc
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi

@@ -1,59 +1,40 @@
-//! tabmq: a Kafka-compatible message-queue cluster that lives in a browser tab.
+//! A Kafka-compatible cluster for web apps and for tests.
 //!
-//! Each folder of `src/` is a crate and a layer, and this crate exports them all. A layer uses only layers to its left:
+//! # In a web app
 //!
-//! ```text
-//! base <- protocol <- log <- effects <- replica, quorum <- controller, coordinator <- broker <- sim, web
-//!             \           \- storage <- sim, web
-//!              \- files <- client <- sim, web
+//! [`Cluster`] runs each broker in a Web Worker and stores the records in IndexedDB. All tabs of the app share it.
 //!
-//! base, selector <- queues <- amqp, management <- queue_server (a client) <- queue_sim, queue_web
-//!                        \- jms <- stomp, openwire <- queue_server
+//! ```no_run
+//! # async fn example() -> Result<(), tabmq::Error> {
+//! let cluster = tabmq::Cluster::builder("shop").brokers(3).topic("orders", 3).open().await?;
+//! cluster.producer().send(tabmq::Record::to("orders").key("ann").value("two apples")).await?;
+//!
+//! let mut consumer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;
+//! while let Some(message) = consumer.next().await {
+//!     let message = message?;
+//!     assert_eq!(message.text(), "two apples");
+//!     consumer.commit(&message).await?;
+//! }
+//! # Ok(()) }
 //! ```
+//!
+//! Build the app with Trunk or with `wasm-pack build --target web`. The same code runs in wasm-bindgen-test.
+//!
+//! # In a native test
+//!
+//! `TcpCluster` runs brokers on free ports, for any Kafka client. It needs no async runtime.
+//!
+//! ```
+//! let cluster = tabmq::TcpCluster::builder().brokers(3).start()?;
+//! let servers = cluster.bootstrap_servers(); // for rdkafka's `bootstrap.servers`, or for rskafka
+//! assert!(servers.starts_with("127.0.0.1:"));
+//! # Ok::<(), tabmq::Error>(())
+//! ```
+//!
+//! The guide, `docs/RUST.md`, covers builds, tabs and errors.
 
+mod internals;
+
+pub use internals::*;
 #[doc(inline)]
-pub use tabmq_amqp as amqp;
-pub use tabmq_base::{coded, config, event, mutation, rng, sorted, time, types};
-#[doc(inline)]
-pub use tabmq_broker as broker;
-#[doc(inline)]
-pub use tabmq_client as client;
-#[doc(inline)]
-pub use tabmq_controller as controller;
-#[doc(inline)]
-pub use tabmq_coordinator as coordinator;
-#[doc(inline)]
-pub use tabmq_effects as effects;
-#[doc(inline)]
-pub use tabmq_files as files;
-#[doc(inline)]
-pub use tabmq_jms as jms;
-#[doc(inline)]
-pub use tabmq_log as log;
-#[doc(inline)]
-pub use tabmq_management as management;
-#[doc(inline)]
-pub use tabmq_openwire as openwire;
-#[doc(inline)]
-pub use tabmq_protocol as protocol;
-#[doc(inline)]
-pub use tabmq_queue_server as queue_server;
-#[doc(inline)]
-pub use tabmq_queue_sim as queue_sim;
-#[doc(inline)]
-pub use tabmq_queues as queues;
-#[doc(inline)]
-pub use tabmq_quorum as quorum;
-#[doc(inline)]
-pub use tabmq_replica as replica;
-#[doc(inline)]
-pub use tabmq_selector as selector;
-#[doc(inline)]
-pub use tabmq_sim as sim;
-#[doc(inline)]
-pub use tabmq_stomp as stomp;
-#[doc(inline)]
-pub use tabmq_storage as storage;
-#[cfg(all(target_arch = "wasm32", feature = "web"))]
-#[doc(inline)]
-pub use tabmq_web as web;
+pub use tabmq_api::*;

@@ -14,3 +14,4 @@ mod protocol;
 mod sim;
 mod sources;
 mod support;
+mod tcp_cluster;

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { defer } from '../support/defer.mjs'
+import { repositoryIn } from '../support/repository.mjs'
 import { fromRoot } from '../support/root.mjs'
 import { test, testMore } from '../support/tiers.mjs'
 
@@ -27,14 +28,10 @@ await cluster.close()`
 async function appAndRepository(t) {
   const folder = await mkdtemp(join(tmpdir(), 'tabmq-install-'))
   defer(t, () => rm(folder, { recursive: true }))
-  const [app, repository] = [join(folder, 'app'), join(folder, 'tabmq.git')]
+  const app = join(folder, 'app')
   await mkdir(app)
   await writeFile(join(app, 'package.json'), '{}')
-  await run('git', ['init', '--bare', repository])
-  const git = ['--git-dir', repository, '--work-tree', fromRoot(''), '-c', 'user.name=test', '-c', 'user.email=']
-  await run('git', [...git, 'add', '--all'], { cwd: fromRoot('') })
-  await run('git', [...git, 'commit', '--quiet', '--no-gpg-sign', '--message', 'The working copy'])
-  return { app, url: `git+file://${repository}` }
+  return { app, url: `git+${await repositoryIn(folder)}` }
 }
 
 /** What `make build` has compiled from the same sources. It is dated a day later, or Cargo would take npm's clone for newer. */

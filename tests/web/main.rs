@@ -9,17 +9,19 @@
 //! - `election`: a leader is killed, and no acknowledged record is lost;
 //! - `queues`: an AMQP client publishes and consumes, through a queue server that is killed in between.
 //!
-//! `cluster` runs the brokers and clients for the last four, and shows how to embed the wasm without the npm package.
+//! Except for `log`, they use `tabmq::Cluster` as an app would. `errors` shows how its calls fail.
 //! `broker`, `storage` and `turns` test the browser layer in detail.
 #![cfg(target_arch = "wasm32")]
 
 mod broker;
-mod cluster;
 mod election;
+mod errors;
+mod guide;
 mod inline;
 mod journal;
 mod log;
 mod partitioner;
+mod queue_server;
 mod queues;
 mod rebalance;
 mod storage;

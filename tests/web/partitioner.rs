@@ -1,7 +1,7 @@
 //! A record's key decides its partition, by the same hash as in Kafka's own clients.
 
 use tabmq::client::murmur2;
-use tabmq::web::partition_of;
+use tabmq::{Cluster, Error, Record};
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::support::step;
@@ -20,10 +20,13 @@ fn murmur2_in_wasm_equals_javas_for_keys_of_every_length_and_sign() {
 }
 
 #[wasm_bindgen_test]
-fn a_key_goes_to_the_partition_that_javas_client_chooses() {
+async fn a_key_goes_to_the_partition_that_javas_client_chooses() -> Result<(), Error> {
+    let cluster = Cluster::builder("partitioner").in_memory().topic("orders", 12).open().await?;
     // Java clears the hash's sign bit and takes the remainder. For a negative hash, `abs` would give another partition.
     for (key, partition) in [("21", 0), ("foobar", 6), ("abc", 3)] {
-        assert_eq!(partition_of(key.as_bytes(), 12), partition, "key {key}");
+        let stored = cluster.producer().send(Record::to("orders").key(key).value("tea")).await?;
+        assert_eq!(stored.partition, partition, "key {key}");
         step!("key {key:?} has the hash {}: partition {partition} of 12", murmur2(key.as_bytes()));
     }
+    cluster.close().await
 }

@@ -1,17 +1,18 @@
 //! The RabbitMQ-compatible queue server, with its journal on three brokers in Web Workers.
 
+use tabmq::Cluster;
 use tabmq::queue_sim::{CHANNEL, Method, methods};
 use tabmq::queues::Table;
 use wasm_bindgen_test::wasm_bindgen_test;
 
-use crate::cluster::{Cluster, QueueServer};
+use crate::queue_server::QueueServer;
 use crate::support::step;
 
 const ORDERS: [&str; 3] = ["tea", "coffee", "scones"];
 
 #[wasm_bindgen_test]
 async fn a_consumer_gets_the_confirmed_messages_of_a_queue_server_that_was_killed() {
-    let cluster = Cluster::start("queues").await;
+    let cluster = Cluster::builder("queues").brokers(3).open().await.unwrap();
     let mut first = connected(&cluster).await;
     call(&mut first, methods::declare_queue("orders", Table::default()), "queue.declare_ok").await;
     call(&mut first, methods::confirm_select(), "confirm.select_ok").await;
@@ -38,7 +39,7 @@ async fn a_consumer_gets_the_confirmed_messages_of_a_queue_server_that_was_kille
 
 /// A new queue server, whose client has opened a channel.
 async fn connected(cluster: &Cluster) -> QueueServer {
-    let mut server = cluster.queue_server();
+    let mut server = QueueServer::start(cluster);
     assert_eq!(server.next().await.method, Method::ConnectionOpenOk);
     call(&mut server, Method::ChannelOpen, "channel.open_ok").await;
     server

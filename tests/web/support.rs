@@ -2,10 +2,10 @@
 
 use gloo_timers::future::TimeoutFuture;
 use js_sys::{Date, JSON};
-use serde::de::DeserializeOwned;
 use tabmq::log::io::{IoId, IoOp, IoResult};
 use tabmq::storage::Storage;
 use tabmq::web::indexed_db::IndexedDb;
+use tabmq::{Consumer, Error, Message};
 use wasm_bindgen::JsValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
@@ -43,8 +43,19 @@ pub fn to_js(value: serde_json::Value) -> JsValue {
     JSON::parse(&value.to_string()).unwrap()
 }
 
-pub fn from_js<T: DeserializeOwned>(value: JsValue) -> T {
-    serde_wasm_bindgen::from_value(value).unwrap()
+/// Reads and commits the next messages.
+pub async fn read(consumer: &mut Consumer, count: usize) -> Result<Vec<Message>, Error> {
+    let mut messages = Vec::new();
+    for _ in 0..count {
+        let message = consumer.next().await.expect("the consumer runs")?;
+        consumer.commit(&message).await?;
+        messages.push(message);
+    }
+    Ok(messages)
+}
+
+pub fn texts(messages: &[Message]) -> Vec<String> {
+    messages.iter().map(|message| message.text().into_owned()).collect()
 }
 
 /// Runs one storage operation in a transaction of its own.

@@ -1,66 +1,101 @@
 //! A cluster of three brokers, each in a Web Worker with its own IndexedDB database, with a producer and a consumer.
 
-use tabmq::web::partition_of;
+use tabmq::{Cluster, Error, NewTopic, Record};
 use wasm_bindgen_test::wasm_bindgen_test;
 
-use crate::cluster::{BROKERS, Cluster, values};
-use crate::support::step;
+use crate::support::{read, step, texts, until};
 
 #[wasm_bindgen_test]
-async fn a_consumer_reads_what_a_producer_sent_through_three_brokers_in_web_workers() {
-    let cluster = Cluster::start("produce").await;
-    let admin = cluster.admin();
-    admin.create_topic("orders", 3).await;
-    for partition in admin.partitions("orders").await {
-        step!(
-            "partition {}: leader {}, in-sync replicas {:?}",
-            partition.id,
-            partition.leader,
-            partition.isr
-        );
-    }
+async fn a_consumer_reads_what_a_producer_sent_through_three_brokers_in_web_workers() -> Result<(), Error> {
+    let cluster = Cluster::builder("shop").brokers(3).topic("orders", 3).open().await?;
+    let stored = cluster.producer().send(Record::to("orders").key("ann").value("two apples")).await?;
+    step!("the record is acknowledged at partition {}, offset {}", stored.partition, stored.offset);
 
-    let producer = cluster.producer();
-    let mut sent = Vec::new();
-    for (key, value) in [("ada", "tea"), ("grace", "coffee"), ("edsger", "milk"), ("ada", "scones")] {
-        let record = producer.send("orders", key, value).await;
-        assert_eq!(record.partition, partition_of(key.as_bytes(), 3));
-        step!("{key}: {value} is acknowledged at partition {}, offset {}", record.partition, record.offset);
-        sent.push(record);
-    }
-
-    let consumer = cluster.consumer("kitchen", "orders").await;
-    let mut read = consumer.read(sent.len()).await;
-    // Records have an order within their partition only. This sort keeps it.
-    sent.sort_by_key(|record| record.partition);
-    read.sort_by_key(|record| record.partition);
-    assert_eq!(read, sent);
-    step!("the consumer has read {:?}", values(&read));
+    let mut consumer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;
+    let message = consumer.next().await.unwrap()?;
+    assert_eq!((message.partition, message.offset), (stored.partition, 0));
+    assert_eq!(message.key.as_deref(), Some(b"ann".as_slice()));
+    assert_eq!(message.text(), "two apples");
+    consumer.commit(&message).await?;
+    step!("the consumer has read {:?}", message.text());
+    cluster.destroy().await
 }
 
 #[wasm_bindgen_test]
-async fn records_and_committed_offsets_are_there_after_all_workers_were_terminated() {
-    let cluster = Cluster::start("restart").await;
-    cluster.admin().create_topic("orders", 1).await;
-    let producer = cluster.producer();
-    producer.send("orders", "ada", "tea").await;
-    let consumer = cluster.consumer("kitchen", "orders").await;
-    assert_eq!(values(&consumer.read(1).await), ["tea"]);
-    consumer.leave().await;
-    producer.send("orders", "ada", "scones").await;
-    step!("tea and scones are acknowledged, and the group has read tea");
+async fn records_and_committed_offsets_are_there_after_a_reopen() -> Result<(), Error> {
+    let cluster = Cluster::builder("reopen")
+        .brokers(3)
+        .topic_with(NewTopic::new("orders", 1).replicas(3))
+        .open()
+        .await?;
+    cluster.producer().send_batch(["tea", "scones"].map(|value| Record::to("orders").value(value))).await?;
+    let mut consumer = cluster.consumer("kitchen").from_beginning().subscribe(["orders"]).await?;
+    assert_eq!(texts(&read(&mut consumer, 1).await?), ["tea"]);
+    assert_eq!(consumer.next().await.unwrap()?.text(), "scones");
+    consumer.close().await?;
+    cluster.close().await?;
+    step!("the group has read tea and scones, but committed only tea");
 
-    for id in BROKERS {
-        cluster.kill(id);
-    }
-    for id in BROKERS {
-        cluster.start_broker(id).await;
-    }
-    step!("all three workers are terminated, and new ones have opened the databases");
+    let cluster = Cluster::builder("reopen").open().await?;
+    let mut consumer = cluster.consumer("kitchen").subscribe(["orders"]).await?;
+    assert_eq!(texts(&read(&mut consumer, 1).await?), ["scones"]);
+    let mut newcomer = cluster.consumer("billing").from_beginning().subscribe(["orders"]).await?;
+    assert_eq!(texts(&read(&mut newcomer, 2).await?), ["tea", "scones"]);
+    step!("new workers have opened the databases: the group goes on with scones, and a new group reads both");
+    cluster.destroy().await
+}
 
-    let consumer = cluster.consumer("kitchen", "orders").await;
-    assert_eq!(values(&consumer.read(1).await), ["scones"]);
-    let newcomer = cluster.consumer("billing", "orders").await;
-    assert_eq!(values(&newcomer.read(2).await), ["tea", "scones"]);
-    step!("the group goes on with scones, and a new group reads both");
+#[wasm_bindgen_test]
+async fn a_batch_keeps_its_bytes_headers_timestamps_and_tombstones() -> Result<(), Error> {
+    let cluster = Cluster::builder("batch").in_memory().open().await?;
+    let records = [
+        Record::to("a")
+            .key("")
+            .value([0, 255])
+            .timestamp(1234)
+            .header("a", "1")
+            .header("a", "2")
+            .header("__proto__", "값"),
+        Record::to("b").value("elsewhere"),
+        Record::to("a").key("gone"),
+    ];
+    assert_eq!(cluster.producer().send_batch(records).await?.len(), 2);
+    assert_eq!(cluster.producer().send_batch([]).await?, []);
+
+    let messages = read(&mut cluster.consumer("g").from_beginning().subscribe(["a"]).await?, 2).await?;
+    let [first, tombstone] = &messages[..] else { unreachable!() };
+    assert_eq!(
+        (&first.key, &first.value, first.timestamp),
+        (&Some("".into()), &Some(vec![0, 255].into()), 1234)
+    );
+    assert_eq!(
+        first.headers,
+        [("a", "1"), ("a", "2"), ("__proto__", "값")]
+            .map(|(name, value)| (name.to_owned(), Some(value.into())))
+    );
+    assert_eq!(first.header("a"), Some(b"2".as_slice()));
+    assert_eq!((tombstone.offset, &tombstone.value), (1, &None));
+    cluster.close().await
+}
+
+#[wasm_bindgen_test]
+async fn topics_are_created_grown_and_deleted_and_a_reset_restores_those_of_the_start() -> Result<(), Error> {
+    let cluster = Cluster::builder("admin").in_memory().topic("orders", 1).open().await?;
+    let (admin, mut events) = (cluster.admin(), cluster.events());
+    admin.create_topic(NewTopic::new("prices", 2).config("cleanup.policy", "compact")).await?;
+    loop {
+        let event = events.next().await.unwrap();
+        if event.kind() == "topicCreated" && event.get("topic") == Some("prices".to_owned()) {
+            break;
+        }
+    }
+    admin.ensure_topic(NewTopic::new("prices", 4)).await?;
+    assert_eq!(admin.partitions("prices").await?.len(), 4);
+    admin.delete_topic("orders").await?;
+    until("only prices is left", async || (admin.topics().await.unwrap() == ["prices"]).then_some(())).await;
+    cluster.reset().await?;
+    assert_eq!(admin.topics().await?, ["orders"]);
+    cluster.close().await?;
+    while events.next().await.is_some() {}
+    Ok(())
 }

@@ -5,12 +5,9 @@
 //! with the configs below and `transaction.abort.timed.out.transaction.cleanup.interval.ms=200`: ours abort a transaction as soon as
 //! its time is over.
 
-use super::tcp;
-
 use std::process::Command;
 
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::types::BrokerId;
+use tabmq::TcpCluster;
 
 /// Short waits, so that a run takes seconds. Apart from these, the brokers have Kafka's defaults.
 const CONFIGS: &[(&str, &str)] = &[
@@ -39,14 +36,10 @@ fn run(program: &str, arguments: &[&str]) -> String {
 }
 
 fn same_as_with_kafka(program: &str, arguments: &[&str], expected: &str) {
-    let voters: Vec<BrokerId> = (1..=3).map(BrokerId).collect();
-    let configs = voters.iter().map(|id| {
-        let mut config = BrokerConfig::new(Profile::Kafka, *id, voters.clone());
-        CONFIGS.iter().for_each(|(name, value)| config.set(name, value).unwrap());
-        config
-    });
-    let cluster = tcp::TcpCluster::start(configs.collect(), 0);
-    let printed = run(program, &[&[cluster.bootstrap.as_str()], arguments].concat());
+    let builder = TcpCluster::builder().brokers(3);
+    let cluster =
+        CONFIGS.iter().fold(builder, |builder, (name, value)| builder.config(*name, value)).start().unwrap();
+    let printed = run(program, &[&[cluster.bootstrap_servers().as_str()], arguments].concat());
     let mut differences = String::new();
     let (mut found, mut wanted) = (printed.lines(), expected.lines());
     loop {

@@ -2,8 +2,7 @@
 
 use std::process::Command;
 
-use super::tcp::TcpCluster;
-use crate::support;
+use tabmq::{Profile, TcpCluster};
 
 /// The output of a script in `tests/clients/kafka/python`.
 fn run(script: &str, bootstrap: &str) -> String {
@@ -24,8 +23,10 @@ fn run(script: &str, bootstrap: &str) -> String {
 #[test]
 #[ignore = "needs Python: make test-more"]
 fn kafka_pythons_producer_consumer_group_and_admin_work() {
-    let cluster = TcpCluster::start(support::configs(3), 0);
-    let printed = run("clients.py", &cluster.bootstrap);
+    let builder = TcpCluster::builder().brokers(3).profile(Profile::Lab);
+    let cluster =
+        builder.config("min.insync.replicas", 2).config("default.replication.factor", 3).start().unwrap();
+    let printed = run("clients.py", &cluster.bootstrap_servers());
     let expected = "topics ['orders']\n\
                     produced 2000\n\
                     consumed 2000 the same\n\

@@ -4,13 +4,10 @@
 //! kafka_tools -- --ignored` runs the commands with real Kafka brokers (three, ids 1 to 3, empty,
 //! `offsets.topic.num.partitions=4`) and prints a new session.
 
-use super::tcp;
-
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};
 
-use tabmq::config::{BrokerConfig, Profile};
-use tabmq::types::BrokerId;
+use tabmq::TcpCluster;
 
 const SESSION: &str = include_str!("../../clients/kafka/java/session.txt");
 
@@ -121,15 +118,8 @@ fn session() -> impl Iterator<Item = (&'static str, &'static str)> {
 #[test]
 #[ignore = "needs Java: make test-more"]
 fn kafkas_tools_print_the_same_as_for_kafka() {
-    let voters: Vec<BrokerId> = (1..=3).map(BrokerId).collect();
-    let configs = voters.iter().map(|id| {
-        let mut config = BrokerConfig::new(Profile::Kafka, *id, voters.clone());
-        config.set("offsets.topic.num.partitions", "4").unwrap();
-        config.set("group.initial.rebalance.delay.ms", "0").unwrap();
-        config
-    });
-    let cluster = tcp::TcpCluster::start(configs.collect(), 0);
-    let mut tools = Tools::start(&cluster.bootstrap);
+    let cluster = TcpCluster::builder().brokers(3).config("offsets.topic.num.partitions", 4).start().unwrap();
+    let mut tools = Tools::start(&cluster.bootstrap_servers());
     let mut differences = String::new();
     for (command, expected) in session() {
         let printed = tools.run(command);

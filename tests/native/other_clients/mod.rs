@@ -3,4 +3,3 @@
 mod kafka_clients;
 mod kafka_python;
 mod kafka_tools;
-mod tcp;

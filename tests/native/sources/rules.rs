@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// What only `web/` may use, and the replacement for all other code.
+/// What only `web/` and `api/` may use, and the replacement for all other code.
 const BANNED: &[(&str, &str)] = &[
     ("Instant::now", "a `time::Instant` passed in"),
     ("std::time::Instant", "`time::Instant`"),
@@ -213,7 +213,7 @@ fn a_circle_of_files_is_found_however_its_imports_are_written() {
 fn the_core_touches_no_clock_no_global_randomness_and_no_order_of_a_hash_map() {
     let mut wrong = Vec::new();
     for (place, layer, line) in code() {
-        if layer.ends_with("web") {
+        if layer.ends_with("web") || layer == "api" {
             continue;
         }
         for (banned, instead) in BANNED {

@@ -4,12 +4,14 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use js_sys::{ArrayBuffer, Date, Function, Uint8Array};
+use js_sys::{ArrayBuffer, Date, Uint8Array};
+use tabmq::Cluster;
 use tabmq::client::{ClientInput, ConnId, NetOutput};
 use tabmq::queue_server::{Input, Options, Output, ProtocolKind, Server, SocketId};
 use tabmq::queue_sim::{AmqpClient, Login, Received};
 use tabmq::time::Instant;
 use wasm_bindgen::closure::Closure;
+use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, MessagePort};
 
@@ -17,11 +19,18 @@ use crate::support::until;
 
 const SOCKET: SocketId = SocketId(1);
 
+#[wasm_bindgen]
+extern "C" {
+    type JsCluster;
+    #[wasm_bindgen(method)]
+    fn connect(this: &JsCluster, host: &str, port: u16) -> MessagePort;
+}
+
 /// To drop it is to kill the server.
 pub struct QueueServer {
     pub client: AmqpClient,
     server: Server,
-    connect: Function,
+    cluster: JsCluster,
     brokers: BTreeMap<ConnId, BrokerPort>,
     /// For the next turn.
     inputs: Rc<RefCell<Vec<Input>>>,
@@ -40,11 +49,12 @@ impl Drop for BrokerPort {
 }
 
 impl QueueServer {
-    pub(super) fn start(bootstrap: Vec<(String, u16)>, connect: Function) -> QueueServer {
+    pub fn start(cluster: &Cluster) -> QueueServer {
+        let bootstrap = vec![("broker-1".to_owned(), 9092)];
         QueueServer {
             client: AmqpClient::new(Login::default()),
             server: Server::new(now(), Options { bootstrap, seed: now().0, cache_bytes: 1 << 20 }),
-            connect,
+            cluster: cluster.as_js().clone().unchecked_into(),
             brokers: BTreeMap::new(),
             inputs: Rc::new(RefCell::new(vec![Input::Accepted(SOCKET, "test".into(), ProtocolKind::Amqp)])),
         }
@@ -84,7 +94,7 @@ impl QueueServer {
     }
 
     fn open(&mut self, conn: ConnId, host: &str) {
-        let port: MessagePort = self.connect.call1(&JsValue::NULL, &host.into()).unwrap().unchecked_into();
+        let port = self.cluster.connect(host, 9092);
         let inputs = Rc::clone(&self.inputs);
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             inputs.borrow_mut().push(Input::Kafka(match event.data().dyn_ref::<ArrayBuffer>() {

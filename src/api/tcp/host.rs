@@ -1,44 +1,36 @@
-//! A cluster that clients can connect to over TCP: the real brokers in one thread, with real time and storage in
-//! memory. Each broker listens on its own port of 127.0.0.1.
+//! Runs the brokers with real time, and with storage in memory.
 //!
 //! One thread runs all brokers, one input at a time. Each connection has a thread that reads from its socket and one
 //! that writes to it.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::hash::{BuildHasher, RandomState};
 use std::io::{Read, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, SyncSender, channel, sync_channel};
-use std::thread::{self, JoinHandle};
+use std::net::{Shutdown, TcpStream};
+use std::sync::LazyLock;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, SyncSender, channel};
+use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use tabmq::broker::{Broker, Conn, Input, Output};
-use tabmq::config::BrokerConfig;
-use tabmq::effects::Lane;
-use tabmq::storage::memory::MemoryStorage;
-use tabmq::time::Instant;
-use tabmq::types::BrokerId;
+use tabmq_base::config::BrokerConfig;
+use tabmq_base::time::Instant;
+use tabmq_base::types::BrokerId;
+use tabmq_broker::{Broker, Conn, Input, Output};
+use tabmq_effects::Lane;
+use tabmq_storage::memory::MemoryStorage;
 
-/// Maximum number of events that wait for the brokers' thread.
-const HAPPENINGS_MAX: usize = 64;
-
-/// A running cluster. Dropping it stops the cluster.
-pub struct TcpCluster {
-    /// The addresses of all brokers, separated by commas.
-    pub bootstrap: String,
-    happenings: SyncSender<Happening>,
-    brokers: Option<JoinHandle<()>>,
-}
-
-enum Happening {
+pub enum Happening {
     /// A client has connected to a broker.
     Accepted(BrokerId, TcpStream),
     Received(BrokerId, u64, Bytes),
     /// A client's socket has taken bytes.
     Taken(BrokerId, u64, usize),
     Closed(BrokerId, u64),
-    /// Asks whether all brokers are registered and unfenced.
-    AreRunning(Sender<bool>),
+    Kill(BrokerId, Sender<Result<(), String>>),
+    Start(BrokerId, Sender<Result<(), String>>),
+    /// Answered as soon as `is_settled`.
+    AwaitReady(Sender<()>),
     Stop,
 }
 
@@ -59,59 +51,20 @@ struct Client {
     is_held: bool,
 }
 
-impl TcpCluster {
-    /// Starts the brokers and waits until they run. The first listens on `port`, the others on the next ones. 0: on any
-    /// free ports.
-    pub fn start(mut configs: Vec<BrokerConfig>, port: u16) -> TcpCluster {
-        let (happenings, inbox) = sync_channel(HAPPENINGS_MAX);
-        let mut addresses = Vec::new();
-        for (at, config) in configs.iter_mut().enumerate() {
-            let wanted = if port == 0 { 0 } else { port + at as u16 };
-            let listener = TcpListener::bind(("127.0.0.1", wanted)).expect("a free port");
-            config.host = "127.0.0.1".to_owned();
-            config.port = listener.local_addr().expect("a bound socket has an address").port();
-            addresses.push(format!("{}:{}", config.host, config.port));
-            let (id, happenings) = (config.node_id, happenings.clone());
-            thread::spawn(move || {
-                for stream in listener.incoming().flatten() {
-                    if happenings.send(Happening::Accepted(id, stream)).is_err() {
-                        return;
-                    }
-                }
-            });
-        }
-        let to_brokers = happenings.clone();
-        let brokers = thread::spawn(move || Cluster::new(configs, to_brokers).run(&inbox));
-        let cluster = TcpCluster { bootstrap: addresses.join(","), happenings, brokers: Some(brokers) };
-        let begun = std::time::Instant::now();
-        while !cluster.are_running() {
-            assert!(begun.elapsed().as_secs() < 60, "the brokers do not run after a minute");
-            thread::sleep(std::time::Duration::from_millis(5));
-        }
-        cluster
-    }
-
-    fn are_running(&self) -> bool {
-        let (answer, answered) = channel();
-        self.happenings.send(Happening::AreRunning(answer)).expect("the brokers' thread runs");
-        answered.recv().expect("the brokers' thread runs")
-    }
-}
-
-impl Drop for TcpCluster {
+impl Drop for Client {
     fn drop(&mut self) {
-        // Fails if the brokers' thread has panicked, which the join below reports.
-        let _ = self.happenings.send(Happening::Stop);
-        let ended = self.brokers.take().map(JoinHandle::join);
-        if !thread::panicking() {
-            assert!(ended.is_none_or(|ended| ended.is_ok()), "a broker has panicked");
-        }
+        // Ends both threads of the connection.
+        let _ = self.stream.shutdown(Shutdown::Both);
     }
 }
 
 /// The state of the brokers' thread.
-struct Cluster {
+pub struct Cluster {
+    configs: BTreeMap<BrokerId, BrokerConfig>,
     nodes: BTreeMap<BrokerId, Node>,
+    /// The storage of brokers that were killed.
+    killed: BTreeMap<BrokerId, MemoryStorage>,
+    awaiting_ready: Vec<Sender<()>>,
     clients: BTreeMap<u64, Client>,
     next_client: u64,
     /// The next inputs for the brokers, in order.
@@ -119,37 +72,90 @@ struct Cluster {
     happenings: SyncSender<Happening>,
 }
 
+/// Unix time that never goes back.
 fn now() -> Instant {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is right");
+    static START: LazyLock<(SystemTime, std::time::Instant)> =
+        LazyLock::new(|| (SystemTime::now(), std::time::Instant::now()));
+    let since = START.0.duration_since(UNIX_EPOCH).unwrap_or_default() + START.1.elapsed();
     Instant(since.as_millis() as u64)
 }
 
+fn connections_with(broker: BrokerId) -> impl Iterator<Item = Conn> {
+    Lane::ALL
+        .into_iter()
+        .flat_map(move |lane| [false, true].map(|outbound| Conn::Peer { broker, lane, outbound }))
+}
+
 impl Cluster {
-    fn new(configs: Vec<BrokerConfig>, happenings: SyncSender<Happening>) -> Cluster {
-        let mut nodes = BTreeMap::new();
-        let mut inputs = VecDeque::new();
-        let ids: Vec<BrokerId> = configs.iter().map(|config| config.node_id).collect();
-        for config in configs {
-            let id = config.node_id;
-            let storage = MemoryStorage::default();
-            let broker = Broker::new(config, storage.recovered(), now().0 + id.0 as u64, now());
-            nodes.insert(id, Node { broker, storage, wake_at: None });
-            for broker in ids.iter().copied().filter(|other| *other != id) {
-                for lane in Lane::ALL {
-                    let ends = [false, true].map(|outbound| Conn::Peer { broker, lane, outbound });
-                    inputs.extend(ends.map(|conn| (id, Input::Opened { conn, host: String::new() })));
-                }
-            }
-        }
-        Cluster { nodes, clients: BTreeMap::new(), next_client: 0, inputs, happenings }
+    pub fn new(configs: Vec<BrokerConfig>, happenings: SyncSender<Happening>) -> Cluster {
+        let mut cluster = Cluster {
+            configs: configs.iter().map(|config| (config.node_id, config.clone())).collect(),
+            nodes: BTreeMap::new(),
+            killed: BTreeMap::new(),
+            awaiting_ready: Vec::new(),
+            clients: BTreeMap::new(),
+            next_client: 0,
+            inputs: VecDeque::new(),
+            happenings,
+        };
+        configs.into_iter().for_each(|config| cluster.add(config, MemoryStorage::default()));
+        cluster
     }
 
-    fn run(mut self, inbox: &Receiver<Happening>) {
+    fn add(&mut self, config: BrokerConfig, storage: MemoryStorage) {
+        let id = config.node_id;
+        for (one, other) in self.nodes.keys().flat_map(|peer| [(id, *peer), (*peer, id)]) {
+            self.inputs.extend(
+                connections_with(other).map(|conn| (one, Input::Opened { conn, host: String::new() })),
+            );
+        }
+        let seed = RandomState::new().hash_one(id.0);
+        let broker = Broker::new(config, storage.recovered(), seed, now());
+        self.nodes.insert(id, Node { broker, storage, wake_at: Some(now()) });
+    }
+
+    fn config(&self, id: BrokerId) -> Result<&BrokerConfig, String> {
+        self.configs.get(&id).ok_or_else(|| format!("there is no broker {id}"))
+    }
+
+    fn start(&mut self, id: BrokerId) -> Result<(), String> {
+        let mut config = self.config(id)?.clone();
+        config.has_run = true;
+        let storage = self.killed.remove(&id).ok_or_else(|| format!("broker {id} is running"))?;
+        self.add(config, storage);
+        Ok(())
+    }
+
+    fn kill(&mut self, id: BrokerId) -> Result<(), String> {
+        self.config(id)?;
+        let node = self.nodes.remove(&id).ok_or_else(|| format!("broker {id} is not running"))?;
+        self.killed.insert(id, node.storage);
+        self.clients.retain(|_, client| client.broker != id);
+        for peer in self.nodes.keys() {
+            self.inputs.extend(connections_with(id).map(|conn| (*peer, Input::Closed(conn))));
+        }
+        Ok(())
+    }
+
+    /// True if all live brokers may lead and know this of each other, or if they are too few to get there.
+    fn is_settled(&self) -> bool {
+        let Some((id, first)) = self.nodes.first_key_value() else { return true };
+        let voters = &self.configs[id].voters;
+        let live = voters.iter().filter(|voter| self.nodes.contains_key(voter)).count();
+        let is_ready =
+            |node: &Node| node.broker.is_running() && node.broker.replayed() == first.broker.replayed();
+        2 * live <= voters.len() || self.nodes.values().all(is_ready)
+    }
+
+    pub fn run(mut self, inbox: &Receiver<Happening>) {
         loop {
             while let Some((id, input)) = self.inputs.pop_front() {
                 self.give(id, input);
             }
             self.read_on();
+            if !self.awaiting_ready.is_empty() && self.is_settled() {
+                self.awaiting_ready.drain(..).for_each(|answer| _ = answer.send(()));
+            }
             let wake_at = self.nodes.values().filter_map(|node| node.wake_at).min();
             let wait = wake_at.map_or(1000, |at| at.0.saturating_sub(now().0));
             match inbox.recv_timeout(std::time::Duration::from_millis(wait)) {
@@ -161,21 +167,18 @@ impl Cluster {
             let due = self.nodes.iter().filter(|(_, node)| node.wake_at.is_some_and(|at| at <= now));
             self.inputs.extend(due.map(|(id, _)| (*id, Input::Tick)));
         }
-        for client in self.clients.values() {
-            let _ = client.stream.shutdown(Shutdown::Both);
-        }
     }
 
     fn happened(&mut self, happening: Happening) {
         match happening {
-            Happening::Accepted(id, stream) => self.accept(id, stream),
+            Happening::Accepted(id, stream) if self.nodes.contains_key(&id) => self.accept(id, stream),
             Happening::Received(id, number, bytes) => {
                 if let Some(client) = self.clients.get_mut(&number) {
                     client.is_held = true;
                     self.inputs.push_back((id, Input::Frame { from: Conn::Client(number), bytes }));
                 }
             }
-            Happening::Taken(id, number, bytes) => {
+            Happening::Taken(id, number, bytes) if self.clients.contains_key(&number) => {
                 self.inputs.push_back((id, Input::Taken { by: Conn::Client(number), bytes }));
             }
             Happening::Closed(id, number) => {
@@ -183,11 +186,10 @@ impl Cluster {
                     self.inputs.push_back((id, Input::Closed(Conn::Client(number))));
                 }
             }
-            Happening::AreRunning(answer) => {
-                let all = self.nodes.values().all(|node| node.broker.is_running());
-                let _ = answer.send(all);
-            }
-            Happening::Stop => {}
+            Happening::Kill(id, answer) => _ = answer.send(self.kill(id)),
+            Happening::Start(id, answer) => _ = answer.send(self.start(id)),
+            Happening::AwaitReady(answer) => self.awaiting_ready.push(answer),
+            Happening::Accepted(..) | Happening::Taken(..) | Happening::Stop => {}
         }
     }
 
@@ -257,17 +259,12 @@ impl Cluster {
                     let from = Conn::Peer { broker: id, lane, outbound: !outbound };
                     self.inputs.push_back((broker, Input::Frame { from, bytes }));
                 }
-                Output::Close(Conn::Client(number)) => {
-                    if let Some(client) = self.clients.remove(&number) {
-                        let _ = client.stream.shutdown(Shutdown::Both);
-                    }
-                }
-                Output::Close(conn @ Conn::Peer { .. }) => panic!("{id} closed {conn:?}"),
+                Output::Close(Conn::Client(number)) => _ = self.clients.remove(&number),
                 Output::Submit { io, op } => {
                     let result = node.storage.execute(op);
                     self.inputs.push_back((id, Input::Completed { io, result }));
                 }
-                Output::Event(_) => {}
+                Output::Close(Conn::Peer { .. }) | Output::Event(_) => {}
                 Output::Wait(at) => {
                     node.wake_at = at;
                     return;

@@ -1,0 +1,61 @@
+//! The one error type of the API.
+
+use std::fmt;
+
+/// Why a call failed. `Display` gives a sentence that names the cause.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Error {
+    pub(crate) kind: ErrorKind,
+    pub(crate) message: String,
+    pub(crate) code: Option<String>,
+    pub(crate) is_retriable: bool,
+}
+
+/// The category of an [`Error`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// An option or argument is not valid.
+    InvalidInput,
+    /// The cluster or a broker could not start.
+    Start,
+    /// The cluster is closed.
+    Closed,
+    /// A broker refused the request. [`Error::code`] has Kafka's name for the error.
+    Kafka,
+    /// No broker could be reached, or none answered in time.
+    Unavailable,
+    /// Any other failure.
+    Other,
+}
+
+impl Error {
+    #[cfg(any(feature = "web", not(target_arch = "wasm32")))]
+    pub(crate) fn new(kind: ErrorKind, message: impl ToString) -> Self {
+        Self { kind, message: message.to_string(), code: None, is_retriable: false }
+    }
+
+    /// The category of this error.
+    pub fn kind(&self) -> ErrorKind {
+        self.kind
+    }
+
+    /// Kafka's name for the error, such as `MESSAGE_TOO_LARGE`, or the npm package's code, such as `inUse`. Unlike the
+    /// message, it stays the same in later releases.
+    pub fn code(&self) -> Option<&str> {
+        self.code.as_deref()
+    }
+
+    /// Whether the same call may succeed later.
+    pub fn is_retriable(&self) -> bool {
+        self.is_retriable
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Error {}

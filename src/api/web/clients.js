@@ -1,0 +1,231 @@
+// The package's clients in the form that js.rs binds. Records cross as one array of bytes and one of numbers, because a call
+// between wasm and JavaScript costs as much as a small record.
+
+/** @import { Cluster, ClusterEvent, ConsumerOptions, EachBatchPayload, MessageInput } from '../../../www/sdk/index.js' */
+
+/** The most events that a stream keeps unread. */
+const EVENTS_MAX = 10_000
+
+/** @param {Cluster} cluster */
+export const clientsOf = (cluster) => new Clients(cluster)
+
+class Clients {
+  #cluster
+  #producer
+  /** @type {Set<Reader>} */ #readers = new Set()
+
+  /** @param {Cluster} cluster */
+  constructor(cluster) {
+    const kafka = cluster.kafka()
+    this.#cluster = cluster
+    this.#producer = kafka.producer()
+    this.admin = kafka.admin()
+  }
+
+  /** Why the cluster is closed; undefined while it is open. */
+  get closed() {
+    return this.#cluster.closed.reason
+  }
+
+  /** See `pack` in producer.rs. @param {Uint8Array} bytes @param {Float64Array} numbers @param {string[]} names */
+  async send(bytes, numbers, names) {
+    let [n, at] = [0, 0]
+    const optional = () => (Number.isNaN(numbers[n++]) ? undefined : numbers[n - 1])
+    const piece = () => (numbers[n++] < 0 ? null : bytes.subarray(at, (at += numbers[n - 1])))
+    const topics = names.map((topic) => ({ topic, messages: /** @type {MessageInput[]} */ ([]) }))
+    while (n < numbers.length) {
+      const { messages } = topics[numbers[n++]]
+      /** @type {MessageInput} */
+      const message = { partition: optional(), timestamp: optional(), key: piece(), value: piece() }
+      const length = numbers[n++]
+      if (length > 0)
+        message.headers = Array.from({ length }, () => /** @type {const} */ ([names[numbers[n++]], piece()]))
+      messages.push(message)
+    }
+    const sent = await this.#producer.sendBatch({ topicMessages: topics.filter(({ messages }) => messages.length > 0) })
+    return sent.map(({ topicName, partition, baseOffset }) => ({
+      topic: topicName,
+      partition,
+      offset: Number(baseOffset ?? -1),
+    }))
+  }
+
+  /** @param {ConsumerOptions} options @param {() => void} wake */
+  reader(options, wake) {
+    const reader = new Reader(this.#cluster, options, wake, () => this.#readers.delete(reader))
+    this.#readers.add(reader)
+    return reader
+  }
+
+  /** @param {() => void} wake */
+  events(wake) {
+    /** @type {ClusterEvent[]} */ const events = []
+    const { closed } = this.#cluster
+    const unlisten = this.#cluster.on('event', (event) => {
+      if (events.push(event) > EVENTS_MAX) events.shift()
+      wake()
+    })
+    closed.addEventListener('abort', wake)
+    return {
+      take: () => events.shift(),
+      close() {
+        unlisten()
+        closed.removeEventListener('abort', wake)
+      },
+    }
+  }
+
+  /** @param {'close' | 'destroy'} how */
+  async end(how) {
+    for (const reader of this.#readers) reader.abandon()
+    await this.#cluster[how]()
+  }
+}
+
+/** Turns `eachBatch` into calls that pull. A rebalance waits only for the message that the app works on. */
+class Reader {
+  #consumer
+  #closed
+  #wake
+  #forget
+  /** @type {{ payload: EachBatchPayload, taken: number, release: () => void } | null} */ #held = null
+  /** True from the delivery of a message until the app commits it or asks for the next. */
+  #isWorking = false
+  #isAbandoned = false
+  /** @type {unknown} */ #error
+  /** @type {Record<string, number[]>} */ #assignment = {}
+  hasEnded = false
+  #onClosed = () => this.#fail(this.#closed.reason, true)
+
+  /** @param {Cluster} cluster @param {ConsumerOptions} options @param {() => void} wake @param {() => void} forget */
+  constructor(cluster, options, wake, forget) {
+    const consumer = (this.#consumer = cluster.kafka().consumer(options))
+    this.#closed = cluster.closed
+    this.#wake = wake
+    this.#forget = forget
+    this.#closed.addEventListener('abort', this.#onClosed)
+    consumer.on(consumer.events.CRASH, ({ payload }) => this.#fail(payload.error, !payload.restart))
+    consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => void (this.#assignment = payload.memberAssignment))
+    consumer.on(consumer.events.REBALANCING, () => {
+      this.#assignment = {}
+      this.#releaseIfDone()
+    })
+  }
+
+  get assignment() {
+    return Object.entries(this.#assignment).flatMap(([topic, partitions]) => partitions.map((one) => [topic, one]))
+  }
+
+  /** @param {string[]} topics @param {boolean} fromBeginning */
+  async subscribe(topics, fromBeginning) {
+    await this.#consumer.subscribe({ topics, fromBeginning })
+    if (this.#isAbandoned) return
+    await this.#consumer.run({
+      autoCommit: false,
+      eachBatchAutoResolve: false,
+      eachBatch: async (payload) => {
+        if (this.#isAbandoned) return void payload.pause()
+        this.#held?.release()
+        await new Promise((resolve) => {
+          this.#held = { payload, taken: 0, release: () => resolve(undefined) }
+          this.#wake()
+        })
+      },
+    })
+  }
+
+  /** The index of the next message in its batch; -1 if there is none yet. Throws each failure once. */
+  take() {
+    const error = this.#error
+    this.#error = undefined
+    if (error) throw error
+    this.#isWorking = false
+    this.#releaseIfDone()
+    if (!this.#held) return -1
+    const { batch, resolveOffset } = this.#held.payload
+    // Commits nothing, but shows the group that this member makes progress.
+    resolveOffset(batch.messages[this.#held.taken].offset)
+    this.#isWorking = true
+    return this.#held.taken++
+  }
+
+  /** The current batch, for `Batch` in consumer.rs. Its keys, values and headers are views of one buffer. */
+  batch() {
+    const { topic, partition, messages = [] } = this.#held?.payload.batch ?? {}
+    /** @type {number[]} */ const numbers = []
+    /** @type {string[]} */ const names = []
+    /** @type {ArrayBufferLike | undefined} */ let buffer
+    /** @param {Uint8Array | null | undefined} piece */
+    const put = (piece) => {
+      buffer ??= piece?.buffer
+      numbers.push(piece?.byteOffset ?? -1, piece?.length ?? 0)
+    }
+    for (const { offset, timestamp, key, value, headers } of messages) {
+      numbers.push(Number(offset), Number(timestamp))
+      put(key)
+      put(value)
+      const count = numbers.push(0) - 1
+      for (const name of Object.keys(headers))
+        for (const one of [headers[name]].flat()) {
+          numbers[count]++
+          names.push(name)
+          put(one)
+        }
+    }
+    return {
+      topic,
+      partition,
+      names,
+      bytes: new Uint8Array(buffer ?? new ArrayBuffer(0)),
+      numbers: new Float64Array(numbers),
+    }
+  }
+
+  /** @param {string} topic @param {number} partition @param {number} offset */
+  async commit(topic, partition, offset) {
+    try {
+      await this.#consumer.commitOffsets([{ topic, partition, offset: String(offset + 1) }])
+    } finally {
+      const batch = this.#held?.payload.batch
+      const last = batch?.messages[(this.#held?.taken ?? 0) - 1]
+      if (batch?.topic === topic && batch.partition === partition && Number(last?.offset) === offset)
+        this.#isWorking = false
+      this.#releaseIfDone()
+    }
+  }
+
+  /** Takes no more batches, so that nothing waits for the app. */
+  abandon() {
+    this.#isAbandoned = true
+    this.#held?.release()
+    this.#held = null
+  }
+
+  async close() {
+    this.#wake = () => {}
+    this.#closed.removeEventListener('abort', this.#onClosed)
+    this.#forget()
+    this.abandon()
+    await this.#consumer.disconnect()
+  }
+
+  #releaseIfDone() {
+    if (!this.#held || this.#isWorking) return
+    const { payload, taken, release } = this.#held
+    if (taken < payload.batch.messages.length && !payload.isStale() && payload.isRunning()) return
+    this.#held = null
+    release()
+  }
+
+  /** @param {unknown} error @param {boolean} isFinal */
+  #fail(error, isFinal) {
+    if (this.hasEnded) return
+    this.#error = error
+    this.hasEnded = isFinal
+    if (isFinal) {
+      this.#assignment = {}
+      this.abandon()
+    }
+    this.#wake()
+  }
+}

@@ -1,0 +1,163 @@
+//! A cluster in Web Workers, and its builder.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use serde::Serialize;
+use tabmq_base::config::{BrokerConfig, Profile};
+use tabmq_base::types::BrokerId;
+use wasm_bindgen::JsValue;
+use wasm_bindgen_futures::JsFuture;
+
+use super::admin::{Admin, NewTopic};
+use super::consumer::ConsumerBuilder;
+use super::events::Events;
+use super::js::{self, Shared};
+use super::producer::Producer;
+use crate::error::{Error, ErrorKind};
+
+/// A cluster in a browser. Each broker runs in a Web Worker and stores its records in IndexedDB.
+///
+/// Tabs that open the same name share one cluster, whether they use this crate or the npm package. Clones are cheap. The
+/// cluster closes when all clones, and all clients and streams made from them, have been dropped.
+#[derive(Clone)]
+pub struct Cluster {
+    shared: Rc<Shared>,
+}
+js::opaque_debug!(Cluster);
+
+/// The options of a [`Cluster`].
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct ClusterBuilder {
+    options: Options,
+}
+
+#[derive(Debug, Clone, Default, Serialize)]
+struct Options {
+    name: String,
+    brokers: Option<u32>,
+    profile: Option<&'static str>,
+    storage: Option<&'static str>,
+    config: BTreeMap<String, String>,
+    topics: Vec<super::admin::TopicSpec>,
+}
+
+impl ClusterBuilder {
+    /// Sets the number of brokers of a new cluster, from 1 (the default) to 9.
+    pub fn brokers(mut self, count: u32) -> Self {
+        self.options.brokers = Some(count);
+        self
+    }
+
+    /// Creates a topic if it is missing, and again after [`Cluster::reset`]. As in Kafka, it has one replica unless you set
+    /// `default.replication.factor`.
+    pub fn topic(self, name: impl Into<String>, partitions: u32) -> Self {
+        self.topic_with(NewTopic::new(name, partitions))
+    }
+
+    /// Like [`topic`](Self::topic), with replicas and configs.
+    pub fn topic_with(mut self, topic: NewTopic) -> Self {
+        self.options.topics.push(topic.spec);
+        self
+    }
+
+    /// Sets a broker config by its Kafka name. Configs are stored with the cluster.
+    pub fn config(mut self, name: impl Into<String>, value: impl ToString) -> Self {
+        self.options.config.insert(name.into(), value.to_string());
+        self
+    }
+
+    /// Chooses the default timeouts. A failover takes about 9 s with [`Profile::Kafka`], the default, and 1 s with
+    /// [`Profile::Lab`].
+    pub fn profile(mut self, profile: Profile) -> Self {
+        self.options.profile = Some(if profile == Profile::Lab { "lab" } else { "kafka" });
+        self
+    }
+
+    /// Keeps the records in memory until the cluster closes. Such a cluster is not shared, whatever its name.
+    pub fn in_memory(mut self) -> Self {
+        self.options.storage = Some("memory");
+        self
+    }
+
+    /// Starts the brokers, or joins the tab that runs them.
+    pub async fn open(self) -> Result<Cluster, Error> {
+        let mut config = BrokerConfig::new(Profile::Kafka, BrokerId(1), Vec::new());
+        for (name, value) in &self.options.config {
+            config.set(name, value).map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))?;
+        }
+        Ok(Cluster { shared: Shared::open(&self.options).await? })
+    }
+}
+
+impl Cluster {
+    /// Begins to configure a cluster. The same name opens the same data again.
+    pub fn builder(name: impl Into<String>) -> ClusterBuilder {
+        ClusterBuilder { options: Options { name: name.into(), ..Options::default() } }
+    }
+
+    /// Wraps a cluster that the npm package's `createCluster` has opened. Dropping the result does not close it.
+    pub fn from_js(cluster: JsValue) -> Result<Self, Error> {
+        Ok(Self { shared: Shared::new(cluster, false)? })
+    }
+
+    /// The cluster as the npm package presents it, for features such as transactions and snapshots.
+    pub fn as_js(&self) -> &JsValue {
+        &self.shared.cluster
+    }
+
+    /// Returns the cluster's producer. It is fine to call this for each send.
+    pub fn producer(&self) -> Producer {
+        Producer { shared: Rc::clone(&self.shared) }
+    }
+
+    /// Begins to configure a new member of a consumer group.
+    pub fn consumer(&self, group: impl Into<String>) -> ConsumerBuilder {
+        ConsumerBuilder::new(Rc::clone(&self.shared), group.into())
+    }
+
+    /// Returns a client that manages topics.
+    pub fn admin(&self) -> Admin {
+        Admin { shared: Rc::clone(&self.shared) }
+    }
+
+    /// Returns a stream of elections, rebalances and other events. The first stream also gets those from the start.
+    pub fn events(&self) -> Events {
+        Events::new(Rc::clone(&self.shared))
+    }
+
+    /// Whether the brokers currently run in this tab.
+    pub fn is_owner(&self) -> bool {
+        js::get(self.as_js(), "role") == "owner"
+    }
+
+    /// Crashes a broker, which keeps only what it has stored. Brokers are numbered from 1.
+    pub async fn kill(&self, broker: i32) -> Result<(), Error> {
+        self.shared.call(self.as_js(), "kill", broker.into()).await.map(drop)
+    }
+
+    /// Starts a broker again, and waits until it may lead partitions.
+    pub async fn start(&self, broker: i32) -> Result<(), Error> {
+        self.shared.call(self.as_js(), "start", broker.into()).await.map(drop)
+    }
+
+    /// Deletes all topics and groups, and creates the builder's topics again. Close your consumers first.
+    pub async fn reset(&self) -> Result<(), Error> {
+        self.shared.call(self.as_js(), "reset", JsValue::UNDEFINED).await.map(drop)
+    }
+
+    /// Closes the cluster in this tab and keeps its data. If other tabs have it open, one of them takes over.
+    pub async fn close(&self) -> Result<(), Error> {
+        self.end("close").await
+    }
+
+    /// Closes the cluster in all tabs and deletes its data.
+    pub async fn destroy(&self) -> Result<(), Error> {
+        self.end("destroy").await
+    }
+
+    async fn end(&self, how: &str) -> Result<(), Error> {
+        JsFuture::from(self.shared.clients.end(how)).await.map(drop).map_err(|thrown| js::error(&thrown))
+    }
+}

@@ -1,0 +1,207 @@
+//! The bindings of `loader.js` and `clients.js`, and the open cluster that all handles share.
+
+use std::cell::Cell;
+use std::io::Read;
+use std::rc::Rc;
+use std::task::{Context, Waker};
+
+use js_sys::{Array, Float64Array, Function, Promise, Reflect, Uint8Array};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+
+use crate::error::{Error, ErrorKind};
+
+include!(concat!(env!("OUT_DIR"), "/script.rs"));
+
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(thread_local_v2, js_namespace = ["import", "meta"], js_name = url)]
+    static GLUE_URL: JsValue;
+
+    pub type Clients;
+    #[wasm_bindgen(method, getter)]
+    pub fn admin(this: &Clients) -> JsValue;
+    #[wasm_bindgen(method, getter)]
+    fn closed(this: &Clients) -> JsValue;
+    #[wasm_bindgen(method)]
+    pub fn send(this: &Clients, bytes: Uint8Array, numbers: Float64Array, names: Array) -> Promise;
+    #[wasm_bindgen(method, catch)]
+    pub fn reader(this: &Clients, options: JsValue, wake: JsValue) -> Result<Reader, JsValue>;
+    #[wasm_bindgen(method, catch)]
+    pub fn events(this: &Clients, wake: JsValue) -> Result<EventQueue, JsValue>;
+    #[wasm_bindgen(method)]
+    pub fn end(this: &Clients, how: &str) -> Promise;
+
+    pub type Reader;
+    #[wasm_bindgen(method)]
+    pub fn subscribe(this: &Reader, topics: JsValue, from_beginning: bool) -> Promise;
+    #[wasm_bindgen(method, catch)]
+    pub fn take(this: &Reader) -> Result<i32, JsValue>;
+    #[wasm_bindgen(method)]
+    pub fn batch(this: &Reader) -> JsValue;
+    #[wasm_bindgen(method, getter)]
+    pub fn assignment(this: &Reader) -> JsValue;
+    #[wasm_bindgen(method, getter, js_name = hasEnded)]
+    pub fn has_ended(this: &Reader) -> bool;
+    #[wasm_bindgen(method)]
+    pub fn commit(this: &Reader, topic: &str, partition: i32, offset: f64) -> Promise;
+    #[wasm_bindgen(method)]
+    pub fn close(this: &Reader) -> Promise;
+
+    pub type EventQueue;
+    #[wasm_bindgen(method)]
+    pub fn take(this: &EventQueue) -> JsValue;
+    #[wasm_bindgen(method)]
+    pub fn close(this: &EventQueue);
+}
+
+/// An open cluster. It is closed when its last handle is dropped, if this crate has opened it.
+pub struct Shared {
+    pub cluster: JsValue,
+    pub clients: Clients,
+    closes_on_drop: bool,
+}
+
+impl Shared {
+    pub async fn open(options: &impl Serialize) -> Result<Rc<Self>, Error> {
+        if cfg!(not(target_arch = "wasm32")) {
+            return Err(Error::new(
+                ErrorKind::Start,
+                "Cluster runs only in a browser. Native programs use TcpCluster.",
+            ));
+        }
+        let inflate = Closure::<dyn Fn(Vec<u8>, f64) -> Result<Option<Vec<u8>>, JsValue>>::new(inflate);
+        let options = to_js(options)?;
+        let opening = GLUE_URL
+            .with(|glue| open_cluster(glue, wasm_bindgen::module(), inflate.into_js_value(), options));
+        let (sender, opened) = futures_channel::oneshot::channel();
+        // In a task, so that the cluster is closed again if the caller has stopped waiting.
+        spawn_local(async move {
+            let cluster = JsFuture::from(opening).await.map_err(|thrown| error(&thrown));
+            let _ = sender.send(cluster.and_then(|cluster| Self::new(cluster, true)));
+        });
+        opened.await.map_err(|cause| Error::new(ErrorKind::Start, cause))?
+    }
+
+    pub fn new(cluster: JsValue, closes_on_drop: bool) -> Result<Rc<Self>, Error> {
+        if !get(&cluster, "kafka").is_function() || !get(&cluster, "closed").is_object() {
+            return Err(Error::new(
+                ErrorKind::InvalidInput,
+                "expected the cluster that createCluster() resolves with",
+            ));
+        }
+        let clients = clients_of(&cluster).map_err(|thrown| error(&thrown))?;
+        Ok(Rc::new(Self { cluster, clients, closes_on_drop }))
+    }
+
+    pub fn check_open(&self) -> Result<(), Error> {
+        match self.clients.closed() {
+            reason if reason.is_undefined() => Ok(()),
+            reason => Err(Error { kind: ErrorKind::Closed, ..error(&reason) }),
+        }
+    }
+
+    /// Once the cluster is closed, that is the cause of every failure.
+    pub fn error(&self, thrown: &JsValue) -> Error {
+        self.check_open().err().unwrap_or_else(|| error(thrown))
+    }
+
+    pub async fn wait(&self, result: impl Into<JsFuture>) -> Result<JsValue, Error> {
+        result.into().await.map_err(|thrown| self.error(&thrown))
+    }
+
+    /// Calls an async method of the package.
+    pub async fn call(&self, object: &JsValue, method: &str, argument: JsValue) -> Result<JsValue, Error> {
+        self.check_open()?;
+        let result = get(object, method).unchecked_into::<Function>().call1(object, &argument);
+        self.wait(Promise::resolve(&result.map_err(|thrown| self.error(&thrown))?)).await
+    }
+}
+
+impl Drop for Shared {
+    fn drop(&mut self) {
+        if self.closes_on_drop {
+            detach(self.clients.end("close"));
+        }
+    }
+}
+
+/// The task that waits for a stream.
+#[derive(Default)]
+pub struct Waiter(Rc<Cell<Option<Waker>>>);
+
+impl Waiter {
+    pub fn register(&self, context: &Context<'_>) {
+        self.0.set(Some(context.waker().clone()));
+    }
+
+    /// A function that wakes the task. JavaScript's garbage collector frees it.
+    pub fn callback(&self) -> JsValue {
+        let waker = Rc::downgrade(&self.0);
+        let wake = move || waker.upgrade().and_then(|waker| waker.take()).map_or((), Waker::wake);
+        Closure::<dyn Fn()>::new(wake).into_js_value()
+    }
+}
+
+/// For `Drop`, which has nobody to report a failure to.
+pub fn detach(promise: Promise) {
+    drop(JsFuture::from(promise));
+}
+
+pub fn get(object: &JsValue, name: &str) -> JsValue {
+    Reflect::get(object, &name.into()).unwrap_or_default()
+}
+
+pub fn to_js(value: &impl Serialize) -> Result<JsValue, Error> {
+    let serializer = serde_wasm_bindgen::Serializer::new().serialize_maps_as_objects(true);
+    value.serialize(&serializer).map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))
+}
+
+pub fn from_js<T: DeserializeOwned>(value: JsValue) -> Result<T, Error> {
+    serde_wasm_bindgen::from_value(value).map_err(|cause| Error::new(ErrorKind::Other, cause))
+}
+
+pub fn error(thrown: &JsValue) -> Error {
+    let text = |name| get(thrown, name).as_string();
+    let kind = match text("name").unwrap_or_default().as_str() {
+        _ if text("type").is_some() => ErrorKind::Kafka,
+        "TabmqOptionError" => ErrorKind::InvalidInput,
+        "TabmqStartError" | "TabmqClusterInUseError" => ErrorKind::Start,
+        "KafkaJSConnectionError" | "KafkaJSRequestTimeoutError" | "KafkaJSTimeout" => ErrorKind::Unavailable,
+        _ => ErrorKind::Other,
+    };
+    Error {
+        kind,
+        message: text("message").unwrap_or_else(|| format!("{thrown:?}")),
+        code: text("type").or_else(|| get(&get(thrown, "coded"), "code").as_string()),
+        is_retriable: get(thrown, "retriable").is_truthy(),
+    }
+}
+
+impl From<Error> for JsValue {
+    fn from(error: Error) -> Self {
+        js_sys::Error::new(&error.message).into()
+    }
+}
+
+/// Takes the place of the package's `zip/inflate.js`, which needs an npm package.
+fn inflate(data: Vec<u8>, bytes_max: f64) -> Result<Option<Vec<u8>>, JsValue> {
+    let mut bytes = Vec::new();
+    let mut decoder = flate2::bufread::DeflateDecoder::new(data.as_slice()).take(bytes_max as u64 + 1);
+    decoder.read_to_end(&mut bytes).map_err(JsError::from)?;
+    Ok((bytes.len() as f64 <= bytes_max).then_some(bytes))
+}
+
+/// A `Debug` for handles, whose fields would tell a reader nothing.
+macro_rules! opaque_debug {
+    ($name:ident) => {
+        impl std::fmt::Debug for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.debug_struct(stringify!($name)).finish_non_exhaustive()
+            }
+        }
+    };
+}
+pub(super) use opaque_debug;

@@ -1,0 +1,14 @@
+//! The API for web apps. It binds the npm package's JavaScript, which runs the workers and shares a cluster between tabs.
+
+mod admin;
+mod cluster;
+mod consumer;
+mod events;
+mod js;
+mod producer;
+
+pub use admin::{Admin, NewTopic, Partition};
+pub use cluster::{Cluster, ClusterBuilder};
+pub use consumer::{Consumer, ConsumerBuilder, Message};
+pub use events::{Event, Events};
+pub use producer::{Delivery, Producer, Record};

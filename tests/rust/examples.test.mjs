@@ -1,0 +1,113 @@
+// The Rust examples outside the checkout, from a git URL and with the newest versions of all crates: `scripts/test.sh rust`.
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { appendFile, cp, mkdir, mkdtemp, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { homedir, tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import { serve } from '../../scripts/serve.mjs'
+import { defer, fromRoot, openChromium, until } from '../support/browser.mjs'
+import { findBrowsers } from '../support/find-browsers.mjs'
+import { repositoryIn } from '../support/repository.mjs'
+import { testByName } from '../support/tiers.mjs'
+
+const TOOLS = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq/newest-bindgen')
+const env = { ...process.env, PATH: join(TOOLS, 'bin') + delimiter + process.env.PATH }
+const run = (cwd, program, ...args) => promisify(execFile)(program, args, { cwd, env })
+const replaceIn = async (file, old, text) => writeFile(file, (await readFile(file, 'utf8')).replace(old, text))
+
+async function copyOf(t, example) {
+  const folder = await mkdtemp(join(tmpdir(), 'tabmq-rust-'))
+  defer(t, () => rm(folder, { recursive: true }))
+  const app = join(folder, example)
+  await cp(fromRoot(`examples/${example}`), app, {
+    recursive: true,
+    filter: (path) => !/\/(target|dist|Cargo\.lock)$/.test(path),
+  })
+  await replaceIn(join(app, 'Cargo.toml'), /path = "[^"]+"/, `git = "${await repositoryIn(folder)}"`)
+  return app
+}
+
+/** Two tabs of the app and one with the npm package share the cluster, and each of them runs the brokers in turn. */
+async function useInTabs(t, folder, headers = {}) {
+  const mounts = { '/': folder, '/sdk/': fromRoot('dist/sdk'), '/pages/': fromRoot('tests/support/pages') }
+  const site = await serve({ mounts, headers: () => headers })
+  defer(t, () => site.close())
+  const browser = await openChromium(t, { errorsAllowed: /Content Security Policy/ })
+  const openApp = async () => {
+    const page = await browser.open(`${site.url}/`)
+    await until('the app has started', async () => !/Starting/.test(await page.textContent('#status')))
+    assert.equal(await page.textContent('#status'), 'Ready.')
+    return page
+  }
+  const order = async (page, text) => {
+    await page.fill('#order', text)
+    await page.click('#send')
+    await page.waitForSelector(`li:has-text("${text}")`)
+  }
+  const first = await openApp()
+  await order(first, 'tea')
+  const second = await openApp()
+  await first.close()
+  await order(second, 'scones')
+
+  const npm = await browser.open(`${site.url}/pages/blank.html`)
+  const cluster = await npm.evaluateHandle(async () => (await import('/sdk/index.js')).createCluster({ name: 'shop' }))
+  assert.equal(await cluster.evaluate((it) => it.role), 'joined')
+  await cluster.evaluate((it) =>
+    it
+      .kafka()
+      .producer()
+      .send({ topic: 'orders', messages: [{ value: 'from npm' }] }),
+  )
+  await second.waitForSelector('li:has-text("from npm")')
+  await cluster.evaluate((it) => it.takeOver())
+  await order(second, 'milk')
+}
+
+testByName('the web example', async (t) => {
+  const app = await copyOf(t, 'rust-trunk')
+  const { stdout: tree } = await run(app, 'cargo', 'tree', '--target', 'wasm32-unknown-unknown')
+  assert.doesNotMatch(tree, /tabmq-(sim|queue-sim|queue-server) /)
+  const [, version] = /wasm-bindgen v(\S+)/.exec(tree)
+  await run(app, 'cargo', 'install', 'wasm-bindgen-cli', '--debug', '--version', version, '--root', TOOLS)
+
+  await t.test('runs under Trunk', async (t) => {
+    await run(app, 'trunk', 'build', '--release')
+    for (const name of await readdir(join(app, 'dist'), { recursive: true }))
+      if (/\.(js|wasm)$/.test(name))
+        t.diagnostic(`${name}: ${gzipSync(await readFile(join(app, 'dist', name)), { level: 9 }).length} bytes gzipped`)
+    await useInTabs(t, join(app, 'dist'))
+  })
+
+  await t.test('passes its own wasm-bindgen-test', async () => {
+    const { CHROMIUM, CHROMEDRIVER } = findBrowsers()
+    await cp(fromRoot('webdriver.json'), join(app, 'webdriver.json'))
+    await replaceIn(join(app, 'webdriver.json'), '"goog:chromeOptions": {', `$& "binary": "${CHROMIUM}",`)
+    Object.assign(env, {
+      WASM_BINDGEN_TEST_TIMEOUT: '600',
+      WASM_BINDGEN_TEST_DRIVER_TIMEOUT: '60',
+      GECKODRIVER: undefined,
+    })
+    const flags = ['--headless', '--chrome', '--chromedriver', CHROMEDRIVER, '--release', '--mode', 'no-install']
+    assert.match((await run(app, 'wasm-pack', 'test', ...flags)).stdout, /1 passed/)
+  })
+
+  await t.test('runs as a library under wasm-pack, with a CSP that refuses blobs', async (t) => {
+    await rename(join(app, 'src/main.rs'), join(app, 'src/lib.rs'))
+    await replaceIn(join(app, 'src/lib.rs'), 'fn main()', '#[wasm_bindgen(start)]\nfn start()')
+    await appendFile(join(app, 'Cargo.toml'), '\n[lib]\ncrate-type = ["cdylib"]\n')
+    const site = join(app, 'site')
+    await mkdir(site)
+    await run(app, 'wasm-pack', 'build', '--target', 'web', '--no-opt', '--mode', 'no-install', '--out-dir', 'site/pkg')
+    await cp(join(app, 'index.html'), join(site, 'index.html'))
+    await replaceIn(join(site, 'index.html'), /<link data-trunk.*>/, '<script type="module" src="main.js"></script>')
+    await writeFile(join(site, 'main.js'), "import init from './pkg/shop.js'\nawait init()\n")
+    await useInTabs(t, site, { 'content-security-policy': "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'" })
+  })
+})
+
+testByName('the native example passes with an unmodified rskafka', async (t) => {
+  assert.match((await run(await copyOf(t, 'rust-rskafka'), 'cargo', 'test')).stdout, /1 passed/)
+})

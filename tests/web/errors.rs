@@ -1,0 +1,78 @@
+//! Wrong options and calls after the close give errors that name their cause.
+
+use tabmq::{Cluster, Error, ErrorKind, NewTopic, Record};
+use wasm_bindgen_test::wasm_bindgen_test;
+
+use crate::support::until;
+
+#[track_caller]
+fn fails<T: std::fmt::Debug>(result: Result<T, Error>, kind: ErrorKind, words: &str) {
+    let error = result.expect_err(words);
+    assert!(
+        error.kind() == kind && (error.to_string().contains(words) || error.code() == Some(words)),
+        "{words}: {error:?}"
+    );
+}
+
+#[wasm_bindgen_test]
+async fn wrong_options_are_named() {
+    let builder = || Cluster::builder("wrong").in_memory();
+    for (builder, words) in [
+        (Cluster::builder("a/b"), "name"),
+        (builder().brokers(0), "brokers"),
+        (builder().brokers(u32::MAX), "brokers"),
+        (builder().topic("no spaces", 1), "topics"),
+        (builder().topic("orders", 0), "topics"),
+        (builder().topic_with(NewTopic::new("orders", 1).replicas(2)), "replicas"),
+        (builder().config("no.such.config", 1), "no.such.config"),
+    ] {
+        fails(builder.open().await, ErrorKind::InvalidInput, words);
+    }
+    fails(Cluster::from_js(7.into()), ErrorKind::InvalidInput, "createCluster");
+}
+
+#[wasm_bindgen_test]
+async fn wrong_calls_and_calls_after_the_close_are_refused() -> Result<(), Error> {
+    let cluster = Cluster::builder("calls").in_memory().topic("orders", 1).open().await?;
+    let (admin, producer) = (cluster.admin(), cluster.producer());
+    fails(cluster.kill(7).await, ErrorKind::InvalidInput, "broker 7");
+    fails(cluster.consumer("").subscribe(["orders"]).await, ErrorKind::InvalidInput, "group");
+    fails(cluster.consumer("g").subscribe([""; 0]).await, ErrorKind::InvalidInput, "topics");
+    fails(admin.create_topic(NewTopic::new("orders", 1)).await, ErrorKind::Kafka, "TOPIC_ALREADY_EXISTS");
+    fails(admin.delete_topic("missing").await, ErrorKind::Kafka, "UNKNOWN_TOPIC_OR_PARTITION");
+    fails(
+        producer.send(Record::to("orders").value(vec![0; 2 << 20])).await,
+        ErrorKind::Kafka,
+        "MESSAGE_TOO_LARGE",
+    );
+
+    producer.send_batch(vec![Record::to("orders").value("tea"); 2]).await?;
+    let mut consumer = cluster.consumer("g").from_beginning().subscribe(["orders"]).await?;
+    let message = consumer.next().await.unwrap()?;
+    cluster.close().await?;
+    for result in [
+        producer.send(Record::to("orders")).await.map(drop),
+        consumer.commit(&message).await,
+        consumer.next().await.unwrap().map(drop),
+        cluster.consumer("g").subscribe(["orders"]).await.map(drop),
+        admin.topics().await.map(drop),
+        cluster.start(1).await,
+        cluster.reset().await,
+    ] {
+        fails(result, ErrorKind::Closed, "'calls' is closed");
+    }
+    assert!(consumer.next().await.is_none());
+    cluster.close().await
+}
+
+#[wasm_bindgen_test]
+async fn a_cluster_closes_when_its_last_handle_is_dropped() -> Result<(), Error> {
+    let cluster = Cluster::builder("dropped").in_memory().open().await?;
+    let (producer, view) = (cluster.producer(), Cluster::from_js(cluster.as_js().clone())?);
+    drop(cluster);
+    producer.send(Record::to("orders").value("tea")).await?;
+    drop(producer);
+    let error = until("the cluster is closed", async || view.admin().topics().await.err()).await;
+    assert_eq!(error.kind(), ErrorKind::Closed);
+    Ok(())
+}

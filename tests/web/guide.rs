@@ -1,0 +1,42 @@
+//! The samples of docs/RUST.md, which tests/docs/rust-samples.test.mjs compares with this file.
+
+use tabmq::{Cluster, Error, NewTopic, Profile, Record};
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_test::wasm_bindgen_test;
+
+#[wasm_bindgen_test]
+#[rustfmt::skip]
+async fn the_samples_of_the_guide_run() -> Result<(), Error> {
+    let cluster = Cluster::builder("guide").in_memory().brokers(3).profile(Profile::Lab).open().await?;
+
+    let producer = cluster.producer();
+    let stored = producer.send(Record::to("orders").key("ann").value("tea").header("trace", [1, 2, 3])).await?;
+    assert_eq!(stored.topic, "orders");    // also has `partition` and `offset`
+
+    producer.send_batch((0..1000).map(|n| Record::to("orders").value(format!("order {n}")))).await?;
+
+    match cluster.admin().create_topic(NewTopic::new("orders", 3)).await {
+        Err(error) if error.code() == Some("TOPIC_ALREADY_EXISTS") => {}
+        result => result?,
+    }
+    run(cluster.as_js().clone()).await.unwrap();
+
+    let admin = cluster.admin();
+    admin.create_topic(NewTopic::new("prices", 6).replicas(3).config("cleanup.policy", "compact")).await?;
+
+    let mut events = cluster.events();
+    let leader = admin.partitions("prices").await?[0].leader.expect("the partition is online");
+    cluster.kill(leader).await?;
+    while events.next().await.is_some_and(|event| event.kind() != "partitionChanged") {}
+    cluster.start(leader).await?;
+
+    cluster.close().await
+}
+
+#[rustfmt::skip]
+#[wasm_bindgen]
+pub async fn run(cluster: JsValue) -> Result<(), JsValue> {
+    let cluster = tabmq::Cluster::from_js(cluster)?;    // JavaScript calls run(await createCluster({ name: 'shop' }))
+    cluster.producer().send(tabmq::Record::to("orders").value("tea")).await?;
+    Ok(())
+}
