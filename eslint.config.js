@@ -31,6 +31,7 @@ const SDK_LAYERS = [
   'salvage',
   'tabs',
   'amqp',
+  'embed',
   'node',
 ]
 const KAFKA_LAYERS = ['common', 'admin', 'producer', 'consumer', 'share']

@@ -16,8 +16,8 @@ sed 's/events\.js/events.cjs/' www/sdk/index.d.ts >"$out/index.d.cts"
 sed 's/index\.js/index.cjs/' www/sdk/amqp.d.ts >"$out/amqp.d.cts"
 cp www/sdk/events.d.ts "$out/events.d.cts"
 
-# In the package the guides, the types and the examples (pack.sh) are side by side.
-links='s|](\.\./examples/|](examples/|g; s|](\.\./www/sdk/|](|g; s|](\.\./\.\./docs/|](|g'
+# In the package the guides, the types and the examples (pack.sh) are side by side. It has no pictures.
+links='/^!\[/d; s|](\.\./examples/|](examples/|g; s|](\.\./www/sdk/|](|g; s|](\.\./\.\./docs/|](|g'
 sed "$links" www/sdk/README.md >"$out/README.md"
 for guide in $(node -p "require('./www/sdk/package.json').files.filter((name) => name.endsWith('.md')).join(' ')"); do
   sed "$links" "docs/$guide" >"$out/$guide"

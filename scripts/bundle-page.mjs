@@ -11,6 +11,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { CLIENTS } from './bundle-amqplib.mjs'
+import { PAGE_OPTIONS } from './page-options.mjs'
 
 /** @typedef {Record<string, { entry?: string, sources: string[], imports: string[] }>} Bundle by path in the site */
 
@@ -39,23 +40,11 @@ const SAMPLES = ['flights-20k.json', 'weather.csv', 'stocks.csv', 'penguins.json
 /** @param {import('esbuild').BuildOptions} options */
 const run = (options) =>
   build({
-    absWorkingDir: root,
+    ...PAGE_OPTIONS,
     outdir: site,
     outbase: www,
-    bundle: true,
-    format: 'esm',
-    charset: 'utf8',
     minify: !debug,
     sourcemap: debug,
-    legalComments: 'none',
-    logLevel: 'warning',
-    // The same names and hashes where node_modules is a link.
-    preserveSymlinks: true,
-    alias: {
-      '@cloudamqp/amqp-client': '@cloudamqp/amqp-client/amqp-websocket-client',
-      // Its build for browsers is not an ES module.
-      '@stomp/stompjs': './node_modules/@stomp/stompjs/esm6/index.js',
-    },
     ...options,
     metafile: true,
     write: false,

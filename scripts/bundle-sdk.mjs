@@ -9,7 +9,6 @@
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
 //   amqp.js, amqp.inline.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
 //   amqp-shims.js and amqp-plugin.js   let amqplib run in a page
-//   elements.js   <tabmq-lab> and <tabmq-cluster>
 //   model.js and archive.js   other parts that only the page (www/js) uses
 //
 // A bundle gets only the files whose exports it uses, not all that a folder's index.js names, because package.json
@@ -244,6 +243,5 @@ await bundle('inline.js', {
 })
 await bundleAmqp()
 await bundleShims(out)
-await bundle('elements.js', { format: 'esm' })
 await bundle('model.js', { format: 'esm' })
 await bundle('archive.js', { format: 'esm' })

@@ -8,7 +8,7 @@ import { serve } from './serve.mjs'
 import { CHROMIUM, fromRoot, until } from '../tests/support/browser.mjs'
 import { ready, says } from '../tests/support/page.mjs'
 
-const site = await serve({ mounts: { '/': fromRoot('dist') } })
+const site = await serve({ mounts: { '/': fromRoot('dist'), '/pages/': fromRoot('tests/support/pages') } })
 const profile = await mkdtemp(join(tmpdir(), 'tabmq-pictures-'))
 const context = await chromium.launchPersistentContext(profile, {
   executablePath: CHROMIUM,
@@ -132,6 +132,11 @@ await take('charts')
 await go('#/lessons/acks-1?step=2&t=7000')
 await page.waitForSelector('[data-now="7000"]')
 await take('lab')
+
+await page.setViewportSize({ width: 1280, height: 800 })
+await page.goto(`${site.url}/pages/shop.html`)
+await page.frameLocator('iframe').locator('.pic-cell').nth(8).waitFor()
+await take('devtools')
 await context.close()
 await site.close()
 await rm(profile, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 })

@@ -4,7 +4,7 @@
 #   quick   `make test`:      fmt native build-quick js wasm tests
 #   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox runtimes bundlers tests-more
 #   release-check, which CI leaves out:
-#                             doc build-quick wasm-quick tests build owners releases rust suites compare benches
+#                             doc build-quick wasm-quick tests build owners devtools releases rust suites compare benches
 #   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -114,6 +114,8 @@ step_runtimes() {
   npx --yes deno run --allow-all $program
 }
 step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
+# The devtools and the elements with each bundler, and in Firefox and WebKit.
+step_devtools() { by_name tests/package/devtools/*.test.mjs; }
 # The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
 step_releases() { by_name tests/releases/builds.test.mjs; }
 # The Rust examples, outside the checkout.
@@ -195,7 +197,7 @@ tier_more() {
 }
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
-  local on_release=(owners releases rust suites compare benches)
+  local on_release=(owners devtools releases rust suites compare benches)
   beside doc
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi

@@ -4,3 +4,6 @@ declare module 'papaparse' {
   const Papa: { unparse(rows: unknown[][], config?: object): string }
   export default Papa
 }
+
+// Built by scripts/bundle-embed.mjs. `Parts` in sdk/embed/types.d.ts has their types.
+declare module 'part:*'

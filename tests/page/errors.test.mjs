@@ -211,6 +211,11 @@ testMore('codes cross the WebSocket of a cluster in Node, and that of a pipe to 
     const [, url] = await until('the page is served', () => /^the page is at (.*)$/m.exec(printed.out))
     const page = await browser.open(`${url}&lang=ko#/topics`)
     await ready(page)
+    // The package's page exposes no modules, so the texts come from their sources.
+    await page.route('**/js/{i18n/**,notifier.js}', (route) =>
+      route.fulfill({ path: fromRoot(`www${new URL(route.request().url()).pathname}`) }),
+    )
+    await page.evaluate(async () => (await import(`${location.origin}/js/i18n/index.js`)).setLanguage('ko'))
     assert.deepEqual(await mistakes(page), MISTAKES)
     return page
   }

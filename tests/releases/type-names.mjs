@@ -11,7 +11,7 @@ const DEPTH_MAX = 3
 export async function typeNames(root) {
   const declarations = new Map()
   const exported = []
-  for (const file of ['index.d.ts', 'events.d.ts', 'amqp.d.ts']
+  for (const file of ['index.d.ts', 'events.d.ts', 'amqp.d.ts', 'devtools.d.ts']
     .map((name) => join(root, 'www/sdk', name))
     .filter(existsSync)) {
     const { body } = await parsers.typescript.parse(

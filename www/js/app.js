@@ -19,6 +19,9 @@ export const app = /** @type {any} */ ({})
 /** The value of a parameter of the page's address (`?name=shop`). @param {string} name */
 export const option = (name) => new URLSearchParams(location.search).get(name)
 
+/** True in an iframe of another site, whose history the page must not add to. */
+export const isEmbedded = () => option('embed') === '1'
+
 /** The time on the brokers' clocks, in ms since the epoch. In the Lab it is not the browser's. */
 export const clusterTime = () => app.source?.now?.() ?? Date.now()
 

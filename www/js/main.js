@@ -1,17 +1,18 @@
 // Opens the cluster, and shows the page.
-import { app, atRewind, option } from './app.js'
+import { app, atRewind, isEmbedded, option } from './app.js'
+import { host } from './host.js'
 import { Demo } from './demo.js'
 import { withOption } from './kit/router.js'
 import { applySettings } from './kit/settings.js'
 import { explainWaits } from './kit/waiting.js'
-import { joinLive, openLive } from './source/live.js'
+import { appLive, joinLive, openLive } from './source/live.js'
 import { Actions } from './state/actions.js'
 import { FIRST, isOwn, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
 import { hindranceOfChanges } from './state/hindrances.js'
 import { LiveLedger } from './state/ledger/ledger.js'
 import { Store } from './state/store.js'
-import { isEmbedded } from './shell/embedded.js'
+import { isOpenInApp } from './shell/embedded.js'
 import { Shell } from './shell/shell.js'
 
 await applySettings()
@@ -24,25 +25,28 @@ const started = performance.now()
 
 const hasScenario = location.hash.includes('scenario=')
 const name = option('name') || FIRST
-const storage = isEmbedded || option('storage') === 'memory' ? 'memory' : 'indexeddb'
+const isInMemory = option('storage') === 'memory' || (isEmbedded() && !(await isOpenInApp(option('name'))))
+const storage = isInMemory ? 'memory' : 'indexeddb'
 
 try {
   app.actions = new Actions()
   app.source = app.actions.source(
     isLab
       ? await (await import('./shell/lab-source.js')).openLab()
-      : option('pipe')
-        ? await (await import('./source/kafka.js')).openKafka(String(option('pipe')))
-        : option('join')
-          ? await joinLive(location.href)
-          : await openLive({
-              ...(await opening(name, storage)),
-              takeOver: option('takeOver') === 'yes',
-            }),
+      : host?.lease
+        ? appLive(host.lease.cluster)
+        : option('pipe')
+          ? await (await import('./source/kafka.js')).openKafka(String(option('pipe')))
+          : option('join')
+            ? await joinLive(location.href)
+            : await openLive({
+                ...(await opening(name, storage)),
+                takeOver: option('takeOver') === 'yes',
+              }),
   )
   // A reload must not take the cluster over again.
   if (option('takeOver')) history.replaceState(null, '', withOption('takeOver', null))
-  app.isPlayground = !app.source.isFar && (storage === 'memory' || isOwn(name))
+  app.isPlayground = !app.source.isFar && !host?.lease && (storage === 'memory' || isOwn(name))
   app.store = new Store(app.source)
   measureLags()
   explainWaits(hindranceOfChanges)
@@ -58,6 +62,7 @@ try {
   // A link with a scenario must not start the demo.
   if (app.isPlayground && option('demo') !== 'off' && !hasScenario) await app.demo.begin()
 } catch (error) {
+  host?.signal.throwIfAborted()
   console.warn(error)
   shell.failure = { error, cluster: name }
   document.body.dataset.failed = error.name ?? 'Error'

@@ -2,56 +2,83 @@
 //
 // Each is a frame, so that neither the site's styles and keys nor the view's reach the other. Nothing is loaded until the
 // element is seen, and nothing needs storage.
-
-/** The frame's height until the view has told its own, and the most that it gets, in px. */
-const [HEIGHT, HEIGHT_MAX] = [600, 4000]
-/** In a variable, so that bundlers do not take the page for an asset. */
-const PAGE = './ui/index.html'
+import { ALL_PARTS, PageFrame, pageUrl } from './embed/index.js'
 
 /** @param {(element: HTMLElement) => string} viewOf the address behind `#/` */
 const embedding = (viewOf) =>
   class extends HTMLElement {
     static observedAttributes = ['src', 'lang', 'lesson', 'step', 'view']
-    #frame = document.createElement('iframe')
+    #box = document.createElement('div')
+    #frame = new PageFrame(this.#box, ALL_PARTS, 'element')
+    /** Undefined for the demo, and null while the app's cluster is not open yet. @type {unknown} */ #cluster
+    /** The address that the frame was last given. */ #href = ''
     #isSeen = false
     #sight = new IntersectionObserver((entries) => {
       this.#isSeen ||= entries.some(({ isIntersecting }) => isIntersecting)
       this.attributeChangedCallback()
     })
 
-    /** @param {MessageEvent} event */
-    #resize = ({ source, data }) => {
-      if (source === this.#frame.contentWindow && data?.type === 'tabmq.height')
-        this.#frame.height = String(Math.min(data.height, HEIGHT_MAX))
-    }
-
     constructor() {
       super()
-      Object.assign(this.#frame, { height: HEIGHT, allow: 'clipboard-write' })
-      Object.assign(this.#frame.style, { display: 'block', width: '100%', border: '0', borderRadius: '10px' })
-      this.attachShadow({ mode: 'open' }).append(this.#frame)
+      // Reserves the frame's space, so that the site's text does not jump.
+      this.#box.style.height = '600px'
+      this.attachShadow({ mode: 'open' }).append(this.#box)
+      // A value that was set before the element was defined hides the setter.
+      if (!Object.hasOwn(this, 'cluster')) return
+      this.#cluster = this.cluster ?? null
+      Reflect.deleteProperty(this, 'cluster')
+    }
+
+    get cluster() {
+      return this.#cluster
+    }
+
+    set cluster(cluster) {
+      if ((cluster ?? null) === this.#cluster) return
+      this.#cluster = cluster ?? null
+      this.#clear()
+      this.attributeChangedCallback()
     }
 
     connectedCallback() {
-      this.#frame.title = this.title || `tabmq: ${viewOf(this).split('?')[0]}`
-      this.#sight.observe(this.#frame)
-      addEventListener('message', this.#resize)
+      this.#sight.observe(this.#box)
     }
 
     disconnectedCallback() {
       this.#sight.disconnect()
-      removeEventListener('message', this.#resize)
+      this.#clear()
     }
 
     attributeChangedCallback() {
-      if (!this.#isSeen) return
+      if (!this.#isSeen || !this.isConnected || this.#cluster === null) return
+      this.#box.style.height = ''
       const src = this.getAttribute('src')
-      const address = src ? new URL(src, document.baseURI) : new URL(PAGE, import.meta.url)
-      const lang = this.closest('[lang]')?.getAttribute('lang')
-      address.searchParams.set('embed', '1')
-      if (lang) address.searchParams.set('lang', lang.slice(0, 2))
+      if (src && !URL.canParse(src, document.baseURI)) return this.#fail(`src is not a URL: ${src}`)
+      if (src && this.#cluster) return this.#fail('set either src or cluster, not both')
+      if (!this.#cluster && this.hasAttribute('cluster'))
+        return this.#fail(
+          "cluster is a property, not an attribute. Import 'tabmq/elements' before rendering the element.",
+        )
+      const address = pageUrl(this, { src })
       address.hash ||= `#/${viewOf(this)}`
-      if (this.#frame.src !== address.href) this.#frame.src = address.href
+      if (address.href === this.#href) return
+      const isSamePage = address.href.split('#')[0] === this.#href.split('#')[0]
+      this.#href = address.href
+      const title = this.title || `tabmq: ${viewOf(this).split('?')[0]}`
+      if (isSamePage && this.#frame.navigate) this.#frame.navigate(address)
+      else if (src) this.#frame.load(address, title)
+      else this.#frame.run(address, title, this.#cluster)
+    }
+
+    #clear() {
+      this.#href = ''
+      this.#frame.clear()
+    }
+
+    /** @param {string} reason */
+    #fail(reason) {
+      this.#clear()
+      this.#frame.fail(reason)
     }
   }
 

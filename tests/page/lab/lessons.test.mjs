@@ -210,10 +210,10 @@ testMore(
         Object.defineProperty(globalThis, name, { get })
     })
     const wasms = []
-    context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm\b/) ?? [])))
+    context.on('request', (request) => wasms.push(...(request.url().match(/\w+\.wasm\b|\blab\.js/) ?? [])))
     /** @type {() => void} */ let letLoad
     const mayLoad = new Promise((resolve) => (letLoad = () => resolve(null)))
-    await context.route('**/lessons/acks-1.*', (route) => mayLoad.then(() => route.continue()))
+    await context.route('**/lessons.js', (route) => mayLoad.then(() => route.continue()))
     const page = await context.newPage()
     await page.goto(site.url)
     const lesson = page.frameLocator('tabmq-lab iframe')
@@ -226,7 +226,7 @@ testMore(
     )
     letLoad()
     await lesson.locator('[data-record]').first().waitFor()
-    assert.deepEqual(wasms, ['lab_bg.wasm'])
+    assert.deepEqual(wasms, ['lab.js'])
     assert.equal(await lesson.locator('nav').isVisible(), false)
 
     const elsewhere = `${site.url.replace('127.0.0.1', 'localhost')}/node_modules/tabmq/ui/index.html`
@@ -239,7 +239,7 @@ testMore(
     await lesson.locator('[name=prediction]').first().check()
     await lesson.locator('[data-do=next]').click()
     await lesson.locator('.lesson-prediction').waitFor()
-    await page.locator('tabmq-cluster iframe').scrollIntoViewIfNeeded()
+    await page.locator('tabmq-cluster').scrollIntoViewIfNeeded()
     await page.frameLocator('tabmq-cluster iframe').locator('.pic-received li').first().waitFor()
   },
 )

@@ -1,7 +1,11 @@
 // The part of the address after `#`: `#/topics/orders?partition=2` is the view `topics`, of `orders`, with a query.
-import { option } from '../app.js'
+import { isEmbedded, option } from '../app.js'
+import { host } from '../host.js'
 
 /** @typedef {{ name: string, param: string, query: URLSearchParams }} Route */
+
+/** False inside an app, where no link can lead to this page. */
+export const hasUrl = !host || host.mode === 'standalone'
 
 /** The name of the first view. Who brings a real Kafka cluster or a run of the Lab wants to look at it first. */
 export const home = () => (option('pipe') || option('source') === 'lab' ? 'network' : 'play')
@@ -45,8 +49,12 @@ export function withOption(name, value) {
 
 /** @param {string} hash `#/topics/orders` */
 export function navigate(hash) {
-  location.hash = hash
+  if (isEmbedded()) location.replace(hash)
+  else location.hash = hash
 }
+
+/** Loads the page with other options. @param {string | URL} address */
+export const visit = (address) => location[isEmbedded() ? 'replace' : 'assign'](address)
 
 /** Notes a view's state in the address. The Lab's run and time stay. @param {URLSearchParams} query */
 export function replaceQuery(query) {

@@ -3,6 +3,7 @@
 //   useStyles('./topics.css', import.meta.url)
 //
 // The shell waits for `stylesReady()` before it shows a view, so that nothing is drawn without its styles.
+import { host } from '../host.js'
 
 /** A promise for each linked sheet, by URL. @type {Map<string, Promise<void>>} */
 const sheets = new Map()
@@ -12,7 +13,8 @@ const sheets = new Map()
  * @param {string} name relative to the module @param {string} module its `import.meta.url`
  */
 export function useStyles(name, module) {
-  const { href } = new URL(name, module)
+  const { href, pathname } = new URL(name, module)
+  if (host) return host.addStyles(pathname)
   if (sheets.has(href)) return
   const link = Object.assign(document.createElement('link'), { rel: 'stylesheet', href })
   const arrival = new Promise((resolve) => {

@@ -1,4 +1,5 @@
 // Runs, lessons and times in the page's address, and in files.
+import { isEmbedded } from '../app.js'
 import { download } from '../download.js'
 import { pack, unpack } from '../formats/packed-text.js'
 import { t } from '../i18n/index.js'
@@ -58,7 +59,7 @@ export function sourceAddress(source, hash) {
 export function writeAddress(hash, isJump, state = null) {
   if (hash === location.hash && !state) return
   try {
-    history[isJump ? 'pushState' : 'replaceState'](state, '', hash)
+    history[isJump && !isEmbedded() ? 'pushState' : 'replaceState'](state, '', hash)
   } catch {
     // Browsers limit how often the address may change. The next change makes up for this one.
   }

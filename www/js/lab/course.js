@@ -1,5 +1,6 @@
 // The lessons in their order (www/lessons/), and how far the reader has come.
 import { t } from '../i18n/index.js'
+import { host } from '../host.js'
 import { VERSIONS, store, stored } from '../kit/settings.js'
 import { Mistake } from './engine.js'
 
@@ -69,6 +70,7 @@ const FETCH_WAIT_MS = 30000
 /** The JSON text of a lesson of the course. @param {string} id */
 export async function fetchLesson(id) {
   if (!LESSONS.includes(id)) throw new Mistake({ place: '', what: t('lessons.unknown', { id }) })
+  if (host) return host.loadLesson(id)
   const response = await fetch(new URL(`../../lessons/${id}.json`, import.meta.url), {
     signal: AbortSignal.timeout(FETCH_WAIT_MS),
   })

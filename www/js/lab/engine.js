@@ -3,6 +3,7 @@
 /** The worker is ended if it gives no answer for this long, in ms. The first answer includes the download. */
 const ANSWER_WAIT_MS = 60000
 import { reasonOf } from '../i18n/index.js'
+import { host } from '../host.js'
 
 /** A mistake in a script, a lesson, a link or a command. Nothing of it was done. */
 export class Mistake extends Error {
@@ -17,7 +18,7 @@ export class Mistake extends Error {
 export class NotBuilt extends Error {}
 
 export class Engine {
-  /** @type {Worker | null} */ #worker = null
+  /** @type {import('../../sdk/embed/types.js').PageWorker | null} */ #worker = null
   /** @type {Map<number, (answer: any) => void>} */ #waiting = new Map()
   #asked = 0
   /** Set when the worker has ended, with all its runs. @type {Error | null} */
@@ -81,7 +82,9 @@ export class Engine {
   }
 
   #start() {
-    const worker = new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name: 'tabmq lab' })
+    const worker =
+      host?.startWorker('lab', 'tabmq lab') ??
+      new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name: 'tabmq lab' })
     worker.onmessage = ({ data }) => {
       this.isBuilding = data.build === 'building'
       if (this.isBuilding) this.#onBuilding()

@@ -2,6 +2,7 @@
 // app or a test that has no queues only when the user asks.
 import { openQueues } from '../../sdk/amqp.js'
 import { app } from '../app.js'
+import { host } from '../host.js'
 import { addTexts, explain, t } from '../i18n/index.js'
 import { Notifier } from '../notifier.js'
 
@@ -32,6 +33,7 @@ class Server extends Notifier {
 
   /** True while a start would add the journal to somebody else's cluster. */
   get waitsForUser() {
+    if (host?.lease) return !this.#opening && !host.lease.hasQueues()
     return !this.#opening && !this.absence && !app.isPlayground && !app.store.model.topics.has(JOURNAL)
   }
 
@@ -54,8 +56,12 @@ class Server extends Notifier {
     this.#failure = ''
     this.changed()
     try {
-      const queues = (this.queues = await openQueues(app.source.cluster))
-      queues.on('state', () => this.changed())
+      const queues = (this.queues = await (host?.lease?.openQueues() ?? openQueues(app.source.cluster)))
+      queues.on('state', ({ state }) => {
+        // The app may open its queues again.
+        if (host?.lease && state === 'closed') this.queues = this.#opening = null
+        this.changed()
+      })
       return queues
     } catch (error) {
       this.#opening = null

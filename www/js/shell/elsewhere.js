@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { app } from '../app.js'
 import { t } from '../i18n/index.js'
-import { withOption } from '../kit/router.js'
+import { visit, withOption } from '../kit/router.js'
 import { attempt } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
 import { lasting } from '../views/last-known.js'
@@ -26,7 +26,7 @@ class Elsewhere extends View {
       const { trouble: reason } = /** @type {import('../source/kafka.js').KafkaSource} */ (source)
       return notice('kafka', silence ? t('kafka.trouble', { reason }) : t('kafka.real'))
     }
-    const [reload, openHere] = [() => location.reload(), () => location.assign(withOption('takeOver', 'yes'))]
+    const [reload, openHere] = [() => location.reload(), () => visit(withOption('takeOver', 'yes'))]
     if (source.isFar)
       return source.role === 'closed'
         ? notice('ended', t('shell.ended'), button('again', t('shell.again'), reload))

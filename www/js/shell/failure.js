@@ -1,11 +1,10 @@
 // Shown if the cluster did not start: the reason, and what the user can do.
 import { html } from 'lit'
 import { View } from '../kit/view.js'
-import { withOption } from '../kit/router.js'
-import { option } from '../app.js'
+import { hasUrl, visit, withOption } from '../kit/router.js'
+import { isEmbedded, option } from '../app.js'
 import { explain, hasCode, t } from '../i18n/index.js'
 import { addressOf, allowUpgrade, destroy, freeName, known } from '../state/clusters.js'
-import { isEmbedded } from './embedded.js'
 
 /**
  * `far`: the page can't join a cluster in Node.
@@ -48,10 +47,10 @@ const CHOICES = {
 
 /** What the buttons do. All others reload the page. A result is shown. @type {Record<string, (cluster: string) => unknown>} */
 const ACTIONS = {
-  memory: () => location.assign(withOption('storage', 'memory')),
-  takeOver: () => location.assign(withOption('takeOver', 'yes')),
-  first: () => location.assign(location.pathname),
-  another: async (cluster) => location.assign(addressOf(freeName(cluster, await known()))),
+  memory: () => visit(withOption('storage', 'memory')),
+  takeOver: () => visit(withOption('takeOver', 'yes')),
+  first: () => visit(location.pathname),
+  another: async (cluster) => visit(addressOf(freeName(cluster, await known()))),
   salvage: async (cluster) => (await import('./salvaged.js')).downloadSalvaged(cluster),
   upgrade(cluster) {
     allowUpgrade(cluster)
@@ -86,8 +85,10 @@ class Failure extends View {
   render() {
     const kind = option('join') || option('pipe') ? 'far' : kindOf(this.error)
     const { cluster } = this
-    const isStored = !isEmbedded && option('storage') !== 'memory' && option('source') !== 'lab'
-    const choices = CHOICES[kind].filter((name) => name !== 'salvage' || isStored)
+    const isStored = !isEmbedded() && option('storage') !== 'memory' && option('source') !== 'lab'
+    /** @type {Record<string, boolean>} */
+    const isPossible = { salvage: isStored, destroy: !isEmbedded(), tab: hasUrl }
+    const choices = CHOICES[kind].filter((name) => isPossible[name] ?? true)
     const best = choices.find((name) => !name.includes('.'))
     return html`<section class="failure" role="alert" data-failure=${kind}>
       <h1>${option('pipe') ? t('kafka.notReached') : t(kind === 'far' ? 'start.far' : 'start.title', { cluster })}</h1>

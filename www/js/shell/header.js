@@ -1,6 +1,7 @@
 // The header: the five entries, the cluster's name, and the settings.
 import { html, nothing } from 'lit'
 import { app } from '../app.js'
+import { host } from '../host.js'
 import { LANGUAGES, lang, t } from '../i18n/index.js'
 import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { home, navigate } from '../kit/router.js'
@@ -117,7 +118,7 @@ class Header extends View {
       >
         ${this.#status()}
       </p>
-      <div class="cluster-name" data-slot="cluster">${source ? (source.isFar ? name : button) : ''}</div>
+      <div class="cluster-name" data-slot="cluster">${source ? (source.isFar || host?.lease ? name : button) : ''}</div>
       ${
         source?.isLab
           ? ''

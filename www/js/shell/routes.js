@@ -2,6 +2,7 @@
 // element, and add a line here and its name to both catalogues (`nav.<name>`). The view is loaded when it is first
 // opened, and gets the route as its properties `param` (the part after the view's name) and `query`.
 import { option } from '../app.js'
+import { host } from '../host.js'
 
 /**
  * @typedef {object} ViewRoute
@@ -12,7 +13,7 @@ import { option } from '../app.js'
  * @property {boolean} [fills] the view has the window's whole width and height
  */
 
-export const ENTRIES = ['play', 'learn', 'inspect', 'code', 'share']
+export const ENTRIES = host?.mode === 'devtools' ? ['play', 'inspect'] : ['play', 'learn', 'inspect', 'code', 'share']
 
 const isKafka = Boolean(option('pipe')) && option('source') !== 'lab'
 const learn = {
@@ -55,7 +56,7 @@ export const ROUTES = new Map(
       : { entry: 'inspect', tag: 'tabmq-network', load: () => import('../views/network/network.js') },
     code: { entry: 'code', tag: 'tabmq-code', load: () => import('../views/code/code.js') },
     share: { entry: 'share', tag: 'tabmq-share', load: () => import('../views/share/share.js') },
-  }),
+  }).filter(([, { entry }]) => ENTRIES.includes(entry)),
 )
 
 export const PRODUCTS = ['Kafka', 'RabbitMQ', 'ActiveMQ']

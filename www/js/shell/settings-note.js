@@ -3,11 +3,13 @@ import { html } from 'lit'
 import { confirm } from '../kit/dialog.js'
 import { withOption } from '../kit/router.js'
 import { app } from '../app.js'
+import { host } from '../host.js'
 import { t } from '../i18n/index.js'
 import { adopt, isOwn } from '../state/clusters.js'
 
 export function settingsNote() {
   const { source } = app
+  if (host?.lease) return ''
   if (!source || source.isFar || source.role === 'closed' || source.cluster.settings !== null || isOwn(source.name))
     return ''
   return html`<p class="elsewhere" role="status" data-note="settings">

@@ -1,6 +1,7 @@
 // The frame of the page: it shows the view that the address names, between the header and the footer.
 import { html, nothing } from 'lit'
-import { app, atRewind, option } from '../app.js'
+import { app, atRewind, isEmbedded, option } from '../app.js'
+import { host } from '../host.js'
 import { t } from '../i18n/index.js'
 import { clipped } from '../kit/parts.js'
 import { home, ownHash, route } from '../kit/router.js'
@@ -9,7 +10,7 @@ import { leaveErrors, toast } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
 import '../views/condition.js'
 import './elsewhere.js'
-import { embed, isEmbedded } from './embedded.js'
+import { embed } from './embedded.js'
 import './failure.js'
 import './full-storage.js'
 import './header.js'
@@ -60,7 +61,7 @@ export class Shell extends View {
       ;(await import('../queues/definitions.js')).openDefinitions(file)
     })
     this.addEventListener('tabmq-title', () => this.#title())
-    if (isEmbedded) embed(this)
+    if (isEmbedded()) embed(this)
     this.#show(false)
   }
 
@@ -138,7 +139,7 @@ export class Shell extends View {
     this.requestUpdate()
     await this.updateComplete
     if (focus) this.#focusView()
-    const scenario = name === 'play' && !app.source.isFar && query.get('scenario')
+    const scenario = name === 'play' && !app.source.isFar && !host?.lease && query.get('scenario')
     if (scenario) (await import('../views/share/offer.js')).offer(scenario)
   }
 

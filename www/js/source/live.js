@@ -14,6 +14,9 @@ export async function openLive(options) {
   return new LiveSource(/** @type {OpenCluster} */ (await createCluster(options)))
 }
 
+/** The cluster of the app that shows this page. @param {import('../../sdk/index.js').Cluster} cluster @returns {ClusterSource} */
+export const appLive = (cluster) => new LiveSource(/** @type {OpenCluster} */ (cluster))
+
 /**
  * Joins the cluster in Node that serves this page (`npx tabmq --ui`).
  * @param {string} url this page's address @returns {Promise<ClusterSource>}

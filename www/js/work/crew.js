@@ -1,5 +1,6 @@
 // Runs workers and keeps their state, by id. Generators and group members both use it.
 import { app, atRewind } from '../app.js'
+import { host } from '../host.js'
 import { Notifier } from '../notifier.js'
 
 /** The time in which a worker must stop before it is terminated, in ms. */
@@ -47,7 +48,9 @@ export class Crew extends Notifier {
   launch(spec, extra, id = `${this.#role}-${++this.#next}`) {
     const entry = { id, spec, state: 'starting', error: null, figures: null, startedAt: Date.now(), ...extra }
     this.#entries.set(id, entry)
-    const worker = new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name: `tabmq ${this.#role}` })
+    const name = `tabmq ${this.#role}`
+    const worker =
+      host?.startWorker('work', name) ?? new Worker(new URL('./worker.js', import.meta.url), { type: 'module', name })
     const { port, end } = app.source.lend()
     Object.assign(entry, {
       post: (/** @type {any} */ message) => worker.postMessage(message),

@@ -19,6 +19,8 @@ export const BATCH_BYTES_MAX = 100 << 20
 export const JOURNAL_TOPIC = '__queues'
 /** The property of a cluster through which tabmq/amqp uses it: see tabs/queue-link.js. */
 export const QUEUE_LINK = Symbol.for('tabmq.queueLink')
+/** The key of the function through which the devtools and the elements reach a cluster. */
+export const DEVTOOLS_LINK = Symbol.for('tabmq.devtoolsLink')
 /** The option of `createCluster` with which the command names the configs that come from its files. */
 export const NAMES_IN_FILES = Symbol.for('tabmq.namesInFiles')
 /** The method of the queues with which the command imports `--definitions`. */

@@ -12,6 +12,7 @@ export {
   NAMES_IN_FILES,
   QUEUE_LINK,
   DEFINE_QUEUES,
+  DEVTOOLS_LINK,
 } from './constants.js'
 export { entriesOf } from './entries.js'
 export {

@@ -11,7 +11,6 @@ const FOLDERS = { '/sdk/': PACKAGE, '/': join(PACKAGE, 'ui') }
 /** @type {Record<string, string>} */
 const TYPES = {
   '.css': 'text/css',
-  '.gz': 'application/gzip',
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript',
   '.json': 'application/json',

@@ -1,5 +1,6 @@
 // A cluster as a tab uses it, whether the brokers are this tab's workers or another's (ownership.js).
 import {
+  DEVTOOLS_LINK,
   KafkaJSNonRetriableError,
   PORT_MAX,
   QUEUE_LINK,
@@ -103,6 +104,13 @@ export class ClusterTab {
     const tab = /** @type {Api} */ (/** @type {unknown} */ (this))
     if (ownership instanceof Ownership)
       ownership.loadQueues = async () => ({ module: link.module ?? (await importAmqp()), tab })
+    /** @type {import('../embed/types.js').ClusterLink['observe']} */
+    const observe = (listener, replay) => {
+      if (replay) for (const event of feed.snapshot().past) listener(withMemberPairs(event))
+      return feed.watch((event) => listener(withMemberPairs(event)))
+    }
+    // A closure, so that it also works through a proxy.
+    Object.defineProperty(this, DEVTOOLS_LINK, { value: () => ({ cluster: tab, observe }), configurable: true })
   }
 
   /** @param {ClusterTab} cluster */

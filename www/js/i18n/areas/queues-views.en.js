@@ -4,6 +4,7 @@ export default {
   'queues.notInLab': 'This run of the Lab has no queue server. The course has lessons on queues.',
   'queues.notInKafka': 'This page shows a real Kafka cluster, which has no queue server.',
   'queues.opening': 'Starting the queue server…',
+  'queues.notInApp': 'Your app has not opened its queues in this tab. You can start the queue server here.',
   'queues.isDown': 'The queue server is not running.',
   'queues.refused': 'The queue server refuses: {reason}',
   'queues.notConsuming': '{name} could not start. {reason}',

@@ -26,6 +26,7 @@ export default {
   'play.layers': 'More detail',
   'play.more': '{count} more',
   'play.say.begin': 'Type a message and press Enter. A broker stores it, and a consumer receives it.',
+  'play.say.app': 'Messages appear here when your app sends them. You can also type one and press Enter.',
   'play.say.demo':
     'The demo orders drinks, the brokers store the orders, and the baristas receive them. Type your own message and press Enter.',
   'play.say.topic': {
@@ -82,6 +83,7 @@ export default {
   'live.from': '{shown} of {count} partitions, from',
   'live.slowed': 'slowed',
   'live.foreign': 'runs elsewhere',
+  'live.inApp': 'runs in your app',
   'live.notOurs':
     "It runs in another tab, in a program or under Code. This page can't control it, or see what it receives.",
   'live.do.start': 'Start',

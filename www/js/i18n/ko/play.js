@@ -27,6 +27,7 @@ export default {
   'play.layers': '더 자세히',
   'play.more': '그 밖의 {count}개',
   'play.say.begin': '메시지를 입력하고 Enter를 누르세요. 브로커가 저장하고 컨슈머가 받아 갑니다.',
+  'play.say.app': '앱이 보낸 메시지가 여기에 나타납니다. 직접 입력하고 Enter를 눌러도 됩니다.',
   'play.say.demo':
     '데모가 음료를 주문하면 브로커가 저장하고 바리스타가 받아 갑니다. 직접 메시지를 입력하고 Enter를 눌러 보세요.',
   'play.say.topic': '{topic} 토픽에 파티션 {count}개와 컨슈머 하나를 준비했습니다. 메시지를 보내 보세요.',
@@ -70,6 +71,7 @@ export default {
   'live.from': '파티션 {count}개 중 {shown}개, 시작 번호',
   'live.slowed': '느림',
   'live.foreign': '다른 곳에서 실행 중',
+  'live.inApp': '앱에서 실행 중',
   'live.notOurs':
     '다른 탭이나 프로그램, 코드 화면에서 실행 중입니다. 여기서는 조작할 수 없고, 받은 내용도 볼 수 없습니다.',
   'live.do.start': '시작',

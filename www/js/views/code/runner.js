@@ -1,10 +1,15 @@
 // Runs the user's code as a module in its own worker, made from a blob (no `eval`). So the code can't block the page,
 // and can always be stopped. One program runs at a time, and continues while another view is shown.
 import { app, atRewind } from '../../app.js'
+import { host } from '../../host.js'
 import { explain, t } from '../../i18n/index.js'
 import { SOURCE_CHANGES } from '../../state/actions.js'
 import { Notifier } from '../../notifier.js'
 
+const MODULES = (await host?.loadSandbox()) ?? {
+  sandbox: new URL('./sandbox.js', import.meta.url).href,
+  clients: new URL('./queues/clients.js', import.meta.url).href,
+}
 const LINES_MAX = 500
 /** The time in which the code must disconnect its clients before its worker is terminated, in ms. */
 const STOP_WAIT_MS = 4000
@@ -63,14 +68,13 @@ export class Runner extends Notifier {
     this.state = 'starting'
     this.open = []
     code = code.replace(IMPORT, (_, names) => `const ${names.replace(/\bas\b/g, ':')} = globalThis`)
-    code = code.replace(AMQP_IMPORT, `$1"${new URL('./queues/clients.js', import.meta.url)}"`)
+    code = code.replace(AMQP_IMPORT, `$1"${MODULES.clients}"`)
     this.#ended = new AbortController()
-    const sandbox = new URL('./sandbox.js', import.meta.url)
     // The user's code begins in the second line. `finished` gets its own line, because the code may end with a comment.
     const url = URL.createObjectURL(
-      new Blob([`import ${JSON.stringify(sandbox.href)}\n${code}\nfinished()`], { type: 'text/javascript' }),
+      new Blob([`import ${JSON.stringify(MODULES.sandbox)}\n${code}\nfinished()`], { type: 'text/javascript' }),
     )
-    const worker = new Worker(url, { type: 'module', name: 'tabmq code' })
+    const worker = new Worker(host?.policy?.createScriptURL(url) ?? url, { type: 'module', name: 'tabmq code' })
     const { port, end } = app.source.lend()
     this.#worker = worker
     this.#endLoan = end

@@ -89,7 +89,7 @@ for (const level of /** @type {const} */ (['log', 'info', 'warn', 'error', 'debu
  * @param {any} error @param {number} [known]
  */
 function lineOf(error, known) {
-  const found = known ?? Number(/blob:[^\s)]*?:(\d+):\d+/.exec(error?.stack ?? '')?.[1])
+  const found = known ?? parseInt(String(error?.stack).split(`${location.href}:`)[1])
   return Number.isFinite(found) && found > LINES_BEFORE ? found - LINES_BEFORE : null
 }
 

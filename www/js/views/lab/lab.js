@@ -4,7 +4,7 @@ import { option } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { dropZone } from '../../kit/drop.js'
 import { addKey } from '../../kit/keys.js'
-import { route } from '../../kit/router.js'
+import { route, visit } from '../../kit/router.js'
 import { labAddress, save, sourceAddress, textOf, writeAddress } from '../../lab/address.js'
 import { FIRST_RUN, follow, session } from '../../lab/free-play.js'
 import { loadQueuePart } from '../../lab/queue-part.js'
@@ -160,7 +160,7 @@ class Lab extends Part {
   async #showInAllViews() {
     await this.session.pause()
     this.session.remember(false)
-    location.assign(sourceAddress('lab', `#/network?${route().query}`))
+    visit(sourceAddress('lab', `#/network?${route().query}`))
   }
 
   #until() {

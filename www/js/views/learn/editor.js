@@ -5,7 +5,7 @@ import { lang, t } from '../../i18n/index.js'
 import { confirm } from '../../kit/dialog.js'
 import { dropZone } from '../../kit/drop.js'
 import { copy } from '../../kit/parts.js'
-import { navigate } from '../../kit/router.js'
+import { hasUrl, navigate } from '../../kit/router.js'
 import { store, stored } from '../../kit/settings.js'
 import { LINK_MAX, packed, save, textOf, unpacked, writeAddress } from '../../lab/address.js'
 import { fetchLesson } from '../../lab/course.js'
@@ -61,7 +61,7 @@ class Editor extends Part {
       <div class="editor-actions">
         <div class="row">
           ${action('try', () => this.#checked().then((address) => this.isConnected && navigate(address)))}
-          ${action('link', () => this.#checked().then(copyLink))}
+          ${hasUrl ? action('link', () => this.#checked().then(copyLink)) : ''}
           ${action('save', async () => save('lesson.json', this.#draft))}
           <span class="note" role="status"
             >${this.#isBusy ? t(this.session.engine.isBuilding ? 'lab.building' : 'editor.playing') : ''}</span

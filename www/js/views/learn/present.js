@@ -4,6 +4,7 @@
 import { html } from 'lit'
 import { lang, t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
+import { hasUrl } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { toast } from '../../kit/toasts.js'
 import { View } from '../../kit/view.js'
@@ -38,9 +39,10 @@ class Present extends View {
   }
 
   render() {
-    return html`<button type="button" class="quiet" data-do="link" @click=${() => shareLink(this.hash())}>
-        ${t('present.link')}
-      </button>
+    const link = html`<button type="button" class="quiet" data-do="link" @click=${() => shareLink(this.hash())}>
+      ${t('present.link')}
+    </button>`
+    return html`${hasUrl ? link : ''}
       <button type="button" class="quiet" data-do="present" @click=${() => this.#present(!isPresenting())}>
         ${t(isPresenting() ? 'present.end' : 'present.begin')}
       </button>`

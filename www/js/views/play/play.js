@@ -1,6 +1,7 @@
 // Play, the first screen: send a message, and watch it arrive. It is drawn only after a change, and never while hidden.
 import { html } from 'lit'
 import { app } from '../../app.js'
+import { host } from '../../host.js'
 import { createTopic } from '../../demo.js'
 import { t } from '../../i18n/index.js'
 import { navigate, route } from '../../kit/router.js'
@@ -60,7 +61,7 @@ class Play extends View {
     /** The first partition that is drawn. */ this.from = 0
     this.room = 6
     /** @type {Selection | null} */ this.selection = null
-    /** @type {Layer[]} */ this.layers = ['copies']
+    /** @type {Layer[]} */ this.layers = host?.mode === 'devtools' ? ['commits'] : ['copies']
     this.showsLedger = false
     for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'pointerleave'])
       this.addEventListener(type, ({ target }) => {
@@ -190,7 +191,7 @@ class Play extends View {
       groups: () =>
         topic &&
         html`<div>
-          ${adds('add-group', t(own.length ? 'play.addGroup' : 'play.addConsumer'), () => freeGroup(topic, true))}
+          ${adds('add-group', t(own.length || host?.lease ? 'play.addGroup' : 'play.addConsumer'), () => freeGroup(topic, true))}
         </div>`,
       client: ({ id = '', name }) => {
         const isOpen = selection?.kind === 'client' && selection.name === id
@@ -212,7 +213,7 @@ class Play extends View {
   #demo() {
     const { demo, source, store } = app
     // The cluster of a program must not get the demo's topic by a slip.
-    const isInUse = source.isFar || store.userTopics().length > 0
+    const isInUse = source.isFar || host?.lease || store.userTopics().length > 0
     if (demo.state === 'none' && isInUse && this.topic !== demo.topic) return ''
     const runs = demo.state === 'running' || demo.state === 'starting'
     const toggle = async () => {
@@ -289,8 +290,9 @@ class Play extends View {
     }
     signal.throwIfAborted()
     const { topic } = this
-    // A real cluster may have far more records than a tab can read.
-    if (!this.#consumed.has(topic) && !app.source.isKafka && !clientsOf(topic).some(({ member }) => member))
+    // A real cluster may have far more records than a tab can read, and an app has its own consumers.
+    const addsConsumer = !app.source.isKafka && !host?.lease
+    if (addsConsumer && !this.#consumed.has(topic) && !clientsOf(topic).some(({ member }) => member))
       this.#consume(freeGroup(topic, false))
     app.source.play?.()
     return topic

@@ -1,5 +1,6 @@
 // One topic of the open cluster as a `Scene` for the picture, as far as the playback has shown it.
 import { app } from '../../app.js'
+import { host } from '../../host.js'
 import { t } from '../../i18n/index.js'
 import { endOf, lagOf } from '../../state/lag.js'
 import { clientsOf } from '../../work/clients.js'
@@ -173,7 +174,7 @@ function foreignClients(topic, shown) {
     return others.map((name) => ({
       ...blank(topic, name, group),
       isForeign: true,
-      remark: t('live.foreign'),
+      remark: t(host?.lease ? 'live.inApp' : 'live.foreign'),
       partitions: shown.filter((one) => reads(name, one)).map(([index]) => index),
     }))
   })

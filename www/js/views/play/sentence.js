@@ -2,6 +2,7 @@
 // made from the present state, so that it stays true. The demo's messages are never its subject.
 import { html } from 'lit'
 import { app } from '../../app.js'
+import { host } from '../../host.js'
 import { explain, lang, rich, t } from '../../i18n/index.js'
 import { brokerState, isDown } from '../../state/brokers.js'
 import { clientsOf } from '../../work/clients.js'
@@ -62,7 +63,7 @@ export function sentence(subject, playback) {
   }
   if (app.demo.state === 'starting') return t('demo.starting')
   const isDemo = topic === app.demo.topic && [...senders].some((one) => one.topic === topic && one.state === 'running')
-  return t(isDemo ? 'play.say.demo' : 'play.say.begin')
+  return t(isDemo ? 'play.say.demo' : host?.lease ? 'play.say.app' : 'play.say.begin')
 }
 
 /** @param {import('./messages.js').Message} message @param {Playback} playback */
@@ -70,7 +71,8 @@ function ofMessage({ label, partition, stage, leader, followers, arrivals }, pla
   const place = { text: quoted(label), partition: String(partition) }
   if (stage === 'acked' || stage === 'sent') return rich('play.say.sent', place)
   const names = [...arrivals].filter(([, one]) => playback.hasLanded(one)).map(([{ spec }]) => spec.clientId)
-  const isRead = clientsOf(playback.topic).some(({ member }) => member && isActive(member))
+  // The page can't see what an app's consumers receive.
+  const isRead = host?.lease || clientsOf(playback.topic).some(({ member }) => member && isActive(member))
   return [
     leader === null ? rich('play.say.kept', place) : rich('play.say.stored', { ...place, id: String(leader) }),
     stage === 'copied' &&

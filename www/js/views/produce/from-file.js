@@ -7,6 +7,7 @@ import { Form, field, topicName } from '../../kit/field.js'
 import { Job } from '../../kit/job.js'
 import { copyAs } from '../../kit/parts.js'
 import { app } from '../../app.js'
+import { host } from '../../host.js'
 import { bytes, explain, lang, number, t } from '../../i18n/index.js'
 import { EncodingError } from '../../formats/encoding.js'
 import { ParseError } from '../../formats/parse-error.js'
@@ -66,7 +67,7 @@ class FromFile extends View {
     return html`<section class="panel">
       <h2>${t('produce.fromFile')}</h2>
       ${dropZone({ label: t('produce.drop'), disabled: job.running, take: (file) => this.#open(file) })}
-      ${app.source.isFar ? '' : this.#samples()}
+      ${app.source.isFar || host ? '' : this.#samples()}
       ${checked?.reading.format ? html`${this.#choices(checked)} ${skipped(checked.reading)}` : ''}
       ${checked?.count ? this.#fileForm(checked) : ''}${archive ? this.#topicForm('import', t('produce.import'), () => this.#import(archive)) : ''}
       ${job.view('file')} ${checked?.error instanceof EncodingError ? this.#encodingForm(checked, checked.error) : ''}

@@ -1,5 +1,6 @@
 // What the views of queues share: their addresses, and what they show instead of an answer of the queue server.
 import { html } from 'lit'
+import { host } from '../../host.js'
 import { explain, t } from '../../i18n/index.js'
 import { emptyState } from '../../kit/parts.js'
 import { useStyles } from '../../kit/styles.js'
@@ -36,5 +37,6 @@ export function serverNotice() {
 /** Stands for a value that has not come. @param {{ error: Error | null }} poll */
 export function withoutValue({ error }) {
   if (server.absence) return emptyState(server.absence, html`<a href="#/learn">${t('nav.learn')}</a>`)
+  if (host?.lease && server.state === 'closed') return emptyState(t('queues.notInApp'), serverButton())
   return serverNotice() || emptyState(error ? explain(error) : t('queues.opening'))
 }

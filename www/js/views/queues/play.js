@@ -1,6 +1,7 @@
 // Play for RabbitMQ's clients: publish a message, and watch it take its route. `#/rabbitmq/VHOST` names the virtual host.
 import { html } from 'lit'
 import { app, option } from '../../app.js'
+import { host } from '../../host.js'
 import { explain, t } from '../../i18n/index.js'
 import { attempt, during, toast } from '../../kit/toasts.js'
 import { amqpConsumers, producerName, producerOf } from '../../queues/clients.js'
@@ -24,7 +25,8 @@ const OF_JMS_EXAMPLE = /^(cafe\.orders$|ActiveMQ\.DLQ$|subscription:\/\/)/
 export class QueuePlay extends Stage {
   /** '' until the first answer has told which ones exist. */ vhost = ''
   composer = new Composer(this)
-  #hasExample = false
+  /** An app may have a virtual host of the same name, which must not get the example's consumers. */
+  #hasExample = Boolean(host?.lease)
 
   /** The scene with the page's own consumers, also those that the server does not have now. */
   get drawn() {

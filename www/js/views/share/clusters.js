@@ -4,6 +4,7 @@ import { stylesReady, useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
 import { confirm, openDialog } from '../../kit/dialog.js'
+import { visit } from '../../kit/router.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
 import {
@@ -105,7 +106,7 @@ class Clusters extends View {
   /** @param {Record<string, any>} values */
   #create({ name, brokers, profile }) {
     remember(name, { brokers: Number(brokers), profile })
-    location.assign(addressOf(name))
+    visit(addressOf(name))
   }
 
   /** @param {string} name @param {boolean} open */
@@ -117,7 +118,7 @@ class Clusters extends View {
       if (open) {
         if (app.demo.state === 'running') await app.demo.stop()
         await destroyOpen(app.source.cluster)
-        location.assign(addressOf(FIRST))
+        visit(addressOf(FIRST))
         if (name === FIRST) location.reload()
         return
       }

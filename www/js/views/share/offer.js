@@ -3,6 +3,7 @@ import { html } from 'lit'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
+import { visit } from '../../kit/router.js'
 import { Job } from '../../kit/job.js'
 import { clipped } from '../../kit/parts.js'
 import { toast } from '../../kit/toasts.js'
@@ -101,5 +102,5 @@ async function start(scenario, job) {
 async function startNew({ brokers }, text) {
   const name = freeName('scenario', await known())
   remember(name, { brokers, profile: 'lab' })
-  location.assign(addressOf(name, `#/play?scenario=${text}`))
+  visit(addressOf(name, `#/play?scenario=${text}`))
 }

@@ -3,6 +3,7 @@
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
+import { hasUrl } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import './clients-panel.js'
@@ -21,9 +22,9 @@ class Share extends View {
       ${t('share.clusters')}…
     </button>`
     return html`<h1>${t('nav.share')}</h1>
-      ${isFar ? '' : section(t('share.scenario'), html`<tabmq-link></tabmq-link>`, 'panel')}
+      ${isFar || !hasUrl ? '' : section(t('share.scenario'), html`<tabmq-link></tabmq-link>`, 'panel')}
       ${isKafka || isLab ? '' : section(t('share.keep'), html`<tabmq-keep></tabmq-keep>`)}
-      ${section(t('storage.title'), html`<div><tabmq-storage></tabmq-storage>${isFar ? '' : clusters}</div>`)}
+      ${section(t('storage.title'), html`<div><tabmq-storage></tabmq-storage>${isFar || !hasUrl ? '' : clusters}</div>`)}
       ${isFar ? '' : section(t('clients.title'), html`<tabmq-clients></tabmq-clients>`)}
       ${section(t('share.didTitle'), html`<tabmq-commands></tabmq-commands>`)}`
   }

@@ -1,0 +1,191 @@
+// `mountDevtools` in an app without a bundler.
+import assert from 'node:assert/strict'
+import { defer, fromRoot, startSite } from '../../support/browser.mjs'
+import { BROWSERS, runPage } from '../../support/every-browser.mjs'
+import { becomes, says } from '../../support/page.mjs'
+import { test, testByName, testMore } from '../../support/tiers.mjs'
+import { CSP, openApp, openSite } from './tools.mjs'
+
+test('the devtools and the elements do nothing on a server or in a simulated DOM', async (t) => {
+  await import(fromRoot('dist/sdk/elements.js'))
+  const { mountDevtools } = await import(fromRoot('dist/sdk/devtools.js'))
+  mountDevtools().unmount()
+  const createElement = t.mock.fn()
+  Object.assign(globalThis, { document: { createElement } })
+  defer(t, () => Reflect.deleteProperty(globalThis, 'document'))
+  mountDevtools().unmount()
+  assert.equal(createElement.mock.callCount(), 0)
+})
+
+test('under a strict CSP, looking at each view changes nothing, and unmounting stops what a click started', async (t) => {
+  const { page, frame } = await openSite(t, `${CSP}; require-trusted-types-for 'script'; trusted-types tabmq`)
+  const app = await openApp(page)
+  const state = () =>
+    app.evaluate(async ({ admin }) => [
+      [
+        await admin.listTopics(),
+        await admin.listGroups(),
+        await indexedDB.databases(),
+        localStorage.length,
+        sessionStorage.length,
+      ],
+      [
+        history.length,
+        location.href,
+        document.head.innerHTML,
+        document.adoptedStyleSheets.length,
+        Object.keys(window).filter((key) => key !== '0'),
+      ],
+    ])
+  const before = await state()
+  const panel = await app.evaluateHandle(({ cluster, mountDevtools }) => mountDevtools(new Proxy(cluster, {})))
+  await frame.locator('.pic-cell').waitFor()
+  for (const view of ['rabbitmq', 'activemq']) {
+    await frame.locator(`nav [href="#/${view}"]`).click()
+    await frame.locator(`tabmq-${view} [data-do=start-server]`).waitFor()
+  }
+  await frame.locator('.brand').click()
+  await frame.locator('[data-entry=inspect]').click()
+  for (const view of 'topics groups transactions exchanges queues destinations charts network records'.split(' ')) {
+    await frame.locator(`.inspect-tabs [href="#/${view}"]`).click()
+    await frame.locator(`tabmq-${view} h1`).waitFor()
+  }
+  await frame.getByText('apples').waitFor()
+  assert.deepEqual(await state(), before)
+  const early = await app.evaluate(({ cluster }) => {
+    const types = []
+    cluster.on('event', ({ type }) => types.push(type))()
+    return types
+  })
+  assert.ok(early.includes('topicCreated'), "the app's first listener still gets the earlier events")
+
+  await frame.locator('.brand').click()
+  await frame.locator('[name=message]').fill('pears')
+  await page.keyboard.press('Enter')
+  await frame.locator('.pic-cell', { hasText: 'pears' }).waitFor()
+  assert.equal(await frame.locator('[data-menu]').count(), 0, 'sending adds no consumer')
+  await frame.locator('[data-do=add-group]').click()
+  await frame.locator('.pic-received').getByText('pears').waitFor()
+  await panel.evaluate(({ unmount }) => unmount())
+  assert.equal(await page.locator('tabmq-devtools').count(), 0)
+  const members = () =>
+    app.evaluate(async ({ admin }) => {
+      const ids = (await admin.listGroups()).groups.map(({ groupId }) => groupId)
+      return (await admin.describeGroups(ids)).groups.flatMap(({ members }) => members)
+    })
+  await becomes(members, [])
+  await becomes(() => page.workers().length, 1)
+})
+
+testMore('a joined tab can open, resize, hide and replace the panel, which ends with the cluster', async (t) => {
+  const { browser, page: owner } = await openSite(t)
+  await openApp(owner, 'indexeddb')
+  const page = await browser.open(owner.url())
+  const app = await openApp(page, 'indexeddb')
+  await app.evaluate(({ cluster, mountDevtools }) => {
+    mountDevtools(cluster)
+    mountDevtools(cluster, { open: false, view: 'topics', lang: 'ko' })
+  })
+  assert.equal(await page.locator('iframe').count(), 0)
+  await page.click('.show')
+  await page.frameLocator('iframe').locator('tabmq-topics:lang(ko)').getByText('invoices').first().waitFor()
+  await page.hover('.resize')
+  await page.mouse.down()
+  await page.mouse.move(100, page.viewportSize().height / 4)
+  await page.mouse.up()
+  await page.press('.resize', 'ArrowUp')
+  assert.equal(Math.round((await page.locator('iframe').boundingBox()).y), Math.round(page.viewportSize().height / 5))
+  await page.click('.hide')
+  assert.equal(await page.isVisible('iframe'), false)
+  const isResting = () => page.locator('iframe').evaluate((frame) => Object(frame).contentDocument.hidden)
+  assert.equal(await isResting(), true)
+  await page.click('.show')
+  assert.equal(await isResting(), false)
+  await page.click('.hide')
+
+  // As after a hot reload.
+  await app.evaluate(({ cluster, mountDevtools }) => void mountDevtools(cluster))
+  assert.equal(await page.locator('iframe').count(), 0)
+  await page.click('.show')
+  assert.equal(Math.round((await page.locator('iframe').boundingBox()).y), Math.round(page.viewportSize().height / 5))
+  await app.evaluate(({ cluster }) => cluster.close())
+  assert.equal(await page.locator('tabmq-devtools').count(), 0)
+  await assert.rejects(
+    app.evaluate(({ cluster, mountDevtools }) => mountDevtools(cluster)),
+    /closed/,
+  )
+})
+
+testMore("the panel uses the app's queues, and closes only its own connections", async (t) => {
+  const { page, frame } = await openSite(t)
+  const app = await openApp(page)
+  const queues = await app.evaluateHandle(async ({ cluster, mountDevtools }) => {
+    const queues = await (await import('/sdk/amqp.js')).openQueues(cluster)
+    await queues.api('PUT', '/api/queues/%2F/emails', { durable: true })
+    const target = document.body.appendChild(document.createElement('aside'))
+    target.style.height = '700px'
+    mountDevtools(cluster, { target })
+    mountDevtools(cluster, { view: 'rabbitmq', target })
+    return queues
+  })
+  const get = (path) =>
+    queues.evaluate(async (queues, path) => Object((await queues.api('GET', `/api/${path}`)).body), path)
+  const definitions = await get('definitions')
+  await frame.locator('tabmq-rabbitmq').getByText('emails').first().waitFor()
+  assert.deepEqual([await get('definitions'), await get('connections')], [definitions, []])
+  for (const [at, view] of ['rabbitmq', 'activemq'].entries()) {
+    await frame.locator(`.product-tabs [href="#/${view}"]`).click()
+    await frame.locator(`tabmq-${view} [name=message]`).fill('welcome')
+    await page.keyboard.press('Enter')
+    await becomes(async () => (await get('queues/%2F/emails')).messages, at + 1)
+  }
+  await page.locator('aside').evaluate((target) => target.remove())
+  await becomes(() => get('connections'), [])
+})
+
+testMore('unmounting at any stage of loading causes no error in the app', async (t) => {
+  const { page, frame } = await openSite(t)
+  const app = await openApp(page)
+  await app.evaluate(async ({ cluster, mountDevtools }) => {
+    for (const stage of ['html', '[data-mode]', 'tabmq-shell', '.view', '.view h1'])
+      for (const view of ['play', 'records', 'queues']) {
+        const { unmount } = mountDevtools(cluster, { view })
+        const frame = document.querySelector('tabmq-devtools').shadowRoot.querySelector('iframe')
+        while (!frame.contentDocument.querySelector(stage)) await new Promise((next) => setTimeout(next))
+        unmount()
+      }
+    mountDevtools(cluster)
+  })
+  await frame.locator('.pic-cell').waitFor()
+})
+
+test('wrong arguments and a missing script are reported', async (t) => {
+  const { page } = await openSite(t)
+  const app = await openApp(page)
+  await assert.rejects(
+    app.evaluate(({ cluster, mountDevtools }) => mountDevtools(Object(Promise.resolve(cluster)))),
+    /await createCluster/,
+  )
+  for (const options of [
+    { target: '#panel' },
+    { target: null },
+    { lang: 'fr' },
+    { open: 1 },
+    { view: 2 },
+    { theme: 'dark' },
+  ])
+    await assert.rejects(
+      app.evaluate(({ cluster, mountDevtools }, options) => mountDevtools(cluster, Object(options)), options),
+      new RegExp(Object.keys(options)[0]),
+    )
+  await page.route('**/page.js', (route) => route.fulfill({ status: 404 }))
+  await app.evaluate(({ cluster, mountDevtools }) => void mountDevtools(cluster))
+  await says(page, '[role=alert]', /could not be loaded.*page\.js/)
+})
+
+for (const name of ['Firefox', 'WebKit'])
+  testByName(`the panel and a lesson work in ${name}`, async (t) => {
+    const [site, browser] = [await startSite(t), await BROWSERS[name](t)]
+    if (browser)
+      assert.equal((await runPage(browser, site.url, { module: 'devtools', call: 'show' })).mode, 'CSS1Compat')
+  })
