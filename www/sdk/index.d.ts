@@ -89,7 +89,7 @@ export interface ClusterOptions {
   wait?: boolean
   /** True: this tab becomes the owner, as with `cluster.takeOver()`. Default false. */
   takeOver?: boolean
-  /** Ends the wait for the cluster, and closes it. */
+  /** Closes the cluster, while it opens or later. `AbortSignal.timeout()` limits only the time for opening. */
   signal?: AbortSignal
   /**
    * The URL of tabmq_bg.wasm, in Node also its path. Needed only if the bundler did not copy the file: see BUNDLERS.md.
@@ -662,7 +662,7 @@ export interface MirrorOptions {
  */
 export function mirror(options: MirrorOptions): Promise<{ records: number }>
 
-/** Call this in a worker, with the port from `cluster.lend()`. */
+/** Call this in a dedicated, shared or service worker, with the port from `cluster.lend()`. */
 export function clientOf(port: Port): Promise<{ kafka(options?: KafkaOptions): Kafka }>
 export interface FetchBatchesOptions {
   topic: string
@@ -1267,7 +1267,10 @@ export interface Consumer<T = Value> extends AsyncDisposable, AsyncIterable<Each
    * when that record is finished. In Firefox and Safari such a call can take requestTimeout: see KAFKAJS.md.
    */
   stop(): Promise<void>
-  /** Like `stop`. You can connect, subscribe and run the consumer again. */
+  /**
+   * Like `stop`. Both cancel a pending `connect`, `subscribe` or `run`. You can connect, subscribe and run the consumer
+   * again.
+   */
   disconnect(): Promise<void>
 }
 

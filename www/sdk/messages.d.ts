@@ -104,10 +104,12 @@ export type ToLender =
 
 /** From the page to the worker that it has lent a client. */
 export type FromLender =
+  /** Precedes `hello`, which a shared worker or a service worker can't receive because of its module. */
+  | { type: 'details'; version: number; servers: string[]; wasmUrl?: string }
   | { type: 'hello'; version: number; module: WebAssembly.Module; servers: string[] }
   /** The connection was refused, or its broker is gone. */
   | { type: 'closed'; id: number }
   /** A group has begun to rebalance. */
   | { type: 'rebalancing'; group: string }
-  /** The cluster was closed in the page's tab. */
+  /** The cluster was closed in the page's tab, or the page has called `end`. */
   | { type: 'over'; reason?: string; coded?: import('./events.js').Coded }

@@ -1,6 +1,7 @@
 // Programs for RabbitMQ's clients in a page. `clients` has the exports of vendor/amqp-clients.js, or of an app's own bundle.
 import { openQueues } from '/sdk/amqp.js'
 import { createCluster } from '/sdk/index.js'
+import { reactive } from './reactive.js'
 
 const COUNT = 2000
 const LARGE_BYTES = 5 << 20
@@ -22,7 +23,10 @@ const numbered = (n) => String(n).padEnd(1024)
 
 async function amqplib({ amqplib, Buffer, useQueues }, queues) {
   const unset = await failure(amqplib.connect('amqp://localhost'))
+  // The clean-up of an earlier effect comes late.
+  const undo = useQueues(queues)
   useQueues(queues)
+  undo()
   const refused = await failure(amqplib.connect('amqp://guest:wrong@localhost'))
   const connection = await amqplib.connect('amqp://guest:guest@localhost:5672/%2F?heartbeat=5', { timeout: 30_000 })
   const channel = await connection.createConfirmChannel()
@@ -44,6 +48,9 @@ async function amqplib({ amqplib, Buffer, useQueues }, queues) {
   channel.on('error', () => {})
   const missing = await failure(channel.checkQueue('missing'))
   await connection.close()
+  const inState = reactive(await amqplib.connect('amqp://localhost'))
+  await (await inState.createChannel()).checkQueue('jobs')
+  await inState.close()
   const left = (await queues.api('GET', '/api/queues/%2F/jobs')).body.messages
 
   const next = await amqplib.connect({ protocol: 'amqps', hostname: 'elsewhere' }, { queues })

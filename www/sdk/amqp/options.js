@@ -1,5 +1,16 @@
 // The options of `openQueues`, and the arguments of the management API.
-import { DAY_MS, TabmqOptionError, abortSignal, anything, by, check, placeAt, text, whole } from '../base/index.js'
+import {
+  DAY_MS,
+  TabmqOptionError,
+  abortSignal,
+  anything,
+  by,
+  check,
+  placeAt,
+  text,
+  unproxied,
+  whole,
+} from '../base/index.js'
 import { mechanismOf } from '../sasl/index.js'
 
 /** The most characters of a request's body, and of definitions. */
@@ -58,7 +69,7 @@ export function checkJournalOptions(given) {
   const { journal: addresses, ssl: tls, sasl, ...rest } = check(given, { journal, ssl, sasl: anything, ...COMMON })
   // The worker would find a wrong option too late.
   if (sasl) mechanismOf(sasl)
-  return { journal: { servers: serversOf(addresses), tcp: { ssl: tls, sasl } }, options: checkOptions(rest) }
+  return { journal: unproxied({ servers: serversOf(addresses), tcp: { ssl: tls, sasl } }), options: checkOptions(rest) }
 }
 
 /** @param {unknown} given @returns {import('./messages.js').ApiRequest} */

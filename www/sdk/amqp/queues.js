@@ -1,7 +1,8 @@
 // The object that `openQueues` gives: the queue server as a tab uses it, in whichever tab it runs.
 import { DEFINE_QUEUES, KafkaJSNonRetriableError, TabmqOptionError, TabmqStartError, flattened } from '../base/index.js'
-import { stayAlive, storageRule } from '../platform/index.js'
+import { asking, stayAlive, storageRule, within } from '../platform/index.js'
 import { Connections } from './connections.js'
+import { inNextTask } from './next-task.js'
 import { checkRequest, lateOptions } from './options.js'
 import { PORTS, importing, reasonOf } from './protocol.js'
 import { loadTimer } from './load-progress.js'
@@ -11,6 +12,8 @@ import { webSocketClass } from './websocket.js'
 
 /** The most characters of a connection's name. */
 const NAME_LENGTH_MAX = 255
+/** The longest wait of `openQueues` for earlier calls, whose definitions may be blocked, in ms. */
+const EARLIER_WAIT_MS = 10000
 
 /** What each call takes and gives is declared there. @typedef {import('../amqp.js').Queues} Api */
 /** @typedef {import('../amqp.js').StateChange} StateChange */
@@ -30,6 +33,7 @@ export class Queues {
   /** By message. @type {Map<string, JournalDamage>} */ #damage = new Map()
   /** Those given to `openQueues`, as JSON. @type {Set<string>} */ #definitions = new Set()
   /** The calls of `openQueues` that are under way or have succeeded. */ #users = 0
+  /** Resolves when those calls have settled. @type {Promise<unknown> | undefined} */ #opens
   /** @type {Promise<void> | undefined} */ #closing
   #clusterClosed = () => void this.#close(false)
 
@@ -57,6 +61,7 @@ export class Queues {
   /**
    * The queues of a link, when their server runs and has the definitions.
    * @param {import('./messages.js').Link} link @param {import('./options.js').Options} options
+   * @returns {Promise<Queues>}
    */
   static async open(link, options) {
     while (link.queues && link.queues.#closing) await link.queues.#closing
@@ -68,14 +73,29 @@ export class Queues {
     const isNode = storageRule.default === 'memory'
     if (isNode && options.workerUrl) warnOnce(link, "ignored 'workerUrl' of openQueues. It has no effect in Node.")
     queues.#users++
+    const prepared = queues.#prepare(options, queues.#opens)
+    queues.#opens = Promise.allSettled([queues.#opens, prepared]).then(() => {})
     try {
-      await queues.#loaded(options)
-      if (options.definitions !== undefined) await queues.#define(options.definitions)
+      await prepared
+      options.signal?.throwIfAborted()
+      queues.#checkOpen()
       return queues
     } catch (error) {
+      // An earlier caller has closed them, as the clean-up of an effect does while the effect runs again.
+      if (queues.#closing) return Queues.open(link, options)
       if (--queues.#users === 0) await queues.#close(false)
       throw error
     }
+  }
+
+  /** @param {import('./options.js').Options} options @param {Promise<unknown> | undefined} earlier the earlier calls */
+  async #prepare(options, earlier) {
+    await this.#loaded(options)
+    if (options.definitions !== undefined) await this.#define(options.definitions)
+    if (!earlier) return
+    // Their callers get the queues first, and a task in which to close them.
+    await asking(() => within(EARLIER_WAIT_MS, earlier, Error).catch(() => {}), options.signal)
+    await new Promise((resolve) => inNextTask(() => resolve(undefined)))
   }
 
   get state() {
@@ -239,6 +259,10 @@ export class Queues {
   /** This bundle has copies of the error classes. A program checks for those of 'tabmq'. @param {Error} error */
   #public(error) {
     return this.#link.restored(flattened(error))
+  }
+
+  get [Symbol.toStringTag]() {
+    return 'Queues'
   }
 }
 

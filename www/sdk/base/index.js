@@ -1,6 +1,6 @@
 // What every folder uses: errors, the checks of options, constants and versions. Needs neither a browser nor the wasm.
 export { PORT_MAX, addressOf, inUrl, placeAt } from './addresses.js'
-export { asBytes } from './bytes.js'
+export { asBytes, tagOf } from './bytes.js'
 export { because, coded, codedOf, isOfStorage } from './coded.js'
 export { NewerStateError, fieldsOf } from './commit-metadata.js'
 export {
@@ -56,6 +56,7 @@ export {
   flag,
   func,
   givenPartitionOf,
+  isDate,
   list,
   offsetOf,
   oneOf,
@@ -67,6 +68,7 @@ export {
   wholeOf,
 } from './options.js'
 export { postBytes } from './post-bytes.js'
+export { unproxied } from './proxies.js'
 export { pointToSalvage } from './salvage-hint.js'
 export { breaks } from './time-slicing.js'
 export { Value } from './value.js'

@@ -1,4 +1,5 @@
 // Checks options against tables of rules. The error for an unknown or invalid option names it.
+import { tagOf } from './bytes.js'
 import { coded } from './coded.js'
 import { TabmqOptionError } from './errors.js'
 
@@ -88,10 +89,13 @@ export function offsetOf(value, option = 'offset', { special = false } = {}) {
  */
 export function timeOf(value, option = 'timestamp') {
   if (value === undefined || value === null || value === '') return NaN
-  const time = value instanceof Date ? value.getTime() : longOf(withoutFraction(value))
+  const time = isDate(value) ? value.getTime() : longOf(withoutFraction(value))
   if (time >= 0) return time
   throw new TabmqOptionError(option, `must be milliseconds since the Unix epoch, not ${shown(value)}`)
 }
+
+/** Also true for the Date of an iframe. @param {unknown} value @returns {value is Date} */
+export const isDate = (value) => typeof value === 'object' && tagOf(value) === 'Date'
 
 /** @param {unknown} value */
 function withoutFraction(value) {

@@ -1,5 +1,5 @@
 // The topics that a cluster has from its start.
-import { KafkaJSNonRetriableError, TabmqOptionError, list, topicOf } from '../base/index.js'
+import { KafkaJSNonRetriableError, TabmqOptionError, list, topicOf, unproxied } from '../base/index.js'
 
 /** @typedef {import('../index.js').TopicSpec} TopicSpec */
 
@@ -16,7 +16,7 @@ export function startTopics(given) {
     if (names.has(topicOf(topic, 'topics'))) throw new TabmqOptionError('topics', `has '${topic}' twice`)
     names.add(topic)
   }
-  return structuredClone(specs)
+  return unproxied(specs)
 }
 
 /** @param {string} text */

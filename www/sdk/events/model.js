@@ -298,4 +298,8 @@ export class ClusterModel {
     if (known.partitionEpoch >= 0 && !known.replicas.includes(broker)) return
     known.progress[broker] = { ...NO_PROGRESS, ...known.progress[broker], ...facts }
   }
+
+  get [Symbol.toStringTag]() {
+    return 'ClusterModel'
+  }
 }

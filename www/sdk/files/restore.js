@@ -7,6 +7,7 @@ import {
   TabmqOptionError,
   TabmqSnapshotError,
   messageOf,
+  tagOf,
 } from '../base/index.js'
 import { sleep } from '../platform/index.js'
 import { unpackInSteps } from '../zip/index.js'
@@ -45,7 +46,7 @@ const [LEARN_MS, LOOK_MS] = [2000, 1]
  * @param {import('./unfinished.js').UnfinishedRestores} unfinished
  */
 export function restore(cluster, file, given, holdQueues, startTopics, unfinished) {
-  if (!(file instanceof Uint8Array)) throw new TabmqOptionError('file', 'must be a Uint8Array')
+  if (tagOf(file) !== 'Uint8Array') throw new TabmqOptionError('file', 'must be a Uint8Array')
   return withAdmin(cluster, given, (tools) => unfinished.alone(() => run(tools), tools.signal))
 
   /** @param {Parameters<Parameters<typeof withAdmin>[2]>[0]} tools */

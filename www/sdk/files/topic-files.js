@@ -11,6 +11,7 @@ import {
   flag,
   func,
   list,
+  tagOf,
   topicExists,
   whole,
 } from '../base/index.js'
@@ -212,7 +213,7 @@ export async function checkFiles(files, { signal, onProgress, isDense }) {
   if (files === null || typeof files !== 'object' || Array.isArray(files))
     throw new TabmqOptionError('files', 'must be an object of bytes by path')
   const entries = Object.entries(files)
-  const wrong = entries.find(([, bytes]) => !(bytes instanceof Uint8Array))
+  const wrong = entries.find(([, bytes]) => tagOf(bytes) !== 'Uint8Array')
   if (wrong) throw new TabmqOptionError('files', `'${wrong[0]}' must be a Uint8Array`)
   const reader = new FilesReader()
   const of = sum(entries.map(([, bytes]) => bytes.length))

@@ -129,4 +129,8 @@ export class Kafka {
     }
     return { copier, close }
   }
+
+  get [Symbol.toStringTag]() {
+    return 'Kafka'
+  }
 }

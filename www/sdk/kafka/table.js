@@ -119,4 +119,8 @@ export class Table {
     this.#unlisten()
     this.#ending.abort(reason)
   }
+
+  get [Symbol.toStringTag]() {
+    return 'Table'
+  }
 }

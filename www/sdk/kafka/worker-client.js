@@ -5,9 +5,14 @@
 //   const kafka = (await clientOf(port)).kafka({ clientId: 'w' }) // worker
 //
 // The worker connects directly to the brokers' workers. The messages on the port are in messages.d.ts.
-import { KafkaJSNonRetriableError, MESSAGES_VERSION, because, otherScript } from '../base/index.js'
-import { closingForMany, useModule } from '../platform/index.js'
+import { KafkaJSNonRetriableError, MESSAGES_VERSION, TabmqOptionError, because, otherScript } from '../base/index.js'
+import { closingForMany, openModule, useModule, wasmUrlOf, within } from '../platform/index.js'
 import { Kafka } from './kafka.js'
+
+/** The longest wait for `hello`, in ms. `lend` posts it before it returns the port. */
+const HELLO_WAIT_MS = 10000
+/** A port delivers `hello` once, so all calls with it share a result. @type {WeakMap<MessagePort, ReturnType<typeof borrow>>} */
+const borrowed = new WeakMap()
 
 /**
  * The page's end.
@@ -43,7 +48,9 @@ export function lend({ end: cluster, module, connect, ended }) {
       closed()
     }
   }
-  worker.postMessage({ type: 'hello', version: MESSAGES_VERSION, module, servers: cluster.bootstrapServers() })
+  const details = { version: MESSAGES_VERSION, servers: cluster.bootstrapServers() }
+  worker.postMessage({ type: 'details', ...details, wasmUrl: wasmUrlOf(module) })
+  worker.postMessage({ type: 'hello', ...details, module })
   const unwatch = cluster.onRebalance((group) => worker.postMessage({ type: 'rebalancing', group }))
   const over = () => worker.postMessage({ type: 'over', ...because(cluster.closed.reason) })
   if (cluster.closed.aborted) over()
@@ -56,6 +63,7 @@ export function lend({ end: cluster, module, connect, ended }) {
       isEnded = true
       unwatch()
       cluster.closed.removeEventListener('abort', over)
+      worker.postMessage({ type: 'over', reason: 'The page has ended this lent client' })
       port1.onmessage = null
       port1.close()
       for (const id of [...told.keys()]) close(id)
@@ -66,6 +74,14 @@ export function lend({ end: cluster, module, connect, ended }) {
 
 /** The worker's end. @param {MessagePort} port the port from `cluster.lend()` */
 export async function clientOf(port) {
+  if (typeof port?.postMessage !== 'function') throw new TabmqOptionError('port', 'must be the port of cluster.lend()')
+  const clients = borrowed.get(port) ?? borrow(port)
+  borrowed.set(port, clients)
+  return clients
+}
+
+/** @param {MessagePort} port */
+async function borrow(port) {
   /** @type {Map<number, MessagePort>} */
   const open = new Map()
   /** @type {Set<(group: string) => void>} */
@@ -73,11 +89,17 @@ export async function clientOf(port) {
   const closing = closingForMany()
   /** @type {import('../messages.js').To<import('../messages.js').ToLender>} */ const lender = port
   let next = 0
-  /** @type {{ version: number, module: WebAssembly.Module, servers: string[] }} */
-  const { version, module, servers } = await new Promise((resolve) => {
+  /** @type {Promise<{ version?: number, module?: WebAssembly.Module, servers?: string[], wasmUrl?: string }>} */
+  const hello = new Promise((resolve) => {
+    // A page with an earlier release sends no details, and fails the check of the version.
+    let details = {}
+    port.onmessageerror = () => resolve(details)
     port.onmessage = ({ data }) => {
       /** @type {import('../messages.js').FromLender} */ const message = data
       switch (message.type) {
+        case 'details':
+          details = message
+          return
         case 'hello':
           return resolve(message)
         case 'closed': {
@@ -93,8 +115,13 @@ export async function clientOf(port) {
       }
     }
   })
+  const silent = () => {
+    port.onmessage = null
+    return new TabmqOptionError('port', 'must be a port of cluster.lend() that no other code has read from')
+  }
+  const { version, module, servers = [], wasmUrl } = await within(HELLO_WAIT_MS, hello, silent)
   if (version !== MESSAGES_VERSION) throw new KafkaJSNonRetriableError(otherScript('This worker'))
-  await useModule(module)
+  await (module ? useModule(module) : openModule(wasmUrl))
   /** @type {import('./kafka.js').ClusterEnd} */
   const cluster = {
     closed: closing.signal,

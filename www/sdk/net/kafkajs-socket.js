@@ -118,4 +118,8 @@ export class PortSocket {
   #emit(name, ...args) {
     for (const listener of this.#listeners.get(name) ?? []) listener(...args)
   }
+
+  get [Symbol.toStringTag]() {
+    return 'PortSocket'
+  }
 }

@@ -382,4 +382,8 @@ export class Upstream {
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.stop()
   }
+
+  get [Symbol.toStringTag]() {
+    return 'Upstream'
+  }
 }

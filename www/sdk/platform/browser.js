@@ -22,7 +22,7 @@ export const storageRule = {
 export async function checkPlatform(storage) {
   if (typeof Worker === 'undefined') {
     throw new TabmqStartError(
-      "Brokers need Web Workers, which do not exist here (in a service worker, or in Node with the package's file for browsers). Open the cluster in a page or in a worker; in Node, import it from 'tabmq'.",
+      "Brokers need Web Workers, which can't be started here (in a service worker, in some browsers' shared workers, or in Node with the package's file for browsers). Open the cluster in a page, and give a worker its clients with cluster.lend() and clientOf(); in Node, import it from 'tabmq'.",
     )
   }
   if (storage === 'memory') return

@@ -6,6 +6,11 @@ import { compile } from './browser.js'
 /** By URL; '' for the one in the package. @type {Map<string, Promise<WebAssembly.Module>>} */
 const compiled = new Map()
 let isThere = false
+/** The absolute `wasmUrl` of each module that a program has given one for. @type {WeakMap<WebAssembly.Module, string>} */
+const urls = new WeakMap()
+
+/** @param {WebAssembly.Module} module */
+export const wasmUrlOf = (module) => urls.get(module)
 
 /** Compiles the module at the first call, and passes it to the glue code. @param {string | URL} [wasmUrl] */
 export async function openModule(wasmUrl) {
@@ -13,7 +18,10 @@ export async function openModule(wasmUrl) {
   const module = compiled.get(key) ?? compile(wasmUrl)
   compiled.set(key, module)
   try {
-    return await useModule(await module)
+    const base = globalThis.document?.baseURI ?? globalThis.location?.href
+    const opened = await useModule(await module)
+    if (key && URL.canParse?.(key, base) && !urls.has(opened)) urls.set(opened, new URL(key, base).href)
+    return opened
   } catch (error) {
     // The next call tries again.
     compiled.delete(key)

@@ -56,7 +56,7 @@ export async function connectKafka(given) {
     })
   try {
     return await asking(async () => {
-      const servers = brokers ?? (await /** @type {Pipe} */ (route).servers())
+      const servers = brokers ? [...brokers] : await /** @type {Pipe} */ (route).servers()
       const module = await openModule(wasmUrl)
       const { kafka, end } = await reach(route, servers, closing.signal, options, {
         mustAnswer: !own,

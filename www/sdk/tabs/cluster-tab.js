@@ -24,6 +24,7 @@ import { HOST_PREFIX, PORT, Reset, changeVoter, checkLink, checkOptions, createS
 import { workerOn } from './client-hosts.js'
 import { Ownership } from './ownership.js'
 import { queueLink } from './queue-link.js'
+import { transition, waitForTransitions } from './transitions.js'
 import { Visit } from './websocket-join.js'
 
 /** @param {import('../index.js').ClusterOptions} [given] */
@@ -31,20 +32,43 @@ export async function createCluster(given = {}) {
   const { signal, ...rest } = given ?? {}
   const options = checkOptions(rest, storageRule)
   check({ signal }, { signal: abortSignal }).signal?.throwIfAborted()
+  const opening = open(options, signal)
+  // With `wait`, it may be pending for as long as another tab is open.
+  return options.wait ? opening : transition('open', storageKeyOf(options), opening)
+}
+
+/** @typedef {import('../cluster/options.js').ClusterOptions} Options */
+
+/** Identifies a cluster's stored data; undefined for a cluster in memory. @param {Options} options */
+const storageKeyOf = ({ storage, name, dataDir }) => (storage === 'indexeddb' ? name : dataDir)
+
+/** @param {Options} options @param {AbortSignal | undefined} signal */
+async function open(options, signal) {
   const feed = new Feed()
   const ownership = new Ownership(options, feed)
-  const isStored = options.storage === 'indexeddb' || options.dataDir !== undefined
+  const key = storageKeyOf(options)
   try {
-    await asking(() => ownership.open(), signal)
-    const cluster = new ClusterTab(options.name, feed, ownership, isStored, options.topics)
+    await asking(() => ownership.open(waitForTransitions(key)), signal)
+    const cluster = new ClusterTab(options.name, feed, ownership, key, options.topics)
     await asking(() => ClusterTab.undoUnfinishedRestore(cluster), signal)
     await createStartTopics(cluster, options.topics, { signal })
+    cluster.closed.throwIfAborted()
+    if (signal) closeOnAbort(cluster, signal)
     return cluster
   } catch (error) {
-    ownership.close()
-    if (isStored) pointToSalvage(error, options)
+    void transition('end', key, ownership.close())
+    if (key !== undefined) pointToSalvage(error, options)
     throw error
   }
+}
+
+/** @param {ClusterTab} cluster @param {AbortSignal} signal */
+function closeOnAbort(cluster, signal) {
+  signal.throwIfAborted()
+  // Programs pass `AbortSignal.timeout()` as a time limit for opening.
+  const close = () => signal.reason?.name === 'TimeoutError' || cluster.close()
+  signal.addEventListener('abort', close)
+  cluster.closed.addEventListener('abort', () => signal.removeEventListener('abort', close))
 }
 
 /** Joins a cluster that runs in Node. @param {string | URL} url the address from `ui` */
@@ -81,15 +105,18 @@ export class ClusterTab {
   /** Made at the first `reset`. @type {Reset | null} */ #reset = null
   #lent = 0
   #isStored
+  #storageKey
   #queueLink
   #startTopics
   #unfinished
 
   /**
    * @param {string} name @param {Feed} feed @param {Ownership | Visit} ownership
-   * @param {import('../index.js').TopicSpec[]} [startTopics]
+   * @param {string} [storageKey] @param {import('../index.js').TopicSpec[]} [startTopics]
    */
-  constructor(name, feed, ownership, isStored = false, startTopics = []) {
+  constructor(name, feed, ownership, storageKey, startTopics = []) {
+    const isStored = storageKey !== undefined
+    this.#storageKey = storageKey
     this.#startTopics = startTopics
     this.#isStored = isStored
     this.#feed = feed
@@ -423,16 +450,22 @@ export class ClusterTab {
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
   close() {
-    const close = () => this.#ownership.close()
-    return Handlers.close(this.closed, () => this.#queueLink.queues?.close().then(close) ?? close())
+    const close = async () => this.#ownership.close()
+    return Handlers.close(this.closed, () =>
+      transition('end', this.#storageKey, this.#queueLink.queues?.close().then(close) ?? close()),
+    )
   }
 
   /** Closes the cluster in all tabs, and deletes its data. */
   async destroy() {
-    return this.#ownership.destroy()
+    return transition('end', this.#storageKey, this.#ownership.destroy())
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.close()
+  }
+
+  get [Symbol.toStringTag]() {
+    return 'Cluster'
   }
 }

@@ -2,7 +2,7 @@
 // cluster itself go to the owner's page over one port (messages.d.ts).
 //
 // If the owner's tab is closed or crashes, its lock becomes free. If it is frozen, it stops answering.
-import { KafkaJSConnectionError, KafkaJSTimeout, coded, restored } from '../base/index.js'
+import { KafkaJSConnectionError, KafkaJSTimeout, coded, restored, unproxied } from '../base/index.js'
 import { Connections } from '../cluster/index.js'
 import { Heartbeat } from './heartbeat.js'
 import { Pulse } from './owner-liveness.js'
@@ -171,7 +171,7 @@ export class Joined {
         if (error) reject(restored(error))
         else resolve(value)
       })
-      this.#owner.postMessage({ type: 'call', id, name, args })
+      this.#owner.postMessage({ type: 'call', id, name, args: unproxied(args) })
     })
   }
 

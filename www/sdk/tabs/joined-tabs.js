@@ -4,7 +4,7 @@ import { TAB_VERSION, flattened } from '../base/index.js'
 import { hubFor } from '../platform/index.js'
 import { hostOf } from './client-hosts.js'
 import { COMMANDS } from './joined-cluster.js'
-import { meet } from './owner-discovery.js'
+import { meet, whyUnshared } from './owner-discovery.js'
 
 /** How many meeting ids are remembered. A tab asks repeatedly, and each meeting is attended once. */
 const MEETINGS_MAX = 100
@@ -52,13 +52,8 @@ export class Guests {
 
   /** Answers a tab that looks for the owner. @param {{ tab: string, meeting: string, hub?: string }} message */
   async seek({ tab, meeting, hub = hubFor(this.#hubUrl) }) {
-    if (!globalThis.SharedWorker) {
-      return this.#presence.say({
-        type: 'refused',
-        to: tab,
-        why: 'its browser has no SharedWorker, through which tabs meet',
-      })
-    }
+    const why = whyUnshared()
+    if (why) return this.#presence.say({ type: 'refused', to: tab, why })
     this.#presence.say({ type: 'met', to: tab })
     if (this.#meetings.has(meeting)) return
     this.#meetings.add(meeting)

@@ -5,6 +5,14 @@ import { Heartbeat } from './heartbeat.js'
 /** The time in which an owner that answered must connect to the hub, in ms. */
 const MEET_WAIT_MS = 5000
 
+/** Why this page or worker can't share a cluster with other tabs; null if it can. */
+export function whyUnshared() {
+  if (globalThis.SharedWorker) return null
+  return 'WorkerGlobalScope' in globalThis
+    ? "a worker can't share a cluster (to share it, open it in the page, and give the worker its clients with cluster.lend())"
+    : 'this browser has no SharedWorker, through which tabs share one'
+}
+
 /**
  * Waits at a hub for the other tab of a meeting.
  * @param {string} meeting @param {string} hub its URL @param {() => void} [refused] called if the browser does not

@@ -26,7 +26,7 @@ import {
   because,
   coded,
 } from '../base/index.js'
-import { checkPlatform, closedHere, closingForMany, openFolder, openModule } from '../platform/index.js'
+import { checkPlatform, closedHere, closingForMany, openFolder, openModule, sleep } from '../platform/index.js'
 import { damageWarner } from '../events/index.js'
 import {
   Cluster,
@@ -42,7 +42,7 @@ import { hostOf } from './client-hosts.js'
 import { Joined } from './joined-cluster.js'
 import { Guests } from './joined-tabs.js'
 import { ALONE, Visitors } from './memory-presence.js'
-import { Search } from './owner-discovery.js'
+import { Search, whyUnshared } from './owner-discovery.js'
 import { Presence } from './presence.js'
 import { QueueRouter } from './queue-router.js'
 import { Departed } from './stale-members.js'
@@ -58,6 +58,8 @@ const HAND_OVER_WAIT_MS = 3000
 const TURN_WAIT_MS = 15000
 /** The pause before an owner that failed to start tries again, unless another tab becomes the owner, in ms. */
 const RETRY_MS = 3000
+/** The pause between two attempts of `destroy` while the owner changes, in ms. */
+const DESTROY_RETRY_MS = 20
 
 /**
  * The parts that only the owner has.
@@ -93,6 +95,11 @@ export class Ownership {
   /** The reason why the last owner stopped. */
   #reason = 'closed'
   #closing = closingForMany()
+  /** Set while this tab starts the brokers, which writes to the catalog. It never rejects. @type {Promise<void> | null} */
+  #starting = null
+  /** Resolves when the closed cluster has released its locks. @type {Promise<void> | undefined} */ #released
+  /** @type {Promise<void> | null} */ #destroying = null
+  #isDeleting = false
   /** This tab's host, as brokers see it: see client-hosts.js. */ #host = hostOf(ALONE)
   /** Hosts of workers that have ended. Later owners need them, too. @type {string[]} */ #departed = []
   /** The cluster's stored settings, as its last owner had them. @type {import('../cluster/settings.js').Settings | null} */
@@ -131,25 +138,24 @@ export class Ownership {
     return this.#options.folder
   }
 
-  /** Becomes the owner, or joins the owner. */
-  async open() {
+  /** Becomes the owner, or joins the owner. @param {() => Promise<void>} turn resolves when the storage may be opened */
+  async open(turn) {
     const { storage, tabs, takeOver, wasmUrl, dataDir, wait } = this.#options
     await checkPlatform(storage)
     this.#module = await openModule(wasmUrl)
+    await turn()
+    this.closed.throwIfAborted()
     if (dataDir) this.#options.folder = await openFolder?.(dataDir, this.closed, wait)
     if (dataDir || storage !== 'memory') this.#feed.watch(damageWarner())
     if (storage === 'memory') return this.#own(null)
     this.#presence = new Presence(this.#name, (message) => this.#heard(message))
     this.#host = hostOf(this.#presence.id)
     await this.#presence.enter()
+    this.closed.throwIfAborted()
     const hold = (await this.#presence.claimIfFree()) ?? (takeOver && (await this.#take()))
     if (hold && (await this.#own(hold))) return
-    const alone =
-      tabs === 'exclusive'
-        ? undefined
-        : globalThis.SharedWorker
-          ? null
-          : 'this browser has no SharedWorker, through which tabs share one'
+    this.closed.throwIfAborted()
+    const alone = tabs === 'exclusive' ? undefined : whyUnshared()
     if (alone !== null) return this.#ownSoon(alone)
     const asked = { ...this.#options }
     /** @type {ReturnType<typeof setTimeout> | undefined} */ let timer
@@ -197,6 +203,18 @@ export class Ownership {
       hold?.release()
       return false
     }
+    // A pending `takeOver` need not wait for the former owner any longer.
+    this.#handed()
+    const started = this.#startBrokers(hold)
+    const starting = Promise.allSettled([this.#starting, started]).then(() => {
+      if (this.#starting === starting) this.#starting = null
+    })
+    this.#starting = starting
+    return started
+  }
+
+  /** @param {Hold | null} hold */
+  async #startBrokers(hold) {
     const options = this.#options
     const fresh = this.#role === 'opening'
     // Pages that join a cluster in Node use the queue server of that process.
@@ -328,13 +346,12 @@ export class Ownership {
     if (this.#owning !== owning) return
     const error = new TabmqStorageDeletedError(this.#name)
     this.#feed.emit({ type: 'storageDeleted', broker: null, ...because(error) })
-    this.#shut('storage deleted', error)?.release()
-    this.#presence?.leave()
+    this.#close('storage deleted', error)
   }
 
   /** Stops the brokers for a tab that will take the lock. @param {string} to */
   async #handOver(to) {
-    if (!this.#owning?.hold) return
+    if (!this.#owning?.hold || this.#isDeleting) return
     const { hold } = this.#owning
     this.#resign('handed over')
     this.#presence.say({ type: 'handedOver', to })
@@ -347,7 +364,7 @@ export class Ownership {
     this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(this.#reason) })
     if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#wait()
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#reason) })
-    this.close()
+    this.#close()
   }
 
   /** Waits until this tab gets the lock, or finds an owner to join. */
@@ -449,7 +466,8 @@ export class Ownership {
         },
       })
     }
-    if (reason === 'destroyed') return this.close()
+    // A tab that is still opening goes on to create a new cluster.
+    if (reason === 'destroyed' && !this.#opening) return this.#close()
     if (reason === 'silent' && !this.#taking) return this.#replace(joined.owner)
     this.#wait()
   }
@@ -459,7 +477,7 @@ export class Ownership {
     const error = new TabmqClusterInUseError(this.#name, why)
     if (this.#opening) return this.#opening.reject(error)
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...because(error) })
-    this.close()
+    this.#close()
   }
 
   /** Takes the cluster from an owner that does not respond. @param {string | null} owner */
@@ -476,7 +494,7 @@ export class Ownership {
   /**
    * Takes the lock from the owner. The owner is first asked to stop, and has `HAND_OVER_WAIT_MS` for that.
    * @param {string} [from] an owner that does not respond, and is not asked. The result is null if it is no longer
-   *   the owner
+   *   the owner, or if this tab has become the owner or has closed the cluster meanwhile
    */
   async #take(from) {
     const signal = AbortSignal.timeout(TURN_WAIT_MS)
@@ -486,11 +504,13 @@ export class Ownership {
         : error
     })
     this.#taking = true
+    const isNeedless = () => this.closed.aborted || this.#owning !== null
     try {
       const owners = (await this.#presence.owners())?.filter((id) => id !== this.#presence.id) ?? []
-      if (from && !owners.includes(from)) return null
+      if (isNeedless() || (from && !owners.includes(from))) return null
       this.#search?.stop()
       if (!from && owners.length > 0) await this.#askForIt(owners)
+      if (isNeedless()) return null
       this.#leaveQueue()
       // The owner has not responded.
       this.#joined?.end('silent')
@@ -517,7 +537,8 @@ export class Ownership {
   #heard(message) {
     switch (message.type) {
       case 'seek':
-        if (this.#owning?.guests && message.version !== TAB_VERSION)
+        if (this.#isDeleting) this.#presence.say({ type: 'starting', to: message.tab })
+        else if (this.#owning?.guests && message.version !== TAB_VERSION)
           this.#presence.say({ type: 'refused', to: message.tab, why: RELOAD_BOTH })
         else if (this.#owning?.guests) this.#owning.guests.seek(message)
         else if (this.#owning?.hold) {
@@ -547,6 +568,11 @@ export class Ownership {
         else if (this.#joined && this.#joined.owner !== message.tab) this.#joined.end('replaced')
         else this.#search?.ask()
         break
+      case 'destroying':
+        if (this.#opening || this.#role !== 'waiting' || this.#owning) break
+        this.#reason = 'destroyed'
+        this.#close()
+        break
       case 'handOver':
         this.#handOver(message.tab)
         break
@@ -565,7 +591,9 @@ export class Ownership {
     if (this.#role === 'closed') throw this.#nobody()
     try {
       const hold = await this.#take()
-      if (await this.#own(hold)) return
+      await (hold ? this.#own(hold) : this.#starting)
+      if (this.#owning) return
+      this.closed.throwIfAborted()
     } catch (error) {
       this.#wait()
       throw error
@@ -642,17 +670,16 @@ export class Ownership {
   }
 
   /** Closes the cluster in this tab. Its data stays. Another tab that has joined takes over the brokers. */
-  close() {
-    this.#shut('closed')?.release()
-    this.#presence?.leave()
+  async close() {
+    // No other tab may get the lock while the data is half deleted.
+    if (this.#destroying) await this.#destroying.catch(() => {})
+    this.#close()
+    await this.#released
   }
 
-  /**
-   * Closes the cluster, and returns the lock, which the caller must release.
-   * @param {string} reason @param {Error} [error]
-   */
-  #shut(reason, error = undefined) {
-    if (this.#role === 'closed') return null
+  /** @param {Error} [error] */
+  #close(reason = 'closed', error = undefined) {
+    if (this.#role === 'closed') return
     const hold = this.#owning?.hold
     this.#search?.stop()
     this.#leaveQueue()
@@ -660,32 +687,72 @@ export class Ownership {
     this.#joined = null
     if (this.#owning) this.#resign(reason)
     this.#role = 'closed'
+    this.#released = this.#release(hold)
     this.#closing.abort(error ?? this.#nobody())
-    return hold
+    this.#opening?.reject(this.closed.reason)
+    this.#handed()
+  }
+
+  /** A late write of an interrupted start would fence the next owner. @param {Hold | null | undefined} hold */
+  async #release(hold) {
+    if (hold && this.#starting) await this.#starting
+    hold?.release()
+    this.#presence?.leave()
   }
 
   /** Closes the cluster in all tabs, and deletes its data. */
   async destroy() {
     if (this.#options.storage === 'memory') {
-      this.close()
+      this.#close()
       return this.folder?.destroy()
     }
-    if (this.#joined) {
-      // The owner ends the link when it is done, which may come before the result.
-      await this.#joined.call('destroy', []).catch((error) => {
-        if (this.#role !== 'closed') throw error
-      })
-      return
+    this.#destroying ??= (this.closed.aborted ? this.#destroyClosed() : this.#destroyOpen()).finally(() => {
+      this.#destroying = null
+    })
+    await this.#destroying
+  }
+
+  /** Deletes the data, or asks the owner to. If the owner is changing, it waits for the next one. @returns {Promise<void>} */
+  async #destroyOpen() {
+    const deadline = performance.now() + READY_WAIT_MS
+    while (!this.closed.aborted) {
+      while (this.#starting) await this.#starting
+      const joined = this.#joined
+      if (this.#owning?.hold) return this.#delete(this.#owning.hold)
+      if (performance.now() > deadline) throw this.#nobody()
+      if (joined) {
+        // The owner ends the link when it is done, which comes before the result.
+        await joined.call('destroy', []).catch((error) => {
+          if (this.#joined === joined) throw error
+        })
+      } else {
+        const hold = await this.#presence.claimIfFree()
+        if (hold) return this.#delete(hold)
+      }
+      await sleep(DESTROY_RETRY_MS, this.closed)
     }
+    if (this.#reason !== 'destroyed') await this.#destroyClosed()
+  }
+
+  async #destroyClosed() {
+    await this.#released
+    const signal = AbortSignal.timeout(LOCK_WAIT_MS)
+    const hold = await this.#presence.claim({ signal }).catch((error) => {
+      throw signal.aborted ? new TabmqClusterInUseError(this.#name, 'this tab has closed it') : error
+    })
+    await this.#delete(hold)
+  }
+
+  /** @param {Hold} hold */
+  async #delete(hold) {
+    this.#isDeleting = true
+    this.#presence.say({ type: 'destroying' })
     this.#owning?.cluster?.end()
-    const hold = this.#owning?.hold ?? (await this.#presence.claimIfFree())
-    if (!hold) throw new TabmqClusterInUseError(this.#name, 'this tab has closed it')
     try {
       await deleteData(this.#name)
     } finally {
-      this.#shut('destroyed')
+      this.#close('destroyed')
       hold.release()
-      this.#presence.leave()
     }
   }
 }

@@ -15,6 +15,7 @@
 //   { type: 'owner', tab, epoch }        a tab has become the owner
 //   { type: 'handOver', to, tab }        asks the owner to stop; `to` is a list: one page may have it open twice
 //   { type: 'handedOver', to, tab }      the owner has stopped: take its lock
+//   { type: 'destroying', tab }          the data is being deleted: tabs that are between two owners close
 import { TAB_VERSION } from '../base/index.js'
 
 /**
@@ -57,6 +58,7 @@ export class Presence {
   #name
   #channel
   /** @type {Hold | null} */ #own = null
+  #hasLeft = false
 
   /**
    * @param {string} cluster @param {(message: any) => void} heard called with the messages of other tabs, except those
@@ -72,14 +74,16 @@ export class Presence {
 
   /** @param {any} message */
   say(message) {
-    this.#channel.postMessage({ ...message, tab: this.id, version: TAB_VERSION })
+    if (!this.#hasLeft) this.#channel.postMessage({ ...message, tab: this.id, version: TAB_VERSION })
   }
 
   async enter() {
     this.#own = await lock(this.#tab(this.id), {})
+    if (this.#hasLeft) this.#own.release()
   }
 
   leave() {
+    this.#hasLeft = true
     this.#channel.close()
     this.#own?.release()
   }

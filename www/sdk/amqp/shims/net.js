@@ -13,8 +13,10 @@ const USED = Symbol.for('tabmq.amqp.queues')
 /** @type {typeof import('../../amqp-shims.js').useQueues} */
 export function useQueues(queues) {
   if (typeof queues?.connect !== 'function') throw new TypeError('useQueues takes the result of `await openQueues(…)`')
-  Reflect.set(globalThis, USED, queues)
-  return () => void (Reflect.get(globalThis, USED) === queues && Reflect.deleteProperty(globalThis, USED))
+  // Each call has its own object, so that a late clean-up does not undo a later call with the same queues.
+  const used = { connect: () => queues.connect() }
+  Reflect.set(globalThis, USED, used)
+  return () => void (Reflect.get(globalThis, USED) === used && Reflect.deleteProperty(globalThis, USED))
 }
 
 export const net = {
@@ -102,5 +104,10 @@ class Socket extends Duplex {
 
   setKeepAlive() {
     return this
+  }
+
+  /** amqplib's connection holds the socket, and a program may keep that in reactive state: see base/proxies.js. */
+  get [Symbol.toStringTag]() {
+    return 'Socket'
   }
 }

@@ -674,6 +674,10 @@ export class Admin {
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
   }
+
+  get [Symbol.toStringTag]() {
+    return 'Admin'
+  }
 }
 
 /** @param {import('../../base/errors.js').KafkaJSCreateTopicError} error */

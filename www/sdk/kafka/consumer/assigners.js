@@ -34,6 +34,10 @@ class AssignersCluster {
   findTopicPartitionMetadata(topic) {
     return this.#topics.get(topic) ?? []
   }
+
+  get [Symbol.toStringTag]() {
+    return 'AssignersCluster'
+  }
 }
 
 export class Assigners {

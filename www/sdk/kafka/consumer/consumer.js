@@ -17,6 +17,7 @@ import {
   offsetOf,
   oneOf,
   partitionOf,
+  tagOf,
   topicOf,
   whole,
 } from '../../base/index.js'
@@ -162,12 +163,17 @@ export class Consumer {
   }
 
   /** Does nothing: connections open when they are needed. Programs for kafkajs call this first. */
-  async connect() {
-    this.#events.emit(EVENTS.CONNECT)
+  connect() {
+    return this.#runs.unlessStopped(this.#events.emit(EVENTS.CONNECT))
   }
 
   /** A regular expression stands for the topics that match it now, without internal topics. @type {Api['subscribe']} */
-  async subscribe(given) {
+  subscribe(given) {
+    return this.#runs.unlessStopped(this.#subscribe(given))
+  }
+
+  /** @type {Api['subscribe']} */
+  async #subscribe(given) {
     const { topic, topics, fromBeginning } = check(given, {
       topic: anything,
       topics: anything,
@@ -178,8 +184,8 @@ export class Consumer {
     const asked = topics ?? (topic === undefined ? [] : [topic])
     if (!Array.isArray(asked) || asked.length === 0)
       throw new TabmqOptionError('topics', 'must be a list of topic names or regular expressions')
-    const patterns = asked.filter((one) => one instanceof RegExp)
-    const names = asked.filter((one) => !(one instanceof RegExp)).map((name) => topicOf(name))
+    const patterns = asked.filter((one) => tagOf(one) === 'RegExp')
+    const names = asked.filter((one) => !patterns.includes(one)).map((name) => topicOf(name))
     if (patterns.length > 0) {
       for (const name of await this.#ask((admin) => topicNames(admin))) {
         if (patterns.some((pattern) => new RegExp(pattern.source, pattern.flags.replace(/[gy]/g, '')).test(name)))
@@ -236,6 +242,8 @@ export class Consumer {
     const { groupId, topic, from } = this.#options
     checkGroupId(groupId)
     this.#hasRun = true
+    // A loop is never restarted after a crash.
+    if (options.inBody) this.#reached.clear()
     const failures = new Failures(this.#shared, this.#options, { log: this.#log, events: this.#events })
     for (const name of this.#topics.keys()) failures.check(name)
     const { client, connect, closed, onRebalance, brokersStay } = this.#shared
@@ -367,13 +375,15 @@ export class Consumer {
 
   /** @param {(hasRecord: boolean) => void} inBody */
   async *#iterate(inBody) {
-    if (this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is running already')
-    this.#reached.clear()
     yield* this.#runs.iterate({ ...check({}, RUN), inBody })
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
+  }
+
+  get [Symbol.toStringTag]() {
+    return 'Consumer'
   }
 }
 

@@ -1,10 +1,19 @@
 // The runs of a consumer or share consumer, one at a time, and its restart after a crash.
-import { KafkaJSSASLAuthenticationError, TabmqStorageDeletedError, messageOf } from '../../base/index.js'
+import {
+  KafkaJSNonRetriableError,
+  KafkaJSSASLAuthenticationError,
+  TabmqStorageDeletedError,
+  coded,
+  messageOf,
+} from '../../base/index.js'
 import { isRecoverable } from '../common/index.js'
 import { EVENTS } from './events.js'
 
 /** The reasons for a cluster's end that the app has not asked for. */
 const FAULTS = [TabmqStorageDeletedError, KafkaJSSASLAuthenticationError]
+
+export const stoppedEarly = () =>
+  new KafkaJSNonRetriableError(coded('closedFirst', 'The consumer was stopped before it was in its group'))
 
 /**
  * @template Run @template Options
@@ -47,6 +56,23 @@ export class Runs {
     return this.current !== null && this.#stopping === null
   }
 
+  /**
+   * For `connect` and `subscribe`. Rejects if the consumer is stopped meanwhile, so that the caller does not go on to run it.
+   * @param {Promise<void> | void} step
+   */
+  unlessStopped(step) {
+    const stops = this.#stops
+    const finish = async () => {
+      await step
+      if (this.#stops === stops) return
+      // A caller that does not await the step has nothing to cancel.
+      finished.catch(() => {})
+      throw stoppedEarly()
+    }
+    const finished = finish()
+    return finished
+  }
+
   /** Begins something when the current stop has ended, unless `stop` is called again. @param {() => Promise<void>} begin */
   async afterStop(begin) {
     const stops = this.#stops
@@ -81,11 +107,16 @@ export class Runs {
    * @param {Options} options @returns {AsyncGenerator<any, void, void>}
    */
   async *iterate(options) {
+    const stops = this.#stops
+    if (this.#stopping) await this.#stopping
+    if (this.#stops !== stops) return
+    if (this.current) throw new KafkaJSNonRetriableError('The consumer is running already')
     try {
       const run = await this.begin(options)
       yield* run.iterate()
     } finally {
-      await this.stop()
+      // If this run was stopped, another stop would end its successor.
+      await (this.#stops === stops ? this.stop() : this.#stopping)
     }
     this.#parts.signal?.throwIfAborted()
   }
@@ -128,16 +159,17 @@ export class Runs {
     this.#stops++
     clearTimeout(this.#restart)
     this.#parts.signal?.removeEventListener('abort', this.#aborted)
-    this.#stopping ??= this.#stop().finally(() => {
-      this.#stopping = null
-    })
+    if (this.current) this.#stopping ??= this.#stop(this.current)
     await this.#stopping
   }
 
-  async #stop() {
-    const run = this.current
-    if (!run) return
-    await run.stop()
+  /** @param {Run} run */
+  async #stop(run) {
+    try {
+      await run.stop()
+    } finally {
+      this.#stopping = null
+    }
     this.current = null
     this.#parts.events.emit(EVENTS.STOP)
   }

@@ -23,6 +23,7 @@ import { Backoff, isRecoverable, unpack } from '../common/index.js'
 import { decoded } from './decoding.js'
 import { EVENTS } from './events.js'
 import { InHand } from './in-flight-batch.js'
+import { stoppedEarly } from './lifecycle.js'
 
 /** Default of autoCommitInterval, in ms. */
 const AUTO_COMMIT_MS = 100
@@ -620,9 +621,7 @@ export class ConsumerRun {
    * Records that are unfinished by then are delivered again.
    */
   async stop() {
-    const early = new KafkaJSNonRetriableError(
-      coded('closedFirst', 'The consumer was stopped before it was in its group'),
-    )
+    const early = stoppedEarly()
     this.#stop.abort(early)
     this.#unwatch()
     this.#unhide()

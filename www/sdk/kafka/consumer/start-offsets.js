@@ -1,5 +1,5 @@
 // Where a consumer without a group begins to read.
-import { TabmqOptionError, offsetOf, partitionOf } from '../../base/index.js'
+import { TabmqOptionError, isDate, offsetOf, partitionOf } from '../../base/index.js'
 import { Admin } from '../admin/index.js'
 
 /** `beginning` and `end` are other names for the first two. */
@@ -13,7 +13,7 @@ export const isFromStart = (from) => from !== undefined && from !== 'latest' && 
 
 /** @param {any} from throws TabmqOptionError if it is none of the type `From` */
 export function checkFrom(from) {
-  if (from === undefined || WORDS.includes(from) || (from instanceof Date && from.getTime() >= 0)) return
+  if (from === undefined || WORDS.includes(from) || (isDate(from) && from.getTime() >= 0)) return
   if (Array.isArray(from)) {
     for (const one of from) {
       const partition = partitionOf(one?.partition, 'from: partition')
@@ -37,10 +37,9 @@ export async function beginnings(shared, topic, from, signal) {
   if (from === undefined || WORDS.includes(/** @type {string} */ (from))) return []
   const admin = new Admin(shared, { signal })
   try {
-    const found =
-      from instanceof Date
-        ? await admin.fetchTopicOffsetsByTimestamp(topic, from.getTime())
-        : named(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
+    const found = isDate(from)
+      ? await admin.fetchTopicOffsetsByTimestamp(topic, from.getTime())
+      : named(/** @type {Exclude<From, Date | undefined>} */ (from), await admin.fetchTopicOffsets(topic))
     return found.map(({ partition, offset }) => /** @type {Place} */ ([topic, partition, offsetOf(offset)]))
   } catch (error) {
     if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION') return []

@@ -272,6 +272,10 @@ export class Producer {
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
   }
+
+  get [Symbol.toStringTag]() {
+    return 'Producer'
+  }
 }
 
 /** A partitioner gets the bytes of a key as a Uint8Array, whatever held them. @param {{ key?: unknown }} message */

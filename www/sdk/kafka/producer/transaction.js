@@ -126,6 +126,10 @@ export class Transaction {
       this.#ending = null
     }
   }
+
+  get [Symbol.toStringTag]() {
+    return 'Transaction'
+  }
 }
 
 /** Throws the error. If the producer is fenced, its message says what to do. @param {any} error @returns {never} */

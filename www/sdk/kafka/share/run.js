@@ -14,7 +14,7 @@ import {
 } from '../../base/index.js'
 import { asking, endWith, whileOpen, within } from '../../platform/index.js'
 import { unpack } from '../common/index.js'
-import { SHARE_EVENTS as EVENTS, decoded } from '../consumer/index.js'
+import { SHARE_EVENTS as EVENTS, decoded, stoppedEarly } from '../consumer/index.js'
 import { Accepts } from './accepts.js'
 import { ShareFailures } from './failures.js'
 import { Pace } from './fetch-size.js'
@@ -32,6 +32,8 @@ const RELEASE = 2
 const REJECT = 3
 const RENEW = 4
 const TYPES = { accept: ACCEPT, release: RELEASE, reject: REJECT, renew: RENEW }
+/** A hidden property that identifies a loop's message, also when the program passes a reactive proxy of it. */
+const RECEIPT = Symbol('receipt')
 
 /**
  * @typedef {Object} ShareRunParts
@@ -60,7 +62,7 @@ export class ShareRun {
   /** @type {Delivery[]} Records that wait for the handler. A call into wasm for each would take most of the time. */
   #waiting = []
   /** @type {any} Why the run has ended by itself. */ #failure
-  /** @type {Map<any, Delivery>} Messages that a loop has got and not acknowledged. */ #held = new Map()
+  /** @type {Map<symbol, Delivery>} Messages that a loop has got and not acknowledged. */ #held = new Map()
   /** The number of handlers that have not ended. */ #busy = 0
   #failures
   #accepts
@@ -112,8 +114,8 @@ export class ShareRun {
   async start(patience) {
     const { groupId } = this.#parts.consumer
     if (this.#parts.fromBeginning) await beginAtEarliest(this.#parts.shared, groupId)
-    await asking(() => this.#host.subscribe(this.#parts.topics))
-    await asking(() => this.#host.start())
+    if (!this.#isStopping) await asking(() => this.#host.subscribe(this.#parts.topics))
+    if (!this.#isStopping) await asking(() => this.#host.start())
     if (this.#isStopping) throw stoppedEarly()
     const joined = new Promise((resolve, reject) => {
       this.#joining = { resolve: () => resolve(undefined), reject }
@@ -178,7 +180,8 @@ export class ShareRun {
             this.#finish(record, REJECT, error)
             continue
           }
-          this.#held.set(message, record)
+          Object.defineProperty(message, RECEIPT, { value: Symbol() })
+          this.#held.set(message[RECEIPT], record)
           inBody?.(true)
           yield { topic, partition, message, deliveryCount }
           inBody?.(false)
@@ -197,10 +200,10 @@ export class ShareRun {
   async acknowledge(message, type) {
     if (!Object.hasOwn(TYPES, type))
       throw new TabmqOptionError('type', "must be 'accept', 'release', 'reject' or 'renew'")
-    const record = this.#held.get(message)
+    const record = this.#held.get(message?.[RECEIPT])
     if (!record)
       throw new KafkaJSNonRetriableError('This is no message of the running loop, or it is acknowledged already')
-    if (type !== 'renew') this.#held.delete(message)
+    if (type !== 'renew') this.#held.delete(message[RECEIPT])
     await this.#store(record, TYPES[type], null)
   }
 
@@ -391,6 +394,3 @@ export class ShareRun {
 
 /** A group delivers each record at least twice. @param {Delivery} record @param {number} outcome */
 const mayGiveUp = ({ deliveryCount }, outcome) => outcome === REJECT || (outcome === RELEASE && deliveryCount > 1)
-
-const stoppedEarly = () =>
-  new KafkaJSNonRetriableError(coded('closedFirst', 'The consumer was stopped before it was in its group'))

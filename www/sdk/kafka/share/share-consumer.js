@@ -100,12 +100,17 @@ export class ShareConsumer {
   }
 
   /** Does nothing: connections open when they are needed. */
-  async connect() {
-    this.#events.emit(EVENTS.CONNECT)
+  connect() {
+    return this.#runs.unlessStopped(this.#events.emit(EVENTS.CONNECT))
   }
 
   /** @type {Api['subscribe']} */
-  async subscribe(given) {
+  subscribe(given) {
+    return this.#runs.unlessStopped(this.#subscribe(given))
+  }
+
+  /** @type {Api['subscribe']} */
+  async #subscribe(given) {
     const { topic, topics, fromBeginning } = check(given, SUBSCRIPTION)
     if (this.#runs.isRunning) throw new KafkaJSNonRetriableError('Cannot subscribe to topic while consumer is running')
     this.#warnOfIgnored('subscribe', given, { topic: topics !== undefined && 'topics replaces it' })
@@ -139,7 +144,6 @@ export class ShareConsumer {
 
   /** @param {(hasRecord: boolean) => void} inBody */
   async *#iterate(inBody) {
-    if (this.#runs.current) throw new KafkaJSNonRetriableError('The consumer is running already')
     this.#checkTopics()
     yield* this.#runs.iterate({ ...check({}, RUN), inBody })
   }
@@ -173,5 +177,9 @@ export class ShareConsumer {
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     await this.disconnect()
+  }
+
+  get [Symbol.toStringTag]() {
+    return 'ShareConsumer'
   }
 }
