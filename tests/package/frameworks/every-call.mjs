@@ -25,7 +25,7 @@ function declaredCalls() {
 }
 
 /**
- * Returns the classes whose instances `state` wraps, and the declared calls that the tour lacks.
+ * Returns its cluster and calls, the classes whose instances `state` wraps, and the declared calls that the tour lacks.
  * @param {import('node:test').TestContext} t @param {<T>(value: T) => T} state puts a value into reactive state
  */
 export async function callEverything(t, state) {
@@ -63,7 +63,7 @@ export async function callEverything(t, state) {
   const kafka = await call(cluster, 'kafka', { retry: { retries: 3 } })
   const tools = { t, call, open, walk, state, cluster, kafka }
   for (const part of [clients, administration, queues, otherClusters, brokers]) await part(tools)
-  return { calls, wrapped: [...wrapped], notCalled: declaredCalls().filter((name) => !called.has(name)) }
+  return { cluster, calls, wrapped: [...wrapped], notCalled: declaredCalls().filter((name) => !called.has(name)) }
 }
 
 async function clients({ call, open, walk, state, cluster, kafka }) {

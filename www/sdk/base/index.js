@@ -58,6 +58,8 @@ export {
   givenPartitionOf,
   isDate,
   list,
+  listOf,
+  objectOf,
   offsetOf,
   oneOf,
   partitionOf,

@@ -53,6 +53,18 @@ export function wholeOf(value, option, min, max) {
   )
 }
 
+/** @template T @param {T[]} value @param {string} option @returns {T[]} */
+export function listOf(value, option) {
+  if (list.check(value)) return value
+  throw new TabmqOptionError(option, `must be ${list.want}`)
+}
+
+/** Throws unless a call's options are an object. @template T @param {T} given @returns {T} */
+export function objectOf(given) {
+  if (given !== null && typeof given === 'object') return given
+  throw new TabmqOptionError('options', 'must be an object')
+}
+
 /** @param {any} value @param {string} [option] */
 export const partitionOf = (value, option = 'partition') => wholeOf(value, option, 0, INT_MAX)
 
@@ -156,8 +168,7 @@ export function checkGroupId(groupId) {
  * @param {any} given @param {Table} table @returns {OptionsOf<Table>} every option of the table, given or default
  */
 export function check(given, table) {
-  if (given === null || typeof given !== 'object') throw new TabmqOptionError('options', 'must be an object')
-  for (const name of Object.keys(given)) {
+  for (const name of Object.keys(objectOf(given))) {
     if (!Object.hasOwn(table, name))
       throw new TabmqOptionError(name, `is not an option here; there are ${Object.keys(table).join(', ')}`)
   }

@@ -5,9 +5,14 @@ import { hangUp, prepared } from '../platform/index.js'
 export const PORT = 9092
 export const HOST_PREFIX = 'broker-'
 
-/** The error for a connection to an address where no broker listens. @param {string} host @param {number} port */
-export function refused(host, port) {
-  return Object.assign(new KafkaJSConnectionError(`connect ECONNREFUSED ${host}:${port}`), { code: 'ECONNREFUSED' })
+/**
+ * The error for a connection to an address where no broker listens.
+ * @param {string} host @param {number} port @param {Error} [cause]
+ */
+export function refused(host, port, cause) {
+  const why = cause ? `: ${cause.message}` : ''
+  const error = new KafkaJSConnectionError(`connect ECONNREFUSED ${host}:${port}${why}`)
+  return Object.assign(error, { code: 'ECONNREFUSED' })
 }
 
 /** The id of the broker at an address; NaN if there is none. @param {string} host @param {number} port */

@@ -30,8 +30,9 @@ export class Links {
   }
 }
 
-/** @param {Partial<Faults>} faults @returns {Faults} */
-export function checkLink({ cut = false, delayMs = 0, lossRatio = 0, ...unknown } = {}) {
+/** @param {Partial<Faults>} [given] @returns {Faults} */
+export function checkLink(given) {
+  const { cut = false, delayMs = 0, lossRatio = 0, ...unknown } = given ?? {}
   const name = Object.keys(unknown)[0]
   if (name) throw new TabmqOptionError(name, 'is not an option of setLink')
   if (typeof cut !== 'boolean') throw new TabmqOptionError('cut', 'must be true or false')

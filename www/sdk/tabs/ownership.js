@@ -652,7 +652,7 @@ export class Ownership {
    */
   connect(host, port, from = this.#host, given = undefined) {
     const end = this.#owning?.cluster ?? this.#joined
-    if (!end) throw refused(host, port)
+    if (!end) throw refused(host, port, this.closed.reason)
     return end.connect(host, port, from, given)
   }
 

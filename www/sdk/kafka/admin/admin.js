@@ -18,6 +18,8 @@ import {
   creationError,
   flag,
   list,
+  listOf,
+  objectOf,
   offsetOf,
   oneOf,
   partitionOf,
@@ -215,7 +217,8 @@ export class Admin {
   }
 
   /** @type {Api['deleteTopics']} */
-  async deleteTopics({ topics, ...unused }) {
+  async deleteTopics(given) {
+    const { topics, ...unused } = objectOf(given)
     this.#ignore('deleteTopics', unused)
     await this.#call('deleteTopics', { topics })
   }
@@ -230,10 +233,10 @@ export class Admin {
     this.#ignore('createPartitions', { timeout })
     await this.#call('createPartitions', {
       validateOnly,
-      topics: topicPartitions.map(({ topic, count, assignments = [] }) => [
+      topics: topicPartitions.map(({ topic, count, assignments }) => [
         topic,
         wholeOf(count, 'count', 0, INT_MAX),
-        assignments.map((/** @type {unknown} */ ids) => replicasOf(ids, 'assignments')),
+        listOf(assignments ?? [], 'assignments').map((/** @type {unknown} */ ids) => replicasOf(ids, 'assignments')),
       ]),
     })
     return true
@@ -245,7 +248,8 @@ export class Admin {
   }
 
   /** @type {Api['fetchTopicMetadata']} */
-  async fetchTopicMetadata({ topics = undefined, ...unused } = {}) {
+  async fetchTopicMetadata(given) {
+    const { topics, ...unused } = given ?? {}
     this.#ignore('fetchTopicMetadata', unused)
     const found = await this.#topics({ topics })
     return {
@@ -317,12 +321,13 @@ export class Admin {
    * With `resolveOffsets`, a partition without a committed offset gets its end offset, which is then committed, too.
    * @type {Api['fetchOffsets']}
    */
-  async fetchOffsets({ groupId, topics, resolveOffsets = false, ...unused }) {
+  async fetchOffsets(given) {
+    const { groupId, topics, resolveOffsets = false, ...unused } = objectOf(given)
     this.#ignore('fetchOffsets', unused)
     const asked =
       topics &&
       (await Promise.all(
-        topics.map(async (topic) => {
+        listOf(topics, 'topics').map(async (topic) => {
           const {
             topics: [{ partitions }],
           } = await this.fetchTopicMetadata({ topics: [topic] })
@@ -352,7 +357,8 @@ export class Admin {
   }
 
   /** Offsets may be -1 (the end) and -2 (the start). @type {Api['setOffsets']} */
-  async setOffsets({ groupId, topic, partitions, ...unused }) {
+  async setOffsets(given) {
+    const { groupId, topic, partitions, ...unused } = objectOf(given)
     this.#ignore('setOffsets', unused)
     const offsets = await this.#offsets(topic, partitions)
     const commits = offsets.map((offset, at) => [...offset, partitions[at].metadata ?? undefined])
@@ -364,7 +370,7 @@ export class Admin {
    * @param {string} topic @param {{ partition: number, offset: any }[]} partitions @returns {Promise<[number, number][]>}
    */
   async #offsets(topic, partitions) {
-    const asked = partitions.map(({ partition, offset }) => ({
+    const asked = listOf(partitions, 'partitions').map(({ partition, offset }) => ({
       partition: partitionOf(partition),
       offset: offsetOf(offset, 'offset', { special: true }),
     }))
@@ -380,8 +386,10 @@ export class Admin {
   }
 
   /** @type {Api['fetchShareOffsets']} */
-  async fetchShareOffsets({ groupId, topics, ...unused }) {
+  async fetchShareOffsets(given) {
+    const { groupId, topics, ...unused } = objectOf(given)
     this.#ignore('fetchShareOffsets', unused)
+    if (topics && typeof topics.includes !== 'function') throw new TabmqOptionError('topics', 'must be a list')
     const found = await this.#call('fetchShareOffsets', { group: groupId })
     return found
       .filter(({ topic }) => !topics || topics.includes(topic))
@@ -392,30 +400,37 @@ export class Admin {
   }
 
   /** @type {Api['setShareOffsets']} */
-  async setShareOffsets({ groupId, topic, partitions, ...unused }) {
+  async setShareOffsets(given) {
+    const { groupId, topic, partitions, ...unused } = objectOf(given)
     this.#ignore('setShareOffsets', unused)
     await this.#call('setShareOffsets', { group: groupId, topic, partitions: await this.#offsets(topic, partitions) })
   }
 
   /** @type {Api['deleteShareOffsets']} */
-  async deleteShareOffsets({ groupId, topics, ...unused }) {
+  async deleteShareOffsets(given) {
+    const { groupId, topics, ...unused } = objectOf(given)
     this.#ignore('deleteShareOffsets', unused)
     await this.#call('deleteShareOffsets', { group: groupId, topics })
   }
 
   /** @type {Api['resetOffsets']} */
-  async resetOffsets({ groupId, topic, earliest = false, ...unused }) {
+  async resetOffsets(given) {
+    const { groupId, topic, earliest = false, ...unused } = objectOf(given)
     this.#ignore('resetOffsets', unused)
     const partitions = await this.#call('listOffsets', { topic, timestamp: earliest ? -2 : -1 })
     await this.setOffsets({ groupId, topic, partitions })
   }
 
   /** @type {Api['deleteTopicRecords']} */
-  async deleteTopicRecords({ topic, partitions, ...unused }) {
+  async deleteTopicRecords(given) {
+    const { topic, partitions, ...unused } = objectOf(given)
     this.#ignore('deleteTopicRecords', unused)
     await this.#call('deleteRecords', {
       topic,
-      partitions: partitions.map(({ partition, offset }) => [partitionOf(partition), upTo(offset)]),
+      partitions: listOf(partitions, 'partitions').map(({ partition, offset }) => [
+        partitionOf(partition),
+        upTo(offset),
+      ]),
     })
   }
 
@@ -436,7 +451,8 @@ export class Admin {
    * Makes a broker a voter (KIP-853). Until the timeout, the call is repeated while the broker has not caught up.
    * @type {Api['addRaftVoter']}
    */
-  async addRaftVoter({ voterId, voterDirectoryId, host, port, ...unused }) {
+  async addRaftVoter(given) {
+    const { voterId, voterDirectoryId, host, port, ...unused } = objectOf(given)
     this.#ignore('addRaftVoter', unused)
     await this.#call('addRaftVoter', {
       id: brokerOf(voterId, 'voterId'),
@@ -447,22 +463,25 @@ export class Admin {
   }
 
   /** Makes a voter an observer. @type {Api['removeRaftVoter']} */
-  async removeRaftVoter({ voterId, voterDirectoryId, ...unused }) {
+  async removeRaftVoter(given) {
+    const { voterId, voterDirectoryId, ...unused } = objectOf(given)
     this.#ignore('removeRaftVoter', unused)
     await this.#call('removeRaftVoter', { id: brokerOf(voterId, 'voterId'), directory: voterDirectoryId })
   }
 
   /** Without `configNames`, returns all configs of a resource. @type {Api['describeConfigs']} */
-  async describeConfigs({ resources, includeSynonyms = true, ...unused }) {
+  async describeConfigs(given) {
+    const { resources, includeSynonyms = true, ...unused } = objectOf(given)
     this.#ignore('describeConfigs', unused)
     const found = await this.#call('describeConfigs', {
-      resources: resources.map(({ type, name }) => [resourceTypeOf(type), name]),
+      resources: listOf(resources, 'resources').map(({ type, name }) => [resourceTypeOf(type), name]),
     })
     return {
       resources: found.map((resource) => {
         const asked = resources.find(
           ({ type, name }) => type === resource.resourceType && name === resource.resourceName,
         )?.configNames
+        if (asked && typeof asked.includes !== 'function') throw new TabmqOptionError('configNames', 'must be a list')
         const entries = resource.configEntries.filter(({ configName }) => !asked || asked.includes(configName))
         return {
           errorCode: 0,
@@ -489,7 +508,7 @@ export class Admin {
       resources: changes.map(({ type, name, configEntries }) => [
         resourceTypeOf(type),
         name,
-        configEntries.map(({ name, value }) =>
+        listOf(configEntries, 'configEntries').map(({ name, value }) =>
           // Without a value the config is unset.
           value === null || value === undefined ? [name, undefined] : configOf({ name, value }),
         ),
@@ -517,10 +536,9 @@ export class Admin {
     await this.#call('alterPartitionReassignments', {
       topics: moves.map(({ topic, partitionAssignment }) => {
         if (typeof topic !== 'string') throw new TabmqOptionError('topics', 'must name each topic')
-        if (!Array.isArray(partitionAssignment)) throw new TabmqOptionError('partitionAssignment', 'must be a list')
         return [
           topic,
-          partitionAssignment.map(({ partition, replicas }) => {
+          listOf(partitionAssignment, 'partitionAssignment').map(({ partition, replicas }) => {
             return [partitionOf(partition), replicas === null ? undefined : replicasOf(replicas)]
           }),
         ]
@@ -595,13 +613,17 @@ export class Admin {
 
   /** @type {Api['describeGroups']} */
   async describeGroups(groupIds) {
-    const groups = await Promise.all(groupIds.map((group) => this.#call('describeGroup', { group })))
+    const groups = await Promise.all(
+      listOf(groupIds, 'groupIds').map((group) => this.#call('describeGroup', { group })),
+    )
     return { groups: groups.flat().map(groupOf) }
   }
 
   /** @type {Api['deleteGroups']} */
   async deleteGroups(groupIds) {
-    const ended = await Promise.allSettled(groupIds.map((group) => this.#call('deleteGroup', { group })))
+    const ended = await Promise.allSettled(
+      listOf(groupIds, 'groupIds').map((group) => this.#call('deleteGroup', { group })),
+    )
     const errors = ended.flatMap((one, n) =>
       one.status === 'rejected' ? [{ groupId: groupIds[n], errorCode: one.reason.code, error: one.reason }] : [],
     )
@@ -635,7 +657,9 @@ export class Admin {
 
   /** @type {Api['describeTransactions']} */
   async describeTransactions(transactionalIds) {
-    const found = await Promise.all(transactionalIds.map((id) => this.#call('describeTransaction', { id })))
+    const found = await Promise.all(
+      listOf(transactionalIds, 'transactionalIds').map((id) => this.#call('describeTransaction', { id })),
+    )
     return {
       transactions: found.map((one) => ({
         ...one,
@@ -692,7 +716,7 @@ function offsetIn(found, partition) {
 
 /** @param {{ topic: string, partitions: number[] }[]} topics @returns {[string, number[]][]} */
 function partitionsOf(topics) {
-  return topics.map(({ topic, partitions }) => {
+  return listOf(topics, 'topics').map(({ topic, partitions }) => {
     if (!Array.isArray(partitions)) throw new TabmqOptionError('partitions', 'must be a list')
     return [topic, partitions.map((partition) => partitionOf(partition, 'partitions'))]
   })

@@ -57,8 +57,8 @@ async function growing(admin, topics) {
 
 /** @param {Admin} admin @param {TopicSpec[]} topics */
 async function configure(admin, topics) {
-  const resources = topics.flatMap(({ topic, configEntries = [] }) =>
-    configEntries.length > 0 ? [{ type: TOPIC, name: topic, configEntries }] : [],
+  const resources = topics.flatMap(({ topic, configEntries }) =>
+    configEntries?.length ? [{ type: TOPIC, name: topic, configEntries }] : [],
   )
   if (resources.length > 0) await admin.alterConfigs({ resources })
 }
@@ -75,15 +75,15 @@ function mustGrow({ topic, numPartitions = -1 }, partitions) {
 }
 
 /** @param {TopicSpec} spec @param {import('../../index.js').PartitionMetadata[]} partitions */
-function checkReplicas({ topic, replicationFactor = -1, replicaAssignment = [] }, partitions) {
+function checkReplicas({ topic, replicationFactor = -1, replicaAssignment }, partitions) {
   const different = partitions.find(({ partitionId, replicas }) => {
-    const wanted = replicaAssignment.find(({ partition }) => partition === partitionId)?.replicas
+    const wanted = replicaAssignment?.find(({ partition }) => partition === partitionId)?.replicas
     if (wanted) return String(wanted) !== String(replicas)
     return replicationFactor !== -1 && replicas.length !== replicationFactor
   })
   if (!different) return
   throw new TabmqOptionError(
-    replicaAssignment.length > 0 ? 'replicaAssignment' : 'replicationFactor',
+    replicaAssignment?.length ? 'replicaAssignment' : 'replicationFactor',
     `partition ${different.partitionId} of topic '${topic}' has its replicas on brokers ${different.replicas}: move them with alterPartitionReassignments`,
   )
 }

@@ -14,6 +14,7 @@ import {
   flag,
   func,
   givenPartitionOf,
+  listOf,
   offsetOf,
   oneOf,
   partitionOf,
@@ -316,8 +317,7 @@ export class Consumer {
 
   /** Each offset is the next one to read. @type {Api['commitOffsets']} */
   async commitOffsets(offsets = []) {
-    if (!Array.isArray(offsets)) throw new TabmqOptionError('offsets', 'must be a list')
-    const checked = offsets.map(({ topic, partition, offset, metadata = null }) => {
+    const checked = listOf(offsets, 'offsets').map(({ topic, partition, offset, metadata = null }) => {
       if (metadata !== null && typeof metadata !== 'string')
         throw new TabmqOptionError('metadata', 'must be a text or null')
       return /** @type {[string, number, number, string?]} */ ([
@@ -402,8 +402,7 @@ function ignoredOptions({ groupId, groupProtocol, isolationLevel }) {
 
 /** Checks the topics of pause and resume. @param {{ topic: string, partitions?: number[] }[]} topics */
 function places(topics) {
-  if (!Array.isArray(topics)) throw new TabmqOptionError('topics', 'must be a list')
-  return topics.map(({ topic, partitions }) => {
+  return listOf(topics, 'topics').map(({ topic, partitions }) => {
     if (partitions !== undefined && !Array.isArray(partitions))
       throw new TabmqOptionError('partitions', 'must be a list')
     return { topic: topicOf(topic), partitions: partitions?.map((partition) => partitionOf(partition, 'partitions')) }

@@ -15,6 +15,7 @@ import {
   coded,
   groupError,
   messageOf,
+  listOf,
   offsetOf,
   typed,
 } from '../../base/index.js'
@@ -725,8 +726,13 @@ function batchFacts(batch) {
  * @returns {[string, number, number, string?][]}
  */
 function flat({ topics }) {
-  return topics.flatMap(({ topic, partitions }) =>
-    partitions.map(({ partition, offset, metadata }) => [topic, partition, offsetOf(offset), metadata ?? undefined]),
+  return listOf(topics, 'topics').flatMap(({ topic, partitions }) =>
+    listOf(partitions, 'partitions').map(({ partition, offset, metadata }) => [
+      topic,
+      partition,
+      offsetOf(offset),
+      metadata ?? undefined,
+    ]),
   )
 }
 

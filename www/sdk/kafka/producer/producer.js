@@ -253,7 +253,8 @@ export class Producer {
    * Resolves when all sends have ended. With `force` (not in kafkajs) pending sends fail at once.
    * @param {{ force?: boolean }} [how]
    */
-  async disconnect({ force = false } = {}) {
+  async disconnect(how) {
+    const force = how?.force
     const [lease, transactional, transaction] = [this.#lease, this.#transactional, this.#transaction]
     this.#closing = lease
     this.#lease = this.#transactional = this.#transaction = null

@@ -7,6 +7,7 @@ import {
   check,
   coded,
   list,
+  listOf,
   offsetOf,
   partitionOf,
   text,
@@ -64,8 +65,11 @@ export class Transaction {
       /** @type {{ consumer?: any, consumerGroupId?: any, topics: any[] }} */
       const { consumer, consumerGroupId, topics } = check(given, given?.consumer ? OFFSETS_OF_MEMBER : OFFSETS)
       const offsets = topics.flatMap(({ topic, partitions }) => {
-        if (!Array.isArray(partitions)) throw new TabmqOptionError('partitions', 'must be a list')
-        return partitions.map(({ partition, offset }) => [topicOf(topic), partitionOf(partition), offsetOf(offset)])
+        return listOf(partitions, 'partitions').map(({ partition, offset }) => [
+          topicOf(topic),
+          partitionOf(partition),
+          offsetOf(offset),
+        ])
       })
       const reader = consumer?.[READER_OF](offsets)
       await asking(() => this.#sends.sendOffsets(reader?.groupId ?? consumerGroupId, reader?.member ?? null, offsets))
