@@ -27,7 +27,7 @@ test-more:      ## all other tests: clippy, ruff, go vet, the release build, Fir
 	@scripts/setup.sh more
 	@scripts/test.sh more
 
-release-check:  ## what CI leaves out: the quick build, old releases, clients' suites, compare, doc, a trial of the benchmarks
+release-check:  ## what CI leaves out: the quick build, Next and Angular, old releases, clients' suites, compare, doc, a trial of the benchmarks
 	@scripts/setup.sh more
 	@scripts/test.sh release-check
 

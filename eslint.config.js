@@ -31,6 +31,7 @@ const SDK_LAYERS = [
   'salvage',
   'tabs',
   'amqp',
+  'kafkajs',
   'embed',
   'node',
 ]
@@ -50,7 +51,9 @@ function layered(root, layers, wrapper) {
   return layers.flatMap((layer, at) => {
     const folder = `${root}/${layer}`
     const above = paths([...layers.slice(at + 1), ...files])
-    const entry = { target: above, from: folder, except: ['./index.js'], message: `import it from ${layer}/index.js` }
+    // Shims are bundled separately, so no index.js exports them.
+    const except = ['./index.js', './shims']
+    const entry = { target: above, from: folder, except, message: `import it from ${layer}/index.js` }
     const order = { target: folder, from: above, message: `${layer}/ is below it (the layers in eslint.config.js)` }
     return layer === wrapper ? [entry] : [entry, order]
   })
@@ -58,6 +61,7 @@ function layered(root, layers, wrapper) {
 
 export default [
   { ignores: ['dist', 'dist-dev', 'dist-test', 'target', 'node_modules', 'test-results'] },
+  { ignores: ['examples/**/{dist,.angular,.next}'] },
   js.configs.recommended,
   {
     languageOptions: {

@@ -15,7 +15,7 @@ export const ASSETS = { 'www/css/tokens.css': 'tokens.css' }
 
 const IMAGE = /\.(png|jpe?g|gif|svg|webp)$/
 /** @type {Record<string, string>} */
-const LANGUAGES = { mjs: 'js', rs: 'rust', svelte: 'html' }
+const LANGUAGES = { mjs: 'js', rs: 'rust', svelte: 'html', vue: 'html' }
 
 const read = (/** @type {string} */ path) => readFileSync(join(ROOT, path), 'utf8')
 

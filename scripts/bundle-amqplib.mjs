@@ -1,4 +1,4 @@
-// Bundles what lets amqplib run in a page (www/sdk/amqp/shims/), for bundle-sdk.mjs and bundle-page.mjs.
+// Bundles what lets amqplib and kafkajs run in a page, for bundle-sdk.mjs and bundle-page.mjs.
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { amqplibForEsbuild } from '../www/sdk/amqp/shims/plugin.js'
@@ -16,11 +16,12 @@ const ownProcess = {
   setup: ({ onResolve }) => onResolve({ filter: /^process\/?$/ }, () => ({ path: shim('process.cjs') })),
 }
 
-/** Writes the package's amqp-shims.js and amqp-plugin.js. @param {string} outdir */
+/** Writes the package's shims and plugins. @param {string} outdir */
 export async function bundleShims(outdir) {
-  const shims = { entryPoints: { 'amqp-shims': shim('index.js') }, minify: true, plugins: [ownProcess] }
-  await build({ ...common, outdir, ...shims })
-  await build({ ...common, outdir, entryPoints: { 'amqp-plugin': shim('plugin.js') }, platform: 'node' })
+  const shims = { 'amqp-shims': shim('index.js'), 'kafkajs-shims': here('../www/sdk/kafkajs/index.js') }
+  const plugins = { 'amqp-plugin': shim('plugin.js'), 'kafkajs-plugin': here('../www/sdk/kafkajs/plugin.js') }
+  await build({ ...common, outdir, entryPoints: shims, minify: true, plugins: [ownProcess] })
+  await build({ ...common, outdir, entryPoints: plugins, platform: 'node' })
 }
 
 /** How to build the page's amqp-clients.js: the shims with amqplib and @cloudamqp/amqp-client. */

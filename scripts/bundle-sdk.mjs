@@ -3,17 +3,18 @@
 //
 //   index.js    everything but the wasm; contains the scripts of the workers as strings
 //   inline.js   the same with the wasm, for apps that can't load files at run time
+//   lazy.js     index.js with the wasm of inline.js, which it imports on first use; for Angular
 //   worker.js   the worker of a broker; hub.js: the SharedWorker that connects tabs. For pages whose CSP forbids scripts from strings
 //   node.js     the package for Node, and node.cjs for `require`, which Jest uses; contains thread.js, the script of a broker's thread. cli.js: `npx tabmq`
 //   ui.js       serves the page in ui/, for `cluster.ui()`
 //   ws.cjs      the npm package ws, for WebSockets in Node; loaded when the first one is opened
-//   amqp.js, amqp.inline.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
-//   amqp-shims.js and amqp-plugin.js   let amqplib run in a page
+//   amqp.js, amqp.inline.js, amqp.lazy.js, amqp-worker.js, amqp.node.js and amqp.node.cjs   the same for the queue server, `tabmq/amqp`
+//   amqp-shims.js and amqp-plugin.js   let amqplib run in a page; kafkajs-shims.js and kafkajs-plugin.js do that for kafkajs
 //   model.js and archive.js   other parts that only the page (www/js) uses
 //
 // A bundle gets only the files whose exports it uses, not all that a folder's index.js names, because package.json
 // declares them free of side effects.
-import { readFile, writeFile } from 'node:fs/promises'
+import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
@@ -124,8 +125,10 @@ async function bundle(name, { format, texts = {}, source = name, node = false })
     'amqp-import.js': `export const importAmqp = async () => ${load}('tabmq/amqp')`,
     ...texts,
   })
+  const loadsWasm = !node && ['index.js', 'amqp.js'].includes(source)
+  const contents = `export * from './${source}'\nexport { embeddedWasm as _wasm } from './platform/wasm-text.js'`
   const { outputFiles } = await build({
-    entryPoints: [join(sources, source)],
+    ...(loadsWasm ? { stdin: { contents, resolveDir: sources } } : { entryPoints: [join(sources, source)] }),
     outfile: join(out, name),
     bundle: true,
     // Node prints the line of an error that nobody catches.
@@ -178,6 +181,23 @@ const NO_FILES = ['wasmFile', 'workerFile', 'hubFile']
 /** A wasm file as `inline.js` has it. @param {string} name */
 const packed = async (name) => gzipSync(await readFile(join(out, name)), { level: 9 }).toString('base64')
 
+/**
+ * Writes the entry for Angular, which package.json recognises by the condition `es2020`. Angular copies no files from a
+ * package and limits the initial bundle, so the wasm must be in a chunk.
+ * @param {string} main the bundle without the wasm @param {string} prefix of the other files' names
+ */
+async function writeLazyEntry(main, prefix) {
+  const entry = `import { _wasm } from './${main}'
+export * from './${main}'
+_wasm.load = async () => (await import('./${prefix}inline.js'))._wasm.load()
+`
+  await writeFile(join(out, `${prefix}lazy.js`), entry)
+}
+
+/** The default of Vite's `build.assetsInlineLimit`. Its query `?no-inline` would change the URL that service workers cache. */
+const INLINE_LIMIT_BYTES = 4096
+const HUB_PADDING = `// Padding: Vite turns a smaller file into a data: URL, which tabs can't share.\n//${'.'.repeat(INLINE_LIMIT_BYTES)}\n`
+
 /** The script of a thread that serves ports, for the bundle that starts it. @param {string} name */
 const portsThread = async (name) => ({
   'ports-embedded.js': exporting({
@@ -204,6 +224,7 @@ async function bundleAmqp() {
   await bundle('amqp.js', { format: 'esm', texts: having(script) })
   const inline = { ...having(script, await packed('queues_bg.wasm')), 'file-urls.js': NO_FILES }
   await bundle('amqp.inline.js', { format: 'esm', source: 'amqp.js', texts: inline })
+  await writeLazyEntry('amqp.js', 'amqp.')
   const thread = await bundle('amqp-thread.js', { format: 'iife', source: 'node/amqp-worker.js', node: true })
   const inNode = {
     source: 'node/amqp.js',
@@ -216,6 +237,7 @@ async function bundleAmqp() {
 
 const workerText = await bundle('worker.js', { format: 'iife' })
 const hubText = await bundle('hub.js', { format: 'iife' })
+await appendFile(join(out, 'hub.js'), HUB_PADDING)
 const wasmText = await packed('tabmq_bg.wasm')
 await bundle('index.js', {
   format: 'esm',
@@ -241,6 +263,7 @@ await bundle('inline.js', {
     'file-urls.js': NO_FILES,
   },
 })
+await writeLazyEntry('index.js', '')
 await bundleAmqp()
 await bundleShims(out)
 await bundle('model.js', { format: 'esm' })

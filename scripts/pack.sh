@@ -10,7 +10,7 @@ node scripts/licences.mjs "$site"
 rm -rf "$site"/sdk/{ui,examples}
 node scripts/bundle-embed.mjs "$site"
 cp "$site/THIRD-PARTY-LICENSES.txt" "$site/sdk/ui/"
-tar -cf - --exclude={rust-\*,node_modules,venv,dist,__pycache__,.pytest_cache,package-lock.json} examples/*/ | tar -xf - -C "$site/sdk"
+tar -cf - --exclude={rust-\*,node_modules,venv,dist,.angular,.next,__pycache__,.pytest_cache,package-lock.json} examples/*/ | tar -xf - -C "$site/sdk"
 sed 's|docs/||g' examples/README.md >"$site/sdk/examples/README.md"
 # npm prints the name of the file, which has the version in it.
 packed=$(npm pack --silent --pack-destination "$site" "$site/sdk")

@@ -4,7 +4,7 @@
 #   quick   `make test`:      fmt native build-quick js wasm tests
 #   more    `make test-more`: python go clients bugs clippy build trunk wasm-firefox runtimes bundlers tests-more
 #   release-check, which CI leaves out:
-#                             doc build-quick wasm-quick tests build owners devtools releases rust suites compare benches
+#                             doc build-quick wasm-quick tests build frameworks owners devtools releases rust suites compare benches
 #   parts of other steps:     unit node browser build-lab
 #
 # A step that fails stops only those that need its build. Skipped tests are listed at the end; where CI is set, they fail the run.
@@ -107,6 +107,8 @@ step_browser() { both_tiers tests/page tests/docs; }
 by_name() { node --test --test-concurrency=1 --test-reporter=spec "$@"; }
 # Builds an app with the package with each bundler. The bundlers are installed once, into ~/.cache/tabmq.
 step_bundlers() { by_name tests/package/bundlers/*.test.mjs; }
+# The apps that take too long for `bundlers`, such as the examples for Next and Angular.
+step_frameworks() { SLOW_APPS=1 step_bundlers; }
 # The package in newer versions of Node, in Bun and in Deno, which npx fetches.
 step_runtimes() {
   local program=tests/package/node/any-runtime.mjs runtime
@@ -197,7 +199,7 @@ tier_more() {
 }
 # The quick build comes first, so that the release build is the one that stays in dist/.
 tier_release-check() {
-  local on_release=(owners devtools releases rust suites compare benches)
+  local on_release=(frameworks owners devtools releases rust suites compare benches)
   beside doc
   if run build-quick; then run wasm-quick tests || true; else not_run wasm-quick tests; fi
   if run build; then run "${on_release[@]}" || true; else not_run "${on_release[@]}"; fi

@@ -35,10 +35,12 @@ test("the README's code sends and reads, and the guides go on from there", { tim
   // The sample with `listen` is for Node: package.test.mjs runs it.
   const readme = samplesOf('README.md').filter((one) => !one.includes('cluster.listen'))
   assert.equal(readme.length, 2)
-  const code = [...readme, ...samplesOf('docs/API.md'), ...samplesOf('docs/EXPORT.md').slice(0, 1)].join('')
+  const table = `{${samplesOf('docs/FRAMEWORKS.md').at(-1)}}`
+  const code = [...readme, ...samplesOf('docs/API.md'), ...samplesOf('docs/EXPORT.md').slice(0, 1), table].join('')
   const { page, printed } = await run(t, `${code}\nglobalThis.result = { records, offsetsKept }`)
   await until('the record is printed', () => printed.includes('two apples'))
   await until("the queue's message is printed", () => printed.includes('Welcome, Ann'))
+  await until("the table's row is printed", () => printed.includes('12'))
   await until('the codes are printed', () => printed.includes('invalidConfig retention.ms notWhole'))
   await until('the event is printed', () => printed.includes('copy has 1 partitions'))
   assert.deepEqual(await page.evaluate(() => /** @type {any} */ (globalThis).result), { records: 1, offsetsKept: true })

@@ -97,7 +97,8 @@ async function builtNames(root) {
   ]
   for (const file of ['index.js', 'inline.js', 'node.js', 'node.cjs'].filter((one) => existsSync(join(folder, one)))) {
     const module = await import(pathToFileURL(join(folder, file)).href)
-    const sdk = module.default ?? module
+    // `_wasm` is only for the package's own lazy.js.
+    const { _wasm, ...sdk } = module.default ?? module
     for (const [name, value] of Object.entries(sdk)) {
       names.push(`export ${file} ${name}`)
       if (typeof value === 'object') names.push(...Object.keys(value).map((key) => `constant ${name}.${key}`))

@@ -823,7 +823,7 @@ export interface Kafka {
   consumer<T = Value>(options: ConsumerOptions<T>): Consumer<T>
   shareConsumer<T = any>(options: ShareConsumerOptions<T> & { decode: 'json' }): ShareConsumer<T>
   shareConsumer<T = Value>(options: ShareConsumerOptions<T>): ShareConsumer<T>
-  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See TABLES.md. */
+  /** Not in kafkajs. Reads a topic from its beginning, and keeps the latest value of each key. See FRAMEWORKS.md. */
   table<T = any>(options: TableOptions<T> & { decode: 'json' }): Table<T>
   table<T = Value>(options: TableOptions<T>): Table<T>
   logger(): Logger

@@ -1,6 +1,17 @@
 // The apps for the bundlers: files, and the command that a person would run.
 import { readFile } from 'node:fs/promises'
+import { samplesOf } from '../../docs/pages.mjs'
 import { fromRoot } from '../../support/browser.mjs'
+import { NEXT_OFFLINE, STRICT_POLICY } from './tools.mjs'
+
+/**
+ * @typedef {object} App
+ * @property {string[]} command
+ * @property {Record<string, string>} [files]
+ * @property {Record<string, string>} [headers] of the site. Most sites have no Content-Security-Policy
+ * @property {boolean} [embedsWasm] true if the build has no wasm files
+ * @property {boolean} [isSlow] true if it runs only before a release
+ */
 
 const APP = await readFile(fromRoot('tests/package/bundlers/app/app.js'), 'utf8')
 const inline = { 'app.js': APP.replace("'tabmq'", "'tabmq/inline'").replace("'tabmq/amqp'", "'tabmq/amqp/inline'") }
@@ -8,6 +19,14 @@ const urls = {
   'app.js':
     "import wasmUrl from 'tabmq/tabmq_bg.wasm?url'\nimport workerUrl from 'tabmq/worker.js?url'\nimport hubUrl from 'tabmq/hub.js?url'\n" +
     APP.replace("{ name: 'shop' }", "{ name: 'shop', wasmUrl, workerUrl, hubUrl }"),
+}
+const sample = (/** @type {string} */ text) => samplesOf('docs/BUNDLERS.md').find((code) => code.includes(text))
+const nodeClients = {
+  'vite.config.js': sample('kafkajsForVite'),
+  'app.js':
+    "import { checkNodeClients } from './node-clients.js'\n" +
+    APP.replace('  return {', '  await checkNodeClients(cluster, queues)\n$&'),
+  'sample.js': sample('new Kafka').replace('\n\n', '\nexport default async (cluster) => {\n') + 'return kafka }',
 }
 const page = (/** @type {string} */ script) => ({
   'dist/index.html': `<!doctype html><meta charset="utf-8" />${script}`,
@@ -24,20 +43,22 @@ const svelteKit = {
 }
 const next = {
   // The bundlers are installed in the folder above, as in a workspace.
-  'next.config.js':
-    "import { dirname } from 'node:path'\nexport default { output: 'export', distDir: 'dist', turbopack: { root: dirname(import.meta.dirname) } }",
+  'next.config.js': `import { dirname } from 'node:path'\nexport default { ${NEXT_OFFLINE} output: 'export', distDir: 'dist', turbopack: { root: dirname(import.meta.dirname) } }`,
   'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
   'app/page.js':
     "'use client'\nimport { useEffect } from 'react'\nexport default function Page() { useEffect(() => { import('../app.js') }, []); return <p>app</p> }",
 }
 
-/** Builds, whose output is in `dist`. @type {Record<string, { command: string[], files?: Record<string, string> }>} */
+/** Builds, whose output is in `dist`. @type {Record<string, App>} */
 export const BUILDS = {
-  'Vite 7': { command: ['vite/bin/vite.js', 'build'] },
-  'Vite 7, with the URLs given': { command: ['vite/bin/vite.js', 'build'], files: urls },
-  'Vite 8': { command: ['vite8/bin/vite.js', 'build'] },
+  'Vite 7': { command: ['vite/bin/vite.js', 'build'], headers: STRICT_POLICY },
+  'Vite 7, with the URLs given': { command: ['vite/bin/vite.js', 'build'], files: urls, headers: STRICT_POLICY },
+  'Vite 7, with kafkajs and amqplib': { command: ['vite/bin/vite.js', 'build'], files: nodeClients, isSlow: true },
+  'Vite 8': { command: ['vite8/bin/vite.js', 'build'], headers: STRICT_POLICY, isSlow: true },
+  'Vite 8, with kafkajs and amqplib': { command: ['vite8/bin/vite.js', 'build'], files: nodeClients },
   'webpack 5': {
     command: ['webpack/bin/webpack.js', './app.js', '--mode=production', '-o', 'dist', '--output-filename=app.js'],
+    headers: STRICT_POLICY,
     files: module,
   },
   'webpack 5, for development': {
@@ -46,32 +67,55 @@ export const BUILDS = {
   },
   Rspack: {
     command: ['@rspack/cli/bin/rspack.js', 'build', '--entry=./app.js', '--mode=production', '-o', 'dist'],
+    headers: STRICT_POLICY,
     files: page('<script type="module" src="main.js"></script>'),
   },
   Parcel: { command: ['parcel/lib/bin.js', 'build', 'index.html', '--dist-dir=dist', '--no-cache'] },
   Next: { command: ['next/dist/bin/next', 'build'], files: next },
   Rollup: {
     command: ['rollup/dist/bin/rollup', 'app.js', '-p', 'node-resolve', '-f', 'es', '-d', 'dist'],
+    embedsWasm: true,
     files: module,
   },
   'Rollup, resolving for browsers': {
     command: ['rollup/dist/bin/rollup', 'app.js', '-p', 'node-resolve={browser:true}', '-f', 'es', '-d', 'dist'],
+    embedsWasm: true,
     files: { ...module, ...inline },
   },
-  'esbuild, as a module': {
-    command: ['esbuild/bin/esbuild', 'app.js', '--bundle', '--minify', '--format=esm', '--outdir=dist'],
+  'esbuild, as a module for production': {
+    command: [
+      'esbuild/bin/esbuild',
+      'app.js',
+      '--bundle',
+      '--minify',
+      '--format=esm',
+      '--conditions=production',
+      '--outdir=dist',
+    ],
+    embedsWasm: true,
     files: module,
   },
   'esbuild, as a plain script': {
     command: ['esbuild/bin/esbuild', 'app.js', '--bundle', '--minify', '--outdir=dist'],
+    embedsWasm: true,
     files: page('<script src="app.js"></script>'),
   },
 }
 
-/** Development servers. PORT is replaced by a free port. @type {Record<string, { command: string[], files?: Record<string, string> }>} */
+/** Development servers. @type {Record<string, App>} */
 export const SERVERS = {
-  'Vite 7': { command: ['vite/bin/vite.js', '--host=127.0.0.1', '--port=PORT'] },
-  'Vite 8': { command: ['vite8/bin/vite.js', '--host=127.0.0.1', '--port=PORT'] },
-  SvelteKit: { command: ['vite/bin/vite.js', 'dev', '--host=127.0.0.1', '--port=PORT'], files: svelteKit },
-  Next: { command: ['next/dist/bin/next', 'dev', '--hostname=127.0.0.1', '--port=PORT'], files: next },
+  'Vite 7': { command: ['vite/bin/vite.js', '--host=127.0.0.1'] },
+  'Vite 7, with kafkajs and amqplib': {
+    command: ['vite/bin/vite.js', '--host=127.0.0.1'],
+    files: nodeClients,
+    isSlow: true,
+  },
+  'Vite 8': { command: ['vite8/bin/vite.js', '--host=127.0.0.1'], isSlow: true },
+  'Vite 8, with kafkajs and amqplib': {
+    command: ['vite8/bin/vite.js', '--host=127.0.0.1'],
+    files: nodeClients,
+    isSlow: true,
+  },
+  SvelteKit: { command: ['vite/bin/vite.js', 'dev', '--host=127.0.0.1'], files: svelteKit },
+  Next: { command: ['next/dist/bin/next', 'dev', '--hostname=127.0.0.1'], files: next, isSlow: true },
 }

@@ -1,16 +1,13 @@
 // Uses the package, packed as for npm, in an app of each bundler. The app is built or served by the bundler's own command, with
 // no more settings than docs/BUNDLERS.md has, and opened in two tabs of Chromium.
 import assert from 'node:assert/strict'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, openChromium } from '../../support/browser.mjs'
-import { freePorts } from '../../support/ports.mjs'
 import { testByName } from '../../support/tiers.mjs'
 import { BUILDS, SERVERS } from './apps.mjs'
-import { bundlers, makeApp, pack, run, startServer } from './tools.mjs'
-
-/** Most sites have no Content-Security-Policy. */
-const plain = () => ({})
+import { bundlers, inThisStep, makeApp, pack, run, startServer } from './tools.mjs'
 
 /** The results of app.js in two tabs. @param {import('playwright-core').BrowserContext} context @param {string} url */
 async function openTwice(context, url) {
@@ -39,7 +36,6 @@ testByName('an app works with each bundler, built and in development', { timeout
   const archive = await pack(t, folder)
   // Next's development tools print a message at each start.
   const { context } = await openChromium(t)
-  const env = { NEXT_TELEMETRY_DISABLED: '1', PARCEL_WORKERS: '0' }
   const tool = (/** @type {string[]} */ [bin, ...args]) => [join(folder, 'node_modules', bin), ...args]
 
   await t.test('publint and attw find nothing', async () => {
@@ -52,26 +48,22 @@ testByName('an app works with each bundler, built and in development', { timeout
     })
     assert.equal(types.code, 0, types.output)
   })
-  for (const [name, { command, files }] of Object.entries(BUILDS)) {
+  for (const [name, { command, files, headers = {}, embedsWasm }] of inThisStep(BUILDS)) {
     await t.test(`${name}: the build`, async (t) => {
       const app = await makeApp(t, folder, archive, files)
-      const { code, output } = await run(process.execPath, tool(command), { cwd: app, env })
+      const { code, output } = await run(process.execPath, tool(command), { cwd: app })
       assert.equal(code, 0, output)
-      const site = await serve({ mounts: { '/': join(app, 'dist') }, headers: plain })
+      const built = await readdir(join(app, 'dist'), { recursive: true })
+      assert.equal(built.filter((file) => file.endsWith('.wasm')).length, embedsWasm ? 0 : 2, built.join(' '))
+      const site = await serve({ mounts: { '/': join(app, 'dist') }, headers: () => headers })
       defer(t, () => site.close())
       assert.deepEqual(await openTwice(context, site.url), RIGHT)
     })
   }
-  for (const [name, { command, files }] of Object.entries(SERVERS)) {
+  for (const [name, { command, files }] of inThisStep(SERVERS)) {
     await t.test(`${name}: the development server`, async (t) => {
       const app = await makeApp(t, folder, archive, files)
-      const port = await freePorts(1)
-      const url = `http://127.0.0.1:${port}/`
-      await startServer(
-        t,
-        tool(command).map((arg) => arg.replace('PORT', String(port))),
-        { cwd: app, url, env },
-      )
+      const url = await startServer(t, command, { cwd: app, folder })
       assert.deepEqual(await openTwice(context, url), RIGHT)
     })
   }

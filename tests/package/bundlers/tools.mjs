@@ -6,11 +6,26 @@ import { cp, mkdir, mkdtemp, readFile, rename, rm, stat, writeFile } from 'node:
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { defer, fromRoot, until } from '../../support/browser.mjs'
+import { freePorts } from '../../support/ports.mjs'
 
 /** @typedef {import('node:test').TestContext} TestContext */
 
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'tabmq')
 const UNREACHABLE = /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|network/
+const ENV = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', NG_CLI_ANALYTICS: 'false', PARCEL_WORKERS: '0' }
+
+/** For next.config.js. Without it, Next asks the network for security advisories. */
+export const NEXT_OFFLINE = 'experimental: { agentUpgrade: false },'
+
+/** The headers of a site that forbids workers from blobs. */
+export const STRICT_POLICY = { 'content-security-policy': "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'" }
+
+/**
+ * The entries of the apps to test: the slow ones in the step `frameworks`, and the others in `bundlers`.
+ * @template {{ isSlow?: boolean }} App @param {Record<string, App>} apps
+ */
+export const inThisStep = (apps) =>
+  Object.entries(apps).filter(([, { isSlow = false }]) => isSlow === (process.env.SLOW_APPS === '1'))
 
 /**
  * Runs a program to its end.
@@ -19,7 +34,7 @@ const UNREACHABLE = /ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETU
  */
 export function run(program, args, { cwd, env = {} }) {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(program, args, { cwd, env: { ...ENV, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
     let output = ''
     child.stdout.on('data', (text) => (output += text))
     child.stderr.on('data', (text) => (output += text))
@@ -82,13 +97,17 @@ export async function makeApp(t, folder, archive, files = {}) {
 }
 
 /**
- * Starts a bundler's server, which is stopped at the end of the test.
- * @param {TestContext} t @param {string[]} args of node @param {{ cwd: string, url: string, env: Record<string, string> }} options
+ * Starts a bundler's server, which is stopped at the end of the test. Resolves with its URL.
+ * @param {TestContext} t @param {string[]} command a script in node_modules, and its arguments
+ * @param {{ cwd: string, folder?: string }} options folder: where the bundler is installed
  */
-export async function startServer(t, args, { cwd, url, env }) {
+export async function startServer(t, [script, ...flags], { cwd, folder = cwd }) {
+  const port = await freePorts(1)
+  const url = `http://127.0.0.1:${port}/`
+  const args = [join(folder, 'node_modules', script), ...flags, `--port=${port}`]
   const child = spawn(process.execPath, args, {
     cwd,
-    env: { ...process.env, ...env },
+    env: ENV,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   })
@@ -112,4 +131,5 @@ export async function startServer(t, args, { cwd, url, env }) {
     },
     { timeoutMs: 240_000 },
   )
+  return url
 }

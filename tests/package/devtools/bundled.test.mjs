@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
-import { freePorts } from '../../support/ports.mjs'
 import { testByName } from '../../support/tiers.mjs'
 import { BUILDS, SERVERS } from '../bundlers/apps.mjs'
 import { bundlers, makeApp, run, startServer } from '../bundlers/tools.mjs'
@@ -16,14 +15,13 @@ createCluster({ storage: 'memory', brokers: 1, topics: ['invoices:1'] }).then((c
   mountDevtools(cluster)
   document.body.insertAdjacentHTML('afterbegin', '<tabmq-lab lesson="acks-1"></tabmq-lab>')
 })`
-const env = { NEXT_TELEMETRY_DISABLED: '1', PARCEL_WORKERS: '0' }
 
 /** @param {import('node:test').TestContext} t @param {(typeof BUILDS)[string]} recipe */
 async function install(t, { command: [bin, ...args], files }) {
   const { folder, missing } = await bundlers()
   assert.ok(folder, missing)
   const cwd = await makeApp(t, folder, fromRoot('dist/tabmq.tgz'), { ...files, 'app.js': APP })
-  return { cwd, command: [join(folder, 'node_modules', bin), ...args] }
+  return { cwd, folder, command: [join(folder, 'node_modules', bin), ...args] }
 }
 
 /** @param {import('node:test').TestContext} t @param {string} url */
@@ -43,7 +41,7 @@ async function use(t, url) {
 for (const name of ['Vite 7', 'Vite 8', 'webpack 5', 'Parcel', 'Next', 'Rollup', 'esbuild, as a plain script'])
   testByName(`the devtools and a lesson work in a build of ${name}`, { timeout: 600_000 }, async (t) => {
     const { cwd, command } = await install(t, BUILDS[name])
-    const { code, output } = await run(process.execPath, command, { cwd, env })
+    const { code, output } = await run(process.execPath, command, { cwd })
     assert.equal(code, 0, output)
     const headers = () => (/Vite|webpack/.test(name) ? { 'content-security-policy': CSP } : {})
     const site = await serve({ mounts: { '/': join(cwd, 'dist') }, headers })
@@ -53,13 +51,5 @@ for (const name of ['Vite 7', 'Vite 8', 'webpack 5', 'Parcel', 'Next', 'Rollup',
 
 for (const name of ['Vite 7', 'Next'])
   testByName(`the devtools and a lesson work in the development server of ${name}`, { timeout: 600_000 }, async (t) => {
-    const { cwd, command } = await install(t, SERVERS[name])
-    const port = String(await freePorts(1))
-    const url = `http://127.0.0.1:${port}/`
-    await startServer(
-      t,
-      command.map((arg) => arg.replace('PORT', port)),
-      { cwd, url, env },
-    )
-    await use(t, url)
+    await use(t, await startServer(t, SERVERS[name].command, await install(t, SERVERS[name])))
   })

@@ -1,7 +1,7 @@
 // The exports of /dist-test/kafkajs.js, which test pages import.
 import * as kafkajs from 'kafkajs'
-import { Buffer } from 'buffer'
 import { EventEmitter } from 'events'
+import { Buffer } from '../../../dist/sdk/kafkajs-shims.js'
 
 export const { Kafka, CompressionTypes, ConfigResourceTypes, Partitioners, AssignerProtocol, logLevel } = kafkajs
 export { Buffer, kafkajs }

@@ -1,8 +1,8 @@
 // Compiles the wasm module in a browser: from the script itself (`tabmq/inline`) or from a file.
 import { TabmqStartError, coded } from '../base/index.js'
-import { wasmText } from './embedded.js'
 import { INLINE_NAME, WASM_NAME } from './file-names.js'
 import { wasmFile } from './file-urls.js'
+import { embeddedWasm } from './wasm-text.js'
 
 /** The first bytes of every wasm file. */
 const MAGIC = [0, 0x61, 0x73, 0x6d]
@@ -10,7 +10,7 @@ const HELP = `Import the package as '${INLINE_NAME}', which needs no file, or se
 
 /** @param {string | URL} [given] the URL of the wasm; by default the package's own */
 export async function compile(given) {
-  const embedded = given === undefined && wasmText
+  const embedded = given === undefined && (await embeddedWasm.load?.().catch(chunkNotLoaded))
   const url = given ?? wasmFile()
   const response = embedded ? unpacked(embedded) : await fetched(url)
   try {
@@ -30,6 +30,13 @@ export async function compile(given) {
 
 /** @param {string | URL} url @param {unknown} cause */
 const notLoaded = (url, cause) => coded('notLoaded', `{url} could not be loaded: {cause}. ${HELP}`, { url, cause })
+
+/** @param {unknown} cause @returns {never} */
+function chunkNotLoaded(cause) {
+  throw new TabmqStartError(coded('notLoaded', '{url} could not be loaded: {cause}', { url: WASM_NAME, cause }), {
+    cause,
+  })
+}
 
 /**
  * Takes over the download that a page has begun with a preload link. WebKit allows that only without CORS.

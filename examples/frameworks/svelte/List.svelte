@@ -1,11 +1,10 @@
 <script>
-  import { items, put, remove } from './list.js'
-
+  const { items, add, put, remove } = $props()
   let typed = $state('')
 
-  async function add(event) {
+  function submit(event) {
     event.preventDefault()
-    await put(typed, { isBought: false })
+    add(typed)
     typed = ''
   }
 </script>
@@ -15,7 +14,7 @@
 {:else if !$items.isReady}
   <p>Loading…</p>
 {:else}
-  <form onsubmit={add}><input aria-label="Item" required bind:value={typed} /> <button>Add</button></form>
+  <form onsubmit={submit}><input aria-label="Item" required bind:value={typed} /> <button>Add</button></form>
   <ul>
     {#each $items.rows as [name, { isBought }] (name)}
       <li>

@@ -1,14 +1,12 @@
 import { useSyncExternalStore } from 'react'
-import { createRoot } from 'react-dom/client'
-import { items, put, remove } from './list.js'
 
-function List() {
+export default function List({ shop: { items, add, put, remove } }) {
   const { rows, isReady, error } = useSyncExternalStore(items.subscribe, items.getSnapshot)
   if (error) return <p role="alert">{error.message}</p>
   if (!isReady) return <p>Loading…</p>
   return (
     <>
-      <form action={(form) => put(form.get('name'), { isBought: false })}>
+      <form action={(form) => add(form.get('name'))}>
         <input name="name" aria-label="Item" required /> <button>Add</button>
       </form>
       <ul>
@@ -24,5 +22,3 @@ function List() {
     </>
   )
 }
-
-createRoot(document.querySelector('main')).render(<List />)

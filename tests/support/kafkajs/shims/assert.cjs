@@ -1,3 +1,0 @@
-module.exports = (condition, message) => {
-  if (!condition) throw new Error(message)
-}

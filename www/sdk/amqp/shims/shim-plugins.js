@@ -1,0 +1,61 @@
+// Creates the bundler plugins that give one library shims in place of Node's modules and globals.
+// An alias would do the same for each package of the app, and can't provide `Buffer` and `process` without globals.
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+
+/** @typedef {typeof import('../../amqp-plugin.js')} Api */
+
+/**
+ * @param {object} library
+ * @param {string} library.name of the plugins
+ * @param {RegExp} library.files matches the library's files; esbuild reads it as a Go pattern
+ * @param {URL} library.shimsUrl the module that exports `modules` and `globals`
+ * @param {string[]} library.modules the keys of `modules`
+ * @param {string[]} library.globals the keys of `globals`
+ */
+export function shimPlugins({ name, files, shimsUrl, modules, globals }) {
+  const requires = new RegExp(`\\brequire\\((['"])(?:node:)?(${modules.join('|')})\\1\\)`, 'g')
+
+  /** @type {Api['withShims']} */
+  function withShims(source, { shims = fileURLToPath(shimsUrl) } = {}) {
+    const free = globals.filter(
+      (global) => source.includes(global) && !new RegExp(`\\b(const|let|var) +(\\{ *)?${global}\\b`).test(source),
+    )
+    const body = source.replace(requires, '(tabmqShims.modules.$2)')
+    if (free.length === 0 && body === source) return source
+    // All in the first line, so that the numbers of lines stay.
+    return `var tabmqShims = require(${JSON.stringify(shims)}), { ${free.join(', ')} } = tabmqShims.globals; ${body}`
+  }
+
+  /** @type {Api['amqplibForEsbuild']} */
+  const forEsbuild = (options) => ({
+    name,
+    setup(/** @type {import('esbuild').PluginBuild} */ build) {
+      build.onLoad({ filter: files }, async ({ path }) => ({
+        contents: withShims(await readFile(path, 'utf8'), options),
+      }))
+    },
+  })
+
+  /** @type {Api['amqplibForVite']} */
+  function forVite(options) {
+    /** @param {string} source @param {string} id @param {{ ssr?: boolean }} [target] */
+    const transform = (source, id, target) =>
+      files.test(id) && !target?.ssr ? { code: withShims(source, options), map: null } : null
+    return {
+      name,
+      enforce: 'pre',
+      transform,
+      /** The dev server bundles packages by itself: with Rolldown from Vite 8, else with esbuild. @this {{ meta?: object } | undefined} */
+      config() {
+        const optimizeDeps =
+          this?.meta && 'rolldownVersion' in this.meta
+            ? { rolldownOptions: { plugins: [{ name, transform }] } }
+            : { esbuildOptions: { plugins: [forEsbuild(options)] } }
+        return { optimizeDeps }
+      },
+    }
+  }
+
+  return { withShims, forEsbuild, forVite }
+}

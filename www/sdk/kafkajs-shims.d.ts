@@ -1,0 +1,4 @@
+// `tabmq/kafkajs/shims`: lets unmodified kafkajs run in a page. The bundler needs a plugin from `tabmq/kafkajs/plugin`.
+
+/** Node's `Buffer`, from the npm package buffer. kafkajs needs it for binary keys, values and headers. */
+export const Buffer: typeof import('./amqp-shims.js').Buffer
