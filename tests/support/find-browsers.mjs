@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { fromRoot } from './root.mjs'
 
-const NAMES = ['CHROMIUM', 'HEADLESS_SHELL', 'FIREFOX', 'GECKODRIVER', 'WEBKIT_DRIVER', 'MINIBROWSER']
+const NAMES = ['CHROMIUM', 'CHROMEDRIVER', 'HEADLESS_SHELL', 'FIREFOX', 'GECKODRIVER', 'WEBKIT_DRIVER', 'MINIBROWSER']
 
 /**
  * The paths of the browsers and their drivers, as found by scripts/env.sh; '' if there is none. Child processes inherit the
