@@ -42,6 +42,13 @@ test("an element shows the app's cluster, given as a property or by name", async
   await show(page, '<tabmq-cluster view="topics" src="/sdk/ui/index.html?name=shop"></tabmq-cluster>')
   await frame.getByRole('link', { name: 'invoices' }).first().waitFor()
   assert.deepEqual(await app.evaluate(({ admin }) => admin.listTopics()), ['invoices'])
+
+  await show(page, '<tabmq-cluster cluster="shop"></tabmq-cluster>')
+  await says(page, '[role=alert]', /cluster is a property/)
+  await app.evaluate(({ cluster }) => void (document.querySelector('tabmq-cluster').cluster = cluster))
+  await frame.locator('.pic-cell').waitFor()
+  await app.evaluate(({ cluster }) => cluster.close())
+  await says(page, '[role=alert]', /cluster is closed/)
 })
 
 testMore("an element runs the user's code, and its own cluster ends with it", async (t) => {

@@ -10,6 +10,7 @@
 // There is no shadow root, so the page's style sheets apply, and labels can refer to any field.
 import { LitElement } from 'lit'
 import { app } from '../app.js'
+import { host } from '../host.js'
 import { onLanguage } from '../i18n/index.js'
 
 export class View extends LitElement {
@@ -25,6 +26,11 @@ export class View extends LitElement {
 
   createRenderRoot() {
     return this
+  }
+
+  scheduleUpdate() {
+    // An embedded page's code outlives its frame, whose DOM then throws. This also stops what awaits `updateComplete`.
+    return host?.signal.aborted ? new Promise(() => {}) : super.scheduleUpdate()
   }
 
   connectedCallback() {

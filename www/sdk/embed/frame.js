@@ -67,7 +67,8 @@ export class PageFrame {
       try {
         const window = windowOf(frame)
         window.addEventListener('pagehide', ({ persisted }) => persisted || running.abort())
-        Object.defineProperty(window.document, 'hidden', { get: () => this.#isHidden || document.hidden })
+        const isHidden = () => this.#isHidden || document.hidden || running.signal.aborted
+        Object.defineProperty(window.document, 'hidden', { get: isHidden })
         const hashChanged = () => window.setTimeout(() => window.dispatchEvent(new window.Event('hashchange')))
         const { location, history } = memoryLocation(url, { hashChanged, reload })
         this.navigate = location.replace

@@ -35,15 +35,8 @@ export async function runPage(parts, placement) {
     policy,
     lease,
     catalogues,
-    sdk: {
-      ...sdk,
-      // The brokers belong to the app's window, and would outlive the frame.
-      async createCluster(options) {
-        const cluster = await sdk.createCluster({ ...options, signal })
-        signal.addEventListener('abort', () => cluster.close())
-        return cluster
-      },
-    },
+    // The brokers belong to the app's window, and would outlive the frame without the signal.
+    sdk: { ...sdk, createCluster: (options) => sdk.createCluster({ ...options, signal }) },
     loadAmqp: parts.amqp,
     loadEditor: async () => (await parts.editor()).run(host),
     loadLesson: async (id) => (await unpack((await parts.lessons()).data).json())[id],
