@@ -116,7 +116,7 @@ step_runtimes() {
   npx --yes deno run --allow-all $program
 }
 step_owners() { TEN_OWNERS=1 by_name --test-name-pattern='ten owners' tests/package/tabs/tabs.test.mjs; }
-# The devtools and the elements with each bundler, and in Firefox and WebKit.
+# The devtools and the elements with each bundler, in Next and Angular, and in Firefox and WebKit.
 step_devtools() { by_name tests/package/devtools/*.test.mjs; }
 # The released builds beside this one, in one browser. They are built once, into ~/.cache/tabmq.
 step_releases() { by_name tests/releases/builds.test.mjs; }

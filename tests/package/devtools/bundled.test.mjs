@@ -1,34 +1,67 @@
-// The devtools and the elements in each bundler's app, with no copied files.
+// The devtools and the elements in the apps of each bundler and framework, with no copied files.
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
+import { cp, mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
 import { serve } from '../../../scripts/serve.mjs'
 import { defer, fromRoot, openChromium } from '../../support/browser.mjs'
 import { testByName } from '../../support/tiers.mjs'
-import { BUILDS, SERVERS } from '../bundlers/apps.mjs'
-import { bundlers, makeApp, run, startServer } from '../bundlers/tools.mjs'
-import { CSP } from './tools.mjs'
+import { BUILDS } from '../bundlers/apps.mjs'
+import { NEXT_OFFLINE, bundlers, makeApp, run, startServer } from '../bundlers/tools.mjs'
 
-const APP = `import { createCluster } from 'tabmq'
+/** @typedef {import('node:test').TestContext} TestContext */
+
+const LIMIT = { timeout: 900_000 }
+const IMPORTS = `import { createCluster } from 'tabmq'
 import { mountDevtools } from 'tabmq/devtools'
 import 'tabmq/elements'
-createCluster({ storage: 'memory', brokers: 1, topics: ['invoices:1'] }).then((cluster) => {
+const open = () => createCluster({ storage: 'memory', brokers: 1, topics: ['invoices:1'] })`
+
+const SCRIPT = `${IMPORTS}
+open().then((cluster) => {
   mountDevtools(cluster)
-  document.body.insertAdjacentHTML('afterbegin', '<tabmq-lab lesson="acks-1"></tabmq-lab>')
+  const element = Object.assign(document.createElement('tabmq-cluster'), { cluster })
+  element.setAttribute('view', 'topics')
+  document.body.prepend(element)
+  element.insertAdjacentHTML('afterend', '<tabmq-lab lesson="acks-1"></tabmq-lab>')
 })`
 
-/** @param {import('node:test').TestContext} t @param {(typeof BUILDS)[string]} recipe */
-async function install(t, { command: [bin, ...args], files }) {
-  const { folder, missing } = await bundlers()
-  assert.ok(folder, missing)
-  const cwd = await makeApp(t, folder, fromRoot('dist/tabmq.tgz'), { ...files, 'app.js': APP })
-  return { cwd, folder, command: [join(folder, 'node_modules', bin), ...args] }
+/** Next checks its types, renders it on the server, and runs its effects twice in development. */
+const NEXT_PAGE = `'use client'
+import { useEffect, useState } from 'react'
+${IMPORTS}
+export default function Page() {
+  const [cluster, setCluster] = useState<import('tabmq').Cluster>()
+  useEffect(() => {
+    const opening = open()
+    let isCurrent = true
+    opening.then((cluster) => isCurrent && setCluster(cluster))
+    return () => {
+      isCurrent = false
+      opening.then((cluster) => cluster.close())
+    }
+  }, [])
+  return (
+    <>
+      {cluster && <Shown cluster={cluster} />}
+      <tabmq-lab lesson="acks-1" step={0} className="lesson" />
+    </>
+  )
 }
+function Shown({ cluster }: { cluster: import('tabmq').Cluster }) {
+  useEffect(() => mountDevtools(cluster).unmount, [cluster])
+  return <tabmq-cluster cluster={cluster} view="topics" />
+}
+// @ts-expect-error A lesson is a name.
+void (<tabmq-lab lesson={1} />)`
 
-/** @param {import('node:test').TestContext} t @param {string} url */
+/** @param {TestContext} t @param {string} url */
 async function use(t, url) {
   const page = await (await openChromium(t)).open(url)
-  const panel = page.frameLocator('tabmq-devtools iframe')
+  await page.frameLocator('tabmq-cluster iframe').getByRole('link', { name: 'invoices' }).first().waitFor()
+  await page.locator('tabmq-lab').scrollIntoViewIfNeeded()
   await page.frameLocator('tabmq-lab iframe').locator('[data-record]').first().waitFor()
+  const panel = page.frameLocator('tabmq-devtools iframe')
   await panel.locator('[name=message]').fill('pears')
   await page.keyboard.press('Enter')
   await panel.locator('[data-do=add-group]').click()
@@ -38,18 +71,91 @@ async function use(t, url) {
   await panel.locator('[data-do=example]').waitFor()
 }
 
-for (const name of ['Vite 7', 'Vite 8', 'webpack 5', 'Parcel', 'Next', 'Rollup', 'esbuild, as a plain script'])
-  testByName(`the devtools and a lesson work in a build of ${name}`, { timeout: 600_000 }, async (t) => {
-    const { cwd, command } = await install(t, BUILDS[name])
-    const { code, output } = await run(process.execPath, command, { cwd })
-    assert.equal(code, 0, output)
-    const headers = () => (/Vite|webpack/.test(name) ? { 'content-security-policy': CSP } : {})
-    const site = await serve({ mounts: { '/': join(cwd, 'dist') }, headers })
-    defer(t, () => site.close())
-    await use(t, site.url)
+/** @param {TestContext} t @param {string} folder @param {Record<string, string>} [headers] */
+async function useBuild(t, folder, headers = {}) {
+  const site = await serve({ mounts: { '/': folder }, headers: () => headers })
+  defer(t, () => site.close())
+  await use(t, site.url)
+}
+
+/** @param {string} cwd @param {string} program @param {string[]} args */
+async function succeed(cwd, program, ...args) {
+  const { code, output } = await run(program, args, { cwd })
+  assert.equal(code, 0, output)
+}
+
+/** @param {TestContext} t @param {import('../bundlers/apps.mjs').App} app @param {string} script */
+async function installApp(t, { files }, script) {
+  const { folder, missing } = await bundlers()
+  assert.ok(folder, missing)
+  return { folder, cwd: await makeApp(t, folder, fromRoot('dist/tabmq.tgz'), { ...files, 'app.js': script }) }
+}
+
+/** Resolves with the folder of the build. @param {TestContext} t @param {string} name @param {string} script */
+async function build(t, name, script) {
+  const { folder, cwd } = await installApp(t, BUILDS[name], script)
+  const [bin, ...args] = BUILDS[name].command
+  await succeed(cwd, process.execPath, join(folder, 'node_modules', bin), ...args)
+  return join(cwd, 'dist')
+}
+
+/**
+ * Copies a project of examples/frameworks, and installs it.
+ * @param {TestContext} t @param {string} name @param {Record<string, string | null>} files null removes one
+ * @param {string[]} packages to add
+ */
+async function installExample(t, name, files, packages = []) {
+  const cwd = await mkdtemp(join(tmpdir(), 'tabmq-devtools-'))
+  defer(t, () => rm(cwd, { recursive: true, maxRetries: 10, retryDelay: 100 }))
+  const filter = (/** @type {string} */ path) => !/\/(node_modules|dist|\.next|\.angular)$/.test(path)
+  await cp(fromRoot(`examples/frameworks/${name}`), cwd, { recursive: true, filter })
+  for (const [path, text] of Object.entries(files)) {
+    await mkdir(dirname(join(cwd, path)), { recursive: true })
+    await (text === null ? rm(join(cwd, path)) : writeFile(join(cwd, path), text))
+  }
+  const flags = ['--no-audit', '--no-fund', '--prefer-offline']
+  await succeed(cwd, 'npm', 'install', ...flags, fromRoot('dist/tabmq.tgz'), ...packages)
+  return cwd
+}
+
+for (const name of ['Vite 7', 'Vite 8', 'webpack 5', 'Parcel', 'Rollup', 'esbuild, as a plain script'])
+  testByName(`the devtools and the elements work in a build of ${name}`, LIMIT, async (t) => {
+    await useBuild(t, await build(t, name, SCRIPT), BUILDS[name].headers)
   })
 
-for (const name of ['Vite 7', 'Next'])
-  testByName(`the devtools and a lesson work in the development server of ${name}`, { timeout: 600_000 }, async (t) => {
-    await use(t, await startServer(t, SERVERS[name].command, await install(t, SERVERS[name])))
+for (const name of ['vite', 'vite8'])
+  testByName(`the devtools and the elements work on the dev server of ${name}`, LIMIT, async (t) => {
+    const command = [`${name}/bin/vite.js`, '--host=127.0.0.1']
+    await use(t, await startServer(t, command, await installApp(t, { command }, SCRIPT)))
   })
+
+testByName("the docs' conditional import leaves the devtools out of a production build", LIMIT, async (t) => {
+  const sample = /^if \(import\.meta\.env\.DEV\).*/m.exec(await readFile(fromRoot('docs/DEVTOOLS.md'), 'utf8'))[0]
+  const script = `import { createCluster } from 'tabmq'\nconst cluster = await createCluster()\n${sample}`
+  const assets = join(await build(t, 'Vite 8', script), 'assets')
+  for (const name of await readdir(assets))
+    assert.doesNotMatch(await readFile(join(assets, name), 'utf8'), /tabmq-devtools|tabmq-shell/, name)
+})
+
+testByName('the devtools and the elements work in Next, with their types for TSX', LIMIT, async (t) => {
+  const files = {
+    'app/page.jsx': null,
+    'next.config.js': `export default { ${NEXT_OFFLINE} }`,
+    'app/page.tsx': NEXT_PAGE,
+  }
+  const cwd = await installExample(t, 'next', files, ['typescript@5', '@types/react@19', '@types/node@22'])
+  await succeed(cwd, 'npm', 'run', 'build')
+  for (const command of ['start', 'dev'])
+    await t.test(`next ${command}`, async (t) => {
+      await use(t, await startServer(t, ['next/dist/bin/next', command, '--hostname=127.0.0.1'], { cwd }))
+    })
+})
+
+testByName('the devtools and the elements work in Angular, within its budget', LIMIT, async (t) => {
+  const cwd = await installExample(t, 'angular', { 'src/main.ts': SCRIPT, 'src/app.ts': null, 'src/list.ts': null })
+  await succeed(cwd, 'npm', 'run', 'build')
+  await t.test('ng build', (t) => useBuild(t, join(cwd, 'dist/shop/browser')))
+  await t.test('ng serve', async (t) => {
+    await use(t, await startServer(t, ['@angular/cli/bin/ng.js', 'serve', '--host=127.0.0.1'], { cwd }))
+  })
+})

@@ -143,38 +143,41 @@ testMore("the panel uses the app's queues, and closes only its own connections",
   await becomes(() => get('connections'), [])
 })
 
-testMore('unmounting or closing at any stage of loading causes no error in the app, and leaves no worker', async (t) => {
-  const { page } = await openSite(t)
-  const app = await openApp(page)
-  await app.evaluate(async ({ sdk, cluster, mountDevtools }) => {
-    const reach = async (/** @type {string} */ stage) => {
-      const frame = document.querySelector('tabmq-devtools').shadowRoot.querySelector('iframe')
-      while (!frame.contentDocument.querySelector(stage)) await new Promise((next) => setTimeout(next))
-      return /** @type {HTMLElement} */ (frame.contentDocument.querySelector(stage))
-    }
-    for (const stage of ['html', '[data-mode]', 'tabmq-shell', '.view', '.view h1']) {
-      for (const view of ['play', 'records', 'queues']) {
-        const { unmount } = mountDevtools(cluster, { view })
-        await reach(stage)
-        unmount()
-        unmount()
+testMore(
+  'unmounting or closing at any stage of loading causes no error in the app, and leaves no worker',
+  async (t) => {
+    const { page } = await openSite(t)
+    const app = await openApp(page)
+    await app.evaluate(async ({ sdk, cluster, mountDevtools }) => {
+      const reach = async (/** @type {string} */ stage) => {
+        const frame = document.querySelector('tabmq-devtools').shadowRoot.querySelector('iframe')
+        while (!frame.contentDocument.querySelector(stage)) await new Promise((next) => setTimeout(next))
+        return /** @type {HTMLElement} */ (frame.contentDocument.querySelector(stage))
       }
-      const other = await sdk.createCluster({ storage: 'memory', brokers: 1, topics: ['returns:1'] })
-      mountDevtools(other, { view: 'records' })
-      await reach(stage)
-      await other.close()
-    }
-    // The click's update is still pending when the frame goes.
-    const { unmount } = mountDevtools(cluster)
-    ;(await reach('[data-do=new-topic]')).click()
-    unmount()
-    mountDevtools(cluster)
-    ;(await reach('[data-do=add-group]')).click()
-    await cluster.close()
-  })
-  assert.equal(await page.locator('tabmq-devtools').count(), 0)
-  await becomes(() => page.workers().length, 0)
-})
+      for (const stage of ['html', '[data-mode]', 'tabmq-shell', '.view', '.view h1']) {
+        for (const view of ['play', 'records', 'queues']) {
+          const { unmount } = mountDevtools(cluster, { view })
+          await reach(stage)
+          unmount()
+          unmount()
+        }
+        const other = await sdk.createCluster({ storage: 'memory', brokers: 1, topics: ['returns:1'] })
+        mountDevtools(other, { view: 'records' })
+        await reach(stage)
+        await other.close()
+      }
+      // The click's update is still pending when the frame goes.
+      const { unmount } = mountDevtools(cluster)
+      ;(await reach('[data-do=new-topic]')).click()
+      unmount()
+      mountDevtools(cluster)
+      ;(await reach('[data-do=add-group]')).click()
+      await cluster.close()
+    })
+    assert.equal(await page.locator('tabmq-devtools').count(), 0)
+    await becomes(() => page.workers().length, 0)
+  },
+)
 
 test('wrong arguments and a missing script are reported', async (t) => {
   const { page } = await openSite(t)
