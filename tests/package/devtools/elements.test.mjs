@@ -81,6 +81,13 @@ test('a src survives a server with clean URLs, and a wrong one is reported', asy
   await frame.locator('.embedded .course-link').first().waitFor()
 })
 
+testByName('a lesson says what to allow if it has neither a blob nor a file for its worker', async (t) => {
+  const { page, frame } = await openSite(t, CSP)
+  await page.context().route('**/lab-worker.js', (route) => route.fulfill({ status: 404 }))
+  await show(page, '<tabmq-lab lesson="acks-1"></tabmq-lab>')
+  await frame.getByText(/Allow worker-src blob: in the page's Content-Security-Policy\. Reload/).waitFor()
+})
+
 testByName('an element shows every view, and follows links that reload its page', { timeout: 300_000 }, async (t) => {
   const { page, frame } = await openSite(t)
   await show(page, '<tabmq-cluster view="lab" lang="ko"></tabmq-cluster>')

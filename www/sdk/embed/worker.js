@@ -41,7 +41,7 @@ export class DeferredWorker {
     const worker = await this.#attempt(() => create(blobUrl(text)))
       .catch(() => this.#attempt(() => create(file().href)))
       .catch(() => {
-        throw new Error("A worker could not be started. Allow worker-src blob: in the page's Content-Security-Policy.")
+        throw new Error("A worker could not be started. Allow worker-src blob: in the page's Content-Security-Policy")
       })
     worker.onmessage = (event) => this.onmessage?.(event)
     worker.onerror = (event) => this.onerror?.(event)
