@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { openQueues } from '../../../dist/sdk/amqp.node.js'
 import { KafkaJSError, clientOf } from '../../../dist/sdk/node.js'
-import { fromRoot, open, sendTo } from '../../support/node.mjs'
+import { defer, fromRoot, open, sendTo } from '../../support/node.mjs'
 import { callEverything } from '../frameworks/every-call.mjs'
 
 /** These only create objects, read local state, or end something. */
@@ -79,9 +79,13 @@ test('every call', { timeout: 240_000 }, async (t) => {
 })
 
 test('clientOf takes a lent port twice, and gives up on another port', { timeout: 120_000 }, async (t) => {
-  const { port } = (await open(t, { brokers: 1, config: {} })).lend()
+  const { port, end } = (await open(t, { brokers: 1, config: {} })).lend()
+  const { port1: other } = new MessageChannel()
+  // An open port keeps the process alive.
+  defer(t, () => end())
+  defer(t, () => other.close())
   for (const { kafka } of [await clientOf(port), await clientOf(port)]) await sendTo(kafka().producer(), 'orders', 'x')
-  await assert.rejects(clientOf(new MessageChannel().port1), { option: 'port', message: /cluster\.lend\(\)/ })
+  await assert.rejects(clientOf(other), { option: 'port', message: /cluster\.lend\(\)/ })
 })
 
 test("in Node, the browsers' file rejects with the reason, and lets the process end", async () => {
