@@ -24,7 +24,7 @@
 //!
 //! `TcpCluster` runs brokers on free ports, for any Kafka client. It needs no async runtime.
 //!
-//! ```
+//! ```ignore-wasm32
 //! let cluster = tabmq::TcpCluster::builder().brokers(3).start()?;
 //! let servers = cluster.bootstrap_servers(); // for rdkafka's `bootstrap.servers`, or for rskafka
 //! assert!(servers.starts_with("127.0.0.1:"));

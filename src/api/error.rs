@@ -35,6 +35,17 @@ impl Error {
         Self { kind, message: message.to_string(), code: None, is_retriable: false }
     }
 
+    #[cfg(any(feature = "web", not(target_arch = "wasm32")))]
+    pub(crate) fn of_config(cause: tabmq_base::config::ConfigError) -> Self {
+        let message = match cause {
+            tabmq_base::config::ConfigError::ReadOnly { name } => {
+                format!("{name}: the cluster sets this config for each broker")
+            }
+            cause => cause.to_string(),
+        };
+        Self::new(ErrorKind::InvalidInput, message)
+    }
+
     /// The category of this error.
     pub fn kind(&self) -> ErrorKind {
         self.kind

@@ -25,6 +25,7 @@ async fn wrong_options_are_named() {
         (builder().topic("orders", 0), "topics"),
         (builder().topic_with(NewTopic::new("orders", 1).replicas(2)), "replicas"),
         (builder().config("no.such.config", 1), "no.such.config"),
+        (builder().config("node.id", 5), "node.id: the cluster sets"),
     ] {
         fails(builder.open().await, ErrorKind::InvalidInput, words);
     }

@@ -46,6 +46,34 @@ async fn records_and_committed_offsets_are_there_after_a_reopen() -> Result<(), 
 }
 
 #[wasm_bindgen_test]
+async fn a_new_group_gets_each_record_sent_after_subscribe_until_it_commits() -> Result<(), Error> {
+    let cluster = Cluster::builder("latest").in_memory().open().await?;
+    let send = |value| cluster.producer().send(Record::to("orders").value(value));
+    send("earlier").await?;
+    let mut consumer = cluster.consumer("kitchen").subscribe(["orders"]).await?;
+    send("tea").await?;
+    assert_eq!(consumer.next().await.unwrap()?.text(), "tea");
+    consumer.close().await?;
+
+    let mut consumer = cluster.consumer("kitchen").subscribe(["orders"]).await?;
+    send("scones").await?;
+    assert_eq!(texts(&read(&mut consumer, 2).await?), ["tea", "scones"]);
+    cluster.close().await
+}
+
+#[wasm_bindgen_test]
+async fn close_waits_for_the_sends_that_have_begun() -> Result<(), Error> {
+    let cluster = Cluster::builder("flush").topic("orders", 1).open().await?;
+    let sends: Vec<_> =
+        (0..100).map(|_| cluster.producer().send(Record::to("orders").value("tea"))).collect();
+    cluster.close().await?;
+    for (offset, sent) in (0..).zip(sends) {
+        assert_eq!(sent.await?.offset, offset);
+    }
+    Cluster::builder("flush").open().await?.destroy().await
+}
+
+#[wasm_bindgen_test]
 async fn a_batch_keeps_its_bytes_headers_timestamps_and_tombstones() -> Result<(), Error> {
     let cluster = Cluster::builder("batch").in_memory().open().await?;
     let records = [
@@ -55,7 +83,8 @@ async fn a_batch_keeps_its_bytes_headers_timestamps_and_tombstones() -> Result<(
             .timestamp(1234)
             .header("a", "1")
             .header("a", "2")
-            .header("__proto__", "값"),
+            .header("__proto__", "값")
+            .header("\u{feff}", ""),
         Record::to("b").value("elsewhere"),
         Record::to("a").key("gone"),
     ];
@@ -70,7 +99,7 @@ async fn a_batch_keeps_its_bytes_headers_timestamps_and_tombstones() -> Result<(
     );
     assert_eq!(
         first.headers,
-        [("a", "1"), ("a", "2"), ("__proto__", "값")]
+        [("a", "1"), ("a", "2"), ("__proto__", "값"), ("\u{feff}", "")]
             .map(|(name, value)| (name.to_owned(), Some(value.into())))
     );
     assert_eq!(first.header("a"), Some(b"2".as_slice()));

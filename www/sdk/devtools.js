@@ -48,6 +48,8 @@ function checkOptions(cluster, options) {
   /** @type {import('./base/options.js').Rule<Element | undefined>} */
   const target = { check: (value) => value === undefined || value.nodeType === Node.ELEMENT_NODE, want: 'an element' }
   try {
+    if (options && 'nodeType' in Object(options))
+      throw new TabmqOptionError('options', 'must not be an element: pass it as { target }')
     // A selector that has matched nothing must not dock the panel.
     if (options?.target === null) throw new TabmqOptionError('target', 'must be an element, not null')
     return check(options, { target, view: by(text, 'play'), open: by(flag, true), lang: oneOf('en', 'ko') })

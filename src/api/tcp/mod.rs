@@ -128,7 +128,7 @@ impl TcpClusterBuilder {
         for (name, value) in
             defaults.map(|(name, value)| (name.to_owned(), value.to_string())).iter().chain(&self.configs)
         {
-            config.set(name, value).map_err(invalid)?;
+            config.set(name, value).map_err(Error::of_config)?;
         }
         Ok(config)
     }

@@ -1,10 +1,14 @@
 // The package's clients in the form that js.rs binds. Records cross as one array of bytes and one of numbers, because a call
 // between wasm and JavaScript costs as much as a small record.
 
-/** @import { Cluster, ClusterEvent, ConsumerOptions, EachBatchPayload, MessageInput } from '../../../www/sdk/index.js' */
+/** @import { Admin, Cluster, ClusterEvent, ConsumerOptions, EachBatchPayload, MessageInput } from '../../../www/sdk/index.js' */
 
 /** The most events that a stream keeps unread. */
 const EVENTS_MAX = 10_000
+/** The longest time for which `close` waits for sends, in ms. */
+const FLUSH_MS = 10_000
+/** The errors with which a group refuses a commit because it has rebalanced. */
+const REBALANCED = ['ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID', 'REBALANCE_IN_PROGRESS']
 
 /** @param {Cluster} cluster */
 export const clientsOf = (cluster) => new Clients(cluster)
@@ -13,6 +17,7 @@ class Clients {
   #cluster
   #producer
   /** @type {Set<Reader>} */ #readers = new Set()
+  /** @type {Set<Promise<unknown>>} */ #sends = new Set()
 
   /** @param {Cluster} cluster */
   constructor(cluster) {
@@ -42,7 +47,9 @@ class Clients {
         message.headers = Array.from({ length }, () => /** @type {const} */ ([names[numbers[n++]], piece()]))
       messages.push(message)
     }
-    const sent = await this.#producer.sendBatch({ topicMessages: topics.filter(({ messages }) => messages.length > 0) })
+    const sending = this.#producer.sendBatch({ topicMessages: topics.filter(({ messages }) => messages.length > 0) })
+    this.#sends.add(sending)
+    const sent = await sending.finally(() => this.#sends.delete(sending))
     return sent.map(({ topicName, partition, baseOffset }) => ({
       topic: topicName,
       partition,
@@ -50,9 +57,9 @@ class Clients {
     }))
   }
 
-  /** @param {ConsumerOptions} options @param {() => void} wake */
+  /** @param {ConsumerOptions & { groupId: string }} options @param {() => void} wake */
   reader(options, wake) {
-    const reader = new Reader(this.#cluster, options, wake, () => this.#readers.delete(reader))
+    const reader = new Reader(this.#cluster, this.admin, options, wake, () => this.#readers.delete(reader))
     this.#readers.add(reader)
     return reader
   }
@@ -78,6 +85,11 @@ class Clients {
   /** @param {'close' | 'destroy'} how */
   async end(how) {
     for (const reader of this.#readers) reader.abandon()
+    if (how === 'close' && this.#sends.size > 0)
+      await new Promise((resolve) => {
+        const late = setTimeout(resolve, FLUSH_MS)
+        Promise.allSettled(this.#sends).then(() => resolve(clearTimeout(late)))
+      })
     await this.#cluster[how]()
   }
 }
@@ -85,6 +97,8 @@ class Clients {
 /** Turns `eachBatch` into calls that pull. A rebalance waits only for the message that the app works on. */
 class Reader {
   #consumer
+  #admin
+  #groupId
   #closed
   #wake
   #forget
@@ -97,8 +111,13 @@ class Reader {
   hasEnded = false
   #onClosed = () => this.#fail(this.#closed.reason, true)
 
-  /** @param {Cluster} cluster @param {ConsumerOptions} options @param {() => void} wake @param {() => void} forget */
-  constructor(cluster, options, wake, forget) {
+  /**
+   * @param {Cluster} cluster @param {Admin} admin @param {ConsumerOptions & { groupId: string }} options
+   * @param {() => void} wake @param {() => void} forget
+   */
+  constructor(cluster, admin, options, wake, forget) {
+    this.#admin = admin
+    this.#groupId = options.groupId
     const consumer = (this.#consumer = cluster.kafka().consumer(options))
     this.#closed = cluster.closed
     this.#wake = wake
@@ -131,6 +150,28 @@ class Reader {
           this.#wake()
         })
       },
+    })
+    if (!fromBeginning) await this.#commitEnds()
+  }
+
+  /** Fixes where "new records" begin. Otherwise each rebalance before the first commit would skip to the end again. */
+  async #commitEnds() {
+    const assignment = this.#assignment
+    const committed = await this.#admin.fetchOffsets({ groupId: this.#groupId, topics: Object.keys(assignment) })
+    const places = []
+    for (const { topic, partitions } of committed) {
+      const own = new Set(assignment[topic])
+      const missing = new Set(
+        partitions.flatMap((one) => (one.offset === '-1' && own.has(one.partition) ? one.partition : [])),
+      )
+      if (missing.size === 0) continue
+      for (const { partition, offset } of await this.#admin.fetchTopicOffsetsByTimestamp(topic, -1))
+        if (missing.has(partition)) places.push({ topic, partition, offset })
+    }
+    if (places.length === 0) return
+    for (const place of places) this.#consumer.seek(place)
+    await this.#consumer.commitOffsets(places).catch((error) => {
+      if (!REBALANCED.includes(error.type)) throw error
     })
   }
 
@@ -185,6 +226,11 @@ class Reader {
   async commit(topic, partition, offset) {
     try {
       await this.#consumer.commitOffsets([{ topic, partition, offset: String(offset + 1) }])
+    } catch (error) {
+      const causes = 'after a rebalance, a lost connection or more than max_poll_interval'
+      if (REBALANCED.includes(error.type))
+        error.message = `The consumer has lost ${topic}-${partition} ${causes}, so the group delivers the message again (${error.type})`
+      throw error
     } finally {
       const batch = this.#held?.payload.batch
       const last = batch?.messages[(this.#held?.taken ?? 0) - 1]

@@ -14,7 +14,7 @@ use super::consumer::ConsumerBuilder;
 use super::events::Events;
 use super::js::{self, Shared};
 use super::producer::Producer;
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 
 /// A cluster in a browser. Each broker runs in a Web Worker and stores its records in IndexedDB.
 ///
@@ -85,7 +85,7 @@ impl ClusterBuilder {
     pub async fn open(self) -> Result<Cluster, Error> {
         let mut config = BrokerConfig::new(Profile::Kafka, BrokerId(1), Vec::new());
         for (name, value) in &self.options.config {
-            config.set(name, value).map_err(|cause| Error::new(ErrorKind::InvalidInput, cause))?;
+            config.set(name, value).map_err(Error::of_config)?;
         }
         Ok(Cluster { shared: Shared::open(&self.options).await? })
     }
@@ -147,7 +147,8 @@ impl Cluster {
         self.shared.call(self.as_js(), "reset", JsValue::UNDEFINED).await.map(drop)
     }
 
-    /// Closes the cluster in this tab and keeps its data. If other tabs have it open, one of them takes over.
+    /// Waits up to 10 s for pending sends, then closes the cluster in this tab and keeps its data. If other tabs have it
+    /// open, one of them takes over.
     pub async fn close(&self) -> Result<(), Error> {
         self.end("close").await
     }

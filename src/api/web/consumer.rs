@@ -71,7 +71,7 @@ impl ConsumerBuilder {
     }
 
     /// Reads a partition from its first record if the group has committed no offset for it. By default, the consumer then
-    /// gets only new records.
+    /// gets only the records that are sent after [`subscribe`](Self::subscribe).
     pub fn from_beginning(self) -> Self {
         Self { from_beginning: true, ..self }
     }
@@ -100,7 +100,7 @@ impl ConsumerBuilder {
     }
 }
 
-/// A member of a consumer group, and a [`Stream`] of its messages. Dropping it leaves the group.
+/// A member of a consumer group, and a `futures::Stream` of its messages. Dropping it leaves the group.
 ///
 /// Nothing is committed automatically. After a reload or a rebalance, the group reads again what you have not committed. A
 /// rebalance waits until you have committed the current message or asked for the next one.
@@ -120,7 +120,8 @@ impl Consumer {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await
     }
 
-    /// Marks this message, and all earlier ones of its partition, as processed by the group.
+    /// Marks this message, and all earlier ones of its partition, as processed by the group. As in Kafka, the last commit
+    /// counts, so committing an older message moves the group back.
     pub async fn commit(&self, message: &Message) -> Result<(), Error> {
         let committed = self.reader.commit(&message.topic, message.partition, message.offset as f64);
         self.shared.wait(committed).await.map(drop)

@@ -30,7 +30,7 @@ impl Event {
     }
 }
 
-/// A [`Stream`] of events that ends when the cluster closes. It keeps the newest 10,000 unread events.
+/// A `futures::Stream` of events that ends when the cluster closes. It keeps the newest 10,000 unread events.
 pub struct Events {
     shared: Rc<Shared>,
     /// `None` if the cluster was closed from the start.

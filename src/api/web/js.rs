@@ -176,7 +176,7 @@ pub fn error(thrown: &JsValue) -> Error {
         kind,
         message: text("message").unwrap_or_else(|| format!("{thrown:?}")),
         code: text("type").or_else(|| get(&get(thrown, "coded"), "code").as_string()),
-        is_retriable: get(thrown, "retriable").is_truthy(),
+        is_retriable: kind == ErrorKind::Unavailable || get(thrown, "retriable").is_truthy(),
     }
 }
 

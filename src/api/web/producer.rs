@@ -12,7 +12,7 @@ use crate::error::Error;
 
 /// A record to send. Keys, values and headers can be text or bytes.
 ///
-/// ```
+/// ```no_run
 /// # use tabmq_api as tabmq;
 /// let record = tabmq::Record::to("orders").key("ann").value("two apples").header("trace", [1, 2, 3]);
 /// ```

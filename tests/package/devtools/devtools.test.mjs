@@ -198,6 +198,10 @@ test('wrong arguments and a missing script are reported', async (t) => {
       app.evaluate(({ cluster, mountDevtools }, options) => mountDevtools(cluster, Object(options)), options),
       new RegExp(Object.keys(options)[0]),
     )
+  await assert.rejects(
+    app.evaluate(({ cluster, mountDevtools }) => mountDevtools(cluster, Object(document.body))),
+    /\{ target \}/,
+  )
   await page.route('**/page.js', (route) => route.fulfill({ status: 404 }))
   await app.evaluate(({ cluster, mountDevtools }) => void mountDevtools(cluster))
   await says(page, '[role=alert]', /could not be loaded.*page\.js/)

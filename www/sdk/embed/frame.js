@@ -12,11 +12,11 @@ const LOAD_WAIT_MS = 30000
  * The address of the embedded page, without a view.
  * @param {Element} element whose language the page takes by default @param {{ src?: string | null, lang?: string }} given
  */
-export function pageUrl(element, { src, lang = element.closest('[lang]')?.getAttribute('lang')?.slice(0, 2) }) {
+export function pageUrl(element, { src, lang = element.closest('[lang]')?.getAttribute('lang') ?? undefined }) {
   // The package's own page is never requested from this host.
   const url = new URL(src || 'http://tabmq.invalid/', document.baseURI)
   url.searchParams.set('embed', '1')
-  if (lang) url.searchParams.set('lang', lang)
+  if (lang) url.searchParams.set('lang', lang.split('-')[0].toLowerCase())
   return url
 }
 

@@ -3,7 +3,7 @@
 import { TabmqOptionError, Value, asBytes, entriesOf, givenPartitionOf, timeOf } from '../../base/index.js'
 
 const utf8 = new TextEncoder()
-const fromUtf8 = new TextDecoder()
+const fromUtf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 /** @type {readonly [string, any][]} */ const NONE = []
 const NO_BYTES = new Uint8Array(0)
 /** A shorter text is copied without the encoder if it is ASCII: a call of the encoder costs more. */
