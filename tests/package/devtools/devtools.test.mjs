@@ -95,6 +95,14 @@ testMore('a joined tab can open, resize, hide and replace the panel, which ends 
   await page.mouse.up()
   await page.press('.resize', 'ArrowUp')
   assert.equal(Math.round((await page.locator('iframe').boundingBox()).y), Math.round(page.viewportSize().height / 5))
+  const bottom = await page.evaluate(() => {
+    const content = Object.assign(document.createElement('div'), { textContent: 'the app' })
+    content.style.height = '2000px'
+    document.body.prepend(content)
+    scrollTo(0, 10_000)
+    return content.getBoundingClientRect().bottom
+  })
+  assert.ok(bottom <= page.viewportSize().height / 5 + 1, "the app's end scrolls above the panel")
   await page.click('.hide')
   assert.equal(await page.isVisible('iframe'), false)
   const isResting = () => page.locator('iframe').evaluate((frame) => Object(frame).contentDocument.hidden)

@@ -13,6 +13,8 @@ const STYLES = `
 :host { all: initial !important; display: contents !important }
 .panel, .show { position: fixed; z-index: 2147483000; color-scheme: light dark }
 .panel { inset: auto 0 0; background: light-dark(#f7f6f3, #111318); box-shadow: 0 -1px #80859066, 0 -8px 24px -12px #0005 }
+.space { position: absolute; width: 1px; visibility: hidden }
+.panel[hidden] ~ .space { display: none }
 .resize { position: absolute; inset: -4px 0 auto; height: 8px; cursor: ns-resize; touch-action: none; outline: 0 }
 .resize:is(:hover, :focus-visible) { background: linear-gradient(#5a60de 0 0) center / 100% 3px no-repeat }
 button { border: 0; cursor: pointer }
@@ -21,7 +23,7 @@ button { border: 0; cursor: pointer }
 .hide { position: absolute; top: 6px; right: 16px; width: 28px; height: 28px; border-radius: 6px;
   background: linear-gradient(#808590 0 0) center / 12px 2px no-repeat }
 .hide:hover { background-color: #80859030 }
-@media print { .panel, .show { display: none } }`
+@media print { .panel, .show, .space { display: none } }`
 
 /**
  * @param {ShadowRoot} root
@@ -41,8 +43,10 @@ export function createDock(root, { lang, open, onToggle }) {
   const panel = Object.assign(document.createElement('div'), { className: 'panel' })
   show.textContent = 'tabmq'
   panel.append(handle, hide)
-  root.append(panel, show)
-  makeResizable(panel, handle)
+  // Lets the app's last lines scroll above the panel, without taking part in its layout.
+  const space = Object.assign(document.createElement('div'), { className: 'space' })
+  root.append(panel, show, space)
+  makeResizable(panel, space, handle)
 
   /** @param {boolean} isOpen */
   function toggle(isOpen) {
@@ -77,13 +81,14 @@ function remember(name, value) {
   }
 }
 
-/** @param {HTMLElement} panel @param {HTMLElement} handle */
-function makeResizable(panel, handle) {
+/** @param {HTMLElement} panel @param {HTMLElement} space @param {HTMLElement} handle */
+function makeResizable(panel, space, handle) {
   let height = Number(remembered('height')) || HEIGHT
   /** @param {number} wanted */
   function resize(wanted) {
     height = Math.max(HEIGHT_MIN, Math.min(wanted, HEIGHT_MAX))
     panel.style.height = `${height}%`
+    space.style.height = `${height}vh`
     handle.ariaValueNow = String(Math.round(height))
   }
   Object.assign(handle, { role: 'separator', tabIndex: 0 })
