@@ -50,6 +50,7 @@ export class Generator {
   /** The latencies of the sends since the last report, for the page's histogram. @type {number[]} */ #took = []
   /** @type {any} */ #error = null
   #ending = false
+  /** @type {Set<Promise<void>>} */ #sends = new Set()
 
   /**
    * @param {{ kafka: (options: any) => any }} client @param {import('./generators.js').GeneratorSpec} spec
@@ -79,6 +80,8 @@ export class Generator {
     this.#ending = true
     clearInterval(this.#timer)
     await Promise.allSettled(this.#producers.map((producer) => producer.disconnect()))
+    // The last figures must count every send.
+    await Promise.all(this.#sends)
     clearInterval(this.#figuresTimer)
     this.#figures()
     this.#tell({ type: 'ended' })
@@ -107,7 +110,9 @@ export class Generator {
     while (due > 0) {
       // The records of a tick are divided, so that each producer sends some of them.
       const each = Math.min(SEND_RECORDS_MAX, Math.max(1, Math.ceil(due / this.#producers.length)), due)
-      this.#send(this.#producers[this.#turn++ % this.#producers.length], each)
+      const send = this.#send(this.#producers[this.#turn++ % this.#producers.length], each)
+      this.#sends.add(send)
+      send.finally(() => this.#sends.delete(send))
       due -= each
     }
     if (count && this.#made >= count && this.#inFlight === 0) this.stop()

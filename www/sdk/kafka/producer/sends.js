@@ -140,14 +140,13 @@ export class Sends {
   async close() {
     if (this.#ended !== null) return
     this.#go()
-    try {
-      await this.#host.close()
-    } catch (failure) {
-      // If the cluster was closed meanwhile, each pending send reports that.
-      if (this.#ended === null) throw typed(failure)
-    } finally {
-      this.end('The producer is closed.')
-    }
+    await this.#host
+      .close()
+      .catch((failure) => {
+        // If the cluster was closed meanwhile, each pending send reports that.
+        if (this.#ended === null) throw typed(failure)
+      })
+      .finally(() => this.end('The producer is closed.'))
   }
 
   #go() {
