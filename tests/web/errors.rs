@@ -74,6 +74,28 @@ async fn a_cluster_closes_when_its_last_handle_is_dropped() -> Result<(), Error>
     producer.send(Record::to("orders").value("tea")).await?;
     drop(producer);
     let error = until("the cluster is closed", async || view.admin().topics().await.err()).await;
-    assert_eq!(error.kind(), ErrorKind::Closed);
+    assert_eq!((error.kind(), error.is_retriable()), (ErrorKind::Closed, false));
     Ok(())
+}
+
+#[wasm_bindgen_test]
+async fn a_consumer_that_exceeds_its_poll_interval_is_told_and_gets_the_message_again() -> Result<(), Error> {
+    let cluster = Cluster::builder("stalled").in_memory().topic("orders", 1).open().await?;
+    cluster.producer().send(Record::to("orders").value("tea")).await?;
+    let builder = cluster.consumer("g").from_beginning().max_poll_interval(std::time::Duration::from_secs(2));
+    let mut consumer = builder.subscribe(["orders"]).await?;
+    let message = consumer.next().await.unwrap()?;
+    until("the partition is lost", async || consumer.assignment().is_empty().then_some(())).await;
+    fails(consumer.commit(&message).await, ErrorKind::Kafka, "max_poll_interval");
+    assert_eq!(consumer.next().await.unwrap()?, message);
+    cluster.close().await
+}
+
+/// These tests run in a worker. tests/rust/tabs.test.mjs shares a cluster between pages.
+#[wasm_bindgen_test]
+async fn a_worker_cannot_join_an_open_cluster() -> Result<(), Error> {
+    let owner = Cluster::builder("owned").open().await?;
+    assert!(owner.is_owner());
+    fails(Cluster::builder("owned").open().await, ErrorKind::Start, "inUse");
+    owner.destroy().await
 }
