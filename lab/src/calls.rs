@@ -14,6 +14,7 @@ use crate::fact::{About, Fact, FactId, RecordId, What, type_of};
 use crate::figures::{Check, Figure};
 use crate::input::{InputError, Read, Whole, read};
 use crate::queues::QueueSide;
+use crate::queues::spec::Number;
 use crate::queues::step::Step;
 use crate::run::Run;
 use crate::{frames, guests, scene, why};
@@ -82,6 +83,10 @@ enum Call {
     Trace {
         record: RecordId,
     },
+    /// A message of the queues with all its steps; null before it is published.
+    Message {
+        number: Number,
+    },
 
     /// The brokers' events and processes from a fact on, up to now.
     Events {
@@ -133,6 +138,7 @@ impl Run {
             Call::Trace { record } => {
                 json!({ "record": scene::record(&self.stage, record), "facts": self.trace(record) })
             }
+            Call::Message { number } => self.message(number.0).into(),
 
             Call::Events { from } => {
                 let facts = self.facts().iter().skip(from);
@@ -231,11 +237,23 @@ impl Run {
             });
         }
         if let Some(&[number]) = fact.of_queues().map(|fact| &fact.messages[..]) {
-            let concerns =
-                |other: &&Fact| other.of_queues().is_some_and(|other| other.messages.contains(&number));
-            answer["steps"] = self.list(self.facts().iter().map(Rc::as_ref).filter(concerns));
+            answer["steps"] = self.steps(number);
         }
         Some(answer)
+    }
+
+    fn message(&self, number: i32) -> Option<Value> {
+        let ledger = &self.stage.queues.as_ref()?.ledger;
+        Some(json!({
+            "number": number, "publisher": ledger.publisher_of(number)?, "key": ledger.key_of(number),
+            "body": ledger.body_of(number), "facts": self.steps(number),
+        }))
+    }
+
+    /// Everything that happened to a message of the queues.
+    fn steps(&self, number: i32) -> Value {
+        let concerns = |fact: &&Fact| fact.of_queues().is_some_and(|fact| fact.messages.contains(&number));
+        self.list(self.facts().iter().map(Rc::as_ref).filter(concerns))
     }
 
     /// Everything that happened to a record, with the commit by which each group has left it behind.

@@ -30,19 +30,20 @@ pub enum Feature {
     Kafka,
     Queues,
     Jms,
+    SingleActiveConsumer,
 }
 
 impl Feature {
     pub fn script_version(self) -> u64 {
-        [1, 2, 3][self as usize]
+        [1, 2, 3, 4][self as usize]
     }
 
     pub fn lesson_version(self) -> u64 {
-        [1, 3, 4][self as usize]
+        [1, 3, 4, 5][self as usize]
     }
 
     pub fn name(self) -> &'static str {
-        ["Kafka", "queues", "JMS"][self as usize]
+        ["Kafka", "queues", "JMS", "a single active consumer"][self as usize]
     }
 }
 
@@ -196,6 +197,7 @@ impl Command {
     pub fn feature(&self) -> Feature {
         use Command::*;
         match self {
+            Queue(spec) if spec.single_active_consumer.is_some() => Feature::SingleActiveConsumer,
             Exchange(_) | Queue(_) | Bind(_) | Unbind(_) | Publisher(_) | Worker(_) => Feature::Queues,
             CrashQueueServer {} | FreezeQueueServer {} | StartQueueServer {} => Feature::Queues,
             Sender(_) | Receiver(_) => Feature::Jms,

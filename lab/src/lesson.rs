@@ -15,8 +15,8 @@ use crate::run::Run;
 use crate::script::Script;
 
 /// The newest version of lessons. Version 1 has no `layers`, and the page shows it with all of them. For the
-/// later ones see `Feature`; a `comparison` needs version 4.
-const VERSION: u64 = 4;
+/// later ones see `Feature`; a `comparison` needs version 4, and its `settings` and a run's `advice` need 5.
+const VERSION: u64 = 5;
 
 /// A text by language.
 #[derive(Debug, Deserialize)]
@@ -118,6 +118,8 @@ struct Setting {
     _label: Text,
     answer: usize,
     verdict: Text,
+    /// When to choose this setting.
+    advice: Option<Text>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -137,6 +139,8 @@ struct Goal {
 struct Aspect {
     #[serde(rename = "label")]
     _label: Text,
+    /// For each run: the setting behind its finding.
+    settings: Option<Vec<Text>>,
     findings: Vec<Finding>,
 }
 
@@ -186,7 +190,16 @@ impl Lesson {
             let is_fit = are_objects(&json["comparison"][index]["findings"])
                 && (1..=6).contains(&aspect.findings.len());
             require(is_fit, &format!("comparison[{index}].findings"), "must be 1 to 6 objects")?;
+            let has_all = aspect.settings.as_ref().is_none_or(|texts| texts.len() == lesson.runs.len());
+            require(has_all, &format!("comparison[{index}].settings"), "needs one text for each run")?;
         }
+        let explains = lesson.runs.iter().any(|run| run.advice.is_some())
+            || lesson.comparison.iter().any(|aspect| aspect.settings.is_some());
+        require(
+            lesson.version >= 5 || !explains,
+            "version",
+            "must be 5 in a lesson with `advice` or `settings`",
+        )?;
         let (steps, answers, runs) = (lesson.steps.len(), lesson.answers.len(), lesson.runs.len());
         for (place, count, min, max) in [
             ("steps", steps, 2, 12),

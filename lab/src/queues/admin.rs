@@ -69,6 +69,7 @@ impl Admin {
             ("x-max-length", spec.max_length.map(|count| Value::I32(count.0))),
             ("x-dead-letter-exchange", exchange.map(Value::text)),
             ("x-dead-letter-routing-key", spec.dead_letter_key.as_deref().map(Value::text)),
+            ("x-single-active-consumer", spec.single_active_consumer.filter(|is_on| *is_on).map(Value::Bool)),
         ];
         let arguments = arguments.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
         self.calls.push_back((command, methods::declare_queue(&spec.queue, arguments)));

@@ -67,6 +67,8 @@ pub struct Ledger {
     last: BTreeMap<(i32, Option<Name>), FactId>,
     /// The worker that has a delivery, while its ack or its work is open.
     holders: BTreeMap<(i32, Name), Name>,
+    /// How many times the server has delivered each message from each queue.
+    deliveries: BTreeMap<(i32, Name), usize>,
     /// The highest number that was finished from each queue: of all messages, and of those with each key.
     newest: BTreeMap<(Name, Option<Name>), i32>,
     /// The worker that got the last message with each key, by queue and key.
@@ -117,6 +119,17 @@ impl Ledger {
     /// The server's id of a message; 0 if it was never in the queue.
     pub fn id_of(&self, number: i32, queue: &Name) -> u64 {
         self.ids.get(&(number, queue.clone())).copied().unwrap_or(0)
+    }
+
+    /// How many times a message was delivered from a queue. The server's flag `redelivered` does not tell: after a
+    /// restart, it is set for every message that the server has loaded.
+    pub fn deliveries_of(&self, number: i32, queue: &str) -> usize {
+        self.deliveries.get(&(number, Name::of(queue))).copied().unwrap_or(0)
+    }
+
+    /// The number of the message that a queue holds under the server's `id`.
+    pub fn number_of(&self, queue: &str, id: u64) -> Option<i32> {
+        self.held.get(&(Name::of(queue), id)).copied()
     }
 
     /// Enters a publisher's message with this `index`, and returns its number. `cause` is its command, or its publisher's start.
@@ -265,11 +278,13 @@ impl Ledger {
         let (mut cause, copy) = (None, (number, queue.clone()));
         let (step, counted) = match event {
             Delivered { redelivered, .. } => {
-                self.holders.insert(copy, worker?.clone());
+                self.holders.insert(copy.clone(), worker?.clone());
+                *self.deliveries.entry(copy).or_default() += 1;
+                let is_again = *redelivered && self.deliveries_of(number, &queue) > 1;
                 if let Some(key) = self.key_of(number).cloned() {
                     self.last_receivers.insert((queue.clone(), key), worker?.clone());
                 }
-                let step = Step::Delivered { to: worker?.clone(), redelivered: *redelivered };
+                let step = Step::Delivered { to: worker?.clone(), redelivered: is_again };
                 (step, redelivered.then_some(Counted::Redelivered))
             }
             Requeued { .. } => {

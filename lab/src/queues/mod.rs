@@ -380,6 +380,9 @@ impl QueueSide {
         }
         let mut json = json!(event);
         json["at"] = lab.now().into();
+        if let Event::Delivered { queue, redelivered, .. } = event {
+            json["redelivered"] = (*redelivered && self.ledger.deliveries_of(number, queue) > 1).into();
+        }
         for field in ["connection", "consumer"] {
             if !json[field].is_null() {
                 json[field] = json!(position);

@@ -23,7 +23,7 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
                     "confirmed": spec.confirms.then(|| count(Counted::Confirmed)), "unconfirmed": count(Counted::Unconfirmed),
                 })
             }
-            Spec::Worker(spec) => consumer(id, client, spec, ledger),
+            Spec::Worker(spec) => consumer(id, client, spec, &seen, ledger),
         };
         add_jms(&mut json, client, &seen, ledger);
         json["connection"] = id.into();
@@ -39,7 +39,8 @@ pub fn scene(seen: Value, clients: &[Client], ledger: &Ledger) -> Value {
     };
     let list = |name: &str| Value::from_iter(each(&seen[name]).cloned());
     json!({
-        "exchanges": list("exchanges"), "bindings": list("bindings"), "queues": list("queues"), "connections": [],
+        "exchanges": list("exchanges"), "bindings": list("bindings"), "connections": [],
+        "queues": Value::from_iter(each(&seen["queues"]).map(|known| queue(known, ledger))),
         "underWay": Value::from_iter(ledger.under_way.iter().copied().take(MESSAGES_MAX.into())),
         "producers": producers, "consumers": consumers,
         "gone": { "vanished": last(Counted::Vanished), "unrouted": last(Counted::Unrouted), "discarded": last(Counted::Discarded) },
@@ -76,13 +77,38 @@ pub fn each(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
+/// The server's queue, in which only messages that a worker has had are `redelivered`.
+fn queue(known: &Value, ledger: &Ledger) -> Value {
+    let (name, mut json) = (known["name"].as_str().unwrap_or(""), known.clone());
+    for message in json["messages"].as_array_mut().into_iter().flatten() {
+        let number = message["id"].as_u64().and_then(|id| ledger.number_of(name, id));
+        if number.is_some_and(|number| ledger.deliveries_of(number, name) == 0) {
+            message["redelivered"] = false.into();
+        }
+        message["number"] = json!(number);
+    }
+    json
+}
+
+/// False while the server delivers only to another worker of the queue.
+fn is_active(name: &str, seen: &Value) -> bool {
+    let connection = each(&seen["connections"]).find(|known| known["label"] == name);
+    let consumer = connection.and_then(|connection| {
+        each(&seen["consumers"]).find(|known| known["connection"] == connection["id"])
+    });
+    consumer.and_then(|consumer| consumer["active"].as_bool()).unwrap_or(true)
+}
+
 /// A worker's messages are those that it really has: with automatic acks the server knows nothing of them.
-fn consumer(id: usize, client: &Client, spec: &WorkerSpec, ledger: &Ledger) -> Value {
-    let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "text": ledger.body_of(number), "routing_key": ledger.key_of(number).filter(|_| spec.jms.is_none()), "redelivered": redelivered });
-    let held = client.tasks().take(MESSAGES_MAX.into()).map(|task| message(task.number, task.redelivered));
+fn consumer(id: usize, client: &Client, spec: &WorkerSpec, seen: &Value, ledger: &Ledger) -> Value {
+    let message = |number, redelivered: bool| json!({ "id": ledger.id_of(number, &spec.queue), "number": number, "text": ledger.body_of(number), "routing_key": ledger.key_of(number).filter(|_| spec.jms.is_none()), "redelivered": redelivered });
+    let held = client.tasks().take(MESSAGES_MAX.into()).map(|task| {
+        message(task.number, task.redelivered && ledger.deliveries_of(task.number, &spec.queue) > 1)
+    });
     let done = client.status.finished.iter().map(|(number, is_again)| message(*number, *is_again));
     json!({
         "id": id, "tag": spec.client, "queue": spec.queue, "prefetch": spec.prefetch.0, "no_ack": spec.auto_ack,
-        "active": true, "unacked": client.tasks().count(), "messages": Value::from_iter(held), "finished": Value::from_iter(done),
+        "active": is_active(&spec.client, seen),
+        "unacked": client.tasks().count(), "messages": Value::from_iter(held), "finished": Value::from_iter(done),
     })
 }

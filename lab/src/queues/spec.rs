@@ -50,6 +50,7 @@ pub struct QueueSpec {
     pub max_length: Option<Count>,
     pub dead_letter_exchange: Option<Name>,
     pub dead_letter_key: Option<Name>,
+    pub single_active_consumer: Option<bool>,
 }
 
 #[derive(Debug, Deserialize)]

@@ -213,3 +213,39 @@ fn what_the_server_refuses_is_said_in_its_words_and_later_commands_go_on() {
     }
     assert_eq!(["refusals", "failures:lost", "finished"].map(|name| count(&mut run, name)), [2, 1, 40]);
 }
+
+#[test]
+fn a_single_active_consumer_gets_every_message_and_needs_its_version() {
+    let mut script = with_queues(json!([]));
+    script["commands"][1]["singleActiveConsumer"] = true.into();
+    script["commands"][5]["at"] = 2500.into();
+    assert_eq!(
+        Run::open(&script).err().unwrap().to_string(),
+        "version: must be 4 in a script with commands about a single active consumer"
+    );
+    script["version"] = 4.into();
+    let mut run = played(&script, 9000);
+    assert_eq!(["finished:ann", "finished:bob", "overtaken"].map(|name| count(&mut run, name)), [40, 0, 0]);
+    let scene = ask(&mut run, "scene", json!({ "cells": 1 }));
+    assert_eq!([0, 1].map(|at| scene["queues"]["consumers"][at]["active"] == true), [true, false]);
+}
+
+#[test]
+fn a_message_that_nobody_has_had_is_not_drawn_as_redelivered_after_a_restart() {
+    let script = json!({ "version": 2, "commands": [
+        { "do": "queue", "queue": "printing" },
+        { "at": 1500, "do": "publisher", "client": "shop", "keys": ["printing"], "everyMs": 50, "count": 2 },
+        { "at": 2000, "do": "worker", "client": "ann", "queue": "printing", "workMs": 9000 },
+        { "at": 2500, "do": "crashClient", "client": "ann" },
+        { "at": 3000, "do": "crashQueueServer" },
+        { "at": 3100, "do": "startQueueServer" },
+    ] });
+    let mut run = played(&script, 6000);
+    let scene = ask(&mut run, "scene", json!({ "cells": 1 }));
+    let ready = &scene["queues"]["queues"][0]["messages"];
+    assert_eq!([0, 1].map(|at| ready[at]["redelivered"].as_bool()), [Some(true), Some(false)]);
+    let message = ask(&mut run, "message", json!({ "number": 2 }));
+    assert_eq!(message["body"], "#2");
+    assert_eq!(message["facts"][0]["step"], "published");
+    assert_eq!(ask(&mut run, "message", json!({ "number": 3 })), Value::Null);
+}
