@@ -22,7 +22,38 @@ const DELETE_NOTHING = {
 const DATABASE = /^tabmq\/([A-Za-z0-9._-]{1,100})(?:\/(\d+))?$/
 
 /** @typedef {{ name: string, brokers: number }} Known a cluster in IndexedDB */
-/** @typedef {{ brokers: number, profile: string, byLink?: boolean }} Chosen byLink: only an address has named it */
+/**
+ * @typedef {object} Chosen
+ * @property {number} brokers
+ * @property {string} profile
+ * @property {boolean} [byLink] only an address has named it
+ * @property {Visit} [visit] it was made for the setup of a link, and the visitor has not asked to keep it
+ *
+ * @typedef {{ from: string, at: number, isBuilt: boolean }} Visit from: the visitor's own cluster. at: when the link was
+ *   last opened, in ms since the epoch
+ */
+
+/** The cluster that this page has opened in IndexedDB, until it is destroyed. */
+let inIndexedDb = ''
+/** @param {string} name */
+export const isInIndexedDb = (name) => name === inIndexedDb
+
+/** The start of the keys in localStorage under which a cluster's clients are saved. @param {string} name */
+export const clientsPrefix = (name) => `tabmq.clients/${name}/`
+
+/** @param {string} prefix */
+export function keysWith(prefix) {
+  try {
+    return Object.keys(localStorage).filter((key) => key.startsWith(prefix))
+  } catch {
+    return []
+  }
+}
+
+/** @param {string} name */
+function forgetClients(name) {
+  for (const key of keysWith(clientsPrefix(name))) localStorage.removeItem(key)
+}
 
 /**
  * All clusters, sorted by name. In browsers that can't list databases, those that the page remembers.
@@ -43,7 +74,7 @@ export async function known() {
 }
 
 /** The settings with which clusters were created. @returns {Record<string, Chosen>} */
-function remembered() {
+export function remembered() {
   try {
     const read = JSON.parse(stored('clusters') ?? '{}')
     return read !== null && typeof read === 'object' && !Array.isArray(read) ? read : {}
@@ -61,7 +92,12 @@ export function remember(name, chosen) {
 function forget(name) {
   const { [name]: _, ...others } = remembered()
   store('clusters', JSON.stringify(others))
+  if (isInIndexedDb(name)) inIndexedDb = ''
+  forgetClients(name)
 }
+
+/** True for the cluster of an opened link, until the visitor keeps it. @param {string} name */
+export const isLinkCluster = (name) => Boolean(remembered()[name]?.visit)
 
 /** True for a cluster that this page has made, or has been told to treat so. @param {string} name */
 export const isOwn = (name) => name === FIRST || Object.hasOwn(remembered(), name)
@@ -92,6 +128,9 @@ async function isOlder(name) {
 export async function opening(name, storage) {
   const { brokers, profile } = { ...DEFAULTS, ...remembered()[name] }
   const there = (await known()).find((one) => one.name === name)
+  if (storage === 'indexeddb') inIndexedDb = name
+  // The browser may have cleared the databases alone.
+  if (storage === 'indexeddb' && !there) forgetClients(name)
   if (storage === 'indexeddb' && !isOwn(name) && NAME.test(name)) {
     const mayUpgrade = stored('upgrade') === name
     if (mayUpgrade) store('upgrade', '')

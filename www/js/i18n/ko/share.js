@@ -24,7 +24,7 @@ export default {
   'share.voters': '처음 {count}개가 쿼럼의 투표자(voter)입니다.',
   'share.profile': '프로필',
   'share.profile.lab': 'lab: 선출이 몇 초 안에 끝남',
-  'share.profile.kafka': 'kafka: 카프카의 기본값',
+  'share.profile.kafka': 'kafka: Kafka의 기본값',
   'share.createCluster': '만들고 열기',
   'share.destroy': '삭제',
   'share.destroying': '삭제하는 중…',
@@ -33,7 +33,7 @@ export default {
   'share.destroyInUse': '{cluster} 클러스터가 다른 탭에 열려 있습니다. 그 탭을 먼저 닫으세요.',
   'share.keep': '내보내기와 가져오기',
   'share.keepHint':
-    '클러스터를 .zip 파일 하나로 내보냅니다. 토픽과 설정, 카프카 파일 형식의 레코드, 그룹이 커밋한 오프셋이 들어 있습니다.',
+    '클러스터를 .zip 파일 하나로 내보냅니다. 토픽과 설정, Kafka 파일 형식의 레코드, 그룹이 커밋한 오프셋이 들어 있습니다.',
   'share.what': '대상',
   'share.whole': '클러스터 전체',
   'share.topicOf': '{topic} 토픽',
@@ -70,13 +70,13 @@ export default {
   'share.snapshot.leftOver': '다음 토픽과 그룹은 다시 삭제하지 못해 불완전한 상태로 남았습니다: {names}.',
   'share.snapshot.stray': '{name}, {file}: 목록의 어느 토픽에도 속하지 않습니다.',
   'share.snapshot.noFiles': '{name}: {place} 토픽의 파일이 없습니다({detail}).',
-  'clients.title': '카프카 클라이언트 연결',
+  'clients.title': 'Kafka 클라이언트 연결',
   'clients.hint':
     '이 컴퓨터의 프로그램이라면 어떤 언어로 작성했든 이 클러스터를 쓸 수 있습니다. tabmq 패키지는 npm에 없으므로 README에 따라 먼저 설치하세요. 설치한 폴더에서 다음 명령을 실행하고, 출력된 주소를 입력하세요.',
   'clients.address': '주소',
   'clients.notAddress': '명령이 출력한 주소 전체를 입력하세요. ws://로 시작합니다.',
   'clients.connect': '연결',
-  'clients.connected': '카프카 클라이언트가 접속할 브로커 주소:',
+  'clients.connected': 'Kafka 클라이언트가 접속할 브로커 주소:',
   'clients.disconnect': '연결 끊기',
   'clients.portInUse':
     '다른 프로그램이 포트 {port}{을/를} 쓰고 있습니다. --port 19092처럼 다른 포트로 명령을 다시 실행하고 새 주소를 입력하세요.',
