@@ -1,7 +1,7 @@
 // What Play is for any client of queues: the picture with its selection, the server's trace, and the sentence below.
 import { html } from 'lit'
 import { app } from '../../app.js'
-import { t } from '../../i18n/index.js'
+import { addTexts, t } from '../../i18n/index.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { changes } from '../../queues/consumer.js'
@@ -12,6 +12,7 @@ import { withoutValue } from './common.js'
 import { Sentence } from './sentence.js'
 
 useStyles('../play/play.css', import.meta.url)
+await addTexts('queues-sentences')
 
 /**
  * @typedef {import('../picture/queues/types.js').Scene} Scene

@@ -1,0 +1,143 @@
+// What a user builds in Play for RabbitMQ's and ActiveMQ's clients, as JSON. Links, presets and localStorage hold these
+// types. `checkSetup` (setup-check.js) fills in each field that has a default, so stored JSON may leave those out.
+
+export type Broker = 'rabbitmq' | 'activemq'
+export type Headers = Record<string, string | number | boolean>
+export type Arguments = Record<string, unknown>
+
+export interface MessageBase {
+  /** The body. In a repeating producer, each `{n}` becomes the number of the message, from 1. Default: ''. */
+  text: string
+  /** Default: true. */
+  persistent: boolean
+  /** The sender consumes from a temporary queue of its own, names it in `reply_to`, and matches replies by `correlation_id`. Default: false. */
+  awaitsReply: boolean
+  /** A queue's name. It is not used with `awaitsReply`. Default: '', for none. */
+  replyTo: string
+  /** Default: '', for none, or for a new id in each message with `awaitsReply`. */
+  correlationId: string
+}
+
+export interface AmqpMessage extends MessageBase {
+  /** Default: '', the default exchange. */
+  exchange: string
+  /** The routing key. Default: ''. */
+  key: string
+  /** Default: none. */
+  headers: Headers
+}
+
+export interface Destination {
+  kind: 'queue' | 'topic'
+  name: string
+}
+
+export interface JmsMessage extends MessageBase {
+  to: Destination
+  /** Default: none. */
+  properties: Record<string, string>
+  /** JMSXGroupID. Default: '', for none. */
+  group: string
+  /** AMQ_SCHEDULED_DELAY. Default: 0. */
+  delayMs: number
+}
+
+/** `auto`: the broker wants no ack (`noAck`, `ack:auto`). `work`: it acks after its work. `manual`: the user acks. */
+export type AckMode = 'auto' | 'work' | 'manual'
+
+export interface ConsumerBase {
+  /** Unique among the consumers and producers of a setup. */
+  name: string
+  /** 0 is unlimited for RabbitMQ, and the broker's default for ActiveMQ. Default: 1. */
+  prefetch: number
+  /** Default: `work`. */
+  ack: AckMode
+  /** It works on one message at a time, for so long. It is not used with `manual`. Default: 1000. */
+  workMs: number
+  /** After its work, it sends this text to the message's `reply_to`. Each `{body}` becomes the request's body. Default: null. */
+  reply: string | null
+  /** False for one that is killed. Default: true. */
+  running: boolean
+}
+
+export interface TemporaryBinding {
+  exchange: string
+  /** Default: ''. */
+  key: string
+  /** Default: none. */
+  arguments: Headers
+}
+
+export interface AmqpConsumerSetup extends ConsumerBase {
+  /** Null for a temporary queue: exclusive, and named by the server. */
+  queue: string | null
+  /** Of its temporary queue. Default: none. */
+  bindings: TemporaryBinding[]
+}
+
+export interface JmsConsumerSetup extends ConsumerBase {
+  from: Destination
+  /** Default: ''. */
+  selector: string
+  /** Only for a topic. The subscription is created even if the consumer is not running. Default: null. */
+  durable: { clientId: string; name: string } | null
+}
+
+export interface ProducerSetup<Message> {
+  name: string
+  message: Message
+  /** The time between two messages. Default: 1000. */
+  everyMs: number
+  /** Default: true. */
+  running: boolean
+}
+
+/** RabbitMQ's definitions of one virtual host, whose entries do not name it. Each list is empty by default. */
+export interface Definitions {
+  /** Defaults: `direct`, durable, and nothing else. */
+  exchanges: {
+    name: string
+    type: string
+    durable: boolean
+    auto_delete: boolean
+    internal: boolean
+    arguments: Arguments
+  }[]
+  queues: { name: string; durable: boolean; auto_delete: boolean; arguments: Arguments }[]
+  bindings: {
+    source: string
+    destination: string
+    destination_type: 'queue' | 'exchange'
+    routing_key: string
+    arguments: Arguments
+  }[]
+  policies: { name: string; pattern: string; 'apply-to': string; priority: number; definition: Arguments }[]
+}
+
+export interface Clients<Consumer, Message> {
+  consumers: Consumer[]
+  producers: ProducerSetup<Message>[]
+  /** The first values of Play's form. Its text is sent while the field is empty. Default: null, and Play chooses. */
+  composer: Message | null
+  /** Messages that the form offers as buttons, labelled with their text. Default: none. */
+  samples: Message[]
+}
+
+export interface RabbitSetup extends Clients<AmqpConsumerSetup, AmqpMessage> {
+  /** Default: `play`. ActiveMQ's destinations are in `/`. */
+  vhost: string
+  definitions: Definitions
+}
+
+export interface ActiveSetup extends Clients<JmsConsumerSetup, JmsMessage> {
+  queues: string[]
+  topics: string[]
+}
+
+export interface Setups {
+  rabbitmq: RabbitSetup
+  activemq: ActiveSetup
+}
+
+export type Message = AmqpMessage | JmsMessage
+export type ConsumerSetup = AmqpConsumerSetup | JmsConsumerSetup
