@@ -7,11 +7,19 @@ import globals from 'globals'
 /** The page's folders, lowest first. Each may import from itself and from the folders before it. */
 const PAGE_LAYERS = ['formats', 'i18n', 'kit', 'commands', 'lab', 'source', 'state', 'work', 'queues', 'views', 'shell']
 
+// shell/broker.js is an exception, because views follow the broker switch.
 const upwards = PAGE_LAYERS.flatMap((layer, at) => {
   const above = PAGE_LAYERS.slice(at + 1).map((name) => `./www/js/${name}`)
   return above.length === 0
     ? []
-    : [{ target: `./www/js/${layer}`, from: above, message: `${layer}/ is below it (PAGE_LAYERS in eslint.config.js)` }]
+    : [
+        {
+          target: `./www/js/${layer}`,
+          from: above,
+          except: ['./broker.js'],
+          message: `${layer}/ is below it (PAGE_LAYERS in eslint.config.js)`,
+        },
+      ]
 })
 
 /** The package's folders, lowest first. The comment of each index.js says what its folder is for. */
@@ -54,7 +62,12 @@ function layered(root, layers, wrapper) {
     // Shims are bundled separately, so no index.js exports them.
     const except = ['./index.js', './shims']
     const entry = { target: above, from: folder, except, message: `import it from ${layer}/index.js` }
-    const order = { target: folder, from: above, message: `${layer}/ is below it (the layers in eslint.config.js)` }
+    const order = {
+      target: folder,
+      from: above,
+      except: ['./broker.js'],
+      message: `${layer}/ is below it (the layers in eslint.config.js)`,
+    }
     return layer === wrapper ? [entry] : [entry, order]
   })
 }

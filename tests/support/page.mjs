@@ -21,21 +21,65 @@ export const ready = (page) =>
 export async function openPage(browser, site, { view = 'network', query = 'demo=off&lang=en' } = {}) {
   const page = await browser.open(`${site.url}/?${query}#/${view}`)
   await ready(page)
+  if (view === 'share') await page.waitForSelector('dialog tabmq-share > *')
   return page
 }
 
-const TABS = ['topics', 'records', 'groups', 'transactions', 'exchanges', 'queues', 'charts', 'network']
+/** The views of Inspect, by broker. */
+const INSPECT = {
+  kafka: ['traffic', 'topics', 'records', 'groups', 'network', 'charts', 'transactions'],
+  rabbitmq: ['traffic/rabbitmq', 'queues', 'exchanges'],
+  activemq: ['traffic/activemq', 'destinations', 'subscriptions'],
+}
+/** The elements whose tag is not their view's name. */
+const TAGS = { network: ':is(tabmq-network, tabmq-kafka-cluster)', subscriptions: 'tabmq-jms-topics' }
 
-/** Goes to a view as a person would: by its entry, and in Inspect by its tab. @param {Page} page @param {string} view */
+/** Closes the dialogs, which make the header inert. @param {Page} page */
+export async function closeDialogs(page) {
+  await page.waitForFunction(() => {
+    for (const dialog of document.querySelectorAll('dialog')) dialog.close()
+    return !document.querySelector('dialog') && !/^#\/share(?!.*scenario=)/.test(location.hash)
+  })
+}
+
+/** Chooses a broker in the header, which keeps the entry. @param {Page} page @param {string} broker such as `rabbitmq` */
+export async function switchTo(page, broker) {
+  const link = `.broker-switch [data-switch=${broker}]`
+  if (await page.isVisible(`${link}[aria-current]`)) return
+  await page.click(link)
+  await page.waitForSelector(`${link}[aria-current]`)
+}
+
+/**
+ * Goes to a view as a person would: by its entry, the broker switch, and in Inspect by its tab. `share` and `cluster` are
+ * dialogs, which open above the current view. A dialog that is open is closed first.
+ * @param {Page} page @param {string} view as in the address, such as `topics`, `rabbitmq` or `code/activemq`
+ */
 export async function goTo(page, view) {
-  if (TABS.includes(view)) {
-    if (!(await page.isVisible('.inspect-tabs'))) await page.click('[data-entry=inspect]')
-    await page.click(`.inspect-tabs a[href="#/${view}"]`)
-  } else if (['produce', 'lab'].includes(view)) {
+  await closeDialogs(page)
+  if (view === 'share' || view === 'cluster') {
+    const button = view === 'share' ? '[data-entry=share]' : '[data-slot=cluster] button'
+    await page.waitForSelector(button, { state: 'attached' })
+    if (!(await page.isVisible(button))) await page.click('.bar .more')
+    await page.click(button)
+    return void (await page.waitForSelector('dialog .dialog-parts > *'))
+  }
+  const [name, param] = view.split('/')
+  const inspected = Object.keys(INSPECT).find((broker) => INSPECT[broker].includes(view))
+  if (['produce', 'lab'].includes(view)) {
     // Their links are in Play and Learn, whose own tests follow them.
     await page.evaluate((view) => void (location.hash = `#/${view}`), view)
-  } else await page.click(`[data-entry=${view}]`)
-  await page.waitForSelector(`main > tabmq-${view}${view === 'network' ? ', main > tabmq-kafka-cluster' : ''}`)
+  } else {
+    const entry = inspected ? 'inspect' : view in INSPECT ? 'play' : name
+    const broker = inspected ?? (view in INSPECT ? view : (param ?? 'kafka'))
+    if (!inspected || !(await page.isVisible('.inspect-tabs'))) await page.click(`[data-entry=${entry}]`)
+    await page.waitForSelector(`[data-entry=${entry}][aria-current]`)
+    if (await page.isVisible('.broker-switch')) await switchTo(page, broker)
+    if (['charts', 'transactions'].includes(view) && !(await page.isVisible('.inspect-views')))
+      await page.click('.inspect-tabs a[href="#/network"]')
+    if (inspected) await page.locator(`.inspect-tabs a[href="#/${view}"]`).last().click()
+  }
+  await page.waitForSelector(`main > ${TAGS[name] ?? `tabmq-${name}`}`)
 }
 
 /**

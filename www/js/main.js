@@ -19,8 +19,8 @@ await applySettings()
 // Made here, because it needs the texts.
 const shell = new Shell()
 document.body.prepend(shell)
-const isLab = option('source') === 'lab'
-if (!isLab) await shell.clusterNeeded
+const opensLab = option('source') === 'lab'
+if (!opensLab) await shell.clusterNeeded
 const started = performance.now()
 
 const hasScenario = location.hash.includes('scenario=')
@@ -31,7 +31,7 @@ const storage = isInMemory ? 'memory' : 'indexeddb'
 try {
   app.actions = new Actions()
   app.source = app.actions.source(
-    isLab
+    opensLab
       ? await (await import('./shell/lab-source.js')).openLab()
       : host?.lease
         ? appLive(host.lease.cluster)
@@ -46,13 +46,13 @@ try {
   )
   // A reload must not take the cluster over again.
   if (option('takeOver')) history.replaceState(null, '', withOption('takeOver', null))
-  app.isPlayground = !app.source.isFar && !host?.lease && (storage === 'memory' || isOwn(name))
+  app.isPlayground = app.source.can('runInBrowser') && !host?.lease && (storage === 'memory' || isOwn(name))
   app.store = new Store(app.source)
   measureLags()
   explainWaits(hindranceOfChanges)
   if (app.source.onReceipt) app.ledger = new LiveLedger(app.source)
   app.demo = new Demo()
-  if (isLab) {
+  if (app.source.can('rewind')) {
     atRewind.add(makeClients).add(() => app.actions.clear())
     app.source.subscribe(({ type }) => type === 'rewound' && atRewind.forEach((forget) => forget()))
     await app.source.begin?.()

@@ -1,7 +1,7 @@
 // The page's texts in the reader's language. `t('broker.kill')`; `t('topics.created', { topic })`; parameters that are
 // numbers are written as the language writes them, `{ bytes: n }` as a size. An entry with `one` and `other` is chosen
-// by the parameter `count`. In Korean, `{topic}{을/를}` gets the particle that fits. Only the chosen language is loaded, so
-// there are no texts until `setLanguage` has resolved.
+// by the parameter `count`. For any other number, `{topics:topic|topics}` chooses the word. In Korean, `{topic}{을/를}` gets
+// the particle that fits. Only the chosen language is loaded, so there are no texts until `setLanguage` has resolved.
 import { particle, textOf } from './particles.js'
 import { Notifier } from '../notifier.js'
 
@@ -79,7 +79,10 @@ function parts(key, params) {
   if (entry === undefined) throw new Error(`there is no text '${key}'`)
   /** @type {Record<string, string>} */
   const forms = typeof entry === 'string' ? { other: entry } : entry
-  const text = forms[plural.select(params.count)] ?? forms.other
+  const text = (forms[plural.select(params.count)] ?? forms.other).replace(
+    /\{(\w+):([^{}|]*)\|([^{}]*)\}/g,
+    (_, name, one, other) => (plural.select(params[name]) === 'one' ? one : other),
+  )
   /** @type {unknown[]} */
   const all = []
   for (const [index, part] of text.split(/\{(\w+|[가-힣]*\/[가-힣]*)\}/).entries())

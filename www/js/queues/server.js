@@ -43,7 +43,7 @@ class Server extends Notifier {
 
   /** Why the open cluster can have no queue server; '' if it can. */
   get absence() {
-    return app.source.isLab ? t('queues.notInLab') : app.source.isKafka ? t('queues.notInKafka') : ''
+    return app.source.whyNoQueues ?? ''
   }
 
   /** Resolves when the server has run once. After a failure, the next call tries again. */

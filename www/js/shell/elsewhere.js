@@ -22,12 +22,12 @@ class Elsewhere extends View {
       html`<p class="elsewhere" role="status" data-note=${name}>
         <span>${text}</span> ${silence && source.role !== 'closed' ? lasting(silence.since) : ''} ${offer}
       </p>`
-    if (source.isKafka) {
+    if (!source.can('watchBrokers')) {
       const { trouble: reason } = /** @type {import('../source/kafka.js').KafkaSource} */ (source)
       return notice('kafka', silence ? t('kafka.trouble', { reason }) : t('kafka.real'))
     }
     const [reload, openHere] = [() => location.reload(), () => visit(withOption('takeOver', 'yes'))]
-    if (source.isFar)
+    if (!source.can('runInBrowser'))
       return source.role === 'closed'
         ? notice('ended', t('shell.ended'), button('again', t('shell.again'), reload))
         : ''

@@ -1,15 +1,17 @@
-// The header: the five entries, the cluster's name, and the settings.
+// The header: the entries, the broker switch, the cluster's menu, and the settings.
 import { html, nothing } from 'lit'
-import { app } from '../app.js'
+import { app, option } from '../app.js'
 import { host } from '../host.js'
 import { LANGUAGES, lang, t } from '../i18n/index.js'
 import { addKey, listenForKeys, showKeys } from '../kit/keys.js'
 import { home, navigate } from '../kit/router.js'
 import { THEMES, chooseLanguage, chooseTheme, theme } from '../kit/settings.js'
 import { View } from '../kit/view.js'
-import { ENTRIES, ROUTES, SWITCHES, TABS } from './routes.js'
+import { BROKERS, BROKER_NAMES, broker, onBroker, pathOf, playAddress } from './broker.js'
+import { showCluster, showShare } from './dialogs.js'
+import { ENTRIES, ROUTES, TABS } from './routes.js'
 
-/** @typedef {import('../kit/field.js').Entered} Entered */
+/** @typedef {import('../kit/field.js').Entered} Entered @typedef {import('./broker.js').Broker} Broker */
 
 /** Paths in a box of 24. @type {Record<string, string>} */
 const ICONS = {
@@ -20,6 +22,7 @@ const ICONS = {
   pause: 'M9 6v12M15 6v12',
   resume: 'M8 5l11 7-11 7z',
   keys: 'M3 6h18v12H3zM7 10h.1M12 10h.1M17 10h.1M8 14h8',
+  cluster: 'M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0',
   more: 'M4 8h9M17 8h3M4 16h3M11 16h9M15 5v6M9 13v6',
 }
 const icon = (/** @type {string} */ name) =>
@@ -34,8 +37,8 @@ function docsLink() {
 
 class Header extends View {
   static properties = { shown: {}, hasFailed: { type: Boolean }, readyMs: { attribute: false } }
-  /** Play and Inspect open at the tab at which they were left. @type {Record<string, string>} */
-  #tabs = {}
+  /** Each broker's Inspect opens at the view at which it was left. @type {Partial<Record<Broker, string>>} */
+  #inspected = {}
 
   constructor() {
     super()
@@ -47,12 +50,14 @@ class Header extends View {
   connectedCallback() {
     super.connectedCallback()
     listenForKeys()
+    this.own(onBroker(() => this.requestUpdate()))
     const keys = [
       ...ENTRIES.map((entry, index) => ({
         key: String(index + 1),
         label: () => t('keys.goTo', { view: t(`nav.${entry}`) }),
-        run: () => navigate(this.#address(entry)),
+        run: () => (entry === 'share' ? this.#share() : navigate(this.#address(entry))),
       })),
+      { key: 'B', label: () => t('keys.broker'), run: () => this.#nextBroker() },
       { key: 'P', label: () => t('keys.pause'), run: () => this.#pause() },
       { key: 'T', label: () => t('keys.theme'), run: () => this.#nextTheme() },
     ]
@@ -61,8 +66,7 @@ class Header extends View {
 
   /** @param {Map<string, unknown>} changed */
   willUpdate(changed) {
-    if (TABS.includes(this.shown)) this.#tabs.inspect = this.shown
-    if (SWITCHES[0].includes(this.shown)) this.#tabs.play = this.shown
+    if (TABS[broker()].some(({ views }) => views.includes(this.shown))) this.#inspected[broker()] = this.shown
     if (changed.has('readyMs') && this.readyMs !== null)
       this.own(app.store.watch(['page', 'brokers'], () => this.requestUpdate()))
   }
@@ -70,11 +74,18 @@ class Header extends View {
   render() {
     const here = ROUTES.get(this.shown)
     const link = (/** @type {string} */ entry) =>
-      html`<a href=${this.#address(entry)} data-entry=${entry} aria-current=${here?.entry === entry ? 'true' : nothing}
-        >${t(`nav.${entry}`)}</a
-      >`
+      entry === 'share'
+        ? html`<button type="button" data-entry="share" aria-haspopup="dialog" @click=${this.#share}>
+            ${t('nav.share')}
+          </button>`
+        : html`<a
+            href=${this.#address(entry)}
+            data-entry=${entry}
+            aria-current=${here?.entry === entry ? 'true' : nothing}
+            >${t(`nav.${entry}`)}</a
+          >`
     return html`<header class="bar">
-      <a class="brand" href="#/${home()}" aria-label="tabmq"
+      <a class="brand" href=${home() === 'play' ? playAddress() : `#/${home()}`} aria-label="tabmq"
         ><svg viewBox="0 0 32 32" aria-hidden="true">
           <path class="edge" d="M16 7 7 24h18z"></path>
           <circle cx="16" cy="7" r="4.5"></circle>
@@ -83,6 +94,7 @@ class Header extends View {
         ><b>tabmq</b></a
       >
       <nav class="entries" aria-label=${t('shell.views')}>${ENTRIES.map(link)}</nav>
+      ${this.#hasSwitch ? this.#switch() : ''}
       <button type="button" class="icon more" popovertarget="tools" aria-label=${t('shell.settings')}>
         ${icon('more')}
       </button>
@@ -109,7 +121,9 @@ class Header extends View {
   #cluster() {
     const { source, store } = app
     const name = html`<span class="hidden">${t('shell.cluster')} </span><bdi>${source?.name}</bdi>`
-    const button = html`<button type="button" title=${t('share.switch')} @click=${showClusters}>${name}</button>`
+    const button = html`<button type="button" aria-haspopup="dialog" title=${t('share.switch')} @click=${showCluster}>
+      ${icon('cluster')}${name}
+    </button>`
     return html`<p
         id="status"
         role="status"
@@ -118,9 +132,9 @@ class Header extends View {
       >
         ${this.#status()}
       </p>
-      <div class="cluster-name" data-slot="cluster">${source ? (source.isFar || host?.lease ? name : button) : ''}</div>
+      <div class="cluster-name" data-slot="cluster">${source ? (host?.mode === 'devtools' ? name : button) : ''}</div>
       ${
-        source?.isLab
+        source?.can('rewind')
           ? ''
           : html`<button
               type="button"
@@ -135,27 +149,51 @@ class Header extends View {
       }`
   }
 
-  /** @param {string} entry */
-  #address(entry) {
-    // Code, and Inspect at first, follow the switch of Play.
-    /** @type {Record<string, string>} */
-    const first =
-      this.#tabs.play === 'rabbitmq'
-        ? { inspect: 'queues', code: 'code/rabbitmq' }
-        : { inspect: this.#tabs.play === 'activemq' ? 'destinations' : TABS[0] }
-    return `#/${this.#tabs[entry] ?? first[entry] ?? entry}`
+  /** The course is about all brokers at once. Until the source is open, the address tells whether it will have queues. */
+  get #hasSwitch() {
+    const hasQueues = app.source?.can('queues') ?? !(option('pipe') || option('source') === 'lab')
+    return hasQueues && !ROUTES.get(this.shown)?.isSimulated
+  }
+
+  #switch() {
+    const link = (/** @type {Broker} */ one) =>
+      html`<a href=${this.#counterpart(one)} data-switch=${one} aria-current=${one === broker() ? 'true' : nothing}
+        >${BROKER_NAMES[one]}</a
+      >`
+    return html`<nav class="broker-switch" aria-label=${t('shell.broker')}>${BROKERS.map(link)}</nav>`
+  }
+
+  /** The address that shows the same entry for another broker. @param {Broker} other */
+  #counterpart(other) {
+    return this.#address(ROUTES.get(this.shown)?.entry ?? 'play', other)
+  }
+
+  #nextBroker() {
+    if (this.#hasSwitch) navigate(this.#counterpart(BROKERS[(BROKERS.indexOf(broker()) + 1) % BROKERS.length]))
+  }
+
+  /** @param {string} entry @param {Broker} of */
+  #address(entry, of = broker()) {
+    if (entry === 'inspect') return `#/${this.#inspected[of] ?? TABS[of][0].views[0]}`
+    return `#/${entry === 'play' || entry === 'code' ? pathOf(entry, of) : entry}`
+  }
+
+  /** Share is about the open cluster, so the course makes way for Play. */
+  #share() {
+    if (this.readyMs === null || ROUTES.get(this.shown)?.isSimulated) navigate('#/share')
+    else showShare()
   }
 
   #status() {
     if (this.hasFailed) return t('shell.notStarted')
     if (this.readyMs === null) return t('shell.starting')
-    if (app.source.isKafka && app.store.sources.owner()) return t('silent.kafka')
+    if (!app.source.can('watchBrokers') && app.store.sources.owner()) return t('silent.kafka')
     const brokers = app.store.brokers()
     return t('shell.up', { up: brokers.filter(({ id }) => app.store.sources.isUp(id)).length, count: brokers.length })
   }
 
   #pause() {
-    if (!ROUTES.get(this.shown)?.isSimulated && !app.source?.isLab) app.store?.pause(!app.store.paused)
+    if (!ROUTES.get(this.shown)?.isSimulated && !app.source?.can('rewind')) app.store?.pause(!app.store.paused)
   }
 
   #nextTheme() {
@@ -164,5 +202,3 @@ class Header extends View {
   }
 }
 customElements.define('tabmq-header', Header)
-
-const showClusters = async () => (await import('../views/share/clusters.js')).showClusters()

@@ -1,21 +1,26 @@
-// The views, and the five entries that lead to them. To add a view, create a file in js/views/ that defines a custom
+// The views, and the entries that lead to them. To add a view, create a file in js/views/ that defines a custom
 // element, and add a line here and its name to both catalogues (`nav.<name>`). The view is loaded when it is first
 // opened, and gets the route as its properties `param` (the part after the view's name) and `query`.
 import { option } from '../app.js'
 import { host } from '../host.js'
+import { BROKERS } from './broker.js'
 
 /**
+ * @typedef {import('./broker.js').Broker} Broker
  * @typedef {object} ViewRoute
  * @property {string} entry
  * @property {string} tag
  * @property {() => Promise<unknown>} load
+ * @property {string} [broker] whose view it is; Kafka's by default. With `each`, the address names the broker
+ *   (`#/code/rabbitmq`), and each broker gets an element of its own, with the property `broker`
  * @property {boolean} [isSimulated] the view has the Lab's brokers, and needs no open cluster
  * @property {boolean} [fills] the view has the window's whole width and height
  */
 
+/** Share is a dialog, so it has no view. */
 export const ENTRIES = host?.mode === 'devtools' ? ['play', 'inspect'] : ['play', 'learn', 'inspect', 'code', 'share']
 
-const isKafka = Boolean(option('pipe')) && option('source') !== 'lab'
+const isPiped = Boolean(option('pipe')) && option('source') !== 'lab'
 const learn = {
   entry: 'learn',
   tag: 'tabmq-learn',
@@ -28,8 +33,20 @@ const learn = {
 export const ROUTES = new Map(
   Object.entries({
     play: { entry: 'play', tag: 'tabmq-play', load: () => import('../views/play/play.js'), fills: true },
-    rabbitmq: { entry: 'play', tag: 'tabmq-rabbitmq', load: () => import('../views/queues/play.js'), fills: true },
-    activemq: { entry: 'play', tag: 'tabmq-activemq', load: () => import('../views/queues/jms/play.js'), fills: true },
+    rabbitmq: {
+      entry: 'play',
+      broker: 'rabbitmq',
+      tag: 'tabmq-rabbitmq',
+      load: () => import('../views/queues/play.js'),
+      fills: true,
+    },
+    activemq: {
+      entry: 'play',
+      broker: 'activemq',
+      tag: 'tabmq-activemq',
+      load: () => import('../views/queues/jms/play.js'),
+      fills: true,
+    },
     produce: { entry: 'play', tag: 'tabmq-produce', load: () => import('../views/produce/produce.js') },
     learn,
     lessons: learn,
@@ -42,29 +59,54 @@ export const ROUTES = new Map(
       tag: 'tabmq-transactions',
       load: () => import('../views/transactions/transactions.js'),
     },
-    exchanges: { entry: 'inspect', tag: 'tabmq-exchanges', load: () => import('../views/queues/exchanges.js') },
-    queues: { entry: 'inspect', tag: 'tabmq-queues', load: () => import('../views/queues/queues.js') },
+    exchanges: {
+      entry: 'inspect',
+      broker: 'rabbitmq',
+      tag: 'tabmq-exchanges',
+      load: () => import('../views/queues/exchanges.js'),
+    },
+    queues: {
+      entry: 'inspect',
+      broker: 'rabbitmq',
+      tag: 'tabmq-queues',
+      load: () => import('../views/queues/queues.js'),
+    },
     destinations: {
       entry: 'inspect',
+      broker: 'activemq',
       tag: 'tabmq-destinations',
       load: () => import('../views/queues/jms/destinations.js'),
     },
     charts: { entry: 'inspect', tag: 'tabmq-charts', load: () => import('../views/charts/charts.js') },
     // The page cannot see the links between real Kafka brokers.
-    network: isKafka
+    network: isPiped
       ? { entry: 'inspect', tag: 'tabmq-kafka-cluster', load: () => import('../views/network/kafka.js') }
       : { entry: 'inspect', tag: 'tabmq-network', load: () => import('../views/network/network.js') },
-    code: { entry: 'code', tag: 'tabmq-code', load: () => import('../views/code/code.js') },
-    share: { entry: 'share', tag: 'tabmq-share', load: () => import('../views/share/share.js') },
+    code: { entry: 'code', broker: 'each', tag: 'tabmq-code', load: () => import('../views/code/code.js') },
   }).filter(([, { entry }]) => ENTRIES.includes(entry)),
 )
 
-export const PRODUCTS = ['Kafka', 'RabbitMQ', 'ActiveMQ']
-/** The addresses of a switch, in the order of `PRODUCTS`: of Play, and of Code. */
-export const SWITCHES = [
-  ['play', 'rabbitmq', 'activemq'],
-  ['code', 'code/rabbitmq'],
-]
+/**
+ * The tabs of Inspect. A tab with several views opens at the first, and shows the others beside it.
+ * @type {Record<Broker, { label: string, views: string[] }[]>}
+ */
+export const TABS = {
+  kafka: [
+    { label: 'nav.topics', views: ['topics'] },
+    { label: 'nav.records', views: ['records'] },
+    { label: 'nav.groups', views: ['groups'] },
+    { label: 'nav.cluster', views: ['network', 'charts', 'transactions'] },
+  ],
+  rabbitmq: [
+    { label: 'nav.queues', views: ['queues'] },
+    { label: 'nav.exchanges', views: ['exchanges'] },
+  ],
+  activemq: [{ label: 'nav.queues', views: ['destinations'] }],
+}
 
-/** The views of Inspect, in the order of its tabs. */
-export const TABS = [...ROUTES].filter(([, { entry }]) => entry === 'inspect').map(([name]) => name)
+/** The broker that an address names; undefined for the course. @param {ViewRoute} view @param {string} param */
+export function brokerOf(view, param) {
+  if (view.isSimulated) return undefined
+  const named = view.broker === 'each' ? param.split('/')[0] : view.broker
+  return BROKERS.find((one) => one === named) ?? 'kafka'
+}

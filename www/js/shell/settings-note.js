@@ -10,7 +10,12 @@ import { adopt, isOwn } from '../state/clusters.js'
 export function settingsNote() {
   const { source } = app
   if (host?.lease) return ''
-  if (!source || source.isFar || source.role === 'closed' || source.cluster.settings !== null || isOwn(source.name))
+  if (
+    !source?.can('runInBrowser') ||
+    source.role === 'closed' ||
+    source.cluster.settings !== null ||
+    isOwn(source.name)
+  )
     return ''
   return html`<p class="elsewhere" role="status" data-note="settings">
     <span>${t('shell.noSettings')}</span>

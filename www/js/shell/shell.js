@@ -1,5 +1,5 @@
 // The frame of the page: it shows the view that the address names, between the header and the footer.
-import { html, nothing } from 'lit'
+import { html } from 'lit'
 import { app, atRewind, isEmbedded, option } from '../app.js'
 import { host } from '../host.js'
 import { t } from '../i18n/index.js'
@@ -9,12 +9,15 @@ import { stylesReady } from '../kit/styles.js'
 import { leaveErrors, toast } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
 import '../views/condition.js'
+import { broker, chooseBroker, pathOf } from './broker.js'
+import { showShare } from './dialogs.js'
 import './elsewhere.js'
 import { embed } from './embedded.js'
 import './failure.js'
 import './full-storage.js'
 import './header.js'
-import { PRODUCTS, ROUTES, SWITCHES, TABS } from './routes.js'
+import { inspectTabs } from './inspect-tabs.js'
+import { ENTRIES, ROUTES, brokerOf } from './routes.js'
 import { settingsNote } from './settings-note.js'
 
 /** @typedef {HTMLElement & { pageTitle?: string }} Shown */
@@ -25,7 +28,7 @@ const KEPT_AT_REWIND = ['network', 'charts', 'code']
 export class Shell extends View {
   static properties = { failure: { attribute: false }, readyMs: { attribute: false } }
   /** @type {Shown | null} */ #view = null
-  /** The views that were opened, by tag. They keep their state, including typed texts. @type {Map<string, Shown>} */
+  /** The views that were opened, by tag and broker. They keep their state, including typed texts. @type {Map<string, Shown>} */
   #views = new Map()
   #shown = ''
   /** The name in the address if no view has it. */ #unknown = ''
@@ -75,18 +78,14 @@ export class Shell extends View {
 
   render() {
     const here = ROUTES.get(this.#shown)
-    const address = this.#shown === 'code' && route().param === 'rabbitmq' ? 'code/rabbitmq' : this.#shown
-    const positions = SWITCHES.find((all) => all.includes(address))
-    const tab = (/** @type {string} */ name, /** @type {string} */ text) =>
-      html`<a href="#/${name}" aria-current=${name === address ? 'page' : nothing}>${text}</a>`
     const opening = html`<div class="opening">
       <div class="pulse" aria-hidden="true"></div>
       <p>${option('pipe') ? t('kafka.opening') : t('shell.opening')}</p>
     </div>`
     return html`<a class="skip" href="#main" @click=${this.#focusView}>${t('shell.skip')}</a>
       <tabmq-header .shown=${this.#shown} .hasFailed=${Boolean(this.failure)} .readyMs=${this.readyMs}></tabmq-header>
-      ${here?.entry === 'inspect' ? html`<nav class="inspect-tabs" aria-label=${t('nav.inspect')}>${TABS.map((name) => tab(name, t(`nav.${name}`)))}</nav>` : ''}
-      ${positions ? html`<nav class="product-tabs" aria-label=${PRODUCTS.slice(0, positions.length).join(', ')}>${positions.map((name, at) => tab(name, PRODUCTS[at]))}</nav>` : ''}
+      ${here?.entry === 'inspect' ? inspectTabs(this.#shown) : ''}
+      ${here?.entry === 'play' && here.fills && app.isPlayground ? html`<p class="tagline">${t('shell.tagline')}</p>` : ''}
       <main id="main" tabindex="-1" class=${here?.fills ? 'fills' : ''}>
         ${here?.isSimulated ? '' : this.#notices()} ${this.#view ?? (this.failure ? '' : opening)}
       </main>
@@ -101,7 +100,7 @@ export class Shell extends View {
     return html`${app.store?.paused ? html`<p class="paused" role="status">${t('shell.paused', { count: app.store.held.length })}</p>` : ''}
     ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
     ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
-    ${app.source?.isLab ? html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>` : ''} ${settingsNote()}
+    ${app.source?.can('rewind') ? html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>` : ''} ${settingsNote()}
     ${this.readyMs === null ? '' : html`<tabmq-elsewhere></tabmq-elsewhere>${condition}<tabmq-full-storage></tabmq-full-storage>`}`
   }
 
@@ -118,9 +117,12 @@ export class Shell extends View {
     // Replaced, not added: Back must not return to an address that leads forward again.
     if (ownHash() !== location.hash) history.replaceState(history.state, '', ownHash())
     const asked = route().name
-    const name = ROUTES.has(asked) ? asked : home()
-    const { tag, load, isSimulated } = /** @type {import('./routes.js').ViewRoute} */ (ROUTES.get(name))
+    const isShare = asked === 'share' && ENTRIES.includes(asked)
+    const name = ROUTES.has(asked) ? asked : home() === 'play' ? pathOf('play') : home()
+    const found = /** @type {import('./routes.js').ViewRoute} */ (ROUTES.get(name))
+    const { tag, load, isSimulated } = found
     if (!isSimulated && this.readyMs === null) {
+      chooseBroker(brokerOf(found, route().param) ?? broker())
       ;[this.#view, this.#shown] = [null, name]
       this.#needCluster()
       return this.requestUpdate()
@@ -129,25 +131,33 @@ export class Shell extends View {
     await stylesReady()
     const { param, query, ...now } = route()
     if (now.name !== asked) return
-    this.#unknown = name === asked ? '' : clipped(asked, 30)
-    const view = this.#views.get(tag) ?? document.createElement(tag)
+    this.#unknown = name === asked || isShare ? '' : clipped(asked, 30)
+    const of = brokerOf(found, param)
+    const key = `${tag} ${of}`
+    const view = this.#views.get(key) ?? document.createElement(tag)
     view.classList.add('view')
-    this.#views.set(tag, view)
-    if (name === this.#shown) focus = false
+    this.#views.set(key, view)
+    // The broker switch keeps the focus, so that the next broker is one key away.
+    if (name === this.#shown || document.activeElement?.closest('.broker-switch')?.matches(':has(:focus-visible)'))
+      focus = false
     ;[this.#view, this.#shown] = [view, name]
-    Object.assign(view, { param: this.#unknown ? '' : param, query })
+    Object.assign(view, { param: name === asked ? param : '', query }, found.broker === 'each' && { broker: of })
+    if (of) chooseBroker(of)
     this.requestUpdate()
     await this.updateComplete
     if (focus) this.#focusView()
-    const scenario = name === 'play' && !app.source.isFar && !host?.lease && query.get('scenario')
+    // Share opens above Play, which is what stays when it is closed.
+    if (isShare) showShare().then(() => route().name === 'share' && location.replace(`#/${name}`))
+    const scenario = name === 'play' && app.source.can('runInBrowser') && !host?.lease && query.get('scenario')
     if (scenario) (await import('../views/share/offer.js')).offer(scenario)
   }
 
   /** Drops the views with all that they have fetched, because the Lab's clock has gone back. */
   async #renewViews() {
-    for (const [name, { tag, isSimulated }] of ROUTES)
-      if (!isSimulated && !KEPT_AT_REWIND.includes(name)) this.#views.delete(tag)
-    if (this.#views.has(this.#view?.localName ?? '')) return
+    const kept = [...ROUTES].filter(([name, { isSimulated }]) => isSimulated || KEPT_AT_REWIND.includes(name))
+    for (const [key, { localName }] of this.#views)
+      if (!kept.some(([, { tag }]) => tag === localName)) this.#views.delete(key)
+    if (this.#view && [...this.#views.values()].includes(this.#view)) return
     const [shown, top, height] = [this.#shown, scrollY, this.#view?.offsetHeight]
     await this.#show(false)
     if (shown !== this.#shown || top === 0) return

@@ -27,7 +27,9 @@
  * @property {import('../../sdk/index.js').Cluster} cluster the SDK's cluster, for functions that only the live source
  *   has (export, import,
  *   sockets)
- * @property {(action: 'addBroker' | 'decommission') => boolean} can true if the source supports the action
+ * @property {(capability: import('./capabilities.js').Capability) => boolean} can
+ * @property {string} [whyNoQueues] a sentence for the user, if it can't have queues
+ * @property {string} [whereStored] a sentence for the user, if it does not run in the browser
  * @property {boolean} isFar true if the brokers run in Node or in the Lab: this page stores nothing and can't take them over
  * @property {boolean} [isKafka] true for a cluster that tabmq does not run (kafka.js): views leave out what Kafka does
  *   not tell its clients

@@ -122,6 +122,13 @@ export class KafkaSource {
     return this.#remote.close()
   }
 
+  get whyNoQueues() {
+    return t('source.kafka.noQueues')
+  }
+  get whereStored() {
+    return t('kafka.storage')
+  }
+
   can = () => false
   takeOver = refuse
   memoryBytes = refuse

@@ -1,5 +1,6 @@
 // The live cluster, through the package.
 import { createCluster, joinCluster } from '../../sdk/index.js'
+import { CAPABILITIES } from './capabilities.js'
 import { Latency, timed } from './latency.js'
 import { withReceipts } from './receipts.js'
 
@@ -22,7 +23,7 @@ export const appLive = (cluster) => new LiveSource(/** @type {OpenCluster} */ (c
  * @param {string} url this page's address @returns {Promise<ClusterSource>}
  */
 export async function joinLive(url) {
-  const source = new LiveSource(/** @type {OpenCluster} */ (await joinCluster(url)))
+  const source = new LiveSource(/** @type {OpenCluster} */ (await joinCluster(url)), CAPABILITIES.node)
   source.isFar = true
   return source
 }
@@ -37,9 +38,11 @@ export async function joinLive(url) {
 /** @implements {ClusterSource} */
 class LiveSource {
   /** @type {ReceiptListener} */ #note = () => {}
+  #capabilities
 
   /** @param {OpenCluster} cluster */
-  constructor(cluster) {
+  constructor(cluster, capabilities = CAPABILITIES.browser) {
+    this.#capabilities = capabilities
     this.cluster = cluster
     this.name = cluster.name
     /** True if the brokers run in Node, not in this browser. */
@@ -48,8 +51,9 @@ class LiveSource {
     this.latency = new Latency()
   }
 
-  can() {
-    return true
+  /** @type {ClusterSource['can']} */
+  can(capability) {
+    return this.#capabilities.includes(capability)
   }
 
   snapshot() {

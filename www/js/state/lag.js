@@ -41,7 +41,7 @@ const marks = new Map()
 /** Starts to take a sample every second. */
 export function begin() {
   app.store.watch(['lags'], () => (latest = next))
-  if (app.source.isLab) app.source.subscribe(followLab)
+  if (app.source.can('rewind')) app.source.subscribe(followLab)
   else setInterval(sample, EVERY_MS)
 }
 

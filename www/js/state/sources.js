@@ -63,7 +63,7 @@ export class Sources {
    */
   settle(at) {
     // Kafka's controllers need not be brokers, so the page can't count its voters.
-    if (this.#store.source.isKafka) return this.#is('owner', this.#store.source.role !== 'joined', at)
+    if (!this.#store.source.can('watchBrokers')) return this.#is('owner', this.#store.source.role !== 'joined', at)
     const { controller, spare } = this.quorum()
     const changes = [
       this.#is('owner', this.#store.restarting || ['waiting', 'closed'].includes(this.#store.source.role), at),
@@ -108,7 +108,7 @@ export class Sources {
   /** The time after which a voter gives up a leader that does not answer. */
   #timeoutMs() {
     const { source } = this.#store
-    const { profile = 'lab', config = {} } = (source.isLab || source.isKafka ? null : source.cluster?.settings) ?? {}
+    const { profile = 'lab', config = {} } = source.cluster?.settings ?? {}
     return Number(config['controller.quorum.fetch.timeout.ms'] ?? FETCH_TIMEOUT_MS[profile])
   }
 
@@ -120,7 +120,9 @@ export class Sources {
   /** The silence of everything, because the tab that ran the brokers is gone. @returns {Silence | null} */
   owner() {
     const since = this.#since.get('owner')
-    return since === undefined ? null : { since, why: this.#store.source.isKafka ? 'kafka' : 'owner', params: {} }
+    return since === undefined
+      ? null
+      : { since, why: this.#store.source.can('watchBrokers') ? 'owner' : 'kafka', params: {} }
   }
 
   /** The silence of the controller, which reports topics, leaders, the ISR and configs. @returns {Silence | null} */

@@ -55,7 +55,7 @@ export default {
   'groups.deleting': '{group} 그룹을 삭제하는 중…',
   'groups.deleted': '{group} 그룹을 삭제했습니다.',
   'groups.notEmpty':
-    'NON_EMPTY_GROUP: {group} 그룹에 멤버가 {members}개 있습니다. 카프카와 같이 빈 그룹만 삭제할 수 있으니 먼저 멤버를 내보내세요.',
+    'NON_EMPTY_GROUP: {group} 그룹에 멤버가 {members}개 있습니다. Kafka와 같이 빈 그룹만 삭제할 수 있으니 먼저 멤버를 내보내세요.',
   'groups.addTitle': '컨슈머 추가',
   'groups.add': '추가',
   'groups.start': '시작',
@@ -128,7 +128,7 @@ export default {
   'groups.mark.reset': '{topic} 토픽의 오프셋 재설정',
   'groups.reset': '오프셋 재설정',
   'groups.resetHint': '멤버가 다시 생기면 그룹이 이어서 읽을 위치입니다.',
-  'groups.resetBusy': '카프카와 같이 멤버가 없어야 합니다. 지금 {count}개 있으니 먼저 내보내세요.',
+  'groups.resetBusy': 'Kafka와 같이 멤버가 없어야 합니다. 지금 {count}개 있으니 먼저 내보내세요.',
   'groups.resetActive':
     '지금은 안 됩니다. {group} 그룹은 {state} 상태이고 멤버가 {count}개 있어 자기 위치에서 계속 읽습니다. 먼저 내보내세요.',
   'groups.resetRefused':

@@ -25,7 +25,7 @@ export default {
   'kafka.brokers': '브로커',
   'kafka.address': '주소',
   'kafka.outOfSync': '동기화 안 됨',
-  'kafka.unlisted': '중단 또는 격리됨',
+  'kafka.unlisted': '중단 또는 펜싱됨',
   'kafka.asks': '페이지가 약 1초마다 Kafka에 묻고, 찾은 변경 사항을 보여 줍니다.',
   'kafka.storage': '데이터는 Kafka 클러스터에 있습니다. 이 페이지는 데이터를 저장하지 않습니다.',
   'kafka.members': '멤버 {count}개',

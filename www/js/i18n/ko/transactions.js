@@ -2,13 +2,13 @@ export default {
   'transactions.title': '트랜잭션',
   'transactions.lead':
     '프로듀서가 여러 파티션에 쓴 레코드를 read_committed 컨슈머는 한꺼번에 모두 보거나, 전혀 보지 못합니다.',
-  'transactions.ids': '트랜잭션 id',
+  'transactions.ids': '트랜잭션 ID',
   'transactions.empty': '아직 트랜잭션을 쓴 프로듀서가 없습니다. 아래에서 시작해 보세요.',
-  'transactions.id': '트랜잭션 id',
+  'transactions.id': '트랜잭션 ID',
   'transactions.open': '열린 시간',
   'transactions.openTitle': '트랜잭션이 시작된 뒤 지난 시간',
   'transactions.timeout': '{took}{이/가} 지나면 코디네이터가 중단합니다.',
-  'transactions.producer': 'id {id}, 에포크 {epoch}',
+  'transactions.producer': 'ID {id}, 에포크 {epoch}',
   'transactions.coordinator': '코디네이터',
   'transactions.state.Empty': '프로듀서가 아직 트랜잭션을 시작하지 않았습니다.',
   'transactions.state.Ongoing': '트랜잭션이 열려 있어, read_committed 컨슈머는 그 첫 레코드에서 기다립니다.',
@@ -24,7 +24,7 @@ export default {
   'transactions.terminateTitle': '다른 클라이언트의 트랜잭션 중단',
   'transactions.terminate': '{id} 트랜잭션을 중단할까요?',
   'transactions.terminateText':
-    '레코드는 read_committed 컨슈머에게 계속 보이지 않습니다. 프로듀서는 차단(fence)되어 다음 호출이 실패하고, 프로그램이 새 프로듀서를 시작해야 합니다.',
+    '레코드는 read_committed 컨슈머에게 계속 보이지 않습니다. 프로듀서는 펜싱되어 다음 호출이 실패하고, 프로그램이 새 프로듀서를 시작해야 합니다.',
   'transactions.hanging': '끝나지 않는 트랜잭션 {count}개',
   'transactions.hangingHint':
     '이 파티션에는 어느 코디네이터도 모르는 열린 트랜잭션의 레코드가 있습니다. 끝낼 곳이 없으므로, 중단할 때까지 read_committed 컨슈머가 기다립니다.',

@@ -2,6 +2,7 @@
 // or the past changes, it closes all its clients, sends `rewound`, and tells the run again from its start.
 import { connectKafka } from '../../../sdk/index.js'
 import { t } from '../../i18n/index.js'
+import { CAPABILITIES } from '../capabilities.js'
 import { Latency } from '../latency.js'
 import { Guests } from './guests.js'
 import { Replay } from './replay.js'
@@ -86,7 +87,7 @@ export class LabSource {
   }
 
   get cluster() {
-    const { exportTopic, importTopic } = this.#own
+    const { exportTopic, importTopic } = this.#own ?? {}
     return /** @type {any} */ ({ exportTopic, importTopic, brokers: () => [...this.snapshot().brokers.values()] })
   }
 
@@ -114,8 +115,16 @@ export class LabSource {
   }
 
   /** @type {ClusterSource['can']} */
-  can(action) {
-    return action === 'addBroker'
+  can(capability) {
+    return CAPABILITIES.lab.includes(capability)
+  }
+
+  get whyNoQueues() {
+    return t('source.lab.noQueues')
+  }
+
+  get whereStored() {
+    return t('lab.source.storage')
   }
 
   /** @type {ClusterSource['kill']} */

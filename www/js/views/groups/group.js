@@ -131,7 +131,7 @@ class Group extends View {
         </details>
       </section>
       ${
-        shares && !app.source.isKafka
+        shares && app.source.can('watchBrokers')
           ? html`<section class="panel">
               <h2>${t('groups.inFlight')}</h2>
               <p class="hint">${t('groups.inFlightHint')}</p>

@@ -81,7 +81,7 @@ class Groups extends View {
       <section class="panel">
         <h2>${t('groups.new')}</h2>
         ${
-          app.store.userTopics().length || app.source.isKafka
+          app.store.userTopics().length || !app.source.can('controlBrokers')
             ? ''
             : html`<p class="hint">${t('groups.needsTopic')} <a href="#/topics">${t('groups.makeTopic')}</a></p>`
         }
@@ -151,7 +151,7 @@ class Groups extends View {
             </div>`,
         )}
       </section>
-      ${app.source.isKafka || app.source.isLab ? '' : html`<tabmq-tasks></tabmq-tasks>`}`
+      ${app.source.can('demos') ? html`<tabmq-tasks></tabmq-tasks>` : ''}`
   }
 }
 customElements.define('tabmq-groups', Groups)
@@ -176,7 +176,7 @@ function groupsNow(here, assigned) {
             ? t('groups.ofGeneration', { generation })
             : [
                 t('groups.ofEpoch', { generation }),
-                ...(kind === 'share' && !app.source.isKafka
+                ...(kind === 'share' && app.source.can('watchBrokers')
                   ? [t('groups.held', { count: inFlight(id).acquired })]
                   : []),
               ].join(', '),

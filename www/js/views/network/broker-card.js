@@ -141,7 +141,7 @@ function details(id, close) {
       <dd>${listed(follows)}${outOfSyncInWords(outOfSync)}</dd>
       <dt>${t('broker.stores')}</dt>
       <dd data-stores>
-        ${source.isLab ? bytes(stored) : t('broker.storesWith', { stored: { bytes: stored }, memory: { bytes: source.memoryBytes(id) } })}
+        ${!source.can('measureMemory') ? bytes(stored) : t('broker.storesWith', { stored: { bytes: stored }, memory: { bytes: source.memoryBytes(id) } })}
         ${written > 0 ? html`<span class="rate">+${byteRate(written)}</span>` : ''}
       </dd>
       <dt>${t('link.title')}</dt>

@@ -50,7 +50,7 @@ class Network extends View {
           </section>
         </div>
       </div>
-      ${app.source.isLab ? html`<tabmq-lab-clients></tabmq-lab-clients>` : ''}`
+      ${app.source.can('rewind') ? html`<tabmq-lab-clients></tabmq-lab-clients>` : ''}`
   }
 
   async #add() {

@@ -1,9 +1,9 @@
 // The clusters of this browser: the open one, the others, a form for a new one, and buttons to destroy them.
 import { html } from 'lit'
-import { stylesReady, useStyles } from '../../kit/styles.js'
+import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { Form, field, wholeNumber } from '../../kit/field.js'
-import { confirm, openDialog } from '../../kit/dialog.js'
+import { confirm } from '../../kit/dialog.js'
 import { visit } from '../../kit/router.js'
 import { app } from '../../app.js'
 import { explain, t } from '../../i18n/index.js'
@@ -53,7 +53,7 @@ class Clusters extends View {
         ${there.map(({ name, brokers }) => this.#row(name, name === open ? app.store.model.brokers.size : brokers, name === open))}
       </ul>
       <p class="note bad" role="status" data-note="clusters">${this.note}</p>
-      <h3>${t('share.newCluster')}</h3>
+      <h4>${t('share.newCluster')}</h4>
       <form
         novalidate
         data-form="cluster"
@@ -131,11 +131,6 @@ class Clusters extends View {
   }
 }
 customElements.define('tabmq-clusters', Clusters)
-
-export async function showClusters() {
-  await stylesReady()
-  openDialog({ title: () => t('share.clusters'), wide: true, body: () => html`<tabmq-clusters></tabmq-clusters>` })
-}
 
 /** Asks the user. @param {string} cluster */
 export const mayDestroy = (cluster) =>

@@ -27,15 +27,14 @@ class Storage extends View {
   }
 
   willUpdate() {
-    if (app.source.isFar) return
+    if (!app.source.can('runInBrowser')) return
     const refusing = app.store.storageFull || app.store.refusing.size > 0
     if (performance.now() - this.#askedAt > ASK_EVERY_MS || refusing !== this.#refused) this.#ask()
     this.#refused = refusing
   }
 
   render() {
-    if (app.source.isLab) return html`<p data-usage>${t('lab.source.storage')}</p>`
-    if (app.source.isFar) return html`<p data-usage>${t(app.source.isKafka ? 'kafka.storage' : 'storage.far')}</p>`
+    if (!app.source.can('runInBrowser')) return html`<p data-usage>${app.source.whereStored ?? t('storage.far')}</p>`
     if (option('storage') === 'memory') return html`<p data-usage>${t('storage.memory')}</p>`
     if (!this.found) return html`<p class="note" role="status">${this.#said()}</p>`
     const { usage, quota, persisted } = this.found

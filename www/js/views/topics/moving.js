@@ -125,7 +125,7 @@ export function moving(topic, partitions) {
     const { adding, removing, progress } = partition
     if (!adding.length && !removing.length) return []
     const { logStart, logEnd } = leading(partition)
-    const bars = (app.source.isKafka ? [] : adding).map((id) => {
+    const bars = (app.source.can('watchBrokers') ? adding : []).map((id) => {
       const [done, of] = [Math.max(0, (progress[id]?.logEnd ?? 0) - logStart), logEnd - logStart]
       return { done, of, text: t('topics.copying', { id, done, of }) }
     })

@@ -59,7 +59,7 @@ export function card(topic, { index, partition }, { colours, isPointed, open, to
         <dt>${explained('highWatermark', t('topics.highWatermark'))}</dt>
         <dd data-high-watermark>${number(highWatermark)}</dd>
       </div>
-      ${unlessKafka(
+      ${ifWatched(
         html`<div>
             <dt>${t('topics.logEnd')}</dt>
             <dd data-log-end>${number(logEnd)}</dd>
@@ -129,7 +129,7 @@ export const columns = (chosen, choose) => [
 ]
 
 /** For facts that a real Kafka does not tell its clients. @param {import('lit').TemplateResult} part */
-const unlessKafka = (part) => (app.source.isKafka ? '' : part)
+const ifWatched = (part) => (app.source.can('watchBrokers') ? part : '')
 
 const roleOf = (/** @type {number} */ id, /** @type {Known} */ { leader, isr }) =>
   id === leader ? 'leader' : isr.includes(id) ? 'inSync' : 'outOfSync'
@@ -169,10 +169,10 @@ function replicasTable(partition, index, logEnd) {
     [t('topics.segments'), (own) => number(own.segments.length)],
     [t('topics.bytes'), (own) => bytes(own.bytes)],
   ]
-  const figures = app.source.isKafka ? all.slice(-1) : all
+  const figures = app.source.can('watchBrokers') ? all : all.slice(-1)
   const row = (/** @type {number} */ id) => {
     const [role, down] = [roleOf(id, partition), !app.store.sources.isUp(id)]
-    const own = down && app.source.isKafka ? undefined : progress[id]
+    const own = down && !app.source.can('watchBrokers') ? undefined : progress[id]
     return html`<tr data-replica=${id}>
       <td><a href=${`#/network/broker-${id}`}>${t('broker.name', { id })}</a></td>
       <td class=${role === 'outOfSync' ? 'warn' : ''}>
@@ -203,8 +203,8 @@ export function legend() {
   const one = (/** @type {string} */ look, /** @type {string} */ text) =>
     html`<li><i class=${look} aria-hidden="true"></i>${text}</li>`
   return html`<ul class="legend" aria-label=${t('topics.legend')}>
-    ${unlessKafka(one('segment', t('topics.legend.segments')))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
-    ${one('watermark', t('topics.highWatermark'))}${unlessKafka(one('uncommitted', t('topics.legend.uncommitted')))}
-    ${one('pin committed', t('topics.legend.committed'))}${unlessKafka(one('pin position', t('topics.legend.position')))}
+    ${ifWatched(one('segment', t('topics.legend.segments')))}${one('stable', t('topics.lastStable'))}${one('unstable', t('topics.legend.unstable'))}
+    ${one('watermark', t('topics.highWatermark'))}${ifWatched(one('uncommitted', t('topics.legend.uncommitted')))}
+    ${one('pin committed', t('topics.legend.committed'))}${ifWatched(one('pin position', t('topics.legend.position')))}
   </ul>`
 }

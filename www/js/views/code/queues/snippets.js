@@ -4,8 +4,7 @@ import { addTexts, t } from '../../../i18n/index.js'
 
 await addTexts('queues-views')
 
-export const lead = () =>
-  t(app.source.isLab ? 'queues.notInLab' : app.source.isKafka ? 'queues.notInKafka' : 'queues.code.lead')
+export const lead = () => app.source.whyNoQueues ?? t('queues.code.lead')
 export const hint = () => t('queues.code.hint')
 
 /** @type {{ id: string, code: string }[]} */
