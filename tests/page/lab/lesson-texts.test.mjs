@@ -26,7 +26,7 @@ const WORDS_OF = {
   acks: /\back(s|nowledg\w+)?\b|확인 응답/i,
   segments: /segment|세그먼트/i,
 }
-const PANELS = { story: /Timeline|타임라인/, messages: /\bRequests\b|요청 탭/, ledger: /Ledger|장부/ }
+const PANELS = { story: /Timeline|타임라인/, messages: /\bRequests\b|요청 패널/, ledger: /Ledger|장부/ }
 /** Words for which the page has another one, and places that a lesson can't count on. */
 const AVOIDED =
   /crash|shuts? down|\bStory\b|\borders\b|sequence(?! number)|\bP\d|tickets-\d|lesson|\{@|주문|복제본|지연|수업|[이을은]\(/i
