@@ -98,6 +98,16 @@ test('the texts of an area are there once a module has asked for them, also afte
   assert.equal(t('queues.server'), '큐 서버')
 })
 
+test('each number in a text chooses its own singular or plural', async () => {
+  await setLanguage('en')
+  const said = (/** @type {number | string} */ replicas, /** @type {number | string} */ brokers) =>
+    t('error.tooManyReplicas', { topic: '{id:a|b}', id: '2', replicas, brokers })
+  assert.match(said(3, 1), /^Topic '\{id:a\|b\}' has 3 replicas, but only 1 broker is running/)
+  assert.match(said(1, 0), /has 1 replica, but only 0 brokers are running/)
+  // The values of a coded error are strings.
+  assert.match(said('1000', '1'), /has 1000 replicas, but only 1 broker is running/)
+})
+
 test('a Korean particle fits the word before it', async () => {
   await setLanguage('ko')
   const link = (/** @type {string} */ words) => ({ strings: ['<a href=', '>', '</a>'], values: ['#/1', words] })

@@ -1,7 +1,7 @@
 export default {
   'event.unlisted': 'is down or fenced: Kafka no longer lists it',
   'event.unanswered': 'a request failed: {reason}',
-  'event.answers': 'answers all requests again',
+  'event.answers': 'is answering all requests again',
   'event.groupSeen': {
     one: 'group {group} is {state}, {count} member',
     other: 'group {group} is {state}, {count} members',
@@ -9,7 +9,7 @@ export default {
   'timeline.title': 'Timeline',
   'timeline.tabs': 'tabs',
   'timeline.label': 'Cluster events, newest first',
-  'timeline.empty': 'Nothing since this page was opened.',
+  'timeline.empty': 'Nothing has happened since this page was opened.',
   'event.starting': 'is starting',
   'event.stopping': 'is stopping: other brokers take over its partitions first',
   'event.stopped': 'has stopped',
@@ -30,11 +30,17 @@ export default {
   'event.topicDeleted': 'deleted topic {topic}',
   'event.configSet': 'set {name} of {topic} to {value}',
   'event.configReset': 'set {name} of {topic} back to its default',
-  'event.partitionsCreated': 'topic {topic} now has {count} partitions',
+  'event.partitionsCreated': {
+    one: 'topic {topic} now has {count} partition',
+    other: 'topic {topic} now has {count} partitions',
+  },
   'event.noLeader': '{place} has no leader: no in-sync replica is alive',
   'event.elected': 'elected broker {leader} as leader of {place} (epoch {epoch}); in sync: {isr}',
   'event.isr': 'in-sync replicas of {place}: {isr}',
-  'event.isrs': 'in-sync replicas changed for {count} partitions of {topics}',
+  'event.isrs': {
+    one: 'in-sync replicas changed for {count} partition of {topics}',
+    other: 'in-sync replicas changed for {count} partitions of {topics}',
+  },
   'event.truncated': 'truncated {place} from offset {from} to {to}, to match its leader',
   'event.segmentRolled': 'started a new segment of {place} at offset {base}',
   'event.segmentsDeleted': 'deleted {place} from {from} to {to}, by {reason}: {freed} freed',

@@ -15,7 +15,7 @@ export default {
   },
   record: {
     name: 'Record',
-    text: 'A message as a partition stores it: a value, a timestamp and perhaps a key. A record never changes.',
+    text: 'A message as it is stored in a partition, with a value, a timestamp and an optional key. A record never changes.',
   },
   topic: {
     name: 'Topic',
@@ -23,7 +23,7 @@ export default {
   },
   bootstrap: {
     name: 'Bootstrap servers',
-    text: 'The addresses that a client tries when it starts. The first broker that answers names all the others.',
+    text: 'The addresses that a client tries when it starts. The first broker that answers tells it about all the others.',
     forms: ['bootstrap server', 'bootstrap servers', 'bootstrap'],
   },
   metadata: {
@@ -32,7 +32,7 @@ export default {
   },
   partition: {
     name: 'Partition',
-    text: 'One of the parts into which a topic is divided. Messages have an order within a partition, but not across partitions.',
+    text: 'One of the parts that a topic is split into. Messages stay in order within a partition, but not across partitions.',
   },
   partitioner: {
     name: 'Partitioner',
@@ -44,16 +44,16 @@ export default {
   },
   key: {
     name: 'Key',
-    text: "An optional label of a message, such as a customer's name. Equal keys go to the same partition while the number of partitions stays the same.",
+    text: "An optional label on a message, such as a customer's name. Messages with the same key go to the same partition, as long as the number of partitions doesn't change.",
     forms: ['record key', 'record keys'],
   },
   log: {
     name: 'Log',
-    text: 'The records of a partition, in the order of their arrival. New records are only added at the end.',
+    text: "A partition's records, in the order they arrived. New records are only ever added at the end.",
   },
   leader: {
     name: 'Leader',
-    text: "The replica that takes a partition's writes. If its broker fails, the controller elects another replica.",
+    text: "The replica that accepts a partition's writes. If its broker fails, the controller elects another replica.",
   },
   follower: {
     name: 'Follower',
@@ -61,7 +61,7 @@ export default {
   },
   replica: {
     name: 'Replica',
-    text: "One broker's copy of a partition. The replication factor says how many copies there are, the leader's included.",
+    text: "One broker's copy of a partition. The replication factor is the number of copies, including the leader's.",
     forms: ['replica', 'replicas', 'replication factor'],
   },
   isr: {
@@ -71,7 +71,7 @@ export default {
   },
   minIsr: {
     name: 'min.insync.replicas',
-    text: 'The fewest in-sync replicas with which a leader accepts writes with acks=all. With fewer, the leader answers NOT_ENOUGH_REPLICAS.',
+    text: 'The number of in-sync replicas that a leader needs to accept writes with acks=all. With fewer, it answers NOT_ENOUGH_REPLICAS.',
     forms: ['min.insync.replicas', 'min ISR'],
   },
   elr: {
@@ -81,12 +81,12 @@ export default {
   },
   uncleanElection: {
     name: 'Unclean leader election',
-    text: 'The election of a replica that may lack acknowledged records. The partition works again, and the missing records are lost.',
+    text: 'Electing a replica that may be missing acknowledged records. The partition works again, but the missing records are lost.',
     forms: ['unclean election', 'unclean elections', 'unclean leader election'],
   },
   highWatermark: {
     name: 'High watermark',
-    text: 'The offset below which all in-sync replicas have every record. Consumers can read only below it.',
+    text: 'The offset up to which all in-sync replicas have copied the log. Consumers can only read the records before it.',
   },
   leaderEpoch: {
     name: 'Leader epoch',
@@ -94,16 +94,16 @@ export default {
   },
   acks: {
     name: 'Acknowledgement (acks)',
-    text: "A broker's answer that a record is stored. The producer's setting acks says who must have the record first: nobody (0), the leader (1) or all in-sync replicas (all).",
+    text: "A broker's confirmation that a record is stored. The producer's acks setting says who must have the record first: nobody (0), the leader (1) or all in-sync replicas (all).",
     forms: ['ack', 'acks', 'acknowledgement', 'acknowledgements'],
   },
   controller: {
     name: 'Controller',
-    text: "The node that elects partitions' leaders and decides all other changes of metadata. The voters elect it from among themselves.",
+    text: "The node that chooses each partition's leader and decides all other changes to the metadata. The voters elect it from among themselves.",
   },
   quorum: {
     name: 'Quorum (KRaft)',
-    text: 'The voters that keep the metadata, and decide by majority with the Raft protocol. ZooKeeper used to do this job, and is gone since Kafka 4.0.',
+    text: 'The voters that store the metadata and decide by majority, using the Raft protocol. ZooKeeper did this job until Kafka 4.0 removed it.',
     forms: ['quorum', 'KRaft'],
   },
   voter: {
@@ -112,16 +112,16 @@ export default {
   },
   heartbeat: {
     name: 'Heartbeat',
-    text: 'A regular request that says that its sender is alive. Brokers send heartbeats to the controller, and consumers to their coordinator.',
+    text: 'A regular request that shows that its sender is still alive. Brokers send heartbeats to the controller, and consumers send them to their coordinator.',
   },
   fencing: {
     name: 'Fencing',
-    text: 'Shutting out a broker or a client that is silent or has been replaced. A fenced broker leads no partition, and a fenced producer cannot write.',
+    text: "Shutting out a broker or client that has stopped responding or has been replaced. A fenced broker leads no partitions, and a fenced producer can't write.",
     forms: ['fencing', 'fenced', 'fences'],
   },
   truncation: {
     name: 'Truncation',
-    text: "A follower cuts off the end of its log where it differs from the leader's. Then the follower copies the leader's records.",
+    text: "A follower cuts off the end of its log, from the point where it differs from the leader's. It then copies the leader's records.",
     forms: ['truncation', 'truncates', 'truncated'],
   },
   group: {
@@ -134,12 +134,12 @@ export default {
   },
   commit: {
     name: 'Offset commit',
-    text: "A consumer saves the offset at which its group is to go on. The partition's next reader starts there.",
+    text: 'A consumer saves the offset that its group should read next. Whoever reads the partition later starts there.',
     forms: ['committed offset', 'committed offsets', 'offset commit', 'offset commits'],
   },
   seek: {
     name: 'Seek',
-    text: 'A consumer moves its position to an offset of its choice. Moving back makes the consumer read records again.',
+    text: 'A consumer jumps to an offset of its choice. Jumping back makes it read records again.',
   },
   poll: {
     name: 'Poll',
@@ -148,33 +148,33 @@ export default {
   },
   lag: {
     name: 'Lag',
-    text: "The number of readable records from a group's committed offset on. Lag grows while records arrive faster than the group processes them.",
+    text: 'The number of readable records that a group has not committed yet. Lag grows when records arrive faster than the group processes them.',
     forms: ['lag'],
   },
   rebalance: {
     name: 'Rebalance',
-    text: "A group divides its partitions anew, for example when a member joins or leaves. The group's protocol decides whether all partitions pause, or only those that move.",
+    text: 'A group reassigns its partitions, for example when a member joins or leaves. Depending on the protocol, either all partitions pause or only those that move.',
     forms: ['rebalance', 'rebalances', 'rebalancing'],
   },
   generation: {
     name: 'Generation',
-    text: "A group's number that grows with each rebalance. The coordinator refuses commits from an older generation.",
+    text: 'A number that goes up each time a group rebalances. The coordinator refuses commits from an older generation.',
   },
   coordinator: {
     name: 'Coordinator',
-    text: "The broker that keeps a group's members and committed offsets. Each transactional producer has a coordinator, too.",
+    text: "The broker that keeps track of a group's members and committed offsets. Each transactional producer has a coordinator, too.",
   },
   segment: {
     name: 'Segment',
-    text: 'One of the files of a log. New records go into the active segment, which the broker closes when it is large or old enough.',
+    text: 'One of the files that make up a log. New records go into the active segment, which the broker closes when it is large enough or old enough.',
   },
   retention: {
     name: 'Retention',
-    text: "The limit on a log's age or size. The broker deletes whole segments beyond the limit, whether anybody has read them or not.",
+    text: "The limit on a log's age or size. The broker deletes whole segments beyond that limit, whether or not anyone has read them.",
   },
   compaction: {
     name: 'Compaction',
-    text: 'A broker deletes records for whose key there is a newer record. It works in the background, on closed segments only.',
+    text: 'The broker deletes a record when there is a newer one with the same key. This happens in the background, and only in closed segments.',
     forms: ['compaction', 'compacted'],
   },
   tombstone: {
@@ -183,25 +183,25 @@ export default {
   },
   transaction: {
     name: 'Transaction',
-    text: 'Writes and offset commits that count together or not at all. Consumers with read_committed skip the records of an aborted transaction.',
+    text: 'A set of writes and offset commits that take effect together or not at all. Consumers with read_committed skip the records of an aborted transaction.',
   },
   lastStableOffset: {
     name: 'Last stable offset (LSO)',
-    text: 'The first offset of the oldest open transaction, or the high watermark if that is lower or none is open. Consumers with read_committed read only below it.',
+    text: 'The first offset of the oldest open transaction, or the high watermark if that is lower or no transaction is open. Consumers with read_committed can only read the records before it.',
     forms: ['last stable offset', 'LSO'],
   },
   exactlyOnce: {
     name: 'Exactly once',
-    text: 'Each input record affects the committed output once, even after a failure. The promise covers topics and offsets, but nothing outside the cluster.',
+    text: 'Each input record affects the committed output once, even after a failure. This guarantee covers topics and offsets, but nothing outside the cluster.',
     forms: ['exactly once', 'exactly-once'],
   },
   shareGroup: {
     name: 'Share group',
-    text: 'Consumers that take single records from the same partitions, as from a queue. The broker delivers a record again if its consumer releases it or does not answer in time.',
+    text: "Consumers that take individual records from the same partitions, as if from a queue. The broker redelivers a record if its consumer releases it or doesn't answer in time.",
   },
   deadLetter: {
     name: 'Dead-letter topic',
-    text: 'A topic for records that no consumer could process. People can examine them there while the other records flow on.',
+    text: 'A topic for records that no consumer could process. You can examine them there without holding up the other records.',
     forms: ['dead-letter topic', 'dead-letter topics', 'dead letter', 'dead letters'],
   },
   idempotence: {
@@ -216,11 +216,11 @@ export default {
   },
   linger: {
     name: 'linger.ms',
-    text: 'How long a producer waits for more records before it sends a batch. A full batch leaves at once.',
+    text: 'How long a producer waits for more records before it sends a batch. A full batch is sent right away.',
     forms: ['linger.ms', 'linger'],
   },
   purgatory: {
     name: 'Purgatory',
-    text: 'The place where a broker parks requests that it cannot answer yet. A write waits there for the followers, and a fetch for new records.',
+    text: "The place where a broker holds requests that it can't answer yet. A write waits there for the followers, and a fetch waits for new records.",
   },
 }

@@ -7,7 +7,7 @@ export default {
   'error.unexpected': '문제가 생겼습니다. 원문: {text}',
   'error.refused': '브로커가 요청을 거부했습니다. {detail}',
 
-  // 카프카의 오류. 이름만으로 원인을 알 수 없으면 브로커가 한 말을 `detail`로 덧붙인다.
+  // Kafka의 오류. 이름만으로 원인을 알 수 없으면 브로커가 한 말을 `detail`로 덧붙인다.
   'error.UNKNOWN_SERVER_ERROR': '브로커에서 예상하지 못한 오류가 났습니다. 다시 시도하세요. {detail}',
   'error.OFFSET_OUT_OF_RANGE': '파티션에 없는 오프셋입니다. 처음과 끝 사이에서 고르세요.',
   'error.CORRUPT_MESSAGE': '레코드가 손상되었습니다. 그 뒤의 오프셋부터 읽으세요. {detail}',
@@ -31,9 +31,9 @@ export default {
   'error.INVALID_TOPIC_EXCEPTION':
     '내부 토픽의 이름이거나, 다른 토픽과 마침표와 밑줄만 다른 이름입니다. 다른 이름을 쓰세요. {detail}',
   'error.NOT_ENOUGH_REPLICAS':
-    '동기화된 레플리카가 부족해서 저장하지 않았습니다. 꺼져 있는 브로커를 시작하거나 min.insync.replicas 설정을 낮추세요.',
+    '동기화 레플리카가 부족해서 저장하지 않았습니다. 꺼져 있는 브로커를 시작하거나 min.insync.replicas 설정을 낮추세요.',
   'error.NOT_ENOUGH_REPLICAS_AFTER_APPEND':
-    '리더는 저장했지만 동기화된 레플리카가 부족합니다. 꺼져 있는 브로커를 시작하세요.',
+    '리더는 저장했지만 동기화 레플리카가 부족합니다. 꺼져 있는 브로커를 시작하세요.',
   'error.ILLEGAL_GENERATION': '그사이 그룹이 리밸런스되었습니다. 컨슈머가 다시 참여한 뒤에 시도하세요.',
   'error.STALE_MEMBER_EPOCH': '그사이 컨슈머의 할당이 바뀌었습니다. 다시 시도하세요.',
   'error.INCONSISTENT_GROUP_PROTOCOL':
@@ -92,7 +92,7 @@ export default {
   'error.TRANSACTIONAL_ID_NOT_FOUND': '없는 트랜잭션 ID입니다. 이름을 확인하세요.',
   'error.NO_REASSIGNMENT_IN_PROGRESS': '옮기고 있는 레플리카가 없어서 취소할 것이 없습니다.',
   'error.PREFERRED_LEADER_NOT_AVAILABLE':
-    '우선 리더가 동기화되어 있지 않습니다. 그 브로커를 시작하고 따라잡을 때까지 기다리세요.',
+    '선호 리더가 동기화되어 있지 않습니다. 그 브로커를 시작하고 따라잡을 때까지 기다리세요.',
   'error.ELIGIBLE_LEADERS_NOT_AVAILABLE': '리더가 될 수 있는 레플리카가 없습니다. 레플리카가 있는 브로커를 시작하세요.',
   'error.ELECTION_NOT_NEEDED': '이미 그 브로커가 리더입니다.',
   'error.DUPLICATE_VOTER': '이미 투표자인 브로커입니다.',
@@ -134,7 +134,7 @@ export default {
   'error.brokerAway': '브로커에 연결할 수 없습니다. 실행 중인지 확인하세요.',
   'error.clusterAway': '클러스터에 연결할 수 없습니다. {cause}',
   'error.connectionLost': '연결이 끊겼습니다. 다시 시도하세요.',
-  'error.undecodable': '브로커의 응답을 읽을 수 없습니다. 카프카 브로커가 맞는지 확인하세요.',
+  'error.undecodable': '브로커의 응답을 읽을 수 없습니다. Kafka 브로커가 맞는지 확인하세요.',
   'error.unsupported': '클러스터의 버전이 낮아서 할 수 없습니다. {cause}',
   'error.uncommitted': '오프셋이 제때 커밋되지 않았습니다. 그룹의 코디네이터가 실행 중인지 확인하세요.',
   'error.notJoined':
@@ -285,8 +285,8 @@ export default {
   'error.file': '{file}, {at}바이트 위치: {cause}',
   'error.deletedMeanwhile': '그사이 {topic} 토픽이 삭제되었습니다. 다시 저장하세요.',
   'error.noLog': '.log 파일이 없음',
-  'error.foreignPath': '카프카의 경로(<topic>-<partition>/<file>)가 아님',
-  'error.foreignFile': '카프카가 파티션 폴더에 두는 파일이 아님',
+  'error.foreignPath': 'Kafka의 경로(<topic>-<partition>/<file>)가 아님',
+  'error.foreignFile': 'Kafka가 파티션 폴더에 두는 파일이 아님',
   'error.otherTopic': '앞에 나온 {topic} 토픽의 파일이 아님',
   'error.twice': '같은 파일이 두 번 있음',
   'error.partitionMissing': '앞에 있어야 할 파티션 {partition}{이/가} 없음',
