@@ -2,7 +2,7 @@
 // workers. Messages between brokers never pass through the page.
 import { keepsWhatWorkersLeave } from '../tabmq.js'
 import { MESSAGES_VERSION, TabmqOptionError, TabmqStartError, because, coded, otherScript } from '../base/index.js'
-import { startWorker, within } from '../platform/index.js'
+import { onPageCache, startWorker, within } from '../platform/index.js'
 import { freeze, haltAll } from '../broker/index.js'
 import { Connections } from './connections.js'
 import { IgnoredConfigs } from './ignored-configs.js'
@@ -225,7 +225,10 @@ export class Workers {
    */
   async #workerFor(id) {
     const disk = this.#disks.get(id)
-    if (!disk) return startWorker(this.#url, `tabmq broker ${id}`)
+    if (!disk) {
+      const worker = await startWorker(this.#url, `tabmq broker ${id}`)
+      return this.#isInMemory ? worker : endingWithPage(worker)
+    }
     await within(START_WAIT_MS, disk.ended, () => new Error('its worker does not answer'))
     this.#disks.delete(id)
     return disk.worker
@@ -348,6 +351,21 @@ export class Workers {
   disconnectHost(host) {
     for (const worker of this.#workers.values()) worker.postMessage({ type: 'disconnectHost', host })
   }
+}
+
+/**
+ * Terminates a worker when its page enters the back/forward cache, even if the worker is closing its storage. If it were
+ * frozen during a transaction, no other page could open that storage.
+ * @param {BrokerWorker} worker
+ */
+function endingWithPage(worker) {
+  const terminate = worker.terminate.bind(worker)
+  const unlisten = onPageCache(() => worker.terminate())
+  worker.terminate = () => {
+    unlisten()
+    terminate()
+  }
+  return worker
 }
 
 /**

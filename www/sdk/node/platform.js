@@ -108,6 +108,9 @@ export function stayAlive() {
 
 export const whileOpen = stayAlive
 
+/** @type {typeof import('../platform/browser.js').onPageCache} */
+export const onPageCache = () => () => {}
+
 /** Node takes more than ten listeners for a leak. */
 export function closingForMany() {
   const closing = new AbortController()

@@ -93,6 +93,23 @@ export function whileOpen(hidden) {
   return () => removeEventListener('pagehide', hidden)
 }
 
+/**
+ * Reports that the page enters the browser's back/forward cache, and that it is restored, until the returned function
+ * is called. WebKit caches a page even if it has locks and workers: it releases the locks, and freezes the workers.
+ * @param {() => void} cached @param {() => void} [restored]
+ */
+export function onPageCache(cached, restored) {
+  const changed = (/** @type {PageTransitionEvent} */ { type, persisted }) => {
+    if (persisted) (type === 'pagehide' ? cached : restored)?.()
+  }
+  addEventListener('pagehide', changed)
+  addEventListener('pageshow', changed)
+  return () => {
+    removeEventListener('pagehide', changed)
+    removeEventListener('pageshow', changed)
+  }
+}
+
 /** An AbortController whose signal gets a listener for each client, of which Node warns. */
 export const closingForMany = () => new AbortController()
 

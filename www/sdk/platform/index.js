@@ -10,6 +10,7 @@ export {
   listen,
   newFaults,
   nextTask,
+  onPageCache,
   openFolder,
   persist,
   prepared,

@@ -20,6 +20,7 @@ export class Guests {
   #hubUrl
   #commands
   #departed
+  #returned
   #router
   /** @type {Map<string, { port: MessagePort, tab: To<FromOwner>, left: AbortController }>} By tab. */
   #links = new Map()
@@ -34,11 +35,10 @@ export class Guests {
    * @param {{ presence: Pick<import('./presence.js').Presence, 'id' | 'say' | 'gone'>, cluster: import('../cluster/cluster.js').Cluster,
    *   feed: import('../events/feed.js').Feed, epoch: number, hubUrl: string | URL | undefined,
    *   commands: Record<string, (...args: any[]) => any>, router: import('./queue-router.js').QueueRouter,
-   *   departed: (host: string) => void }} parts departed: called
-   *   with
-   *   the host of each tab or worker that has ended
+   *   departed: (host: string) => void, returned: (host: string) => void }} parts departed: called with the host of
+   *   each tab or worker that has ended; returned: with that of each tab that joins
    */
-  constructor({ presence, cluster, feed, epoch, hubUrl, commands, router, departed }) {
+  constructor({ presence, cluster, feed, epoch, hubUrl, commands, router, departed, returned }) {
     this.#router = router
     this.#presence = presence
     this.#cluster = cluster
@@ -47,6 +47,7 @@ export class Guests {
     this.#hubUrl = hubUrl
     this.#commands = commands
     this.#departed = departed
+    this.#returned = returned
     this.#unwatch = feed.watch((/** @type {any} */ event) => this.#tell(event), true)
   }
 
@@ -65,6 +66,7 @@ export class Guests {
   admit(tab, port) {
     if (this.#ended) return port.close()
     this.#drop(tab)
+    this.#returned(hostOf(tab))
     const link = { port, tab: port, left: new AbortController() }
     this.#links.set(tab, link)
     port.onmessage = ({ data, ports }) => this.#heard(tab, link, data, ports)

@@ -10,6 +10,7 @@
 //   waiting -> joined     another tab became the owner
 //   waiting -> owner      this tab got the lock
 //   owner   -> waiting    this tab handed over; or it was frozen, and another tab took the lock
+//   any     -> waiting    the page entered the back/forward cache
 //   any     -> closed     by a call; because the cluster was destroyed; or taken over from a tab that does not share
 //
 // An owner that has lost the cluster without noticing (because it was frozen, or because its worker outlives the page)
@@ -26,7 +27,15 @@ import {
   because,
   coded,
 } from '../base/index.js'
-import { checkPlatform, closedHere, closingForMany, openFolder, openModule, sleep } from '../platform/index.js'
+import {
+  checkPlatform,
+  closedHere,
+  closingForMany,
+  onPageCache,
+  openFolder,
+  openModule,
+  sleep,
+} from '../platform/index.js'
 import { damageWarner } from '../events/index.js'
 import {
   Cluster,
@@ -83,6 +92,8 @@ export class Ownership {
   #queued = null
   /** True while this tab takes over. Then it neither waits for the lock nor searches for an owner. */
   #taking = false
+  /** True while the page is in the back/forward cache. Then it has no locks, and waits for none. */
+  #isCached = false
   /** Called when the owner has handed over, as this tab asked. */
   #handed = () => {}
   /**
@@ -152,6 +163,11 @@ export class Ownership {
     this.#host = hostOf(this.#presence.id)
     await this.#presence.enter()
     this.closed.throwIfAborted()
+    const unlisten = onPageCache(
+      () => this.#suspend(),
+      () => this.#resume(),
+    )
+    this.closed.addEventListener('abort', unlisten)
     const hold = (await this.#presence.claimIfFree()) ?? (takeOver && (await this.#take()))
     if (hold && (await this.#own(hold))) return
     this.closed.throwIfAborted()
@@ -305,6 +321,7 @@ export class Ownership {
       commands,
       router,
       departed: (host) => departed.add(host),
+      returned: (host) => departed.delete(host),
       epoch,
     })
     presence.say({ type: 'owner', epoch })
@@ -362,14 +379,42 @@ export class Ownership {
 
   #makeWay() {
     this.#feed.emit({ type: 'ownerGone', broker: null, ...ownerReason(this.#reason) })
+    if (!this.#isCached) this.#waitOrClose()
+  }
+
+  #waitOrClose() {
     if (this.#options.tabs === 'shared' && globalThis.SharedWorker) return this.#wait()
     this.#feed.emit({ type: 'ownerChanged', broker: null, here: false, ...ownerReason(this.#reason) })
     this.#close()
   }
 
+  /** Leaves the cluster to other tabs, because the page enters the back/forward cache. */
+  #suspend() {
+    this.#isCached = true
+    this.#search?.stop()
+    this.#leaveQueue()
+    this.#joined?.end('gone')
+    if (this.#owning) this.#dethroned(this.#owning, 'gone')
+    this.#presence.exit()
+  }
+
+  /** Becomes the owner again, or joins the tab that has become the owner meanwhile. */
+  async #resume() {
+    this.#isCached = false
+    await this.#presence.enter()
+    // The page that was left for this one may still have the lock.
+    const isShared = this.#options.tabs === 'shared' && globalThis.SharedWorker
+    const signal = AbortSignal.timeout(LOCK_WAIT_MS)
+    const hold = isShared ? null : await this.#presence.claim({ signal }).catch(() => null)
+    if (this.#isCached || this.#owning || this.closed.aborted) return hold?.release()
+    if (hold) return this.#inherit(hold)
+    if (!isShared) this.#reason = 'taken over'
+    this.#waitOrClose()
+  }
+
   /** Waits until this tab gets the lock, or finds an owner to join. */
   #wait() {
-    if (this.#role === 'closed' || this.#taking || this.#owning) return
+    if (this.#role === 'closed' || this.#taking || this.#owning || this.#isCached) return
     this.#search?.stop()
     this.#queue()
     this.#search = new Search(this.#presence, this.#options.hubUrl, {

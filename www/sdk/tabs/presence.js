@@ -82,10 +82,15 @@ export class Presence {
     if (this.#hasLeft) this.#own.release()
   }
 
+  /** Lets other tabs see this one as gone, until it enters again. */
+  exit() {
+    this.#own?.release()
+  }
+
   leave() {
     this.#hasLeft = true
     this.#channel.close()
-    this.#own?.release()
+    this.exit()
   }
 
   /** Waits for the owner's lock. @param {{ signal: AbortSignal } | { steal: true }} options */

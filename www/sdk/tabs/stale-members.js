@@ -44,6 +44,11 @@ export class Departed {
     this.#check([...this.#feed.model.groups.keys()])
   }
 
+  /** Forgets the end of a tab whose page is back from the back/forward cache. @param {string} host */
+  delete(host) {
+    this.#hosts.delete(host)
+  }
+
   /** @param {string[]} groups */
   async #check(groups) {
     const found = groups.map((group) => ({ group, members: this.#candidates(group) }))
