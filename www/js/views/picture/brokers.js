@@ -4,6 +4,7 @@ import { repeat } from 'lit/directives/repeat.js'
 import { t } from '../../i18n/index.js'
 import { css } from '../../kit/css.js'
 import { term } from '../../kit/terms.js'
+import { opens } from './messages.js'
 import { laneClass, nodeName, partitionName } from './names.js'
 
 /**
@@ -137,12 +138,12 @@ function lane(drawing, known, { broker, start, end, cells, segments }) {
       >
     </button>
     <div class="pic-cells">
-      ${pinned && isHome ? cellOf(drawing, pinned, css({ '--at': '0' }), 'pinned') : ''}
+      ${pinned && isHome ? cellOf(drawing, known, pinned, css({ '--at': '0' }), 'pinned') : ''}
       ${repeat(
         cells,
         // Live lanes may have all new records at each drawing, so their elements are used again.
         ({ offset }, index) => (scene.isLive ? index : offset),
-        (cell) => cellOf(drawing, cell, at(known, cell.offset ?? first)),
+        (cell) => cellOf(drawing, known, cell, at(known, cell.offset ?? first)),
       )}
       ${has('segments') ? segments.filter((base) => base > first).map((base) => html`<i class="pic-segment" ${at(known, base)}></i>`) : ''}
       ${role === 'leader' && has('watermark') ? html`<i class="pic-watermark" ${at(known, highWatermark)}></i>` : ''}
@@ -151,8 +152,8 @@ function lane(drawing, known, { broker, start, end, cells, segments }) {
   </div>`
 }
 
-/** @param {Drawing} drawing @param {Cell} cell @param {unknown} place */
-function cellOf({ has, picks, selection }, cell, place, kind = '') {
+/** @param {Drawing} drawing @param {Partition} known @param {Cell} cell @param {unknown} place */
+function cellOf({ has, picks, selection }, { topic, partition }, cell, place, kind = '') {
   const { offset, state, record, number, key, label, isOwn, mark, content = 'plain' } = cell
   const said = t(`picture.cell.${mark ?? state}`)
   const title = offset === null ? said : t('picture.cell', { offset, state: said })
@@ -169,7 +170,8 @@ function cellOf({ has, picks, selection }, cell, place, kind = '') {
     data-record=${record}
     aria-current=${selection?.kind === 'record' && selection.id === record ? 'true' : nothing}
     ${place}
-    @click=${picks({ kind: 'record', id: record })}
+    @click=${opens({ topic, partition, offset, record, isLost: state === 'lost' || state === 'stale' })}
+    @open-message=${picks({ kind: 'record', id: record })}
   >
     ${text === details ? '' : above}<bdi>${text || '␣'}</bdi>
   </button>`
@@ -177,11 +179,11 @@ function cellOf({ has, picks, selection }, cell, place, kind = '') {
 
 /** The records that no log has any more. @param {Drawing} drawing */
 export function lostRecords(drawing) {
-  const cells = drawing.scene.partitions.flatMap(({ lost = [] }) => lost)
+  const cells = drawing.scene.partitions.flatMap(
+    (known) => known.lost?.map((cell) => cellOf(drawing, known, cell, nothing)) ?? [],
+  )
   if (!cells.length) return ''
-  return html`<div class="pic-lost">
-    <b>${t('picture.lost')}</b>${cells.map((cell) => cellOf(drawing, cell, nothing))}
-  </div>`
+  return html`<div class="pic-lost"><b>${t('picture.lost')}</b>${cells}</div>`
 }
 
 /** Explains the signs that can be seen. @param {Drawing} drawing */

@@ -3,7 +3,8 @@ import { html, nothing } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { number, t } from '../../i18n/index.js'
 import { term } from '../../kit/terms.js'
-import { laneClass } from './names.js'
+import { opens } from './messages.js'
+import { laneClass, wrapped } from './names.js'
 
 /**
  * @typedef {import('./picture.js').Drawing} Drawing
@@ -30,7 +31,7 @@ export function groupCard(drawing, group) {
     <div class="pic-top">
       <span
         >${term('group', t('picture.group'))}
-        <b><bdi>${group}</bdi></b>
+        <b><bdi>${wrapped(group)}</bdi></b>
         ${lag === undefined ? '' : html`<small>${term('lag', t('picture.lag'))} ${number(lag)}</small>`}</span
       >
       ${drawing.parts.group?.(group)}
@@ -41,35 +42,41 @@ export function groupCard(drawing, group) {
 
 /** @param {Drawing} drawing @param {Client} client */
 function clientCard(drawing, client) {
-  const { name, id = name, remark, state, group, received } = client
+  const { name, id = name, remark, state, group } = client
   return html`<div class="pic-client ${state}">
     <div class="pic-top">
       <button type="button" class="pic-head" data-node=${id} @click=${drawing.picks({ kind: 'client', name: id })}>
-        <b><bdi>${name}</bdi></b>
+        <b><bdi>${wrapped(name)}</bdi></b>
         ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`}
         ${group === null ? ofProducer(drawing, client) : ofConsumer(drawing, client)}
         ${remark ? html`<small class="warn">${remark}</small>` : ''}
       </button>
       ${drawing.parts.client?.(client)}
     </div>
-    ${
-      group !== null && received
-        ? html`<ol class="pic-received" aria-label=${t('picture.received', { name })}>
-            ${repeat(
-              received,
-              (one, index) => (received.findIndex(({ id }) => id === one.id) === index ? one.id : `${one.id} ${index}`),
-              ({ label, lane, isOwn, mark }) =>
-                html`<li
-                  class="${laneClass(lane)} ${mark ?? ''} ${isOwn ? 'own' : ''}"
-                  title=${mark ? t(`picture.cell.${mark}`) : nothing}
-                >
-                  <bdi>${label || '␣'}</bdi>
-                </li>`,
-            )}
-          </ol>`
-        : ''
-    }
+    ${group !== null && client.received ? receivedBy(drawing, client) : ''}
   </div>`
+}
+
+/** @param {Drawing} drawing @param {Client} consumer */
+function receivedBy({ picks }, { name, topic, received = [] }) {
+  /** @type {(NonNullable<Client['received']>[0] & { offset?: number })[]} */
+  const oldestFirst = received.toReversed()
+  return html`<ol class="pic-received" aria-label=${t('picture.received', { name })}>
+    ${repeat(
+      oldestFirst,
+      (one, index) => (oldestFirst.findIndex(({ id }) => id === one.id) === index ? one.id : `${one.id} ${index}`),
+      ({ label, lane, offset, record, isOwn, mark }) =>
+        html`<li
+          class="past ${laneClass(lane)} ${mark ?? ''} ${isOwn ? 'own' : ''}"
+          title=${mark ? t(`picture.cell.${mark}`) : nothing}
+          @open-message=${record === undefined ? nothing : picks({ kind: 'record', id: record })}
+        >
+          <button type="button" data-message @click=${opens({ topic, partition: lane, offset, record })}>
+            <bdi>${label || '␣'}</bdi>
+          </button>
+        </li>`,
+    )}
+  </ol>`
 }
 
 /** @param {Drawing} drawing @param {Client} producer */

@@ -27,11 +27,13 @@ function pointOf(picture, node, { record, lane }) {
   const last = cells?.[cells.length - 1]
   const row = track?.lastElementChild ?? card?.querySelector('.pic-received')
   const box = (exact ?? last ?? row ?? head)?.getBoundingClientRect()
-  if (!box) return null
+  if (!box || !card) return null
   const y = box.y + box.height / 2
-  if (exact || !row) return { x: box.x + box.width / 2, y }
+  const { left, right } = card.getBoundingClientRect()
+  if (exact || !row) return { x: box.x + box.width / 2, y, left, right }
   const end = row.getBoundingClientRect().right - box.width / 2
-  return { x: last ? Math.min(box.right + box.width / 2, end) : box.x + Math.min(box.width / 2, 36), y }
+  const x = last ? Math.min(box.right + box.width / 2, end) : box.x + Math.min(box.width / 2, 36)
+  return { x, y, left, right }
 }
 
 /** Both ends, measured from the corner of `layer`. @param {Element} picture @param {Element} layer @param {Flight} flight */
@@ -39,6 +41,9 @@ function wayOf(picture, layer, flight) {
   const [a, b] = [pointOf(picture, flight.from, flight), pointOf(picture, flight.to, flight)]
   const { x, y } = layer.getBoundingClientRect()
   if (!a || !b) return null
+  // An acknowledgement stays between the cards, where it covers no text.
+  if (flight.kind === 'ack' && b.right > a.left) return null
+  if (flight.kind === 'ack') [a.x, b.x] = [a.left, b.right]
   return (/** @type {number} */ progress) =>
     `translate(${a.x - x + (b.x - a.x) * progress}px, ${a.y - y + (b.y - a.y) * progress}px) translate(-50%, -50%)`
 }

@@ -1,4 +1,5 @@
 // What the picture calls things, and their colours.
+import { html } from 'lit'
 import { t } from '../../i18n/index.js'
 
 /** The number of colours for partitions (picture.css). */
@@ -12,3 +13,7 @@ export const nodeName = (node) => (typeof node === 'number' ? t('picture.broker'
 
 /** orders-0 @param {{ topic: string, partition: number }} place */
 export const partitionName = ({ topic, partition }) => `${topic}-${partition}`
+
+/** A name that wraps after its dots and other separators before it wraps within a word. @param {string} name */
+export const wrapped = (name) =>
+  name.split(/(?<=[._/:])(?=[^._/:])/).map((part, at) => (at ? html`<wbr />${part}` : part))

@@ -1,5 +1,6 @@
 // The one picture of Play, the lessons and the Lab: producers, brokers and groups, from left to right. It draws a `Scene`.
-// Its events: `pick` with a `Selection`, and `room` with the number of records that fit a lane.
+// Its events: `pick` with a `Selection`, and `room` with the number of records that fit a lane. A message also
+// dispatches a bubbling `open-message` with its `topic`, `partition`, `offset` and `record`, and `isLost` if no log has it there.
 // The columns, lines and flights know nothing of partitions: a picture of other brokers replaces brokers.js and `linesOf`.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
@@ -13,6 +14,7 @@ import { brokerCard, legend, lostRecords } from './brokers.js'
 import { clientCards, groupCard } from './clients.js'
 import { drawFlights, fly } from './flights.js'
 import { drawLines, linesOf } from './lines.js'
+import { fitMessages, keepFocus, moveAmongMessages } from './messages.js'
 
 useStyles('./picture.css', import.meta.url)
 
@@ -41,6 +43,7 @@ export class Picture extends View {
   )
   #sizes = new ResizeObserver(() => this.#measure())
   #room = 0
+  #restoreFocus = () => {}
 
   constructor() {
     super()
@@ -49,12 +52,17 @@ export class Picture extends View {
     /** @type {Parts} */ this.parts = {}
     /** @type {import('./flights.js').Flying[]} */ this.flights = []
     /** @type {Selection | null} */ this.selection = null
+    this.addEventListener('keydown', moveAmongMessages)
   }
 
   connectedCallback() {
     super.connectedCallback()
     this.#sizes.observe(this)
     this.own(() => this.#sizes.disconnect())
+  }
+
+  willUpdate() {
+    this.#restoreFocus = keepFocus(this)
   }
 
   render() {
@@ -114,6 +122,7 @@ export class Picture extends View {
 
   updated() {
     this.#measure()
+    this.#restoreFocus()
   }
 
   /** Moves a chip from node to node. @param {import('./flights.js').Flight} flight @param {number} ms */
@@ -157,6 +166,7 @@ export class Picture extends View {
       const room = Math.max(2, Math.floor(cells.clientWidth / cellPx))
       if (room && room !== this.#room) this.#emit('room', (this.#room = room))
     }
+    fitMessages(this)
     drawLines(this, lines, linesOf(this.scene))
     drawFlights(
       this,

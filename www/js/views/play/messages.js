@@ -27,21 +27,23 @@ let early = []
 let producer = null
 
 onDelivery.add((member, delivery) => {
-  if (open.size && early.push([member, delivery]) > EARLY_MAX) early.shift()
-  match(member, delivery)
+  const order = member.arrivals.at(-1)?.order ?? 0
+  if (open.size && early.push([member, delivery, order]) > EARLY_MAX) early.shift()
+  match(member, delivery, order)
 })
 atRewind.add(() => ([messages, producer] = [[], null]))
 app.source.subscribe((event) => {
   if (event.type === 'topicDeleted') messages = messages.filter(({ topic }) => topic !== event.topic)
 })
 
-/** @param {Member} member @param {import('../../work/members.js').Delivery} delivery */
-function match(member, { topic, partition, from, to, labels }) {
+/** @param {Member} member @param {import('../../work/members.js').Delivery} delivery @param {number} last the order of its last record */
+function match(member, { topic, partition, from, to, labels }, last) {
   for (const { arrivals, offset, ...sent } of messages) {
     if (sent.topic !== topic || sent.partition !== partition || offset < from || offset >= to) continue
-    // A receipt for a long batch has only its last values.
+    // A receipt for a long batch has only its last values. An earlier record stands just before those.
+    const order = last - Math.min(to - 1 - offset, labels.length - 0.5)
     if (!arrivals.has(member))
-      arrivals.set(member, { topic, partition, offset, label: labels.at(offset - to) ?? sent.label, order: 0 })
+      arrivals.set(member, { topic, partition, offset, label: labels.at(offset - to) ?? sent.label, order })
   }
 }
 

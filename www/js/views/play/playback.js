@@ -63,17 +63,16 @@ export class Playback {
     for (const member of this.#members()) this.#deliver(member, leaders)
   }
 
-  /** What a consumer shows: the user's messages, then the latest others, each newest first. @param {Member} member */
+  /** What a consumer shows, newest first: the user's latest messages, and as many others as there is room for. @param {Member} member */
   received(member) {
     const own = this.#own(member).filter((arrival) => this.hasLanded(arrival))
     const others = (this.#shown.get(member) ?? []).filter((arrival) => !own.some((one) => isSame(one, arrival)))
     return [
-      ...own
-        .slice(-OWN_MAX)
-        .map((arrival) => ({ ...arrival, isOwn: true }))
-        .reverse(),
-      ...others.map((arrival) => ({ ...arrival, isOwn: false })).reverse(),
-    ].slice(0, RECEIVED_MAX)
+      ...others.map((arrival) => ({ ...arrival, isOwn: false })),
+      ...own.slice(-OWN_MAX).map((arrival) => ({ ...arrival, isOwn: true })),
+    ]
+      .slice(-RECEIVED_MAX)
+      .sort((a, b) => b.order - a.order || b.offset - a.offset)
   }
 
   /** @param {Arrival} arrival */

@@ -142,6 +142,7 @@ function ownClients(playback) {
       const received = playback.received(member).map(({ partition, offset, label, isOwn }) => ({
         id: recordId(partition, offset),
         lane: partition,
+        offset,
         label,
         isOwn,
       }))

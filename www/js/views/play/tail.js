@@ -26,7 +26,7 @@ export class Tail {
   async read(from, to) {
     const { topic, partition, contents } = this
     // In the Lab a request would become part of the run.
-    if (this.#isReading || app.source.isLab) return false
+    if (this.#isReading || app.source.can('rewind')) return false
     for (const offset of contents.keys()) if (offset < from) contents.delete(offset)
     const before = contents.size
     this.#isReading = true

@@ -1,16 +1,24 @@
 // The cards of the picture of queues: producers, exchanges, queues and consumers, and the keys of bindings.
 import { html, nothing } from 'lit'
-import { number, t } from '../../../i18n/index.js'
-import { queueName } from './jms.js'
+import { repeat } from 'lit/directives/repeat.js'
+import { duration, number, t } from '../../../i18n/index.js'
+import { css } from '../../../kit/css.js'
+import { opens } from '../messages.js'
+import { wrapped } from '../names.js'
 import { bindingNode, nodeOf } from './layout.js'
+import { limitsOf } from './limits.js'
+import { consumerName, exchangeName, isGenerated, queueLabel } from './names.js'
+
+export { exchangeName }
 
 /**
  * @typedef {import('./types.js').Binding} Binding
  * @typedef {import('./types.js').Message} Message
  * @typedef {import('./types.js').Selection} Selection
  * @typedef {object} Drawing what each card is drawn from
+ * @property {import('./types.js').Scene} scene
+ * @property {string} vhost
  * @property {import('./types.js').Parts} parts
- * @property {boolean} [jms]
  * @property {string} selected the node of the selection
  * @property {import('./flights.js').Flights} flights
  * @property {(selection: Selection) => () => void} picks
@@ -19,21 +27,25 @@ import { bindingNode, nodeOf } from './layout.js'
 /** The most keys that are drawn before a queue or an exchange. */
 export const KEYS_MAX = 4
 
-/** @param {string} name */
-export const exchangeName = (name) => name || t('queues.defaultExchange')
-
 /** What a binding asks of a message. @param {Binding} binding */
 export function keyText({ routing_key, arguments: given, implicit }) {
   if (implicit === 'alternate') return t('queues.alternate')
-  const headers = Object.entries(given ?? {}).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
-  return headers.join(' ').replaceAll('"', '') || routing_key
+  const headers = Object.entries(given ?? {}).map(([name, value]) => {
+    // The text "2" does not match the number 2, so it keeps its quotes.
+    const isPlain = typeof value === 'string' && !/^(-?[\d.]+|true|false|)$/.test(value)
+    return `${name}=${isPlain ? value : JSON.stringify(value)}`
+  })
+  return headers.join(' ') || routing_key
 }
+
+/** A small text for each fact that applies. @param {(string | false | 0 | undefined)[]} texts */
+const facts = (texts) => texts.map((text) => (text ? html`<small>${text}</small> ` : ''))
 
 /**
  * @param {Drawing} drawing @param {Exclude<Selection, { kind: 'binding' }>} selection
- * @param {{ name: string, state?: string, facts?: unknown, controls: unknown, body?: unknown }} card
+ * @param {{ name: string, title?: string, state?: string, facts?: unknown, controls: unknown, body?: unknown }} card
  */
-function card({ picks, selected, flights }, selection, { name, state = 'running', facts, controls, body }) {
+function card({ picks, selected, flights }, selection, { name, title, state = 'running', facts, controls, body }) {
   const node = nodeOf(selection.kind, 'name' in selection ? selection.name : selection.id)
   const note = flights.notes.get(node)
   return html`<div
@@ -41,8 +53,9 @@ function card({ picks, selected, flights }, selection, { name, state = 'running'
     data-node=${node}
   >
     <div class="pic-top">
-      <button type="button" class="pic-head" @click=${picks(selection)}>
-        <b><bdi>${name}</bdi></b> ${state === 'running' ? facts : html`<em>${t(`picture.state.${state}`)}</em>`}
+      <button type="button" class="pic-head" title=${title ?? nothing} @click=${picks(selection)}>
+        <b><bdi>${wrapped(name)}</bdi></b>
+        ${state === 'running' ? facts : html`<em>${t(`picture.state.${state}`)}</em>`}
       </button>
       ${controls}
     </div>
@@ -50,24 +63,63 @@ function card({ picks, selected, flights }, selection, { name, state = 'running'
   </div>`
 }
 
-/** @param {Drawing} drawing @param {string} queue @param {Message[]} messages @param {string} [kind] */
-const cells = ({ flights }, queue, messages, kind = '') =>
-  messages.map(
-    ({ id, text, routing_key, redelivered, group, properties }) =>
-      html`<li
-        class="${kind} ${redelivered ? 'redelivered' : ''} ${flights.isUnderWay(id, queue) ? 'under-way' : ''}"
-        title=${[...(properties ?? [routing_key]), group && `JMSXGroupID=${group}`, redelivered && t('queues.redelivered')].filter(Boolean).join(', ') || nothing}
-      >
-        <bdi>${kind ? '✓ ' : redelivered ? '↻ ' : ''}${text === null ? '…' : text || '␣'}</bdi
-        >${group ? html`<bdi class="qp-tag">${group}</bdi>` : ''}
-      </li>`,
-  )
+/** A row of messages, the oldest on the left. @param {Drawing} drawing @param {string} label @param {string} queue @param {Message[]} messages @param {Message[]} [done] the newest first; a queue has none */
+function row({ flights, vhost, scene }, label, queue, messages, done) {
+  const all = [...(done?.toReversed() ?? []), ...messages]
+  /** @param {Message} message @param {number} at */
+  const cell = ({ id, text, routing_key, delivered_before: isAgain, pending, group, properties }, at) => {
+    const isDone = at < all.length - messages.length
+    const isUnderWay = !isDone && flights.isUnderWay(id, queue)
+    const title = [
+      ...(properties ?? [routing_key]),
+      group && `JMSXGroupID=${group}`,
+      isAgain && t('queues.deliveredBefore'),
+      pending && t('queues.notStored'),
+    ]
+    const kinds = { done: isDone, redelivered: isAgain, pending, 'under-way': isUnderWay }
+    return html`<li
+      class=${Object.entries(kinds)
+        .flatMap(([kind, is]) => (is ? kind : []))
+        .join(' ')}
+      title=${title.filter(Boolean).join(', ') || nothing}
+    >
+      <button type="button" data-message=${id} @click=${opens({ vhost, id, queue, jms: Boolean(scene.jms), text })}>
+        <bdi>${isDone ? '✓ ' : isAgain ? '↻ ' : ''}${text === null ? '…' : text || '␣'}</bdi
+        >${group && !isDone ? html`<bdi class="qp-tag">${group}</bdi>` : ''}
+      </button>
+    </li>`
+  }
+  // One message may be there twice: as done, and delivered again.
+  const keyOf = (/** @type {Message} */ { id }, /** @type {number} */ at) =>
+    all.findIndex((one) => one.id === id) === at ? id : `${id} ${at}`
+  return html`<ol class="pic-received ${done ? '' : 'qp-ready'}" aria-label=${label}>
+    ${repeat(all, keyOf, cell)}
+  </ol>`
+}
 
 /** @param {Drawing} drawing @param {import('./types.js').Producer} producer */
 export function producerCard(drawing, producer) {
-  const { connection: id, label: name, state, content } = producer
-  if (content) return html`<div data-node=${nodeOf('producer', id)}>${content}</div>`
-  return card(drawing, { kind: 'producer', id }, { name, state, controls: drawing.parts.producer?.(producer) })
+  const { connection: id, label: name, state, content, everyMs, sent, unconfirmed, replies = [] } = producer
+  const answers = replies.map(({ id, text, request }) => ({ id, text: `${request} → ${text}` })).reverse()
+  const body = replies.length
+    ? html`<div class="qp-replies">
+        <small>${t('queues.replies')}</small>${row(drawing, t('queues.replies'), '', answers, [])}
+      </div>`
+    : ''
+  if (content) return html`<div data-node=${nodeOf('producer', id)}>${content}${body}</div>`
+  return card(
+    drawing,
+    { kind: 'producer', id },
+    {
+      ...{ name, state, body, controls: drawing.parts.producer?.(producer) },
+      facts: facts([
+        everyMs && t('queues.every', { time: duration(everyMs) }),
+        sent && t('picture.count.sent', { count: sent }),
+        // One is under way after each send.
+        Number(unconfirmed) > 1 && t('queues.unconfirmed', { count: unconfirmed }),
+      ]),
+    },
+  )
 }
 
 /** @param {Drawing} drawing @param {import('./types.js').Exchange} exchange */
@@ -77,28 +129,40 @@ export const exchangeCard = (drawing, exchange) =>
     { kind: 'exchange', name: exchange.name },
     {
       name: exchangeName(exchange.name),
-      facts: html`<small>${drawing.jms ? t('queues.jms.topic') : exchange.type}</small>`,
+      facts: facts([drawing.scene.jms ? t('queues.jms.topic') : exchange.type]),
       controls: drawing.parts.exchange?.(exchange),
     },
   )
+
+/** The text on a binding; '' if it takes every message. @param {import('./types.js').Scene} scene @param {Binding} binding */
+function bindingText({ jms, exchanges }, binding) {
+  const { implicit, source, routing_key: key } = binding
+  if (implicit === 'default') return isGenerated(key) ? `…${key.slice(-4)}` : key
+  if (implicit || jms) return keyText(binding)
+  const type = exchanges.find(({ name }) => name === source)?.type
+  if (type === 'fanout') return ''
+  if (type === 'headers') return keyText({ ...binding, routing_key: '' })
+  return (type === 'direct' || type === 'topic' ? key : keyText(binding)) || t('queues.emptyKey')
+}
 
 /**
  * The keys of the bindings that lead to one card.
  * @param {Drawing} drawing @param {Binding[]} bindings @param {string} home the exchange beside which the card stands
  */
-export function keys({ picks, selected, jms }, bindings, home) {
+export function keys({ picks, selected, scene }, bindings, home) {
   const key = (/** @type {Binding} */ binding) => {
-    const [node, text] = [bindingNode(binding), keyText(binding)]
-    const route = jms ? binding.source : `${exchangeName(binding.source)} → ${binding.destination}`
+    const [node, text] = [bindingNode(binding), bindingText(scene, binding)]
+    const { source, destination, implicit } = binding
+    const route = scene.jms ? source : `${exchangeName(source)} → ${queueLabel(scene, destination)}`
     return html`<button
       type="button"
-      class="qp-key ${binding.implicit || !text ? 'implicit' : ''} ${node === selected ? 'selected' : ''}"
+      class="qp-key ${implicit || !text ? 'implicit' : ''} ${text ? '' : 'all'} ${node === selected ? 'selected' : ''}"
       data-node=${node}
-      title="${text} (${route})"
+      title="${text || t('queues.allMessages')} (${route})"
       @click=${picks({ kind: 'binding', binding })}
     >
-      ${binding.source === home ? '' : html`<span class="qp-from" aria-hidden="true">${exchangeName(binding.source)}: </span>`}<bdi
-        >${text || t(jms ? 'queues.jms.all' : 'queues.noKey')}</bdi
+      ${source === home ? '' : html`<span class="qp-from" aria-hidden="true">${exchangeName(source)}: </span>`}<bdi
+        >${text || t('queues.allMessages')}</bdi
       ><span class="hidden"> (${route})</span>
     </button>`
   }
@@ -110,45 +174,71 @@ export function keys({ picks, selected, jms }, bindings, home) {
 
 /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {boolean} isRead true if it has a consumer that runs */
 export function queueCard(drawing, queue, isRead) {
-  const { type, ready, unacked, messages, subscription, dead_letter_exchange: deadLetters = null } = queue
-  const [name, selection] = [queueName(queue), /** @type {const} */ ({ kind: 'queue', name: queue.name })]
+  const { type, ready, messages, subscription, dead_letter_exchange: deadLetters = null } = queue
   if (queue.hasEnded)
     return html`<div class="pic-client qp-queue qp-ended" data-node=${nodeOf('queue', queue.name)}>
-      <small>${isRead ? '…' : t('queues.jms.ended')}</small>
+      <small>${isRead ? '…' : t(subscription ? 'queues.jms.ended' : 'queues.queueEnded')}</small>
     </div>`
-  const role = !subscription ? 'queue' : subscription.name === null ? 'subscription' : 'durable'
-  const facts = html`${type !== 'classic' ? html`<small>${type}</small>` : drawing.jms ? html`<small>${t(`queues.jms.${role}`)}</small>` : ''}
-    ${role === 'durable' && !isRead ? html`<small class="qp-offline">${t('queues.jms.offline')}</small>` : ''}
-    <small data-ready=${ready}>${t('queues.ready', { count: ready })}</small>
-    ${unacked ? html`<small>${t('queues.unacked', { count: unacked })}</small>` : ''}`
-  const body = html`<ol class="pic-received qp-ready" aria-label=${t('queues.readyIn', { name })}>
-      ${cells(drawing, queue.name, messages)}
-    </ol>
-    ${deadLetters === null ? '' : html`<small class="qp-dead">${t('queues.deadLettersTo', { exchange: exchangeName(deadLetters) })}</small>`}`
-  return card(drawing, selection, { name, facts, body, controls: drawing.parts.queue?.(queue) })
+  const name = queueLabel(drawing.scene, queue.name)
+  const isTemporary = !subscription && (queue.exclusive || queue.auto_delete)
+  const plain = subscription?.name
+    ? t('queues.jms.durable')
+    : drawing.scene.jms && !subscription && t('queues.jms.queue')
+  const kind = type !== 'classic' ? type : isTemporary ? t('queues.temporary') : plain
+  const count = t(type === 'stream' ? 'queues.inStream' : 'queues.ready', { count: ready })
+  const head = html`${facts([kind])}
+  ${subscription?.name && !isRead ? html`<small class="qp-offline">${t('queues.jms.offline')}</small>` : ''}
+  ${ready > 0 ? html`<small data-ready=${ready}>${count}</small>` : ''}`
+  const rules = limitsOf(queue)
+  if (deadLetters !== null) rules.push(t('queues.deadLettersTo', { exchange: exchangeName(deadLetters) }))
+  const body = html`${
+    type === 'stream'
+      ? html`<small>${t('queues.streamKeeps')}</small>`
+      : row(drawing, t('queues.readyIn', { name }), queue.name, messages)
+  }
+  ${rules.length ? html`<div class="qp-limits">${facts(rules)}</div>` : ''}`
+  const title = isGenerated(queue.name) ? queue.name : undefined
+  const controls = drawing.parts.queue?.(queue)
+  return card(drawing, { kind: 'queue', name: queue.name }, { name, title, facts: head, body, controls })
 }
 
-/** @param {Drawing} drawing @param {import('./types.js').Consumer} consumer @param {string} name */
-export function consumerCard(drawing, consumer, name) {
-  const { id, queue, state, prefetch, no_ack, active, unacked, messages, done = [] } = consumer
-  const holds = prefetch ? t('queues.holds', { count: unacked, prefetch }) : t('queues.unacked', { count: unacked })
-  const { selector, groups = 0, groupNames = [] } = consumer
+/** @param {import('./types.js').Consumer} consumer */
+function loadOf({ prefetch, no_ack, active, isCaller, unacked: count }) {
+  if (isCaller) return t('queues.getsReplies')
+  if (!active) return t('queues.standby')
+  if (no_ack) return t('queues.noAck')
+  if (!prefetch) return count && t('queues.unacked', { count })
+  return t(count ? 'queues.holds' : 'queues.withPrefetch', { count, prefetch })
+}
+
+/** A bar that the picture moves by itself if it has a start. @param {import('./types.js').Consumer['work']} work */
+function progress(work) {
+  if (!work) return html`<div class="qp-work"></div>`
+  const bar =
+    'progress' in work
+      ? html`<i ${css({ scale: `${work.progress} 1` })}></i>`
+      : html`<i data-since=${work.startedAt} data-ms=${work.ms}></i>`
+  return html`<div class="qp-work working" role="progressbar" aria-label=${t('queues.working')}>${bar}</div>`
+}
+
+/** @param {Drawing} drawing @param {import('./types.js').Consumer} consumer */
+export function consumerCard(drawing, consumer) {
+  const { id, queue, state, messages, done = [], work, selector, groups = 0, groupNames = [] } = consumer
+  const name = consumerName(drawing.scene, consumer) || t('queues.unnamed')
   const owned =
     groupNames.length === groups
       ? t('queues.jms.groupNames', { count: groups, names: groupNames.join(', ') })
       : t('queues.jms.groups', { count: groups })
-  const facts = html`<small>${!active ? t('queues.standby') : no_ack ? t('queues.noAck') : holds}</small>
-    ${groups ? html`<small class="qp-owned" data-groups=${groups}>${owned}</small>` : ''}`
+  const head = html`${facts([loadOf(consumer), consumer.replies && t('queues.repliesToRequests'), consumer.isElsewhere && t('queues.elsewhere')])}
+  ${groups ? html`<small class="qp-owned" data-groups=${groups}>${owned}</small>` : ''}`
   const body = html`<div class="qp-deliveries">
     ${selector ? html`<code class="qp-selector" title=${selector}><span class="hidden">${t('queues.jms.selector')}: </span><bdi>${selector}</bdi></code>` : ''}
-    <ol class="pic-received" aria-label=${t('picture.received', { name })}>
-      ${cells(drawing, queue, messages)}${cells(drawing, queue, done, 'done')}
-    </ol>
+    <div class="qp-held">
+      ${row(drawing, t('picture.received', { name }), queue, messages, done)}
+      ${progress(messages.length ? work : undefined)}
+    </div>
     ${drawing.parts.deliveries?.(consumer)}
   </div>`
-  return card(
-    drawing,
-    { kind: 'consumer', id },
-    { name, state, facts, body, controls: drawing.parts.consumer?.(consumer) },
-  )
+  const controls = drawing.parts.consumer?.(consumer)
+  return card(drawing, { kind: 'consumer', id }, { name, state, facts: head, body, controls })
 }

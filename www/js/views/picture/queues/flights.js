@@ -2,13 +2,13 @@
 import { t } from '../../../i18n/index.js'
 import { isStill } from '../lines.js'
 import { isScheduled, topicOf } from './jms.js'
-import { bindingNode, nodeOf, takes } from './layout.js'
+import { bindingNode, nodeOf, takes, whyUnroutable } from './layout.js'
 import { curve, measure, middle, pointOn } from './lines.js'
 
 /**
  * @typedef {import('./types.js').TraceEvent} TraceEvent
  * @typedef {import('./lines.js').Point} Point
- * @typedef {{ text: string, kind: string, ms: number }} Chip
+ * @typedef {{ id?: number, text: string, kind: string, ms: number }} Chip
  * @typedef {object} Trip what is known of a message
  * @property {string} text
  * @property {Map<string, Promise<unknown>>} steps by queue: the last step, while one is under way
@@ -52,7 +52,7 @@ export class Flights {
     const { queue } = event
     const [node, holder] = [nodeOf('queue', queue), trip.holders.get(queue) ?? this.#holder(event.message, queue)]
     const fly = (/** @type {string[]} */ nodes, kind = '') =>
-      this.#fly(nodes, { text: trip.text, kind: `${this.#picture.colourOf(queue)} ${kind}`, ms })
+      this.#fly(nodes, { id: event.message, text: trip.text, kind: `${this.#picture.colourOf(queue)} ${kind}`, ms })
     const after = (/** @type {() => unknown} */ step) => this.#step(trip, [queue], trip.steps.get(queue), step)
     trip.holders.delete(queue)
     if (event.type === 'delivered') {
@@ -64,12 +64,12 @@ export class Flights {
     if (event.type === 'deadLettered') trip.diedIn = queue
     return after(async () => {
       await fly([holder, node], event.type === 'requeued' ? '' : 'lost')
-      if (event.type === 'dropped') this.#note(node, () => t(`queues.dropped.${event.reason}`))
+      if (event.type === 'dropped') this.#note(node, () => t(`queues.note.${event.reason}`))
     })
   }
 
   /** @param {Trip} trip @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number} ms */
-  #routed(trip, { connection, cause, routingKey, text, exchanges, queues }, ms) {
+  #routed(trip, { message: id, connection, cause, routingKey, text, exchanges, queues }, ms) {
     trip.text = text
     const picture = this.#picture
     const { diedIn, steps } = (cause !== null && this.#trips.get(cause)) || {}
@@ -90,19 +90,20 @@ export class Flights {
       await this.#fly([from, node], { text, kind: diedIn === undefined ? 'qp-sent' : 'lost', ms })
       if (!queues.length) {
         const isDelayed = cause === null && typeOf(first) === 'x-delayed-message'
-        this.#note(node, () => (isDelayed ? t('queues.delayed') : t('queues.noRoute', { key: routingKey })))
+        const why = isDelayed ? 'delayed' : whyUnroutable(picture.scene, first)
+        this.#note(node, () => t(`queues.note.${why}`, { key: routingKey }))
         return isDelayed || this.#fly([node], { text: `✕ ${text}`, kind: 'lost', ms: ms * 2 })
       }
       const drawn = queues.filter((queue) => picture.draws(queue))
       const copy = (/** @type {string} */ queue) =>
-        this.#fly(wayTo(nodeOf('queue', queue), exchanges), { text, kind: picture.colourOf(queue), ms: ms * 1.6 })
+        this.#fly(wayTo(nodeOf('queue', queue), exchanges), { id, text, kind: picture.colourOf(queue), ms: ms * 1.6 })
       return Promise.all(drawn.slice(0, STEPS_MAX).map(copy))
     })
   }
 
   /** As `#routed`, for JMS. @param {Trip} trip @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number} ms */
   #sent(trip, event, ms) {
-    const { connection, cause, text, queues } = event
+    const { message: id, connection, cause, text, queues } = event
     trip.text = text
     const picture = this.#picture
     const { diedIn, steps } = (cause !== null && this.#trips.get(cause)) || {}
@@ -117,16 +118,21 @@ export class Flights {
       // The next time of a schedule has no way to go.
       if (isScheduled(event)) return cause === null && this.#fly([from, 'scheduler'], { text, kind, ms })
       const node = topic ? nodeOf('exchange', topic) : nodeOf('queue', event.routingKey)
-      await this.#fly([from, node], { text, kind, ms })
+      await this.#fly([from, node], { id, text, kind, ms })
       if (!topic) return
       if (!queues.length) {
-        this.#note(node, () => t('queues.jms.unwanted'))
+        this.#note(node, () => t('queues.note.unwanted'))
         return this.#fly([node], { text: `✕ ${text}`, kind: 'lost', ms: ms * 2 })
       }
       const copy = (/** @type {string} */ queue) => {
         const to = nodeOf('queue', queue)
         const keys = picture.bindingsTo(to).filter(({ source }) => source === topic)
-        return this.#fly([node, ...keys.map(bindingNode), to], { text, kind: picture.colourOf(queue), ms: ms * 1.6 })
+        return this.#fly([node, ...keys.map(bindingNode), to], {
+          id,
+          text,
+          kind: picture.colourOf(queue),
+          ms: ms * 1.6,
+        })
       }
       return Promise.all(
         queues
@@ -159,20 +165,25 @@ export class Flights {
   }
 
   /** Moves a chip from card to card. At a single card, it falls and fades. @param {string[]} nodes @param {Chip} chip */
-  async #fly(nodes, { text, kind, ms }) {
+  async #fly(nodes, { id, text, kind, ms }) {
     await this.#picture.updateComplete
     const layer = this.#picture.querySelector('.pic-flights')
     if (!layer || isStill() || document.hidden || this.#picture.flights !== this) return
     const boxOf = measure(this.#picture, layer)
     const boxes = nodes.flatMap((node) => boxOf(node) ?? [])
     if (boxes.length < Math.min(2, nodes.length)) return
+    const hasLines = layer.parentElement?.querySelector('.pic-lines')?.getBoundingClientRect().width
+    // An ack stays on the line between two cards, where it covers no text.
+    const isAck = kind === 'ack'
+    if (isAck && !hasLines) return
     const [start, end] = [nodes[0], nodes[nodes.length - 1]].map((node) => {
       const row = boxOf(node, '.pic-received')
-      // A queue's head is at its right end.
-      const x = row && (node.startsWith('queue') ? row.right - row.height * 1.5 : row.left + row.height * 1.5)
-      return row ? [/** @type {Point} */ (/^(queue|consumer)/.test(node) ? [x, middle(row)[1]] : middle(row))] : []
+      if (!row || isAck) return []
+      // The chip begins or ends on the message's cell, which is hidden meanwhile.
+      const cell = boxOf(node, `li:not(.done) > [data-message="${id}"]`)
+      const x = cell && cell.width < row.width ? middle(cell)[0] : row.left + row.height * 1.5
+      return [/** @type {Point} */ (/^(queue|consumer)/.test(node) ? [x, middle(row)[1]] : middle(row))]
     })
-    const hasLines = layer.parentElement?.querySelector('.pic-lines')?.getBoundingClientRect().width
     const between = boxes.slice(1).flatMap((box, at) => {
       const isBack = nodes[0].startsWith('consumer')
       const points = isBack ? curve(box, boxes[at]).reverse() : curve(boxes[at], box)

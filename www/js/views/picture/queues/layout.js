@@ -31,10 +31,14 @@ export function groupBy(items, keyOf) {
   return groups
 }
 
-/** @param {Queue} a @param {Queue} b */
-const inOrder = (a, b) =>
-  Number(a.name === DEAD_LETTER_QUEUE) - Number(b.name === DEAD_LETTER_QUEUE) ||
-  queueName(a).localeCompare(queueName(b), 'en', { numeric: true })
+/** A temporary queue gets another name at each start, so it is sorted by its consumer. @param {Scene} scene */
+function orderIn({ consumers = [] }) {
+  const labels = new Map(consumers.map(({ queue, label }) => [queue, label]))
+  const nameOf = (/** @type {Queue} */ queue) => (queue.exclusive && labels.get(queue.name)) || queueName(queue)
+  return (/** @type {Queue} */ a, /** @type {Queue} */ b) =>
+    Number(a.name === DEAD_LETTER_QUEUE) - Number(b.name === DEAD_LETTER_QUEUE) ||
+    nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true })
+}
 
 /** The scene's bindings, and the routes that need none. @param {Scene} scene @returns {Binding[]} */
 function routesOf({ bindings, queues, exchanges }) {
@@ -88,6 +92,7 @@ export function layoutOf(scene, filter, inUse) {
     .sort((a, b) => rank(a) - rank(b))
 
   const unplaced = new Map(queues.map((queue) => [queue.name, queue]))
+  const inOrder = orderIn(scene)
   let room = DRAWN_MAX
   const groups = exchanges.map((exchange) => {
     const bound = outgoing.get(exchange.name)?.filter((one) => one.destination_type === 'queue') ?? []
@@ -118,4 +123,17 @@ export function takes(type, pattern, key) {
     )
   }
   return reached[words.length]
+}
+
+/**
+ * Why an exchange gave a message to no queue. `onward`: it may have passed the message to other exchanges.
+ * @param {Scene} scene @param {string} exchange @returns {'noQueue' | 'unbound' | 'onward' | 'headers' | 'key'}
+ */
+export function whyUnroutable({ exchanges, bindings }, exchange) {
+  if (!exchange) return 'noQueue'
+  const { type, alternate_exchange: alternate } = exchanges.find(({ name }) => name === exchange) ?? {}
+  const own = bindings.filter(({ source }) => source === exchange)
+  if (alternate || own.some((one) => one.destination_type === 'exchange')) return 'onward'
+  if (!own.length || type === 'fanout') return 'unbound'
+  return type === 'headers' ? 'headers' : 'key'
 }

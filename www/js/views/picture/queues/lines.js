@@ -4,6 +4,7 @@ import { render, svg } from 'lit'
 /**
  * @typedef {{ from: string, to: string, kind: string }} Line the nodes at its ends, and its classes
  * @typedef {[x: number, y: number]} Point
+ * @typedef {DOMRect & { band: number }} Box `band`: the height of a plain row of cards
  */
 
 /** How far a line between two exchanges swings out, and how far above a queue's foot its dead letters leave, in px. */
@@ -13,21 +14,26 @@ const FOOT = 14
 /** Measures the cards by their nodes, from the corner of `layer`. @param {Element} picture @param {Element} layer */
 export function measure(picture, layer) {
   const origin = layer.getBoundingClientRect()
+  const style = getComputedStyle(layer)
+  const band = parseFloat(style.getPropertyValue('--band')) * parseFloat(style.fontSize)
   const cards = new Map([...picture.querySelectorAll('[data-node]')].map((one) => [one.getAttribute('data-node'), one]))
   return (/** @type {string} */ node, part = '') => {
     const card = cards.get(node)
     const inner = part ? card?.querySelector(part)?.getBoundingClientRect() : null
     const box = inner?.height ? inner : card?.getBoundingClientRect()
-    return box && new DOMRect(box.x - origin.x, box.y - origin.y, box.width, box.height)
+    return box && Object.assign(new DOMRect(box.x - origin.x, box.y - origin.y, box.width, box.height), { band })
   }
 }
 
 /** @param {DOMRect} box @returns {Point} */
 export const middle = ({ x, y, width, height }) => [x + width / 2, y + height / 2]
 
-/** The four points of the Bézier curve from one card to another. @param {DOMRect} a @param {DOMRect} b @returns {Point[]} */
+/** Cards are aligned at their tops, so a line meets a high card near its top too. @param {Box} box */
+const portOf = ({ y, height, band }) => y + Math.min(height, band) / 2
+
+/** The four points of the Bézier curve from one card to another. @param {Box} a @param {Box} b @returns {Point[]} */
 export function curve(a, b) {
-  const [[, y1], [x2, y2]] = [middle(a), middle(b)]
+  const [y1, y2, [x2]] = [portOf(a), portOf(b), middle(b)]
   const points = (/** @type {number[]} */ ...all) =>
     [0, 2, 4, 6].map((at) => /** @type {Point} */ ([all[at], all[at + 1]]))
   const half = (a.right + b.left) / 2

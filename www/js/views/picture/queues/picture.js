@@ -1,5 +1,6 @@
 // The picture of queues, in Play and in the Lab: producers, the queue server with its exchanges, bindings and queues, and
-// consumers. It draws a `Scene` (types.d.ts), and `play` flies the trace's events. Its event: `pick` with a `Selection`.
+// consumers. It draws a `Scene` (types.d.ts), and `play` flies the trace's events. Its events: `pick` with a `Selection`,
+// and two that bubble: `open-message` with a message's `vhost`, `id`, `queue`, `jms` and `text`, and `colours`.
 import { html } from 'lit'
 import { repeat } from 'lit/directives/repeat.js'
 import { addTexts, number, t } from '../../../i18n/index.js'
@@ -7,12 +8,16 @@ import { css } from '../../../kit/css.js'
 import { useStyles } from '../../../kit/styles.js'
 import { term } from '../../../kit/terms.js'
 import { View } from '../../../kit/view.js'
+import { isStill } from '../lines.js'
+import { fitMessages, keepFocus, moveAmongMessages } from '../messages.js'
 import { laneClass } from '../names.js'
 import { KEYS_MAX, consumerCard, exchangeCard, keys, producerCard, queueCard } from './cards.js'
 import { Flights } from './flights.js'
 import { isAdvisory, isScheduled, topicOf, withEndedSubscriptions } from './jms.js'
 import { DRAWN_MAX, bindingNode, groupBy, layoutOf, nodeOf, targetOf } from './layout.js'
 import { drawLines } from './lines.js'
+import { consumerName, queueLabel } from './names.js'
+import { asReceived } from './received.js'
 
 useStyles('../picture.css', import.meta.url)
 useStyles('./picture.css', import.meta.url)
@@ -27,6 +32,8 @@ await addTexts('queues')
 
 /** With more queues than these, the cards are smaller, and there is a filter. */
 const FEW_QUEUES = 6
+/** Up to this height, in em, a picture is sparse. */
+const SPARSE_EM = 15
 /** The most consumers that are drawn beside one queue. */
 export const CONSUMERS_MAX = 6
 /** The most events of one batch that are flown. */
@@ -37,7 +44,7 @@ export const EMPTY_SCENE = { exchanges: [], bindings: [], queues: [], consumers:
 
 export class QueuePicture extends View {
   static properties = Object.fromEntries(
-    ['scene', 'producers', 'parts', 'selection', 'filter'].map((name) => [name, { attribute: false }]),
+    ['scene', 'vhost', 'producers', 'parts', 'selection', 'filter'].map((name) => [name, { attribute: false }]),
   )
   flights = new Flights(this)
   #sizes = new ResizeObserver(() => requestAnimationFrame(() => this.#resized()))
@@ -48,15 +55,22 @@ export class QueuePicture extends View {
     new Map()
   #nextColour = 0
   /** @type {Map<string, import('./types.js').Consumer[]>} */ #consumers = new Map()
+  /** The scene as it is drawn. */ #drawn = EMPTY_SCENE
+  /** The latest messages that came back from a consumer, as `id queue`. @type {Set<string>} */ #returned = new Set()
+  #restoreFocus = () => {}
+  /** The class with the colour of each queue and consumer, by its name. @type {Map<string, string>} */ colours =
+    new Map()
 
   constructor() {
     super()
     this.scene = EMPTY_SCENE
+    this.vhost = '/'
     /** @type {import('./types.js').Producer[]} */ this.producers = []
     /** @type {import('./types.js').Parts} */ this.parts = {}
     /** @type {Selection | null} */ this.selection = null
     this.filter = ''
     /** Below this width, in px, the picture is one column. */ this.narrowPx = 560
+    this.addEventListener('keydown', moveAmongMessages)
   }
 
   connectedCallback() {
@@ -76,6 +90,8 @@ export class QueuePicture extends View {
    */
   play(events, ms = 550) {
     const { jms } = this.scene
+    for (const event of events) if (event.type === 'requeued') this.#returned.add(`${event.message} ${event.queue}`)
+    if (this.#returned.size > 2 * EVENTS_MAX) this.#returned = new Set([...this.#returned].slice(-EVENTS_MAX))
     const flown = events.slice(0, EVENTS_MAX).filter((event) => !isAdvisory(event))
     for (const event of flown) {
       if (event.type !== 'routed' || !this.producers.some(({ connection }) => connection === event.connection)) continue
@@ -90,6 +106,7 @@ export class QueuePicture extends View {
   reset() {
     this.flights = new Flights(this)
     this.#published.clear()
+    this.#returned.clear()
     this.querySelector('.pic-flights')?.replaceChildren()
     this.requestUpdate()
   }
@@ -124,6 +141,11 @@ export class QueuePicture extends View {
     return Math.max(this.#queues.length, this.#layout.groups.length) > FEW_QUEUES
   }
 
+  /** True if so little is drawn that the cards have room to be higher. */
+  get #isSparse() {
+    return !this.#isNarrow && this.#height() <= SPARSE_EM
+  }
+
   get #selected() {
     const { selection: one } = this
     return !one
@@ -139,7 +161,7 @@ export class QueuePicture extends View {
   }
 
   #resized() {
-    if (this.#isNarrow === this.clientWidth < this.narrowPx) return this.#drawLines()
+    if (this.#isNarrow === this.clientWidth < this.narrowPx) return this.#measure()
     this.#isNarrow = !this.#isNarrow
     this.requestUpdate()
   }
@@ -147,8 +169,11 @@ export class QueuePicture extends View {
   willUpdate() {
     if (!this.hasUpdated) this.#isNarrow = this.clientWidth < this.narrowPx
     const inUse = this.producers.map((one) => this.#targetOf(one).exchange)
-    this.#layout = layoutOf(this.scene.jms ? withEndedSubscriptions(this.scene) : this.scene, this.filter, inUse)
-    this.#consumers = groupBy(this.scene.consumers, ({ queue }) => queue)
+    const scene = this.scene.jms ? withEndedSubscriptions(this.scene) : this.scene
+    this.#drawn = asReceived(scene, (queue, id) => this.#returned.has(`${id} ${queue}`))
+    this.#layout = layoutOf(this.#drawn, this.filter, inUse)
+    this.#restoreFocus = keepFocus(this)
+    this.#consumers = groupBy(this.#drawn.consumers, ({ queue }) => queue)
     // Many queues have the colours of their exchanges.
     const colour = (/** @type {string} */ name, /** @type {number} */ group) =>
       this.#isLarge ? group : (this.#colours.get(name) ?? this.#nextColour++)
@@ -158,18 +183,18 @@ export class QueuePicture extends View {
   }
 
   render() {
-    const { scene, parts, flights } = this
+    const { parts, flights, vhost } = this
+    const scene = this.#drawn
     const { state = 'running', jms } = scene
     /** @type {Drawing} */
     const drawing = {
-      ...{ parts, flights, jms, selected: this.#selected },
+      ...{ scene, vhost, parts, flights, selected: this.#selected },
       picks: (detail) => () => this.dispatchEvent(new CustomEvent('pick', { detail })),
     }
     const title = (/** @type {string} */ column, /** @type {string} */ text, /** @type {unknown} */ controls) =>
       html`<div class="pic-title qp-of-${column}">${term(column, text)}${controls}</div>`
-    const labels = new Map(scene.connections.map(({ id, label }) => [id, label]))
     return html`<div
-      class="pic qp ${this.#isLarge ? 'large' : ''} ${this.#isNarrow ? 'narrow' : ''} ${jms ? 'jms' : ''}"
+      class="pic qp ${this.#isLarge ? 'large' : ''} ${this.#isNarrow ? 'narrow' : ''} ${jms ? 'jms' : ''} ${this.#isSparse ? 'sparse' : ''}"
       ${css({ '--height': String(this.#height()) })}
     >
       <svg class="pic-lines" aria-hidden="true"></svg>
@@ -201,7 +226,7 @@ export class QueuePicture extends View {
               ${repeat(
                 queues,
                 (queue) => this.#keyOf(queue),
-                (queue) => this.#row(drawing, queue, exchange.name, labels),
+                (queue) => this.#row(drawing, queue, exchange.name),
               )}
             </div>`,
         )}
@@ -211,12 +236,12 @@ export class QueuePicture extends View {
     </div>`
   }
 
-  /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {string} home its exchange @param {Map<number, string | null>} labels */
-  #row(drawing, queue, home, labels) {
+  /** @param {Drawing} drawing @param {import('./types.js').Queue} queue @param {string} home its exchange */
+  #row(drawing, queue, home) {
     const consumers = this.#consumers.get(queue.name) ?? []
     const more = consumers.length - CONSUMERS_MAX
     const isRead = consumers.some(({ state = 'running' }) => state === 'running')
-    const isDirect = drawing.jms && !home
+    const isDirect = drawing.scene.jms && !home
     return html`<div class="qp-row ${this.colourOf(queue.name)} ${isDirect ? 'direct' : ''}">
       ${isDirect || queue.hasEnded ? '' : keys(drawing, this.bindingsTo(nodeOf('queue', queue.name)), home)}
       ${queueCard(drawing, queue, isRead)}
@@ -224,17 +249,19 @@ export class QueuePicture extends View {
         ${repeat(
           consumers.slice(0, CONSUMERS_MAX),
           ({ id, label }) => label ?? id,
-          (one) => consumerCard(drawing, one, one.label ?? (labels.get(one.connection) || one.tag)),
+          (one) => consumerCard(drawing, one),
         )}
+        ${consumers.length ? '' : drawing.parts.reader?.(queue)}
         ${more > 0 ? html`<small>+${number(more)}</small>` : ''}
       </div>
     </div>`
   }
 
-  /** A subscription that ends with its consumer has another queue each time. Its row stays, and so does the focus. @param {import('./types.js').Queue} queue */
-  #keyOf({ name, subscription }) {
+  /** A queue that ends with its consumer has another name each time. Its row stays, and so does the focus. @param {import('./types.js').Queue} queue */
+  #keyOf({ name, subscription, exclusive }) {
     const [{ label = '', topic = '' } = {}] = this.#consumers.get(name) ?? []
-    return subscription?.name === null && label && topic ? nodeOf('consumer', label) : nodeOf('queue', name)
+    const isTemporary = subscription ? subscription.name === null && topic : exclusive
+    return isTemporary && label ? nodeOf('consumer', label) : nodeOf('queue', name)
   }
 
   #filter() {
@@ -264,7 +291,38 @@ export class QueuePicture extends View {
   }
 
   updated() {
+    this.#measure()
+    this.#restoreFocus()
+    this.#moveBars()
+    this.#tellColours()
+  }
+
+  #measure() {
+    fitMessages(this)
     this.#drawLines()
+  }
+
+  /** The browser moves the bars of work, so that the picture is not drawn again for them. */
+  #moveBars() {
+    for (const bar of this.querySelectorAll('[data-since]')) {
+      const [since, duration] = ['data-since', 'data-ms'].map((name) => Number(bar.getAttribute(name)))
+      for (const earlier of bar.getAnimations()) earlier.cancel()
+      const easing = isStill() ? 'steps(5, start)' : 'linear'
+      bar.animate({ scale: ['0 1', '1 1'] }, { duration, easing }).currentTime = Date.now() - since
+    }
+  }
+
+  #tellColours() {
+    const scene = this.#drawn
+    const named = this.#queues.flatMap(({ name: queue }) =>
+      [queueLabel(scene, queue), ...(this.#consumers.get(queue) ?? []).map((one) => consumerName(scene, one))].flatMap(
+        (name) => (name ? [/** @type {const} */ ([name, this.colourOf(queue)])] : []),
+      ),
+    )
+    const colours = new Map(named)
+    if (String([...colours]) === String([...this.colours])) return
+    this.colours = colours
+    this.dispatchEvent(new CustomEvent('colours', { detail: colours, bubbles: true }))
   }
 
   #drawLines() {

@@ -6,10 +6,34 @@ export interface Message {
   routing_key?: string
   /** The beginning of the body; null if the body is not in memory. */
   text: string | null
+  /** The protocol's flag, which a restart of the server sets on every stored message. */
   redelivered?: boolean
+  /** A consumer has certainly had it before. Only this is drawn as ↻. */
+  delivered_before?: boolean
+  /** The journal has not stored it yet. */
+  pending?: boolean
   /** JMS: its JMSXGroupID, and its first properties as `name=value`. */
   group?: string | null
   properties?: string[]
+}
+
+/** A message as one of a view's own consumers has received it. */
+export interface Delivery extends Message {
+  /** Null while the consumer has it. `auto`: finished without an ack. `lost`: the connection ended first. */
+  outcome: null | 'ack' | 'auto' | 'requeue' | 'reject' | 'lost'
+  /** The text with which the consumer has replied. */
+  reply?: string
+}
+
+/** A message that the user has sent, as its producer knows it. */
+export interface Sent {
+  text: string
+  key?: string
+  headers?: Record<string, unknown>
+  /** `refused`: by a nack or an error. `failed`: the connection ended first. */
+  state: 'unconfirmed' | 'confirmed' | 'refused' | 'failed'
+  awaitsReply?: boolean
+  reply?: { id: number; text: string }
 }
 
 export interface Exchange {
@@ -50,13 +74,21 @@ export interface Queue {
   messages: Message[]
   /** JMS: set if the queue is a subscription to topics. */
   subscription?: Subscription | null
-  /** JMS: only the connection that it ends with can read it. */
+  /** Only the connection that it ends with can read it. */
   exclusive?: boolean
+  auto_delete?: boolean
+  /** From its arguments and policies. Times are in ms. */
+  limits?: Record<'message_ttl' | 'expires' | 'max_length' | 'max_length_bytes', number | null> & {
+    overflow: string | null
+    delivery_limit: number | null
+    max_priority: number | null
+    single_active_consumer: boolean
+  }
   /** JMS: counts since the server started. */
   enqueued?: number
   dispatched?: number
   dequeued?: number
-  /** From the picture: the place of a subscription that has ended with its consumer. */
+  /** From the picture: the place of a subscription or a temporary queue that has ended with its consumer. */
   hasEnded?: boolean
 }
 
@@ -83,6 +115,14 @@ export interface Consumer {
   state?: string
   /** From a view: the last messages that it has acked, the newest first. */
   done?: Message[]
+  /** From a view: it answers requests; it receives a producer's replies; it runs in another tab. */
+  replies?: boolean
+  isCaller?: boolean
+  isElsewhere?: boolean
+  /** From a view, for its own consumers: their last deliveries, the oldest first. */
+  log?: Delivery[]
+  /** From a view: its work on the first message. `startedAt` is in ms since the epoch, and `progress` from 0 to 1. */
+  work?: { startedAt: number; ms: number } | { progress: number }
 }
 
 export interface Scene {
@@ -107,6 +147,12 @@ export interface Producer {
   queue?: string
   /** `crashed`, `stopped` or `starting`; `running` by default. */
   state?: string
+  /** The interval at which it repeats its message. */
+  everyMs?: number
+  sent?: number
+  unconfirmed?: number
+  /** The last replies that it has received, the newest first. */
+  replies?: { id: number; text: string; request: string }[]
   /** A template instead of its card. */
   content?: unknown
 }
@@ -132,6 +178,8 @@ export interface Parts {
   exchange?: (exchange: Exchange) => unknown
   queue?: (queue: Queue) => unknown
   consumer?: (consumer: Consumer) => unknown
+  /** In the place of a queue's consumers while it has none. */
+  reader?: (queue: Queue) => unknown
   /** At the foot of a consumer's card. */
   deliveries?: (consumer: Consumer) => unknown
 }
