@@ -1,86 +1,290 @@
-// The sentence below the picture: what the user has done, and what has then become of the messages that this concerned.
+// The sentence below the picture: what the user has done, and what has then become of the message that this concerned. It is
+// made from the present state at each drawing, so that it stays true.
 import { html } from 'lit'
-import { rich, t } from '../../i18n/index.js'
+import { app } from '../../app.js'
+import { addTexts, lang, rich, t } from '../../i18n/index.js'
 import { clipped } from '../../kit/parts.js'
-import { exchangeName } from '../picture/queues/cards.js'
+import { JOURNAL, server } from '../../queues/server.js'
+import { groupBy, whyUnroutable } from '../picture/queues/layout.js'
+import { consumerName, queueLabel } from '../picture/queues/names.js'
+import { EMPTY_SCENE } from '../picture/queues/picture.js'
+import { Followed } from './followed.js'
 
-/** @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent */
+await addTexts('queues-sentences')
+
+/**
+ * @typedef {import('../picture/queues/types.js').Scene} Scene
+ * @typedef {import('../picture/queues/types.js').Consumer} Consumer
+ * @typedef {import('../picture/queues/types.js').Sent} Sent
+ * @typedef {import('../picture/queues/types.js').TraceEvent} TraceEvent
+ * @typedef {Extract<TraceEvent, { type: 'routed' }>} Routed
+ * @typedef {import('./followed.js').Fate} Fate
+ * @typedef {'ack' | 'requeue' | 'reject' | 'kill' | 'start'} Action
+ * @typedef {{ drawn: Scene, scene: Scene, isConnected: boolean }} Stage `scene` is the server's own
+ */
 
 const TEXT_MAX = 40
 const NAMES_MAX = 3
+/** The most messages that are remembered until their route is heard. */
+const UNROUTED_MAX = 50
 
 /** A user's text within a sentence. @param {string} text */
 export const quoted = (text) => html`<bdi class="play-quote">${clipped(text, TEXT_MAX)}</bdi>`
-export const listed = (/** @type {string[]} */ names) =>
-  names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ` (+${names.length - NAMES_MAX})` : '')
+
+/** @param {string[]} names */
+export function listed(names) {
+  const some = names.slice(0, NAMES_MAX)
+  if (names.length > NAMES_MAX) some.push(t('queues.say.more', { count: names.length - NAMES_MAX }))
+  return lang() === 'ko' ? some.join(', ') : new Intl.ListFormat(lang()).format(some)
+}
+
+/** @param {Consumer} consumer */
+export const isFull = ({ no_ack, prefetch, unacked }) => !no_ack && prefetch > 0 && unacked >= prefetch
+
+/** False while nothing can be stored. The server takes some seconds to notice that. */
+function canStore() {
+  const { sources } = app.store
+  const [journal] = sources.partitions(JOURNAL)
+  return server.state === 'running' && journal?.leader !== null && sources.controller()?.why !== 'majority'
+}
 
 export class Sentence {
-  /** @type {(() => unknown) | null} */ #cause = null
-  /** What has become of the followed messages. @type {() => unknown} */ effect = () => ''
-  /** The ids of the messages that are followed. @type {Set<number>} */ followed = new Set()
-  /** By queue: the name of the consumer that has the followed message. @type {Map<string, () => string>} */ #holders =
-    new Map()
+  /** Says what the user has done, and what became of it. @type {(() => unknown[]) | null} */ #subject = null
+  /** The user's last message, while that is the subject. @type {{ sent: Sent, routed?: Routed } | null} */ #own = null
+  /** The user's messages whose routes are not heard yet, the oldest first. @type {Sent[]} */ #unrouted = []
+  /** @type {Followed | null} */ #followed = null
+  /** How the followed message was made from an earlier one. @type {{ routed: Routed, death?: TraceEvent } | null} */
+  #origin = null
+  /** Differs after each step of the followed message. */ version = 0
 
-  /** Differs after each change of the sentence. */
-  get version() {
-    return this.effect
+  /** @param {Stage} stage */
+  constructor(stage = { drawn: EMPTY_SCENE, scene: EMPTY_SCENE, isConnected: false }) {
+    this.stage = stage
+    /** The scene of the last drawing. */ this.scene = EMPTY_SCENE
+    let [wasUp, hasRun] = [server.isUp, server.isUp]
+    server.onChange(() => {
+      if (server.isUp && !wasUp && hasRun) this.begin(stage.isConnected ? () => t('queues.say.back') : null)
+      if (!server.isUp) this.#unrouted = []
+      wasUp = server.isUp
+      hasRun ||= wasUp
+    })
   }
 
-  /** @param {(() => unknown) | null} cause @param {{ id: number }[]} [messages] to follow from now on */
-  begin(cause, messages = []) {
-    ;[this.#cause, this.effect, this.followed] = [cause, () => '', new Set(messages.map(({ id }) => id))]
-    this.#holders.clear()
+  /** Says something that follows no message. @param {(() => unknown) | null} text @param {unknown} [_messages] */
+  begin(text, _messages) {
+    this.#subject = text && (() => [text()])
+    this.#own = this.#followed = this.#origin = null
+    this.version++
+  }
+
+  /** Call it just before the user's message is published. @param {Sent} sent */
+  sent(sent) {
+    this.begin(null)
+    const own = (this.#own = { sent })
+    this.#unrouted = [...this.#unrouted, sent].slice(-UNROUTED_MAX)
+    this.#subject = () => this.#ofSent(own)
+  }
+
+  /** Call it just before a consumer acts, or is started or killed. @param {Action} action @param {Consumer} consumer */
+  did(action, consumer) {
+    this.begin(null)
+    this.scene = this.stage.drawn
+    const [message] = action === 'start' ? [] : consumer.messages
+    const followed = (this.#followed = message ? new Followed(message.id, [consumer.queue]) : null)
+    // The queue may end with its consumer.
+    const queue = this.scene.queues.find(({ name }) => name === consumer.queue)
+    const params = { name: consumer.label, queue: this.queueName(consumer.queue) }
+    const text = () => ({ ...params, text: quoted(message?.text ?? '') })
+    this.#subject = () => {
+      if (action === 'start') return [this.ofStart(this.scene.consumers.find(({ label }) => label === consumer.label))]
+      if (action === 'kill') return this.ofKill(consumer, queue, message && text())
+      const did = rich(`queues.say.did.${action}`, text())
+      if (queue?.type === 'stream') return [did, t('queues.say.streamKeeps', params)]
+      if (action !== 'ack') return [did, ...this.effects(action === 'reject')]
+      if (followed?.stepIn(consumer.queue)?.type !== 'acked') return [did]
+      return [did, t(canStore() ? 'queues.say.deleted' : 'queues.say.ackNotStored', params)]
+    }
   }
 
   /** A queue's name for the user. @param {string} queue */
   queueName(queue) {
-    return queue
+    return queueLabel(this.scene, queue)
   }
 
   /** Steps may have been missed, so the last one that was heard may not hold any more. */
   forgetEffect() {
-    this.effect = () => ''
+    this.#followed?.forgetSteps()
+    this.#unrouted = this.#unrouted.filter(({ state }) => state === 'unconfirmed')
   }
 
-  /** @param {TraceEvent} event @param {number | undefined} producer the user's connection @param {(connection: number) => string} nameOf */
-  hear(event, producer, nameOf) {
-    if (event.type === 'routed') return this.routed(event, producer)
-    if (!this.followed.has(event.message)) return
-    const queue = this.queueName(event.queue)
-    if (event.type === 'delivered') {
-      // A new connection is in the scene only a moment later, and a closed one not any more.
-      let known = nameOf(event.connection)
-      const name = () => (known ||= nameOf(event.connection)) || t('queues.aConsumer')
-      this.#holders.set(queue, name)
-      const key = event.redelivered ? 'queues.say.redelivered' : 'queues.say.delivered'
-      this.effect = () => t(key, { name: name() })
-    } else if (event.type === 'acked' && this.#holders.has(queue)) {
-      const name = this.#holders.get(queue)
-      this.effect = () => t('queues.say.acked', { name: name?.(), queue })
-    } else if (event.type === 'requeued') this.effect = () => t('queues.say.requeued', { queue })
-    else if (event.type === 'dropped') this.effect = () => `${queue}: ${t(`queues.dropped.${event.reason}`)}.`
-  }
-
-  /** @param {Extract<TraceEvent, { type: 'routed' }>} event @param {number | undefined} producer */
-  routed({ message, connection, cause, routingKey: key, text, exchanges: [first = ''], queues }, producer) {
-    const params = () => ({
-      text: quoted(text),
-      key,
-      exchange: exchangeName(first),
-      queues: listed(queues),
-      count: queues.length,
-    })
-    if (cause === null && connection === producer) {
-      this.begin(() => rich(queues.length ? 'queues.say.routed' : 'queues.say.unroutable', params()), [{ id: message }])
-      if (queues.length) this.effect = () => t('queues.say.waits')
-    } else if (cause !== null && this.followed.has(cause)) {
-      this.followed.add(message)
-      this.effect = () => t(queues.length ? 'queues.say.forwarded' : 'queues.say.notForwarded', params())
-    }
+  /** @param {TraceEvent} event @param {number | undefined} producer the user's connection @param {unknown} [_nameOf] */
+  hear(event, producer, _nameOf) {
+    const followed = this.#followed
+    if (event.type !== 'routed') {
+      if (event.message !== followed?.id) return
+      followed.hear(event)
+    } else if (followed && event.cause === followed.id) {
+      const death = followed.queues.map((queue) => followed.stepIn(queue)).find((one) => one?.type === 'deadLettered')
+      // A repeating schedule makes a copy for its destination, and one for its next time.
+      if (!event.exchanges.length && !event.queues.length && this.scene.jms) return
+      this.#origin = { routed: event, death }
+      this.#followed = new Followed(event.message, event.queues)
+    } else if (event.cause === null && event.connection === producer) {
+      const at = this.#unrouted.findIndex(({ text }) => isBeginningOf(event.text, text))
+      const [sent] = this.#unrouted.splice(0, at + 1).slice(-1)
+      if (!sent || sent !== this.#own?.sent) return
+      this.#own.routed = event
+      this.#followed = new Followed(event.message, event.queues)
+    } else return
+    this.version++
   }
 
   /** Null if nothing has happened. */
   view() {
-    return this.#cause && html`${this.#cause()} ${this.effect()}`
+    const { state, reason } = server
+    if (state !== 'running' && state !== 'blocked') return t(`queues.say.server.${state}`, { reason })
+    this.scene = this.stage.drawn
+    const parts = this.#subject?.() ?? []
+    if (state === 'blocked') parts.push(t(`queues.say.blocked.${reason}`))
+    return parts.length ? parts.flatMap((part) => (part ? [part, ' '] : [])) : null
+  }
+
+  /** @param {{ sent: Sent, routed?: Routed }} own */
+  #ofSent({ sent, routed }) {
+    const { state, reply } = sent
+    const text = quoted(sent.text)
+    const isOpen = state === 'unconfirmed'
+    const notStored = isOpen && !canStore() && t('queues.say.unconfirmed')
+    if (state === 'failed') return [rich('queues.say.failed', { text }), ...this.effects(false, true)]
+    if (state === 'refused') return [rich('queues.say.refused', { text }), ...this.effects()]
+    if (!routed) return [rich(isOpen ? 'queues.say.sending' : 'queues.say.confirmed', { text }), notStored]
+    const [route, effects] = [this.ofRoute(routed, text), this.effects(false, isOpen)]
+    if (reply) {
+      const [, { name = '' } = {}] = [...(this.#followed?.deliveries ?? [])].find(([one]) => one.reply) ?? []
+      return [route, rich(name ? 'queues.say.replied' : 'queues.say.reply', { name, reply: quoted(reply.text) })]
+    }
+    const awaits = sent.awaitsReply && routed.queues.length > 0 && t('queues.say.awaitsReply')
+    return [route, ...effects, notStored || awaits]
+  }
+
+  /** Where the user's message went. @param {Routed} routed @param {unknown} text */
+  ofRoute({ routingKey: key, exchanges: [exchange = ''], queues }, text) {
+    const params = { text, key: clipped(key, TEXT_MAX), exchange, ...this.names(queues) }
+    if (queues.length) return rich(exchange ? 'queues.say.routed' : 'queues.say.routedByDefault', params)
+    const isDelayed = this.scene.exchanges.some(({ name, type }) => name === exchange && type === 'x-delayed-message')
+    return rich(`queues.say.unroutable.${isDelayed ? 'delayed' : whyUnroutable(this.scene, exchange)}`, params)
+  }
+
+  /** Where a dead letter or a delayed message went. @param {Routed} routed @param {boolean} isDead */
+  ofSuccessor({ exchanges: [exchange = ''], queues }, isDead) {
+    const params = { exchange, ...this.names(queues) }
+    if (!queues.length) return t(isDead ? 'queues.say.notForwarded' : 'queues.say.dueUnroutable')
+    return t(!isDead ? 'queues.say.due' : exchange ? 'queues.say.forwarded' : 'queues.say.dead', params)
+  }
+
+  /** @param {Consumer | undefined} consumer as it is now */
+  ofStart(consumer) {
+    if (!consumer) return ''
+    const { label: name, state, prefetch: count, no_ack, active } = consumer
+    if (state !== 'running') return t(state === 'starting' ? 'queues.say.starting' : 'queues.say.notRunning', { name })
+    const params = { name, count, queue: this.queueName(consumer.queue) }
+    if (!active) return t('queues.say.standby', params)
+    return t(no_ack ? 'queues.say.consumesNoAck' : count ? 'queues.say.consumes' : 'queues.say.consumesAll', params)
+  }
+
+  /**
+   * @param {Consumer} consumer @param {Scene['queues'][0] | undefined} queue both as they were
+   * @param {Record<string, unknown> | undefined} held the names for a sentence about its oldest message @returns {unknown[]}
+   */
+  ofKill({ label: name, no_ack }, queue, held) {
+    if (queue?.exclusive) return [t('queues.say.killedWithQueue', { name })]
+    if (!held) return [t('queues.say.killedIdle', { name })]
+    if (no_ack) return [rich('queues.say.killedNoAck', held)]
+    const killed = rich('queues.say.killed', held)
+    return queue?.type === 'stream' ? [killed, t('queues.say.streamKeeps', held)] : [killed, ...this.effects()]
+  }
+
+  /** @param {string[]} queues */
+  names(queues) {
+    const labels = queues.map((queue, at) => (at < NAMES_MAX ? this.queueName(queue) : queue))
+    return { queues: listed(labels), count: queues.length }
+  }
+
+  /**
+   * What has become of the followed message.
+   * @param {boolean} [isRejected] the sentence has said so @param {boolean} [isInDoubt] it may not be stored
+   */
+  effects(isRejected = false, isInDoubt = false) {
+    const fates = this.#followed?.fates(this.scene) ?? []
+    const { routed, death } = this.#origin ?? {}
+    const isSaid = (/** @type {string | undefined} */ reason) => isRejected && reason === 'rejected'
+    const died =
+      death?.type === 'deadLettered' &&
+      !isSaid(death.reason) &&
+      t(`queues.say.died.${death.reason}`, { queue: this.queueName(death.queue) })
+    const known = fates.filter(({ kind }) => kind !== 'waits' || !isInDoubt)
+    const said = [...groupBy(known, ({ kind, reason }) => `${kind} ${reason}`).values()].map((same) => {
+      const [{ kind, reason, queue }] = same
+      if (kind === 'dropped' && isSaid(reason)) return t('queues.say.discarded', { queue: this.queueName(queue) })
+      return fates.length > 1 || kind === 'dropped' ? this.#ofCopies(same) : this.#ofFate(same[0])
+    })
+    return [died, routed && this.ofSuccessor(routed, Boolean(death)), ...said]
+  }
+
+  /** @param {Fate} fate the only one */
+  #ofFate({ kind, queue, name, isAgain, isDeleted }) {
+    if (kind === 'waits') return this.whyItWaits(queue, Number(this.#followed?.id))
+    const params = { name: name || t('queues.aConsumer'), queue: this.queueName(queue) }
+    const isGone = isDeleted && canStore()
+    if (kind === 'pending') return t('queues.say.pending')
+    if (kind === 'held') return t(isAgain ? 'queues.say.redelivered' : 'queues.say.held', params)
+    if (kind === 'received') return t(isGone ? 'queues.say.receivedNoAck' : 'queues.say.received', params)
+    if (kind === 'sent') return t(isGone ? 'queues.say.sentAndDeleted' : 'queues.say.sentTo', params)
+    if (isGone) return t('queues.say.ackedAndDeleted', params)
+    const isStream = this.scene.queues.some((one) => one.name === queue && one.type === 'stream')
+    const rest = isStream ? t('queues.say.streamKeeps', params) : isDeleted ? t('queues.say.ackNotStored') : ''
+    return `${t('queues.say.acked', params)} ${rest}`
+  }
+
+  /** @param {Fate[]} same of one kind */
+  #ofCopies(same) {
+    const [{ kind, reason }] = same
+    const queues = this.names(same.map(({ queue }) => queue))
+    if (kind === 'dropped') return t(`queues.say.dropped.${reason}`, queues)
+    if (kind === 'waits') return this.whereItWaits(same.map(({ queue }) => queue))
+    if (kind === 'pending') return t('queues.say.pendingIn', queues)
+    const params = { name: listed(same.map(({ name }) => name || t('queues.aConsumer'))) }
+    return t(
+      kind === 'sent' ? 'queues.say.sentTo' : kind === 'acked' ? 'queues.say.acked' : 'queues.say.received',
+      params,
+    )
+  }
+
+  /** @param {string[]} queues that have a copy each */
+  whereItWaits(queues) {
+    return t('queues.say.waitsIn', this.names(queues))
+  }
+
+  /** The consumers of a queue that run. @param {string} queue */
+  readersOf(queue) {
+    return this.scene.consumers.filter((one) => one.queue === queue && (one.state ?? 'running') === 'running')
+  }
+
+  /** @param {string} name of the queue @param {number} _id of the message */
+  whyItWaits(name, _id) {
+    const queue = this.queueName(name)
+    const { type, limits } = this.scene.queues.find((one) => one.name === name) ?? {}
+    if (type === 'stream') return t('queues.say.inStream', { queue })
+    const readers = this.readersOf(name)
+    if (!readers.length) return t('queues.say.noConsumer', { queue })
+    const active = readers.filter((one) => one.active)
+    if (!active.length || !active.every(isFull)) return t('queues.say.waitsIn', { queues: queue })
+    const names = listed(active.map((one) => consumerName(this.scene, one) || t('queues.aConsumer')))
+    const isSingle = limits?.single_active_consumer && active.length < readers.length
+    return t(isSingle ? 'queues.say.singleActive' : 'queues.say.full', { name: names, count: active.length })
   }
 }
+
+/** The trace has only the first 64 bytes of a body. @param {string} traced @param {string} text */
+const isBeginningOf = (traced, text) =>
+  traced === text || (text.startsWith(traced) && new TextEncoder().encode(traced).length > 60)

@@ -1,71 +1,74 @@
 // The sentence below the picture, in the terms of JMS.
-import { html } from 'lit'
 import { rich, t } from '../../../i18n/index.js'
-import { DEAD_LETTER_QUEUE, isScheduled, queueName, topicOf } from '../../picture/queues/jms.js'
-import { Sentence, listed, quoted } from '../sentence.js'
+import { isScheduled, topicOf } from '../../picture/queues/jms.js'
+import { consumerName } from '../../picture/queues/names.js'
+import { Sentence, isFull } from '../sentence.js'
 
 export class JmsSentence extends Sentence {
-  #play
-
-  /** @param {{ drawn: import('../../picture/queues/types.js').Scene }} play */
-  constructor(play) {
-    super()
-    this.#play = play
+  /** @type {Sentence['ofRoute']} */
+  ofRoute(routed, text) {
+    const { routingKey: name, queues } = routed
+    const ofTopic = queues.length ? 'copied' : 'unwanted'
+    const outcome = isScheduled(routed) ? 'scheduled' : topicOf(routed) ? ofTopic : 'queued'
+    return rich(`activemq.say.sent.${outcome}`, { text, name, ...this.names(queues) })
   }
 
-  /** A subscription that is called as its subscriber is would stand twice in a sentence. @param {string} name */
-  queueName(name) {
-    if (!name.startsWith('subscription://')) return name
-    const { subscription: one } = this.#play.drawn.queues.find((queue) => queue.name === name) ?? {}
-    return one?.name && one.name !== one.client_id ? one.name : t('activemq.itsSubscription')
+  /** @type {Sentence['ofSuccessor']} */
+  ofSuccessor({ routingKey: name, queues }, isDead) {
+    if (isDead) return t('queues.say.dead', { queues: name })
+    return t(queues.length ? 'queues.say.due' : 'activemq.say.dueUnwanted', { queues: name })
   }
 
-  /** @param {Extract<import('../../picture/queues/types.js').TraceEvent, { type: 'routed' }>} event @param {number | undefined} producer */
-  routed(event, producer) {
-    const { message, connection, cause, routingKey: name, queues } = event
-    if (cause !== null && this.followed.has(cause)) {
-      this.followed.add(message)
-      if (isScheduled(event)) return
-      this.effect = () => t(name === DEAD_LETTER_QUEUE ? 'activemq.say.dead' : 'activemq.say.due', { name })
-    }
-    if (cause !== null || connection !== producer) return
-    const outcome = isScheduled(event)
-      ? 'scheduled'
-      : !topicOf(event)
-        ? 'queued'
-        : queues.length
-          ? 'copied'
-          : 'unwanted'
-    const known = new Map(this.#play.drawn.queues.map((queue) => [queue.name, queueName(queue)]))
-    const names = listed(queues.map((name) => known.get(name) ?? '…'))
-    const params = () => ({ text: quoted(event.text), name, names, count: queues.length })
-    this.begin(
-      () => html`${rich(`activemq.say.sent.${outcome}`, params())} ${this.#offline(queues)}`,
-      [{ id: message }],
-    )
-    if (outcome === 'queued') this.effect = () => this.#whyItWaits(name, message)
+  /** @type {Sentence['ofStart']} */
+  ofStart(consumer) {
+    if (!consumer?.topic || consumer.state !== 'running') return super.ofStart(consumer)
+    const { label: name, topic } = consumer
+    const queue = this.scene.queues.find((one) => one.name === consumer.queue)
+    if (!queue || queue.hasEnded) return t('queues.say.starting', { name })
+    return t(`activemq.say.${queue.subscription?.name ? 'durable' : 'passing'}.start`, { name, queue: topic })
   }
 
-  /** @param {string} queue @param {number} id */
-  #whyItWaits(queue, id) {
-    const { queues, consumers } = this.#play.drawn
-    const { group, properties } = queues.find(({ name }) => name === queue)?.messages.find((one) => one.id === id) ?? {}
-    const readers = consumers.filter((one) => one.queue === queue && (one.state ?? 'running') === 'running')
+  /** @type {Sentence['ofKill']} */
+  ofKill(consumer, queue, held) {
+    const { label: name, topic } = consumer
+    if (!topic) return super.ofKill(consumer, queue, held)
+    return [t(`activemq.say.${queue?.subscription?.name ? 'durable' : 'passing'}.kill`, { name, queue: topic })]
+  }
+
+  /** @type {Sentence['whereItWaits']} */
+  whereItWaits(queues) {
+    const kept = queues.filter((queue) => this.#isOffline(queue))
+    const others = queues.filter((queue) => !kept.includes(queue))
+    const parts = [others.length && super.whereItWaits(others), kept.length && t('activemq.say.kept', this.names(kept))]
+    return parts.filter(Boolean).join(' ')
+  }
+
+  /** @type {Sentence['whyItWaits']} */
+  whyItWaits(queue, id) {
+    if (this.#isOffline(queue)) return this.whereItWaits([queue])
+    const readers = this.readersOf(queue)
+    // The server's scene shows the message and the consumers at one moment.
+    const { queues, consumers } = this.stage.scene
+    const { messages = [] } = queues.find(({ name }) => name === queue) ?? {}
+    const { group, properties } = messages.find((one) => one.id === id) ?? {}
     const owner = group && readers.find(({ groupNames }) => groupNames?.includes(group))
-    if (owner) return t('activemq.say.owned', { group, name: owner.label ?? owner.tag })
-    const isUnwanted = readers.length && readers.every((one) => one.selector && !one.unacked && one.active)
-    return isUnwanted && properties?.length
-      ? t('activemq.say.unmatched', { properties: properties.join(', ') })
-      : t('activemq.say.waits')
+    if (owner) return t('activemq.say.owned', { group, name: consumerName(this.scene, owner) })
+    if (!readers.some(({ selector }) => selector) || readers.every(isFull)) return super.whyItWaits(queue, id)
+    const theirs = consumers.filter((one) => one.queue === queue)
+    const isUnmatched =
+      properties &&
+      !messages.some(({ pending }) => pending) &&
+      theirs.length === readers.length &&
+      theirs.every((one) => one.selector && one.active && !isFull(one) && !(group && one.groups))
+    if (!isUnmatched) return t('activemq.say.waits')
+    const key = properties.length ? 'activemq.say.unmatched' : 'activemq.say.unmatchedBare'
+    return t(key, { properties: properties.join(', ') })
   }
 
-  /** Names those of these subscriptions that keep messages for a subscriber who is offline now. @param {string[]} names */
-  #offline(names) {
-    const { queues, consumers } = this.#play.drawn
-    const read = new Set(consumers.flatMap(({ queue, state = 'running' }) => (state === 'running' ? queue : [])))
-    const kept = queues.filter(
-      ({ name, subscription, ready }) => subscription && ready && names.includes(name) && !read.has(name),
+  /** True for a durable subscription without its subscriber. @param {string} queue */
+  #isOffline(queue) {
+    return (
+      !this.readersOf(queue).length && this.scene.queues.some((one) => one.name === queue && one.subscription?.name)
     )
-    return kept.length ? t('activemq.say.kept', { names: listed(kept.map(queueName)), count: kept.length }) : ''
   }
 }
