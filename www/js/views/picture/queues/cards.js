@@ -207,8 +207,9 @@ function loadOf({ prefetch, no_ack, active, isCaller, unacked: count }) {
   if (isCaller) return t('queues.getsReplies')
   if (!active) return t('queues.standby')
   if (no_ack) return t('queues.noAck')
-  if (!prefetch) return count && t('queues.unacked', { count })
-  return t(count ? 'queues.holds' : 'queues.withPrefetch', { count, prefetch })
+  // A single message needs no count, and the card keeps its height while messages come and go.
+  if (!prefetch) return count > 1 && t('queues.unacked', { count })
+  return t(count > 1 ? 'queues.holds' : 'queues.withPrefetch', { count, prefetch })
 }
 
 /** A bar that the picture moves by itself if it has a start. @param {import('./types.js').Consumer['work']} work */
