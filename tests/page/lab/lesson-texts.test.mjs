@@ -33,7 +33,11 @@ const AVOIDED =
 
 /** Each part of a lesson: its texts, and the last step that the reader has seen by then. */
 function partsOf({ title, summary, question, answers, runs, steps, reason, figures = [], comparison = [] }) {
-  const findings = comparison.flatMap(({ label, findings }) => [label, ...findings.map(({ text }) => text)])
+  const findings = comparison.flatMap(({ label, settings = [], findings }) => [
+    label,
+    ...settings,
+    ...findings.map(({ text }) => text),
+  ])
   const names = figures.map((figure) => ({ en: CATALOGUES.en.texts[`lab.figure.${figure.split(':')[0]}`] }))
   return [
     {
@@ -41,7 +45,10 @@ function partsOf({ title, summary, question, answers, runs, steps, reason, figur
       texts: [title, summary, question, ...answers.map(({ text }) => text), ...runs.map(({ label }) => label)],
     },
     ...steps.map(({ text, action = {} }, step) => ({ step, texts: [text, action] })),
-    { step: steps.length, texts: [reason, ...runs.map(({ verdict }) => verdict), ...findings, ...names] },
+    {
+      step: steps.length,
+      texts: [reason, ...runs.flatMap(({ verdict, advice = [] }) => [verdict].concat(advice)), ...findings, ...names],
+    },
   ]
 }
 
@@ -77,6 +84,15 @@ test('both languages have the setting in the question, and the same figures and 
     assert.deepEqual(blanks(lesson.question.en), ['{setting}'], id)
     for (const text of partsOf(lesson).flatMap(({ texts }) => texts.filter(({ ko }) => ko)))
       assert.deepEqual(blanks(text.ko), blanks(text.en), `${id}: ${text.en}`)
+  }
+})
+
+test('a setting is a sentence of its own in the question, unless it is a config or a broker', () => {
+  for (const [id, { question, runs }] of Object.entries(COURSE)) {
+    const isSentence = /(^|\. )\{setting\}\. /.test(question.en)
+    for (const { label } of runs)
+      assert.match(label.en, isSentence ? /^[A-Z]\w* \S+ .*[^.]$/ : /^\w+[=._]\w|^(Kafka|\w+MQ)\b/, id)
+    assert.match(question.en, /\?$/, id)
   }
 })
 
