@@ -70,4 +70,14 @@ export default {
   'picture.legend.segment': 'new segment',
   'picture.role.unread': 'no reader',
   'picture.role.unavailable': 'unavailable',
+  'picture.say.sending': 'Your message “{text}” is on its way, and no broker has acknowledged it yet.',
+  'picture.say.failed': 'No broker acknowledged “{text}”.',
+  'picture.say.lost': '“{text}” is lost, because the new leader of partition {partition} had no copy of it.',
+  'picture.say.onlyBroker':
+    'Broker {id} is down. It is the only broker, so nothing can be sent or read until it starts again.',
+  'picture.say.onlyController':
+    'Broker {id} is down. It is the only controller, so no leader can change until it starts again.',
+  'picture.say.allDown': 'All brokers are down, so nothing can be sent or read. Start them again.',
+  'picture.say.starting': 'Broker {id} is starting.',
+  'picture.say.gone': '{name} is gone from group {group}.',
 }

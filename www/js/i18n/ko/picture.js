@@ -64,4 +64,14 @@ export default {
   'picture.legend.segment': '새 세그먼트',
   'picture.role.unread': '컨슈머 없음',
   'picture.role.unavailable': '사용 불가',
+  'picture.say.sending': '“{text}”{을/를} 보내는 중이며, 아직 브로커의 확인 응답을 받지 못했습니다.',
+  'picture.say.failed': '“{text}”에 대한 확인 응답을 받지 못했습니다.',
+  'picture.say.lost': '파티션 {partition}의 새 리더에게 복사본이 없어서 “{text}”{이/가} 유실되었습니다.',
+  'picture.say.onlyBroker':
+    '하나뿐인 브로커 {id}{이/가} 멈췄습니다. 다시 시작할 때까지 메시지를 보내거나 읽을 수 없습니다.',
+  'picture.say.onlyController':
+    '하나뿐인 컨트롤러인 브로커 {id}{이/가} 멈췄습니다. 다시 시작할 때까지 리더를 바꿀 수 없습니다.',
+  'picture.say.allDown': '브로커가 모두 멈춰서 메시지를 보내거나 읽을 수 없습니다. 브로커를 다시 시작하세요.',
+  'picture.say.starting': '브로커 {id}{이/가} 시작하는 중입니다.',
+  'picture.say.gone': '{name}{이/가} {group} 그룹에서 빠졌습니다.',
 }

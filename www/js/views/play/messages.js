@@ -9,7 +9,7 @@ import { REQUEST_TIMEOUT_MS } from '../../work/sender.js'
  * @typedef {import('../../work/members.js').Entry} Member
  * @typedef {import('../../work/members.js').Arrival} Arrival
  * @typedef {Omit<Arrival, 'order'> & { arrivals: Map<Member, Arrival>, stage: 'acked' | 'sent' | 'stored' | 'copied',
- *   leader: number | null, followers: number[] }} Message `stage`: how far the picture has shown it; `leader` and
+ *   leader: number | null, followers: number[], isLost?: boolean }} Message `stage`: how far the picture has shown it; `leader` and
  *   `followers`: the brokers that had it then
  */
 
@@ -23,6 +23,8 @@ let messages = []
 const open = new Set()
 /** A consumer may get a message before its producer learns the offset. @type {Parameters<typeof match>[]} */
 let early = []
+/** The last send, unless it is acknowledged. @type {{ at: number, topic: string, label: string, hasFailed: boolean } | null} */
+let last = null
 /** @type {import('../../../sdk/index.js').Producer | null} */
 let producer = null
 
@@ -31,17 +33,17 @@ onDelivery.add((member, delivery) => {
   if (open.size && early.push([member, delivery, order]) > EARLY_MAX) early.shift()
   match(member, delivery, order)
 })
-atRewind.add(() => ([messages, producer] = [[], null]))
+atRewind.add(() => ([messages, producer, last] = [[], null, null]))
 app.source.subscribe((event) => {
   if (event.type === 'topicDeleted') messages = messages.filter(({ topic }) => topic !== event.topic)
 })
 
-/** @param {Member} member @param {import('../../work/members.js').Delivery} delivery @param {number} last the order of its last record */
-function match(member, { topic, partition, from, to, labels }, last) {
+/** @param {Member} member @param {import('../../work/members.js').Delivery} delivery @param {number} lastOrder the order of its last record */
+function match(member, { topic, partition, from, to, labels }, lastOrder) {
   for (const { arrivals, offset, ...sent } of messages) {
     if (sent.topic !== topic || sent.partition !== partition || offset < from || offset >= to) continue
     // A receipt for a long batch has only its last values. An earlier record stands just before those.
-    const order = last - Math.min(to - 1 - offset, labels.length - 0.5)
+    const order = lastOrder - Math.min(to - 1 - offset, labels.length - 0.5)
     if (!arrivals.has(member))
       arrivals.set(member, { topic, partition, offset, label: labels.at(offset - to) ?? sent.label, order })
   }
@@ -51,7 +53,13 @@ function match(member, { topic, partition, from, to, labels }, last) {
 export const messagesTo = (topic) => messages.filter((message) => message.topic === topic)
 
 /** Takes back a message whose offset another record has now. @param {Message} lost */
-export const forget = (lost) => void (messages = messages.filter((message) => message !== lost))
+export function forget(lost) {
+  lost.isLost = true
+  messages = messages.filter((message) => message !== lost)
+}
+
+/** The user's last message, if it was sent to this topic and is not acknowledged. @param {string} topic */
+export const unacknowledged = (topic) => (last?.topic === topic ? last : null)
 
 /** True while a send that began in the last `ms` is not answered. @param {number} ms */
 export const isSending = (ms) => [...open].some(({ at }) => performance.now() - at < ms)
@@ -69,7 +77,9 @@ export function cancel() {
  * @param {string} topic @param {string} key none if empty @param {string} value
  */
 export async function send(topic, key, value) {
-  const sending = { at: performance.now() }
+  /** @type {typeof last} */
+  const sending = { at: performance.now(), topic, label: labelOf(value), hasFailed: false }
+  last = sending
   open.add(sending)
   try {
     // The default stays with one partition until a batch is full, so a second consumer would get nothing that is typed.
@@ -77,6 +87,7 @@ export async function send(topic, key, value) {
       .kafka(app.source.kafka({ clientId: 'page', requestTimeout: REQUEST_TIMEOUT_MS }))
       .producer({ createPartitioner: Partitioners.RoundRobinPartitioner })
     const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ key: key || null, value }] })
+    if (last === sending) last = null
     const offset = Number(baseOffset)
     if (!(offset >= 0)) return null
     /** @type {Message} */
@@ -88,6 +99,7 @@ export async function send(topic, key, value) {
     for (const delivered of early) match(...delivered)
     return message
   } finally {
+    sending.hasFailed = last === sending
     open.delete(sending)
     if (!open.size) early = []
   }

@@ -157,7 +157,7 @@ function ownClients(playback) {
 }
 
 /** Members that run elsewhere. @param {string} topic @param {[number, Known][]} shown @returns {Client[]} */
-function foreignClients(topic, shown) {
+export function foreignClients(topic, shown) {
   const own = new Set(clientsOf(topic).map(clientId))
   return [...app.store.model.groups].flatMap(([group, { kind, members, committed, shared }]) => {
     const names = [...new Set(members.map((member) => member.clientId))]

@@ -8,7 +8,8 @@ import { brokerState, isDown } from '../../state/brokers.js'
 import { clientsOf } from '../../work/clients.js'
 import { SESSION_MS, isActive } from '../../work/members.js'
 import { senders } from '../../work/sender.js'
-import { partitionsOf } from './scene.js'
+import { unacknowledged } from './messages.js'
+import { foreignClients, partitionsOf } from './scene.js'
 
 /**
  * @typedef {import('./playback.js').Playback} Playback
@@ -42,11 +43,12 @@ export function quoted(text) {
 export function sentence(subject, playback) {
   const { topic } = playback
   const silence = app.store.sources.controller()
-  if (silence?.why === 'majority') {
-    const isAnyDown = app.store.brokers().some(isDown)
-    return t(isAnyDown ? 'play.say.noMajority' : 'play.say.cutOff')
-  }
+  if (silence?.why === 'majority') return withoutQuorum()
   if (silence?.why === 'owner' || silence?.why === 'kafka') return t(`silent.${silence.why}`)
+  // The sentence about an earlier message would be taken for one about this message.
+  const last = unacknowledged(topic)
+  if (last && (subject ? subject.kind === 'message' : !last.hasFailed))
+    return rich(last.hasFailed ? 'picture.say.failed' : 'picture.say.sending', { text: quoted(last.label) })
   switch (subject?.kind) {
     case 'message':
       return ofMessage(subject.message, playback)
@@ -66,13 +68,26 @@ export function sentence(subject, playback) {
   return t(isDemo ? 'play.say.demo' : host?.lease ? 'play.say.app' : 'play.say.begin')
 }
 
+function withoutQuorum() {
+  const brokers = app.store.brokers()
+  const { voters, up, majority } = app.store.sources.quorum()
+  if (up.length >= majority) return t('play.say.cutOff')
+  if (voters.length > 1) return t(brokers.every(isDown) ? 'picture.say.allDown' : 'play.say.noMajority')
+  return t(brokers.length > 1 ? 'picture.say.onlyController' : 'picture.say.onlyBroker', { id: String(voters[0]) })
+}
+
 /** @param {import('./messages.js').Message} message @param {Playback} playback */
-function ofMessage({ label, partition, stage, leader, followers, arrivals }, playback) {
+function ofMessage({ label, partition, stage, leader, followers, arrivals, isLost }, playback) {
   const place = { text: quoted(label), partition: String(partition) }
+  if (isLost) return rich('picture.say.lost', place)
   if (stage === 'acked' || stage === 'sent') return rich('play.say.sent', place)
   const names = [...arrivals].filter(([, one]) => playback.hasLanded(one)).map(([{ spec }]) => spec.clientId)
-  // The page can't see what an app's consumers receive.
-  const isRead = host?.lease || clientsOf(playback.topic).some(({ member }) => member && isActive(member))
+  const { topic } = playback
+  // The page can't see what the consumers of an app or of another tab receive.
+  const isRead =
+    host?.lease ||
+    clientsOf(topic).some(({ member }) => member && isActive(member)) ||
+    foreignClients(topic, [...app.store.sources.partitions(topic).entries()]).length > 0
   return [
     leader === null ? rich('play.say.kept', place) : rich('play.say.stored', { ...place, id: String(leader) }),
     stage === 'copied' &&
@@ -91,12 +106,17 @@ function ofBroker(broker, led, topic) {
   const partitions = app.store.sources.partitions(topic)
   if (!isDown({ state })) {
     const isBehind = partitions.some(({ replicas, isr }) => replicas.includes(broker) && !isr.includes(broker))
+    const canCopy = partitions.some(
+      ({ replicas, leader }) => replicas.includes(broker) && (leader ?? broker) !== broker,
+    )
+    if ((state !== 'running' || isBehind) && !canCopy) return t('picture.say.starting', { id })
     return t(state !== 'running' || isBehind ? 'play.say.starting' : 'play.say.back', { id })
   }
   const down = t(`play.say.down.${brokerState({ state, reason, coded })}`, { id })
   const orphans = led.filter((index) => partitions[index]?.leader === null)
   const about = (/** @type {number[]} */ list) => ({ partitions: listed(list), count: list.length })
-  const hasCopy = (/** @type {number} */ index) => partitions[index].isr.length > 0
+  const hasCopy = (/** @type {number} */ index) =>
+    [...partitions[index].isr, ...partitions[index].elr].some((id) => app.store.sources.isUp(id))
   if (orphans.length)
     return `${down} ${t(orphans.every(hasCopy) ? 'play.say.orphaned' : 'play.say.offline', about(orphans))}`
   const heirs = [...new Set(led.flatMap((index) => partitions[index]?.leader ?? []))].sort()
@@ -134,5 +154,9 @@ function ofMember({ did, name, group }, topic) {
   if (did === 'crash' && isMember)
     return t('play.say.crashed', { name, seconds: (member?.spec.sessionTimeout ?? SESSION_MS) / 1000 })
   if (isMember || (others.length && !isSettled)) return rich('play.say.leaving', names)
+  // The group may not have noticed yet that the others are dead too.
+  const isDead = (/** @type {{ clientId: string }} */ { clientId }) =>
+    all.some((one) => one.spec.clientId === clientId && !isActive(one))
+  if (others.some(isDead)) return rich('picture.say.gone', names)
   return rich(others.length ? 'play.say.left' : 'play.say.empty', names)
 }

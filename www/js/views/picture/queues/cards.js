@@ -26,6 +26,8 @@ export { exchangeName }
 
 /** The most keys that are drawn before a queue or an exchange. */
 export const KEYS_MAX = 4
+/** More messages than these fit no row. */
+const ROW_MAX = 24
 
 /** What a binding asks of a message. @param {Binding} binding */
 export function keyText({ routing_key, arguments: given, implicit }) {
@@ -65,10 +67,11 @@ function card({ picks, selected, flights }, selection, { name, title, state = 'r
 
 /** A row of messages, the oldest on the left. @param {Drawing} drawing @param {string} label @param {string} queue @param {Message[]} messages @param {Message[]} [done] the newest first; a queue has none */
 function row({ flights, vhost, scene }, label, queue, messages, done) {
-  const all = [...(done?.toReversed() ?? []), ...messages]
+  const past = done?.toReversed() ?? []
+  const all = [...past, ...messages.slice(0, ROW_MAX)]
   /** @param {Message} message @param {number} at */
   const cell = ({ id, text, routing_key, delivered_before: isAgain, pending, group, properties }, at) => {
-    const isDone = at < all.length - messages.length
+    const isDone = at < past.length
     const isUnderWay = !isDone && flights.isUnderWay(id, queue)
     const title = [
       ...(properties ?? [routing_key]),
