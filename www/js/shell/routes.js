@@ -82,7 +82,13 @@ export const ROUTES = new Map(
     network: isPiped
       ? { entry: 'inspect', tag: 'tabmq-kafka-cluster', load: () => import('../views/network/kafka.js') }
       : { entry: 'inspect', tag: 'tabmq-network', load: () => import('../views/network/network.js') },
-    code: { entry: 'code', broker: 'each', tag: 'tabmq-code', load: () => import('../views/code/code.js') },
+    code: {
+      entry: 'code',
+      broker: 'each',
+      tag: 'tabmq-code',
+      load: () => import('../views/code/code.js'),
+      fills: true,
+    },
   }).filter(([, { entry }]) => ENTRIES.includes(entry)),
 )
 

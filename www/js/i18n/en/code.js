@@ -5,8 +5,6 @@ export default {
   'copy.copied': 'Copied.',
   'copy.failed': 'Not copied: {reason}',
   'code.title': 'Code',
-  'code.lead':
-    'Run your own code against this cluster, with the API of kafkajs. Everything it creates appears in all views.',
   'code.snippet': 'Snippet',
   'code.snippet.produce': 'Produce with keys',
   'code.snippet.group': 'Consume in a group of two',
@@ -22,8 +20,20 @@ export default {
   'code.output': 'Output',
   'code.clear': 'Clear',
   'code.line': 'line {line}',
-  'code.hint':
-    "Available: kafka, Kafka, cluster (kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes and Partitioners. Your code runs as a module in a worker, so await works anywhere and an infinite loop won't freeze the page.",
+  'code.help': 'What the code can use',
+  'code.about.kafka':
+    'The code runs against this cluster, with the API of kafkajs. These names are predefined: kafka, Kafka, cluster (kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes and Partitioners.',
+  'code.about.activemq':
+    "Import from '@stomp/stompjs'. Every brokerURL leads to this cluster's queue server, which needs no login. The names kafka, cluster, signal and sleep(ms) are predefined.",
+  'code.worker':
+    "Your code runs as a module in a worker, so await works anywhere, and an infinite loop won't freeze the page.",
+  'code.picture': "The program's messages",
+  'code.pictureEmpty': 'Run the code, and its queues and messages will appear here.',
+  'code.snippet.stompWork': 'A work queue',
+  'code.snippet.stompSelectors': 'A topic with selectors',
+  'code.snippet.stompDurable': 'A durable subscription',
+  'code.snippet.stompGroups': 'Message groups',
+  'code.snippet.stompRpc': 'Request and reply',
   'code.state.idle': 'Not running',
   'code.state.starting': 'Starting…',
   'code.state.running': 'Running.',

@@ -5,7 +5,6 @@ export default {
   'copy.copied': '복사했습니다.',
   'copy.failed': '복사하지 못했습니다: {reason}',
   'code.title': '코드',
-  'code.lead': 'kafkajs와 같은 API로 이 클러스터를 쓰는 코드를 실행합니다. 코드가 만든 것은 모든 화면에 나타납니다.',
   'code.snippet': '예제',
   'code.snippet.produce': '키(key)를 붙여 프로듀스',
   'code.snippet.group': '멤버가 둘인 그룹으로 읽기',
@@ -21,8 +20,20 @@ export default {
   'code.output': '출력',
   'code.clear': '지우기',
   'code.line': '{line}행',
-  'code.hint':
-    '쓸 수 있는 것: kafka, Kafka, cluster(kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes, Partitioners. 코드는 워커에서 모듈로 실행되므로 어디서나 await를 쓸 수 있고, 무한 루프에 빠져도 페이지는 멈추지 않습니다.',
+  'code.help': '코드에서 쓸 수 있는 것',
+  'code.about.kafka':
+    '코드는 kafkajs의 API로 이 클러스터에서 실행됩니다. 미리 정의된 이름은 kafka, Kafka, cluster(kill, stop, start, addBroker, decommission, setLink, brokers), signal, sleep(ms), text(bytes), CompressionTypes, ConfigResourceTypes, Partitioners입니다.',
+  'code.about.activemq':
+    "'@stomp/stompjs'에서 import하세요. 어떤 brokerURL을 쓰든 이 클러스터의 큐 서버에 연결되며, 로그인은 필요 없습니다. kafka, cluster, signal, sleep(ms)도 쓸 수 있습니다.",
+  'code.worker':
+    '코드는 워커에서 모듈로 실행되므로 어디서나 await를 쓸 수 있고, 무한 루프가 있어도 페이지가 멈추지 않습니다.',
+  'code.picture': '프로그램의 메시지',
+  'code.pictureEmpty': '코드를 실행하면 큐와 메시지가 여기에 나타납니다.',
+  'code.snippet.stompWork': '작업 큐',
+  'code.snippet.stompSelectors': '셀렉터가 있는 토픽',
+  'code.snippet.stompDurable': '지속 구독',
+  'code.snippet.stompGroups': '메시지 그룹',
+  'code.snippet.stompRpc': '요청과 응답',
   'code.state.idle': '실행 중인 코드 없음',
   'code.state.starting': '시작하는 중…',
   'code.state.running': '실행 중입니다.',

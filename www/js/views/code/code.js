@@ -1,14 +1,14 @@
-// The user's own code for the open cluster: an editor with snippets, and the output beside it.
+// The user's own code for the open cluster: an editor with snippets and its output, beside the picture of the chosen broker.
 import { html, nothing } from 'lit'
 import { live } from 'lit/directives/live.js'
-import { useStyles } from '../../kit/styles.js'
+import { stylesReady, useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { stamp } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
 import { store, stored } from '../../kit/settings.js'
+import { toast } from '../../kit/toasts.js'
 import { runner } from './runner.js'
-import { SNIPPETS } from './snippets.js'
 import './editor.js'
 
 useStyles('./code.css', import.meta.url)
@@ -18,29 +18,45 @@ useStyles('./code.css', import.meta.url)
 /** The minimum time between two updates of the output, in ms. */
 const DRAW_EVERY_MS = 100
 
+/** The picture has no room for the replicas. @type {import('../../lab/types.js').Layer[]} */
+const LAYERS = []
+
+/** Each broker's snippets, and the module of its picture. */
+const PARTS = {
+  kafka: () => Promise.all([import('./snippets.js'), import('../play/play.js')]),
+  rabbitmq: () => Promise.all([import('./queues/snippets.js'), import('./queues/picture.js')]),
+  activemq: () => Promise.all([import('./queues/stomp-snippets.js'), import('./queues/picture.js')]),
+}
+
 class Code extends View {
   static slices = ['page']
-  static properties = { param: {}, query: { attribute: false }, chosen: { state: true } }
-  /** Loaded for `#/code/rabbitmq`. @type {typeof import('./queues/snippets.js') | null} */ #queues = null
+  static properties = { chosen: { state: true } }
+  /** Set by the shell. @type {import('../../shell/broker.js').Broker} */ broker = 'kafka'
+  /** Empty until they are loaded. @type {{ id: string, code: string }[]} */ #snippets = []
   #timer = 0
   #follow = true
   /** The lines that are drawn. A pause keeps them. @type {import('./runner.js').Line[]} */ #shown = []
 
   constructor() {
     super()
-    this.param = ''
     this.chosen = stored('code.chosen')
   }
 
-  /** @param {Map<string, unknown>} changed */
-  async willUpdate(changed) {
-    if (!changed.has('param')) return
-    this.#queues = this.param === 'rabbitmq' ? await import('./queues/snippets.js') : null
-    this.requestUpdate()
+  async #load() {
+    try {
+      const [{ SNIPPETS }] = await PARTS[this.broker]()
+      await stylesReady()
+      this.#snippets = SNIPPETS
+      this.requestUpdate()
+    } catch (error) {
+      console.warn(error)
+      toast(t('start.files'), 'bad')
+    }
   }
 
   connectedCallback() {
     super.connectedCallback()
+    if (!this.#snippets.length) this.#load()
     this.own(
       runner.onChange(() => {
         this.#timer ||= window.setTimeout(() => {
@@ -55,9 +71,6 @@ class Code extends View {
     })
   }
 
-  get #snippets() {
-    return this.#queues?.SNIPPETS ?? SNIPPETS
-  }
   get #snippet() {
     return this.#snippets.find(({ id }) => id === this.chosen) ?? this.#snippets[0]
   }
@@ -69,88 +82,100 @@ class Code extends View {
   }
 
   render() {
+    if (!this.#snippets.length) return html`<h1 class="hidden" data-loading>${t('code.title')}</h1>`
     if (!app.store.paused || runner.lines.length === 0) this.#shown = runner.lines
     const { state, busy, open } = runner
-    return html`<div class="head">
-        <h1>${t('code.title')}</h1>
-        <p class="lead">${this.#queues?.lead() ?? t('code.lead')}</p>
-      </div>
-      <div class="layout code-layout">
-        <section class="panel">
-          <div class="row">
-            <label
-              >${t('code.snippet')}
-              <select name="snippet" @change=${(/** @type {Entered} */ event) => this.#choose(event.target.value)}>
-                ${this.#snippets.map(
-                  ({ id }) =>
-                    html`<option value=${id} .selected=${live(id === this.#snippet.id)}>
-                      ${t(`code.snippet.${id}`)}
-                    </option>`,
-                )}
-              </select></label
-            >
-            ${
-              busy
-                ? html`<button
-                    type="button"
-                    class="danger"
-                    data-do="stop"
-                    ?disabled=${state === 'stopping'}
-                    @click=${() => runner.stop()}
-                  >
-                    ${t('code.stop')}
-                  </button>`
-                : html`<button
-                    type="button"
-                    class="primary"
-                    data-do="run"
-                    title=${t('code.runKey')}
-                    @click=${() => this.#run()}
-                  >
-                    ${t('code.run')}
-                  </button>`
-            }
-            ${this.#code === this.#original ? '' : html`<button type="button" class="quiet" data-do="reset" @click=${() => this.#reset()}>${t('code.reset')}</button>`}
-            <span class="note" role="status" data-state=${state}
-              >${t(`code.state.${state}`)}${open.length ? ` ${t('code.open', { clients: counted(open) })}` : ''}</span
-            >
-          </div>
-          <tabmq-editor
-            .label=${t('code.editor')}
-            .value=${this.#code}
-            .wrong=${runner.failedAt}
-            @typed=${(/** @type {CustomEvent<string>} */ event) => {
-              store(`code.${this.#snippet.id}`, event.detail)
-              this.requestUpdate()
-            }}
-            @run=${() => this.#run()}
-          ></tabmq-editor>
-          <p class="hint">${this.#queues?.hint() ?? t('code.hint')}</p>
-        </section>
-        <section class="panel">
-          <div class="row spread">
-            <h2>${t('code.output')}</h2>
-            <button type="button" class="quiet" ?disabled=${this.#shown.length === 0} @click=${() => runner.clear()}>
-              ${t('code.clear')}
-            </button>
-          </div>
-          <div
-            class="output mono"
-            tabindex="0"
-            role="log"
-            aria-label=${t('code.output')}
-            @scroll=${(/** @type {Event & { target: HTMLElement }} */ event) => {
-              const { scrollTop, scrollHeight, clientHeight } = event.target
-              this.#follow = scrollHeight - scrollTop - clientHeight < 40
-            }}
+    return html`<h1 class="hidden">${t('code.title')}</h1>
+      <section class="panel code-editor">
+        <div class="row middle">
+          <select
+            aria-label=${t('code.snippet')}
+            name="snippet"
+            @change=${(/** @type {Entered} */ event) => this.#choose(event.target.value)}
           >
-            <ol>
-              ${runner.dropped ? html`<li class="note">${t('code.dropped', { count: runner.dropped })}</li>` : ''}
-              ${this.#shown.map(({ at, level, text, line }) => html`<li class=${level}>${stamp(at)}<span>${line ? html`<button type="button" class="quiet at" data-line=${line} @click=${() => this.#editor.goTo(line)}>${t('code.line', { line: String(line) })}</button> ` : nothing}${text}</span></li>`)}
-            </ol>
-          </div>
-        </section>
-      </div>`
+            ${this.#snippets.map(
+              ({ id }) =>
+                html`<option value=${id} .selected=${live(id === this.#snippet.id)}>
+                  ${t(`code.snippet.${id}`)}
+                </option>`,
+            )}
+          </select>
+          ${
+            busy
+              ? html`<button
+                  type="button"
+                  class="danger"
+                  data-do="stop"
+                  ?disabled=${state === 'stopping'}
+                  @click=${() => runner.stop()}
+                >
+                  ${t('code.stop')}
+                </button>`
+              : html`<button
+                  type="button"
+                  class="primary"
+                  data-do="run"
+                  title=${t('code.runKey')}
+                  @click=${() => this.#run()}
+                >
+                  ${t('code.run')}
+                </button>`
+          }
+          ${this.#code === this.#original ? '' : html`<button type="button" class="quiet" data-do="reset" @click=${() => this.#reset()}>${t('code.reset')}</button>`}
+        </div>
+        <tabmq-editor
+          .label=${t('code.editor')}
+          .value=${this.#code}
+          .wrong=${runner.failedAt}
+          @typed=${(/** @type {CustomEvent<string>} */ event) => {
+            store(`code.${this.#snippet.id}`, event.detail)
+            this.requestUpdate()
+          }}
+          @run=${() => this.#run()}
+        ></tabmq-editor>
+        <details>
+          <summary>${t('code.help')}</summary>
+          <p class="hint">${this.broker === 'rabbitmq' ? `${t('queues.code.lead')} ${t('queues.code.hint')}` : t(`code.about.${this.broker}`)} ${t('code.worker')}</p>
+        </details>
+      </section>
+      <section class="code-picture" aria-label=${t('code.picture')}>${this.#picture()}</section>
+      <section class="panel code-output">
+        <div class="row middle">
+          <h2>${t('code.output')}</h2>
+          <span class="note" role="status" data-state=${state}
+            >${t(`code.state.${state}`)}${open.length ? ` ${t('code.open', { clients: counted(open) })}` : ''}</span
+          >
+          <button
+            type="button"
+            class="quiet small"
+            ?disabled=${this.#shown.length === 0}
+            @click=${() => runner.clear()}
+          >
+            ${t('code.clear')}
+          </button>
+        </div>
+        <div
+          class="output mono"
+          tabindex="0"
+          role="log"
+          aria-label=${t('code.output')}
+          @scroll=${(/** @type {Event & { target: HTMLElement }} */ event) => {
+            const { scrollTop, scrollHeight, clientHeight } = event.target
+            this.#follow = scrollHeight - scrollTop - clientHeight < 40
+          }}
+        >
+          <ol>
+            ${runner.dropped ? html`<li class="note">${t('code.dropped', { count: runner.dropped })}</li>` : ''}
+            ${this.#shown.map(({ at, level, text, line }) => html`<li class=${level}>${stamp(at)}<span>${line ? html`<button type="button" class="quiet at" data-line=${line} @click=${() => this.#editor.goTo(line)}>${t('code.line', { line: String(line) })}</button> ` : nothing}${text}</span></li>`)}
+          </ol>
+        </div>
+      </section>`
+  }
+
+  #picture() {
+    if (this.broker === 'kafka') return html`<tabmq-play class="view" .param=${runner.topic} .layers=${LAYERS}></tabmq-play>`
+    const isJms = this.broker === 'activemq'
+    return html`<tabmq-program-picture .run=${runner.runs} .isJms=${isJms} .vhost=${isJms ? '/' : runner.vhost}></tabmq-program-picture>`
   }
 
   get #editor() {

@@ -13,15 +13,16 @@ const LOOK = {
   '&': {
     backgroundColor: 'var(--sunken)',
     color: 'var(--ink)',
-    fontSize: '.9rem',
+    fontSize: 'var(--small)',
     borderRadius: 'var(--radius-small)',
     border: '1px solid var(--line)',
+    height: 'var(--editor-height, auto)',
   },
   '&.cm-focused': { outline: '2px solid var(--accent)', outlineOffset: '1px' },
   '.cm-content': { fontFamily: 'var(--mono)', padding: '10px 0', minHeight: '18rem', caretColor: 'var(--ink)' },
   '.cm-gutters': { backgroundColor: 'var(--sunken)', color: 'var(--soft)', border: '0' },
   '.cm-activeLine, .cm-activeLineGutter': { backgroundColor: 'color-mix(in srgb, var(--accent) 8%, transparent)' },
-  '.cm-scroller': { overflow: 'auto', maxHeight: '70vh' },
+  '.cm-scroller': { overflow: 'auto', maxHeight: 'var(--editor-height, 70vh)' },
   '&.cm-focused .cm-selectionBackground, .cm-selectionBackground': {
     backgroundColor: 'color-mix(in srgb, var(--accent) 28%, transparent)',
   },

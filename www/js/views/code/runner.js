@@ -16,8 +16,8 @@ const STOP_WAIT_MS = 4000
 const CALLS = [...SOURCE_CHANGES, 'brokers']
 /** The sandbox has kafkajs's names as globals. */
 const IMPORT = /^import\s*(\{[^}]*\})\s*from\s*['"]kafkajs['"]/m
-/** One module stands for both of RabbitMQ's clients. */
-const AMQP_IMPORT = /(from\s*)['"](amqplib|@cloudamqp\/amqp-client[\w/-]*)['"]/g
+/** One module stands for all clients of the queue server. */
+const QUEUES_IMPORT = /(from\s*)['"](amqplib|@stomp\/stompjs|@cloudamqp\/amqp-client[\w/-]*)['"]/g
 
 /**
  * @typedef {{ at: number, level: 'log'|'info'|'warn'|'error'|'debug'|'page', text: string, line?: number | null }} Line
@@ -39,6 +39,12 @@ export class Runner extends Notifier {
   /** The line that failed last. @type {number | null} */ failedAt = null
   /** The number of earlier lines that the page no longer keeps. */
   dropped = 0
+  /** The topic that a program has begun to use last, for the picture. */
+  topic = ''
+  /** The virtual host that a program has opened last, for the picture. */
+  vhost = '/'
+  /** The number of programs that were started. */
+  runs = 0
 
   get busy() {
     return this.state !== 'idle'
@@ -65,10 +71,11 @@ export class Runner extends Notifier {
   run(code, syntaxError) {
     if (this.busy) return
     this.clear()
+    this.runs++
     this.state = 'starting'
     this.open = []
     code = code.replace(IMPORT, (_, names) => `const ${names.replace(/\bas\b/g, ':')} = globalThis`)
-    code = code.replace(AMQP_IMPORT, `$1"${MODULES.clients}"`)
+    code = code.replace(QUEUES_IMPORT, `$1"${MODULES.clients}"`)
     this.#ended = new AbortController()
     // The user's code begins in the second line. `finished` gets its own line, because the code may end with a comment.
     const url = URL.createObjectURL(
@@ -138,10 +145,17 @@ export class Runner extends Notifier {
       case 'call':
         this.#call(worker, message)
         return
-      case 'amqp': {
+      case 'uses':
+        this.topic = message.topic
+        break
+      case 'connect': {
         const { signal } = this.#ended
+        const opened = (/** @type {string} */ vhost) => {
+          this.vhost = vhost
+          this.changed()
+        }
         import('./queues/relay.js')
-          .then(({ relay }) => relay(message.port, signal))
+          .then(({ relay }) => relay(message, signal, opened))
           .catch((error) => this.#say('error', explain(error)))
         return
       }

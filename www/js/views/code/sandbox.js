@@ -10,7 +10,8 @@
 //   { type: 'finished' }  the code's last line has been reached
 //   { type: 'clients', open }  { type: 'ended' }
 //   { type: 'call', id, name, given }  of CALLS
-//   { type: 'amqp', port }  a connection for the queue server (queues/clients.js)
+//   { type: 'uses', topic }  the first use of a topic
+//   { type: 'connect', protocol, port }  a connection for the queue server (queues/clients.js)
 import { CompressionTypes, ConfigResourceTypes, Partitioners, clientOf } from '../../../sdk/index.js'
 import { SOURCE_CHANGES } from '../../state/actions.js'
 
@@ -209,12 +210,36 @@ const port = await new Promise((resolve) => {
 })
 const client = await clientOf(port)
 let made = 0
+/** @type {Set<string>} */
+const used = new Set()
+
+/**
+ * Tells the page which topic a successful call has used, so that the picture can show it.
+ * @template {object} Client @param {Client} client @param {string} method @returns {Client}
+ */
+function reporting(client, method) {
+  const original = Object(client)[method].bind(client)
+  Reflect.set(
+    client,
+    method,
+    async (/** @type {{ topic?: unknown, topics?: unknown[] }} */ options, /** @type {unknown[]} */ ...rest) => {
+      const result = await original(options, ...rest)
+      const first = options.topic ?? options.topics?.[0]
+      const topic = Object(first).topic ?? first
+      if (typeof topic === 'string' && !used.has(topic)) post({ type: 'uses', topic })
+      used.add(topic)
+      return result
+    },
+  )
+  return client
+}
+
 const given = (options = {}) => {
   const kafka = client.kafka({ clientId: `code-${++made}`, ...options })
   return {
-    producer: (/** @type {any} */ settings) => kept(kafka.producer(settings), 'producer'),
-    consumer: (/** @type {any} */ settings) => kept(kafka.consumer(settings), 'consumer'),
-    admin: (/** @type {any} */ settings) => kept(kafka.admin(settings), 'admin'),
+    producer: (/** @type {any} */ settings) => kept(reporting(kafka.producer(settings), 'send'), 'producer'),
+    consumer: (/** @type {any} */ settings) => kept(reporting(kafka.consumer(settings), 'subscribe'), 'consumer'),
+    admin: (/** @type {any} */ settings) => kept(reporting(kafka.admin(settings), 'createTopics'), 'admin'),
   }
 }
 

@@ -1,16 +1,17 @@
-// Runs in the worker of the user's code: RabbitMQ's clients, whose connections the page relays to the queue server (relay.js).
+// Runs in the worker of the user's code: the AMQP and STOMP clients, whose connections the page relays to the queue server (relay.js).
 import { kept } from '../sandbox.js'
 
 // Bundled separately, with shims for the modules of Node (scripts/bundle-amqplib.mjs).
 const url = new URL('../../../../vendor/amqp-clients.js', import.meta.url)
 /** @type {typeof import('../../../../../scripts/amqp-clients.mjs')} */
-const { amqplib, cloudamqp, Buffer, useQueues, webSocketClass } = await import(url.href)
+const { amqplib, cloudamqp, stompjs, Buffer, useQueues, webSocketClass } = await import(url.href)
 
-function openPort() {
+/** @param {'amqp' | 'stomp'} protocol */
+function openPort(protocol) {
   const { port1, port2 } = new MessageChannel()
-  self.postMessage({ type: 'amqp', port: port2 }, { transfer: [port2] })
+  self.postMessage({ type: 'connect', protocol, port: port2 }, { transfer: [port2] })
   // An open connection keeps the code running. At Stop, the page closes it.
-  const connection = kept({ disconnect() {} }, 'AMQP')
+  const connection = kept({ disconnect() {} }, protocol.toUpperCase())
   // The client must hear of the end before the program ends.
   const heard = (/** @type {unknown} */ data) => data === null && setTimeout(() => connection.disconnect(), 50)
   const send = port1.postMessage.bind(port1)
@@ -24,10 +25,19 @@ function openPort() {
   })
 }
 
-useQueues({ connect: openPort })
-Object.assign(globalThis, { Buffer, WebSocket: webSocketClass(openPort) })
+const AmqpSocket = webSocketClass(() => openPort('amqp'))
+const StompSocket = webSocketClass(() => openPort('stomp'))
+/** Every address leads to the queue server, so the subprotocol (`v12.stomp`) tells what the client speaks. */
+const WebSocket = new Proxy(AmqpSocket, {
+  construct: (_, [url, offered]) => new (/stomp/.test(String(offered)) ? StompSocket : AmqpSocket)(url, offered),
+})
 
-// What both packages export, so that this module can stand for either.
+useQueues({ connect: () => openPort('amqp') })
+Object.assign(globalThis, { Buffer, WebSocket })
+
+// What the three packages export, so that this module can stand for each.
 export default amqplib
 export const { connect, credentials } = amqplib
 export const { AMQPWebSocketClient, AMQPSession, AMQPChannel, AMQPConsumer, AMQPError, AMQPMessage } = cloudamqp
+export const { Client, Stomp, ActivationState, ReconnectionTimeMode, StompSocketState, TickerStrategy, Versions } =
+  stompjs
