@@ -135,7 +135,7 @@ test('an address with a name that no cluster can have leads to the first cluster
   const site = await startSite(t)
   const browser = await openChromium(t)
   const page = await openPage(browser, site, { query: 'demo=off&lang=en&name=a/b' })
-  await says(page, '[data-failure=address]', /a name that no cluster can have.*1 to 100 letters, digits/)
+  await says(page, '[data-failure=address]', /address is not valid.*1 to 100 letters, digits/)
   await Promise.all([page.waitForEvent('load'), page.click('[data-do=first]')])
   await ready(page)
   assert.equal(await brokers(page), 3)

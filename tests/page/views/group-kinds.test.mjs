@@ -106,7 +106,7 @@ testMore(
     const page = await openPage(browser, site, { view: 'groups' })
     await fill(page, 40)
     await startMembers(page, 'share', 1, '2')
-    await says(page, '[data-dead-letters]', /or that were delivered too often, are dropped/)
+    await says(page, '[data-dead-letters]', /or that were delivered too many times, are dropped/)
     await page.click('[data-do=keep-dead-letters]')
     await says(page, '[data-dead-letters]', /0 dead letters in dlq\.shares/)
     await page.click('[data-consumer=shares-1] [data-do=reject]')
@@ -146,7 +146,7 @@ testMore(
     assert.deepEqual(await violations(page), [])
     await page.click('[data-do=restart-worker]')
     await until('all three work', async () => (await page.locator('.task.running').count()) === 3)
-    await says(page, '[data-worker=worker-3] [data-task]', /works on task/)
+    await says(page, '[data-worker=worker-3] [data-task]', /working on task/)
     await page.click('[data-worker=worker-3] [data-do=crash-worker]')
     await says(page, '[data-loss]', /^worker-3 was killed with task \d+\. .* later worker-[12] got it: delivery \d/, {
       timeoutMs: 60_000,

@@ -222,7 +222,7 @@ testMore(
     assert.equal(await page.locator('[data-plan]').count(), 0)
     await page.click('[data-do=delete]')
     await page.click('dialog button.danger')
-    await says(page, 'tabmq-toasts', /NON_EMPTY_GROUP: shop has 1 members/)
+    await says(page, 'tabmq-toasts', /NON_EMPTY_GROUP: shop has 1 member\./)
 
     await page.click('[data-consumer=shop-1] [data-do=stop]')
     await until('it is empty', async () => /Empty/.test(await group(page)))

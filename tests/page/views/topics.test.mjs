@@ -135,7 +135,7 @@ testMore(
     const { page } = await open(t)
     await createTopic(page, { topic: 'orders', numPartitions: 1, replicationFactor: 3 })
     await page.click('a.topic-link')
-    await says(page, 'tabmq-topic-configs', /Every config has its default/)
+    await says(page, 'tabmq-topic-configs', /All configs have their default values/)
     await page.check('[name=all-configs]')
     const row = (name) =>
       page.$$eval(`tr[data-key="${name}"] td`, (cells) =>
@@ -173,7 +173,7 @@ testMore(
     )
     await page.click('[data-config="retention.ms"]')
     await page.click('dialog [data-do=reset]')
-    await says(page, 'tabmq-topic-configs', /Every config has its default/)
+    await says(page, 'tabmq-topic-configs', /All configs have their default values/)
   },
 )
 

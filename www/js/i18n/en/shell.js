@@ -8,7 +8,7 @@ export default {
   'shell.unknown': 'There is no page “{name}”. This is the first page.',
   'shell.opening': 'Starting the brokers. Each one runs in its own worker.',
   'shell.ready': 'Ready in {ms} ms',
-  'shell.up': '{up} of {count} brokers up',
+  'shell.up': '{up} of {count} {count:broker|brokers} up',
   'shell.notStarted': 'Not started',
   'shell.takeOver': 'Run the brokers in this tab',
   'shell.joined': 'The brokers run in another tab. Everything works here, too.',
@@ -17,7 +17,7 @@ export default {
     'npx tabmq has ended, and its cluster with it; or it has disconnected this page, which did not answer while it was asleep.',
   'shell.again': 'Connect again',
   'shell.noSettings':
-    'An earlier version of tabmq has made this cluster, and has not stored its settings. So retention and compaction are off until its own app opens it.',
+    'An earlier version of tabmq created this cluster without storing its settings, so retention and compaction are off until its own app opens it.',
   'shell.adopt': "Use this page's settings",
   'shell.adoptText':
     'Retention and compaction start again. Records older than 7 days are deleted, unless their topic has its own retention.',
@@ -71,7 +71,7 @@ export default {
   'start.far': 'This page could not join the cluster in Node',
   'start.whatToDo': 'What you can do',
   'start.full':
-    'The browser stores no more data for this site, not even the few bytes that a broker writes when it starts. The stored data is still there.',
+    "The browser won't store any more data for this site, not even the few bytes that a broker writes when it starts. The stored data is still there.",
   'start.full.1':
     "Destroy a cluster that you no longer need, or delete other data of this site in the browser's settings.",
   'start.storage':
@@ -98,7 +98,7 @@ export default {
   'start.files.1':
     'Update the browser, or check the network connection. The page needs WebAssembly and module workers.',
   'start.brokers': 'The brokers did not start. The stored data is still there.',
-  'start.address': 'The address of this page has a name that no cluster can have.',
+  'start.address': "The cluster name in this page's address is not valid.",
   'start.first.text': 'Without a name in the address, the page opens its first cluster.',
   'start.first.do': 'Open the first cluster',
   'start.again.text': 'The cause may have been temporary.',
@@ -152,7 +152,7 @@ export default {
   'full.retention': 'Lower the retention of {topic} ({size})',
   'full.export': 'Export the stored data',
   'full.destroy': 'Destroy a cluster',
-  'full.over': 'There is room again: brokers accept records, and producers go on.',
+  'full.over': 'There is room again, so brokers accept records and producers continue.',
   'terms.here': 'Terms:',
   'terms.see': 'See it in a lesson',
   'terms.glossary': 'All terms',

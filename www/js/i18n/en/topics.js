@@ -24,7 +24,7 @@ export default {
   'topics.oneReplica':
     'Only one replica: while its broker is down, nobody can read or write the topic, and if the broker is lost, so are the records.',
   'topics.noSpare':
-    '{replicas} replicas and min.insync.replicas = {min}: if one replica is down, writes with acks=all are refused. To tolerate that, add a replica or lower min.insync.replicas by one.',
+    'With {replicas} {replicas:replica|replicas} and min.insync.replicas = {min}, writes with acks=all are refused as soon as one replica is down. To tolerate that, add a replica or lower min.insync.replicas by one.',
   'topics.noSpareShort': 'no spare replica',
   'topics.delete': 'Delete',
   'topics.deleteTopic': 'Delete topic {topic}',
@@ -51,8 +51,8 @@ export default {
     other: '{count} partitions have no leader: nobody can read or write them until one is elected.',
   },
   'topics.underText': {
-    one: '{count} partition is under-replicated: a replica of it is not in sync.',
-    other: '{count} partitions are under-replicated: a replica of each is not in sync.',
+    one: '{count} partition is under-replicated: one of its replicas is not in sync.',
+    other: '{count} partitions are under-replicated: each has a replica that is not in sync.',
   },
   'topics.browse': 'Browse records',
   'topics.partitionsOf': 'Partitions of {topic}',
@@ -69,7 +69,7 @@ export default {
   'topics.segments': 'Segments',
   'topics.records': 'Records',
   'topics.atMost': '≤ {records}',
-  'topics.compactedTitle': 'This topic is compacted: some of these offsets have no record any more.',
+  'topics.compactedTitle': 'This topic is compacted, so some of these offsets no longer have a record.',
   'topics.noRecords': 'no records',
   'topics.segment': 'Segment: offsets {from} to {to}, {size}.',
   'topics.segmentActive': 'It is the active one.',
@@ -113,7 +113,7 @@ export default {
   'topics.changed': 'changed',
   'topics.allConfigs': 'Show all {count}',
   'topics.askingConfigs': 'Loading the configs…',
-  'topics.nothingChanged': 'Every config has its default.',
+  'topics.nothingChanged': 'All configs have their default values.',
   'topics.edit': 'Edit',
   'topics.editConfig': 'Edit {name}',
   'topics.defaultIs': 'Default: {value}',

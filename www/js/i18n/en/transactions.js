@@ -1,10 +1,10 @@
 export default {
   'transactions.title': 'Transactions',
   'transactions.lead':
-    'A producer writes to several partitions, and consumers with read_committed see all of it at once, or nothing.',
-  'transactions.ids': 'Transactional ids',
+    'A producer writes to several partitions, and consumers with read_committed see either all of those records or none of them.',
+  'transactions.ids': 'Transactional IDs',
   'transactions.empty': 'No producer has used a transaction yet. Begin one below.',
-  'transactions.id': 'Transactional id',
+  'transactions.id': 'Transactional ID',
   'transactions.open': 'Open',
   'transactions.openTitle': 'Time since the transaction began',
   'transactions.timeout': 'The coordinator aborts it after {took}.',
@@ -21,7 +21,7 @@ export default {
   'transactions.ending': 'Ending transaction {id}…',
   'transactions.committed': 'Transaction {id} is committed.',
   'transactions.aborted': 'Transaction {id} is aborted.',
-  'transactions.terminateTitle': 'Abort this transaction of another client',
+  'transactions.terminateTitle': "Abort another client's transaction",
   'transactions.terminate': 'Abort transaction {id}?',
   'transactions.terminateText':
     'Its records stay hidden from consumers with read_committed. Its producer is fenced: the next call fails, and the program must start a new producer.',
@@ -30,7 +30,7 @@ export default {
     'These partitions have records of an open transaction that no coordinator knows. Nobody will end it, so consumers with read_committed wait until you abort it.',
   'transactions.hangs': 'from offset {offset}, by producer {id} (epoch {epoch}), last written {time}',
   'transactions.aborting': 'Aborting the transaction in {place}…',
-  'transactions.hangingAborted': 'The transaction in {place} is aborted. Consumers read on.',
+  'transactions.hangingAborted': 'The transaction in {place} is aborted. Consumers can continue reading.',
   'transactions.try': 'Begin a transaction',
   'transactions.tryHint':
     "It stays open until you commit or abort it above, for at most {took}. Then its coordinator aborts it. Meanwhile, look at the topic's page to see what it hides.",
