@@ -462,6 +462,7 @@ testMore(
       let tell = (_) => {}
       const store = new Store({
         role: 'owner',
+        can: () => true,
         snapshot: () => ({
           brokers: new Map(),
           controller: null,
@@ -506,7 +507,7 @@ testMore('the store asks for a frame only when a watcher of a changed slice is d
     const ask = requestAnimationFrame
     let frames = 0
     globalThis.requestAnimationFrame = (run) => (frames++, ask(run))
-    const store = new Store({ role: 'owner', snapshot, subscribe: () => () => {} })
+    const store = new Store({ role: 'owner', can: () => true, snapshot, subscribe: () => () => {} })
     let drawn = () => {}
     store.watch(['groups'], () => drawn(), { everyMs: 300 })
     store.changed('progress')

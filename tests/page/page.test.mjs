@@ -262,8 +262,9 @@ testMore(
     const devtools = await browser.context.newCDPSession(page)
     // Set before anything is stored, because Chromium reads the quota again only when the old one is used up.
     await devtools.send('Storage.overrideQuotaForOrigin', { origin: site.url, quotaSize: 12_000_000 })
-    await page.goto(`${site.url}/?demo=off&lang=en#/share`)
+    await page.goto(`${site.url}/?demo=off&lang=en#/network`)
     await ready(page)
+    await goTo(page, 'cluster')
     const space = () => page.getAttribute('.storage', 'data-space')
     await until('what is stored is shown', async () =>
       /^\d.* stored of \d+ GB the browser allows\.$/.test(await page.textContent('[data-usage]')),
@@ -295,7 +296,7 @@ testMore(
     await says(page, '[data-stores]', /^[\d.]+ MB, with [\d.]+ MB of memory$/)
     await page.keyboard.press('Escape')
 
-    await goTo(page, 'share')
+    await goTo(page, 'cluster')
     // A headless browser refuses unless the permission is granted.
     await page.click('.storage button')
     await says(page, '[data-note=storage].bad', /did not agree/)
@@ -326,8 +327,9 @@ testMore('the page warns before the storage is full', { timeout: 60_000 }, async
     await page.addInitScript((used) => {
       navigator.storage.estimate = async () => ({ usage: used * 1e6, quota: 100e6 })
     }, used)
-    await page.goto(`${site.url}/?demo=off&lang=en&used=${used}#/share`)
+    await page.goto(`${site.url}/?demo=off&lang=en&used=${used}#/network`)
     await ready(page)
+    await goTo(page, 'cluster')
     await says(page, `[data-space=${space}] [data-usage]`, words)
   }
 })

@@ -53,8 +53,7 @@ testMore(
     await Promise.all([page.waitForEvent('load'), page.click('dialog [data-cluster=playground] a')])
     await ready(page)
     assert.equal(await brokers(page), 3)
-    await goTo(page, 'share')
-    await page.click('[data-do=clusters]')
+    await goTo(page, 'cluster')
     await page.click('[data-cluster=shop] [data-do=destroy]')
     await page.click('dialog button:text-is("Cancel")')
     assert.ok(await page.$('[data-cluster=shop]'))
@@ -75,8 +74,8 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const other = await openPage(browser, site, { query: 'demo=off&lang=en&name=busy' })
-    const page = await openPage(browser, site, { view: 'share' })
-    await page.click('[data-do=clusters]')
+    const page = await openPage(browser, site)
+    await goTo(page, 'cluster')
     await page.click('[data-cluster=busy] [data-do=destroy]')
     await page.click('dialog:last-of-type button.danger')
     await says(page, '[data-note=clusters]', /busy is open in another tab/)
@@ -90,11 +89,11 @@ testMore(
   async (t) => {
     const site = await startSite(t)
     const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'share' })
+    const page = await openPage(browser, site)
     await page.evaluate(() =>
       /** @type {any} */ (globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'mine', numPartitions: 1 }] }),
     )
-    await page.click('[data-do=clusters]')
+    await goTo(page, 'cluster')
     await page.click('[data-cluster=playground] [data-do=destroy]')
     await Promise.all([page.waitForEvent('load', { timeout: 60_000 }), page.click('dialog:last-of-type button.danger')])
     await until('it is open again', () => page.evaluate(() => document.body.dataset.ready).catch(() => null))
@@ -126,7 +125,7 @@ testMore(
     await ready(page)
     assert.equal(await page.$('.failure'), null)
     assert.equal(await brokers(page), 3)
-    await goTo(page, 'share')
+    await goTo(page, 'cluster')
     await says(page, '[data-usage]', /Nothing is stored: all data is lost when this tab is closed/)
   },
 )

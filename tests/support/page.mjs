@@ -31,6 +31,11 @@ const INSPECT = {
   rabbitmq: ['traffic/rabbitmq', 'queues', 'exchanges'],
   activemq: ['traffic/activemq', 'destinations', 'subscriptions'],
 }
+/** The path of each view of the open cluster. */
+export const VIEWS = [
+  ...['play', 'rabbitmq', 'activemq', 'produce', 'code', 'code/rabbitmq', 'code/activemq'],
+  ...Object.values(INSPECT).flat(),
+]
 /** The elements whose tag is not their view's name. */
 const TAGS = { network: ':is(tabmq-network, tabmq-kafka-cluster)', subscriptions: 'tabmq-jms-topics' }
 

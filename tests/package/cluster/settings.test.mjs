@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { inTab, startRelease } from '../../releases/harness.mjs'
 import { openChromium } from '../../support/browser.mjs'
-import { openPage, ready } from '../../support/page.mjs'
+import { VIEWS, openPage, ready } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const LONG = { timeout: 120_000 }
@@ -66,8 +66,7 @@ testMore("no address of the page changes an app's cluster", { timeout: 180_000 }
   const visit = await openPage(browser, site, { query: 'lang=en&name=shop&takeOver=yes' })
   const settings = await visit.evaluate(() => globalThis.tabmq.cluster.settings)
   assert.equal(settings.config['log.retention.ms'], '-1')
-  const views = await visit.locator('nav a').evaluateAll((links) => links.map((link) => link.getAttribute('href')))
-  for (const view of views.filter((view) => !/lab|lessons/.test(view)))
+  for (const view of VIEWS.map((name) => `#/${name}`))
     for (const rest of ['', '/orders', '/billing', '/absent?topic=absent&group=absent']) {
       await visit.evaluate((hash) => (location.hash = hash), view + rest)
       await ready(visit)

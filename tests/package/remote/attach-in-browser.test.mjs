@@ -7,8 +7,15 @@ import { promisify } from 'node:util'
 import { WebSocketServer } from 'ws'
 import { PATIENT, freePorts, gateway, kafkajs } from '../../support/node.mjs'
 import { defer, fromRoot, openChromium, startSite, until } from '../../support/browser.mjs'
-import { openPage, says, violations } from '../../support/page.mjs'
+import { goTo, openPage, ready, says, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
+
+/** Opens the page, and the cluster's menu. @type {typeof openPage} */
+async function openMenu(browser, site, options) {
+  const page = await openPage(browser, site, options)
+  await goTo(page, 'cluster')
+  return page
+}
 
 /** Enters the address as a person would. Resolves with the addresses that the page shows. @param {import('playwright-core').Page} page @param {string} url */
 async function attach(page, url) {
@@ -24,7 +31,7 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const { url, printed } = await gateway(t, 'attach', '--port', String(await freePorts(3)))
-    const page = await openPage(browser, site, { view: 'share' })
+    const page = await openMenu(browser, site)
     await page.fill('[data-form="attach"] input[name="url"]', 'ws://127.0.0.1')
     await page.click('[data-form="attach"] > button')
     await says(page, '[data-field="url"] .error', /^Enter the whole address/)
@@ -62,6 +69,8 @@ testMore(
     const first = url()
     await page.reload()
     await closed
+    await ready(page)
+    await goTo(page, 'cluster')
     await until('the reason is printed', () => /the page is gone: it was closed or reloaded\./.test(printed.out))
     await until('there is another address', () => url() !== first)
     assert.deepEqual(await attach(page, url()), brokers)
@@ -77,8 +86,8 @@ testMore(
     const site = await startSite(t)
     const browser = await openChromium(t)
     const { url } = await gateway(t, 'attach', '--port', '0')
-    const owner = await openPage(browser, site, { view: 'share' })
-    const joined = await openPage(browser, site, { view: 'share', query: 'demo=off&lang=ko' })
+    const owner = await openMenu(browser, site)
+    const joined = await openMenu(browser, site, { query: 'demo=off&lang=ko' })
     const first = url()
     await joined.fill(
       '[data-form="attach"] input[name="url"]',

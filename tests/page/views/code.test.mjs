@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { commandsOf } from '../../../www/js/commands/index.js'
 import { openChromium, startSite, until } from '../../support/browser.mjs'
-import { becomes, goTo, openPage, picture, says, violations } from '../../support/page.mjs'
+import { becomes, goTo, openPage, picture, says, switchTo, violations } from '../../support/page.mjs'
 import { test, testMore } from '../../support/tiers.mjs'
 
 const EDITOR = '[data-editor=code]'
@@ -207,5 +207,85 @@ test('the code that "Copy as" shows runs here as it is', { timeout: 120_000 }, a
     await says(page, '.output', /Done\./)
     await idle(page)
     assert.equal(await page.locator('.output .error').count(), 0, await output(page))
+  }
+})
+
+/** Runs each snippet of the chosen broker. @param {import('playwright-core').Page} page @param {Record<string, RegExp>} outputs */
+async function runAll(page, outputs) {
+  const offered = () => page.$$eval('[name=snippet] option', (all) => all.map((one) => one.getAttribute('value')))
+  await becomes(offered, Object.keys(outputs))
+  for (const [id, words] of Object.entries(outputs)) {
+    await page.selectOption('[name=snippet]', id)
+    await page.click('[data-do=run]')
+    await says(page, '.output', new RegExp(`${words.source}.*Done\\.`))
+    assert.equal(await page.locator('.output .error').count(), 0, await output(page))
+  }
+}
+
+testMore('each snippet for RabbitMQ and for ActiveMQ runs, and does what its name says', async (t) => {
+  const [browser, site] = [await openChromium(t), await startSite(t)]
+  // The snippets mostly sleep, so two pages run them at the same time.
+  const pages = [await openSmall(browser, site), await openSmall(browser, site)]
+  await switchTo(pages[0], 'rabbitmq')
+  await switchTo(pages[1], 'activemq')
+  const amqp = runAll(pages[0], {
+    amqpWork: /(?=.*8 tasks are confirmed).*task 8/,
+    amqpTopics: /no route for login.ok.*errors <- payment.error.*errors <- login.error.*payments <- payment.card.ok/,
+    amqpRetry: /attempt 2 fails.*attempt 3 succeeds/,
+    amqpRpc: /12 squared is 144/,
+    amqpStream: /offset 0 one.*offset 2 three/,
+  })
+  const stomp = runAll(pages[1], {
+    stompWork: /(?=.*fast finished)(?=.*slow finished).*job 8/,
+    stompSelectors: /^(?!.*manager got a (pen|mug))(?=.*audit got a mug).*manager got a desk.*manager got a lamp/,
+    stompDurable: /reader is offline.*reader is back.*first edition.*second edition/,
+    stompGroups: /(\w{3}) serves soup at table-1.*\1 serves pasta at table-1.*\1 serves cake at table-1/,
+    stompRpc: /10 cubed is 1000/,
+  })
+  await Promise.all([amqp, stomp])
+})
+
+test("the picture beside the code shows the program's messages, and Stop closes its connections", async (t) => {
+  const page = await openSmall(await openChromium(t), await startSite(t))
+  await page.evaluate(() => Object(globalThis).tabmq.admin.createTopics({ topics: [{ topic: 'another' }] }))
+  await run(page, "await kafka.producer().send({ topic: 'mine', messages: [{ value: 'plums' }] })")
+  await says(page, '.code-picture tabmq-picture', /plums/)
+  assert.equal(new URL(page.url()).hash, '#/code')
+  await page.click('[data-do=stop]')
+  await idle(page)
+
+  const api = (...given) =>
+    page.evaluate(async (given) => (await import(String('/js/queues/server.js'))).server.api(...given), given)
+  await api('PUT', 'vhosts/shop')
+  await api('PUT', 'permissions/shop/guest', { configure: '.*', write: '.*', read: '.*' })
+  await api('PUT', 'queues/%2F/unrelated', { durable: true })
+  const programs = {
+    rabbitmq: `import { connect } from 'amqplib'
+const channel = await (await connect('amqp://localhost/shop')).createChannel()
+await channel.assertQueue('fruit')
+await channel.consume('fruit', () => {})
+channel.sendToQueue('fruit', Buffer.from('pears'))`,
+    activemq: `import { Client } from '@stomp/stompjs'
+const client = new Client({ brokerURL: 'ws://anywhere' })
+client.onConnect = () => {
+  client.subscribe('/queue/fruit', () => {}, { ack: 'client' })
+  client.publish({ destination: '/queue/fruit', body: 'figs' })
+}
+client.activate()`,
+  }
+  for (const [broker, protocol, text] of [
+    ['rabbitmq', 'AMQP', 'pears'],
+    ['activemq', 'STOMP', 'figs'],
+  ]) {
+    await switchTo(page, broker)
+    await says(page, '.code-picture', /unrelated/)
+    await run(page, programs[broker])
+    await says(page, '[data-state=waiting]', new RegExp(`Open: ${protocol}`))
+    await says(page, '.code-picture .qp-consumer', new RegExp(text))
+    await says(page, '.code-picture', /^(?!.*(unrelated|another)).*fruit/)
+    await page.click('[data-do=stop]')
+    await idle(page)
+    await becomes(() => api('GET', 'connections'), [])
+    await page.waitForSelector('.code-picture .qp-consumer', { state: 'detached' })
   }
 })

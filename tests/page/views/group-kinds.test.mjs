@@ -93,7 +93,7 @@ testMore(
     await says(page, 'tabmq-toasts', /Deleted group shares/)
     await goTo(page, 'share')
     await page.click('tabmq-commands button:has-text("Copy as")')
-    await says(page, 'dialog', /kafka-share-groups\.sh .*--group shares --delete/)
+    await says(page, 'dialog:has(.copy)', /kafka-share-groups\.sh .*--group shares --delete/)
   },
 )
 

@@ -9,6 +9,8 @@ import { html, render } from 'lit'
 import { onLanguage, t } from '../i18n/index.js'
 
 let dialogs = 0
+/** @type {Element | null} */
+let toasts = null
 
 /**
  * @param {{ title: () => string, body: (dialog: { close: (value?: any) => void, update: () => void }) => any,
@@ -55,6 +57,7 @@ export function openDialog({ title, body, wide = false }) {
   const end = onLanguage(dialog.update)
   element.addEventListener('close', () => {
     end()
+    placeToasts()
     element.remove()
     settle(value)
   })
@@ -65,7 +68,15 @@ export function openDialog({ title, body, wide = false }) {
   document.body.append(element)
   dialog.update()
   element.showModal()
+  placeToasts()
   return dialog
+}
+
+/** Everything outside the topmost dialog is dimmed and inert, so the toasts move into it. */
+function placeToasts() {
+  const parent = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document.querySelector('tabmq-shell')
+  toasts ??= document.querySelector('tabmq-toasts')
+  if (toasts) parent?.append(toasts)
 }
 
 /** @param {{ title: string, text: any, action: string, danger?: boolean }} question @returns {Promise<boolean>} */

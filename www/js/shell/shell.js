@@ -14,6 +14,7 @@ import { showShare } from './dialogs.js'
 import './elsewhere.js'
 import { embed } from './embedded.js'
 import './failure.js'
+import { rememberView, restoreView } from './first-view.js'
 import './full-storage.js'
 import './header.js'
 import { inspectTabs } from './inspect-tabs.js'
@@ -65,6 +66,7 @@ export class Shell extends View {
     })
     this.addEventListener('tabmq-title', () => this.#title())
     if (isEmbedded()) embed(this)
+    restoreView()
     this.#show(false)
   }
 
@@ -143,6 +145,7 @@ export class Shell extends View {
     ;[this.#view, this.#shown] = [view, name]
     Object.assign(view, { param: name === asked ? param : '', query }, found.broker === 'each' && { broker: of })
     if (of) chooseBroker(of)
+    rememberView()
     this.requestUpdate()
     await this.updateComplete
     if (focus) this.#focusView()

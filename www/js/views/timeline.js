@@ -108,7 +108,7 @@ function merged(run) {
 /** @param {ClusterEvent} event */
 function who({ broker }) {
   if (broker === null)
-    return html`<span class="who">${app.source.isKafka ? app.source.name : t('timeline.tabs')}</span>`
+    return html`<span class="who">${app.source.can('watchBrokers') ? t('timeline.tabs') : app.source.name}</span>`
   return html`<a class="who" tabindex="-1" href=${hrefOf({ kind: 'broker', id: broker })}
     >${t('broker.name', { id: broker })}</a
   >`

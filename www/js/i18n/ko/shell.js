@@ -163,7 +163,8 @@ export default {
   'storage.low': '브라우저가 허용한 {quota} 중 {usage} 저장됨: 공간이 얼마 남지 않았습니다.',
   'storage.full': '브라우저가 허용한 {quota} 중 {usage} 저장됨: 거의 가득 찼습니다. 토픽을 삭제하면 공간이 생깁니다.',
   'storage.refused': '{usage} 저장됨. 브라우저가 더 저장하지 않아, 공간이 생길 때까지 프로듀서가 기다립니다.',
-  'storage.far': '브로커는 Node에서 실행됩니다. 데이터는 메모리에만 있으며, 브로커와 함께 사라집니다.',
+  'storage.far':
+    '브로커가 Node에서 실행되므로 이 브라우저에는 아무것도 저장하지 않습니다. --data-dir 옵션으로 시작한 경우에만 프로세스가 끝나도 데이터가 남습니다.',
   'storage.memory': '아무것도 저장하지 않습니다. 이 탭을 닫거나 새로 고치면 데이터가 모두 사라집니다.',
   'storage.persist': '계속 보관하기',
   'storage.persisted': '직접 지울 때까지 보관됩니다.',
@@ -186,7 +187,8 @@ export default {
   'share.destroying': '삭제하는 중…',
   'share.destroyTitle': '{cluster} 클러스터를 삭제할까요?',
   'share.destroyText': '토픽, 레코드, 오프셋이 모두 이 브라우저에서 삭제되며 되돌릴 수 없습니다.',
-  'clients.title': 'Kafka 클라이언트 연결',
+  'clients.title': '{broker} 클라이언트 연결',
+  'clients.queuePorts': '명령에 AMQP, STOMP, OpenWire 포트를 지정했다면 그 주소는 명령의 출력에 있습니다.',
   'clients.hint':
     '이 컴퓨터의 프로그램이라면 어떤 언어로 작성했든 이 클러스터를 쓸 수 있습니다. tabmq 패키지는 npm에 없으므로 README에 따라 먼저 설치하세요. 설치한 폴더에서 다음 명령을 실행하고, 출력된 주소를 입력하세요.',
   'clients.address': '주소',

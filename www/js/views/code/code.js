@@ -135,7 +135,10 @@ class Code extends View {
         ></tabmq-editor>
         <details>
           <summary>${t('code.help')}</summary>
-          <p class="hint">${this.broker === 'rabbitmq' ? `${t('queues.code.lead')} ${t('queues.code.hint')}` : t(`code.about.${this.broker}`)} ${t('code.worker')}</p>
+          <p class="hint">
+            ${this.broker === 'rabbitmq' ? `${t('queues.code.lead')} ${t('queues.code.hint')}` : t(`code.about.${this.broker}`)}
+            ${t('code.worker')}
+          </p>
         </details>
       </section>
       <section class="code-picture" aria-label=${t('code.picture')}>${this.#picture()}</section>
@@ -173,9 +176,14 @@ class Code extends View {
   }
 
   #picture() {
-    if (this.broker === 'kafka') return html`<tabmq-play class="view" .param=${runner.topic} .layers=${LAYERS}></tabmq-play>`
+    if (this.broker === 'kafka')
+      return html`<tabmq-play class="view" .param=${runner.topic} .layers=${LAYERS}></tabmq-play>`
     const isJms = this.broker === 'activemq'
-    return html`<tabmq-program-picture .run=${runner.runs} .isJms=${isJms} .vhost=${isJms ? '/' : runner.vhost}></tabmq-program-picture>`
+    return html`<tabmq-program-picture
+      .run=${runner.runs}
+      .isJms=${isJms}
+      .vhost=${isJms ? '/' : runner.vhost}
+    ></tabmq-program-picture>`
   }
 
   get #editor() {

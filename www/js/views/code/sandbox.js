@@ -123,8 +123,9 @@ const waiting = new Set()
 const open = new Map()
 let lastLine = false
 
+/** Looks in the next task, because the code may still be about to open a client after an `await`. */
 function settled() {
-  if (lastLine && waiting.size === 0 && open.size === 0) end()
+  if (lastLine) timers.set(() => lastLine && waiting.size === 0 && open.size === 0 && end(), 0)
 }
 /** @typedef {(...given: any[]) => void} Callback */
 const scope = /** @type {any} */ (self)

@@ -1,12 +1,17 @@
-// Lets Kafka clients outside the browser use this cluster, through `npx tabmq attach`.
+// Lets clients outside the browser use this cluster, through `npx tabmq attach`.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { Form, field } from '../../kit/field.js'
 import { copy } from '../../kit/parts.js'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
+import { broker } from '../../shell/broker.js'
 
-const COMMAND = 'npx tabmq attach'
+const COMMANDS = {
+  kafka: 'npx tabmq attach',
+  rabbitmq: 'npx tabmq attach --amqp-port 5672',
+  activemq: 'npx tabmq attach --stomp-port 61613 --openwire-port 61616',
+}
 
 class Clients extends View {
   static slices = ['page']
@@ -26,10 +31,11 @@ class Clients extends View {
   }
 
   #invitation() {
+    const command = COMMANDS[broker()]
     return html`<p class="hint">${t('clients.hint')}</p>
       <div class="row middle">
-        <code>${COMMAND}</code
-        ><button type="button" class="quiet" @click=${() => copy(COMMAND)}>${t('copy.copy')}</button>
+        <code>${command}</code
+        ><button type="button" class="quiet small" @click=${() => copy(command)}>${t('copy.copy')}</button>
       </div>
       <form
         novalidate
@@ -48,6 +54,7 @@ class Clients extends View {
       <ul class="mono">
         ${addresses.map((address) => html`<li>${address}</li>`)}
       </ul>
+      ${broker() === 'kafka' ? '' : html`<p class="hint">${t('clients.queuePorts')}</p>`}
       <div class="row middle">
         <button type="button" @click=${() => copy(addresses.join())}>${t('copy.copy')}</button>
         <button type="button" class="quiet" data-do="detach" @click=${() => app.source.cluster.detach()}>

@@ -6,6 +6,7 @@ import { t } from '../../i18n/index.js'
 import { hasUrl } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
+import { BROKER_NAMES, broker } from '../../shell/broker.js'
 import './clients-panel.js'
 import './clusters.js'
 import './storage.js'
@@ -24,7 +25,7 @@ class ClusterMenu extends View {
     const isHere = app.source.can('runInBrowser')
     return html`${section(t('storage.title'), html`<tabmq-storage></tabmq-storage>`)}
     ${isHere && hasUrl && !host?.lease ? section(t('share.clusters'), html`<tabmq-clusters></tabmq-clusters>`) : ''}
-    ${isHere ? section(t('clients.title'), html`<tabmq-clients></tabmq-clients>`) : ''}`
+    ${isHere ? section(t('clients.title', { broker: BROKER_NAMES[broker()] }), html`<tabmq-clients></tabmq-clients>`) : ''}`
   }
 }
 customElements.define('tabmq-cluster-menu', ClusterMenu)

@@ -59,11 +59,12 @@ class Clusters extends View {
         data-form="cluster"
         @submit=${(/** @type {SubmitEvent} */ event) => this.form.submit(event, (values) => this.#create(values))}
       >
-        ${field(this.form, 'name', { label: t('share.name'), width: 16 })}
-        ${field(this.form, 'brokers', { label: t('share.brokers'), type: 'number', width: 4, hint: this.#votersHint() })}
+        ${field(this.form, 'name', { label: t('share.name'), width: 14 })}
+        ${field(this.form, 'brokers', { label: t('share.brokers'), type: 'number', width: 4 })}
         ${field(this.form, 'profile', { label: t('share.profile'), type: 'select', options: PROFILES.map((value) => ({ value, label: t(`share.profile.${value}`) })) })}
         <button class="primary" ?disabled=${this.form.busy}>${t('share.createCluster')}</button>
       </form>
+      <p class="hint" aria-live="polite">${this.#votersHint()}</p>
       ${this.form.note('new-cluster')}`
   }
 

@@ -29,7 +29,13 @@ const AmqpSocket = webSocketClass(() => openPort('amqp'))
 const StompSocket = webSocketClass(() => openPort('stomp'))
 /** Every address leads to the queue server, so the subprotocol (`v12.stomp`) tells what the client speaks. */
 const WebSocket = new Proxy(AmqpSocket, {
-  construct: (_, [url, offered]) => new (/stomp/.test(String(offered)) ? StompSocket : AmqpSocket)(url, offered),
+  construct(_, [url, offered]) {
+    const socket = new (/stomp/.test(String(offered)) ? StompSocket : AmqpSocket)(url, offered)
+    // The socket opens its port in a later task. Until then, a timer keeps the code running.
+    const timer = setInterval(() => {}, 1000)
+    for (const type of ['open', 'close']) socket.addEventListener(type, () => clearInterval(timer))
+    return socket
+  },
 })
 
 useQueues({ connect: () => openPort('amqp') })

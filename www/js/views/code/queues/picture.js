@@ -70,10 +70,7 @@ class ProgramPicture extends View {
     const producers = scene.connections
       .filter(({ id }) => this.#producers.has(id))
       .map(({ id, name, label }) => ({ connection: id, label: label || name }))
-    return html`<tabmq-queue-picture
-        .scene=${scene}
-        .producers=${producers}
-      ></tabmq-queue-picture>
+    return html`<tabmq-queue-picture .scene=${scene} .producers=${producers}></tabmq-queue-picture>
       ${scene.queues.length ? '' : emptyState(t('code.pictureEmpty'))}`
   }
 
