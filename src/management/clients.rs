@@ -168,7 +168,11 @@ pub fn consumer_json(queues: &Queues, vhost: &str, consumer: &ConsumerView) -> J
             "user": &*connection.client.user,
             "node": NODE,
         });
-        merged(connection_details(&connection), details)
+        let mut json = merged(connection_details(&connection), details);
+        if let Some(label) = label(&connection) {
+            json["user_provided_name"] = label.into();
+        }
+        json
     });
     let is_single = queues.queue(vhost, consumer.queue).is_some_and(|queue| queue.settings.single_active);
     json!({

@@ -8,7 +8,7 @@ use tabmq_queues::{Error, ErrorKind, Table, Value};
 /// The most bytes of a name, a routing key, a property or a key of a table: what AMQP can carry.
 pub const SHORT_BYTES_MAX: usize = 255;
 /// The most levels of arrays and tables in a table.
-const DEPTH_MAX: usize = 64;
+pub const DEPTH_MAX: usize = 64;
 
 /// An object with the fields of both.
 pub fn merged(mut one: Json, other: Json) -> Json {

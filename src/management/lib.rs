@@ -11,8 +11,10 @@ mod audit;
 mod bindings;
 mod call;
 mod clients;
+mod exact;
 mod export;
 mod import;
+mod inspect;
 mod jms;
 mod json;
 mod listing;
@@ -25,6 +27,7 @@ mod status;
 #[cfg(test)]
 mod tests;
 mod topology;
+mod traffic;
 mod transfer;
 mod url;
 
@@ -104,9 +107,13 @@ impl Management {
         let id = connection_of(&output);
         match self.waiting.get_mut(&id) {
             Some(Waiting::Transfer(transfer)) => {
-                if let Some(response) = transfer.output(session_of(id), output, queues) {
-                    self.finish(id, response, queues);
+                let Some(response) = transfer.output(session_of(id), output, queues) else { return };
+                if transfer.is_change() {
+                    return self.finish(id, response, queues);
                 }
+                self.waiting.remove(&id);
+                queues.disconnect(id);
+                self.responses.push_back((id, response));
             }
             Some(Waiting::Purge(_)) => {
                 let Some(Waiting::Purge(response)) = self.waiting.remove(&id) else { return };

@@ -34,12 +34,17 @@ pub fn message_of(fields: Fields, exchange: &str) -> Result<Message, Error> {
         other => return Err(invalid(format!("'payload_encoding' must be string or base64, not {other}"))),
     };
     let properties = properties_of(fields.object("properties")?)?;
+    check_properties(&properties)?;
+    Ok(Message { exchange: exchange.into(), routing_key, properties, body: body.into() })
+}
+
+pub fn check_properties(properties: &Properties) -> Result<(), Error> {
     let mut encoded = Vec::new();
-    tabmq_queues::codec::write_properties(&mut encoded, &properties);
+    tabmq_queues::codec::write_properties(&mut encoded, properties);
     if encoded.len() > PROPERTIES_BYTES_MAX {
         return Err(invalid(format!("'properties' can have {PROPERTIES_BYTES_MAX} bytes at most")));
     }
-    Ok(Message { exchange: exchange.into(), routing_key, properties, body: body.into() })
+    Ok(())
 }
 
 fn properties_of(fields: Fields) -> Result<Properties, Error> {

@@ -5,10 +5,14 @@ use tabmq_queues::jms::AddressKind;
 
 use crate::bindings::Ends;
 use crate::call::Call;
+use crate::inspect::Inspection;
 use crate::message::delivery_json;
 use crate::response::{Reply, Response, not_found};
 use crate::transfer::{Transfer, move_back};
-use crate::{accounts, audit, bindings, clients, export, import, jms, listing, scene, status, topology};
+use crate::{
+    accounts, audit, bindings, clients, export, import, inspect, jms, listing, scene, status, topology,
+    traffic,
+};
 
 pub enum Answer {
     /// Nothing was changed.
@@ -24,6 +28,9 @@ pub enum Answer {
 pub fn answer(method: &str, path: &[&str], call: &mut Call) -> Reply<Answer> {
     if let Some(transfer) = transfer(method, path, call) {
         return transfer.map(Answer::Begun);
+    }
+    if let ("GET", ["tabmq", "queues", vhost, name, "ids"]) = (method, path) {
+        return inspect::ids(call, vhost, name).map(Answer::Read);
     }
     let answer = match method {
         "GET" => get(path, call).map(|found| listing::respond(found?, call.url).map(Answer::Read)),
@@ -56,6 +63,13 @@ fn transfer(method: &str, path: &[&str], call: &mut Call) -> Option<Reply<Transf
             Transfer::browse(call, vhost, name, delivery_json)
         }
         ("POST", ["tabmq", "queues", vhost, name, "retry"]) => Transfer::retry(call, vhost, name, move_back),
+        ("POST", ["tabmq", "queues", vhost, name, "read"]) => {
+            Inspection::read(call, vhost, name).map(Transfer::Inspect)
+        }
+        ("POST", ["tabmq", "queues", vhost, name, "messages", id, how @ ("move" | "retry")]) => {
+            Inspection::move_one(call, vhost, name, id, *how == "retry").map(Transfer::Inspect)
+        }
+        ("POST", ["tabmq", "publish", vhost]) => Inspection::publish(call, vhost).map(Transfer::Inspect),
         ("GET", ["tabmq", "jms", "queues", name, "messages"]) => jms::messages::browse(call, name),
         ("POST", ["tabmq", "jms", "queues", name, "retry"]) => jms::messages::retry(call, name),
         ("GET", ["tabmq", "jms", "schedules"]) => jms::schedules::list(call),
@@ -126,6 +140,9 @@ fn get(path: &[&str], call: &Call) -> Option<Reply<Json>> {
         | ["vhosts" | "users", _, "topic-permissions"] => Ok(Json::Array(Vec::new())),
 
         ["tabmq", "scene", vhost] => scene::get(call, vhost),
+        ["tabmq", "traffic", "counts"] => traffic::counts(call),
+        ["tabmq", "traffic", "messages"] => traffic::messages(call),
+        ["tabmq", "traffic", "messages", id] => traffic::message(call, id),
         ["tabmq", "jms", "scene"] => jms::scene::get(call),
         _ => return None,
     })
@@ -164,6 +181,9 @@ fn change(method: &str, path: &[&str], call: &mut Call) -> Option<Reply> {
         ("DELETE", ["connections", "username", user]) => clients::close_all_of(call, user),
         ("DELETE", ["connections", name]) => clients::close(call, name),
 
+        ("DELETE", ["tabmq", "queues", vhost, name, "messages", id]) => {
+            inspect::delete(call, vhost, name, id)
+        }
         ("PUT", ["tabmq", "jms", "queues", name]) => jms::destinations::put(call, AddressKind::Queue, name),
         ("PUT", ["tabmq", "jms", "topics", name]) => jms::destinations::put(call, AddressKind::Topic, name),
         ("DELETE", ["tabmq", "jms", "topics", name]) => jms::destinations::delete_topic(call, name),

@@ -1,9 +1,10 @@
 //! All that the page's picture draws of a virtual host, in one response.
 
 use serde_json::{Value as Json, json};
+use tabmq_base::time::Duration;
 use tabmq_queues::jms::{self, Address, AddressKind};
-use tabmq_queues::settings::{ExchangeSettings, Resource};
-use tabmq_queues::{ConsumerView, MessageView, QueueView, Queues, Value};
+use tabmq_queues::settings::{ExchangeSettings, Overflow, Resource};
+use tabmq_queues::{ConsumerView, EntryState, EntryView, QueueSettings, QueueView, Queues, Value};
 
 use crate::call::Call;
 use crate::json::{table_json, text_json};
@@ -47,10 +48,12 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
         })
     });
     let all_queues = shown.iter().map(|queue| {
-        queue_json(queue, queues.ready_messages(vhost, queue.name).take(messages).map(message_json).collect())
+        let waiting = queues.waiting_entries(vhost, queue.name).take(messages);
+        queue_json(queues, vhost, queue, waiting.map(|view| message_json(queues, view)).collect())
     });
     let consumers = shown.iter().flat_map(|queue| queues.consumers_of(vhost, queue.name)).map(|consumer| {
-        consumer_json(&consumer, queues.held_messages(consumer.id).take(messages).map(message_json).collect())
+        let held = queues.consumer_entries(consumer.id).take(messages);
+        consumer_json(queues, &consumer, held.map(|view| message_json(queues, view)).collect())
     });
     json!({
         "exchanges": Json::from_iter(exchanges),
@@ -61,7 +64,7 @@ pub fn scene(queues: &Queues, vhost: &str, messages: usize) -> Json {
     })
 }
 
-fn has_only_advisories(queue: &QueueView) -> bool {
+pub(crate) fn has_only_advisories(queue: &QueueView) -> bool {
     let topics = queue.spec.arguments.get(jms::TOPICS).and_then(Value::as_str);
     topics.is_some_and(|list| Address::parse_list(list, AddressKind::Topic).iter().all(Address::is_advisory))
 }
@@ -70,21 +73,46 @@ pub(crate) fn messages_wanted(call: &Call) -> Reply<usize> {
     Ok(call.url.natural("messages", MESSAGES_MAX)?.unwrap_or(MESSAGES) as usize)
 }
 
-pub(crate) fn queue_json(queue: &QueueView, messages: Json) -> Json {
+/// A delivery that has not left the server counts as ready.
+pub(crate) fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView, messages: Json) -> Json {
+    let unsent = queues.unsent_count(vhost, queue.name);
     json!({
         "name": &**queue.name,
         "type": queue.settings.kind.as_str(),
         "durable": queue.spec.durable,
+        "exclusive": queue.owner.is_some(),
+        "auto_delete": queue.spec.auto_delete,
+        "declared": queue.is_declared,
         "arguments": table_json(&queue.spec.arguments),
-        "ready": queue.ready,
-        "unacked": queue.unacked,
+        "limits": limits_json(queue.settings),
+        "ready": queue.ready + unsent,
+        "unacked": queue.unacked - unsent,
         "dead_letter_exchange": queue.settings.dead_letter_exchange.as_deref(),
         "dead_letter_routing_key": queue.settings.dead_letter_key.as_deref().map(text_json),
         "messages": messages,
     })
 }
 
-pub(crate) fn consumer_json(consumer: &ConsumerView, messages: Json) -> Json {
+/// What the arguments and the policy amount to. Times are in ms.
+fn limits_json(settings: &QueueSettings) -> Json {
+    let ms = |time: Option<Duration>| time.map(|time| time.as_millis() as u64);
+    json!({
+        "message_ttl": ms(settings.message_ttl),
+        "expires": ms(settings.expires),
+        "max_length": settings.max_length,
+        "max_length_bytes": settings.max_bytes,
+        "overflow": match settings.overflow {
+            Overflow::DropHead => "drop-head",
+            Overflow::RejectPublish => "reject-publish",
+            Overflow::RejectPublishDlx => "reject-publish-dlx",
+        },
+        "delivery_limit": settings.delivery_limit,
+        "max_priority": Some(settings.max_priority).filter(|priority| *priority > 0),
+        "single_active_consumer": settings.single_active,
+    })
+}
+
+pub(crate) fn consumer_json(queues: &Queues, consumer: &ConsumerView, messages: Json) -> Json {
     json!({
         "id": consumer.id.0,
         "tag": text_json(&consumer.spec.tag),
@@ -93,7 +121,7 @@ pub(crate) fn consumer_json(consumer: &ConsumerView, messages: Json) -> Json {
         "prefetch": consumer.spec.prefetch,
         "no_ack": consumer.spec.no_ack,
         "active": consumer.is_active,
-        "unacked": consumer.unacked,
+        "unacked": queues.consumer_unacked(consumer.id),
         "messages": messages,
     })
 }
@@ -105,16 +133,19 @@ pub(crate) fn connections(queues: &Queues, vhost: &str) -> Json {
         .collect()
 }
 
-pub(crate) fn message_json(view: MessageView) -> Json {
-    let text = view.message.map(|message| {
+pub(crate) fn message_json(queues: &Queues, view: EntryView) -> Json {
+    let message = queues.message_in_memory(view.id);
+    let text = message.map(|message| {
         let start = message.body.get(..TEXT_BYTES_MAX).unwrap_or(&message.body);
         // The cut can fall within a character.
         String::from_utf8_lossy(start).trim_end_matches('\u{fffd}').to_owned()
     });
     json!({
         "id": view.id.0,
-        "routing_key": view.message.map(|message| text_json(&message.routing_key)),
+        "routing_key": message.map(|message| text_json(&message.routing_key)),
         "text": text,
         "redelivered": view.redelivered,
+        "delivered_before": view.was_delivered,
+        "pending": view.state == EntryState::Pending,
     })
 }

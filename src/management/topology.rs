@@ -95,6 +95,8 @@ pub fn queue(call: &Call, vhost: &str, name: &str) -> Reply<Json> {
 
 fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
     let definition = |(_, policy): (&Name, &Policy)| table_json(&policy.definition);
+    // A delivery that waits for the journal has reached no client.
+    let unsent = queues.unsent_count(vhost, queue.name);
     let state = json!({
         "type": queue.settings.kind.as_str(),
         "exclusive": queue.owner.is_some(),
@@ -108,7 +110,7 @@ fn queue_json(queues: &Queues, vhost: &str, queue: &QueueView) -> Json {
         "message_bytes_unacknowledged": queue.unacked_bytes,
         "message_stats": status::message_stats(queue.counters),
     });
-    let counts = status::message_counts(queue.ready, queue.unacked);
+    let counts = status::message_counts(queue.ready + unsent, queue.unacked - unsent);
     let mut json = merged(merged(queue_definition(vhost, queue), state), counts);
     if queue.settings.kind == QueueType::Quorum {
         let (held, held_bytes) = queues.held_dead_letters(vhost, queue.name);

@@ -8,6 +8,7 @@ use tabmq_queues::access::Access;
 use tabmq_queues::{Delivery, DeliveryId, Message, Name, Outcome, Output, Queues, SessionId, Value};
 
 use crate::call::Call;
+use crate::inspect::Inspection;
 use crate::json::Fields;
 use crate::message::{Format, delivery_json, message_of};
 use crate::response::{Reply, Response, bad_request, channel_error, missing, not_found};
@@ -23,7 +24,7 @@ const RETRY_WINDOW: u64 = 16;
 /// Writes a message as an item of a response.
 type Item = fn(&Delivery, Format) -> Json;
 /// Puts a dead letter back where it has died. False if it must stay.
-type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
+pub type MoveBack = fn(&mut Queues, SessionId, &Message) -> bool;
 
 #[derive(Debug, Clone)]
 pub enum Transfer {
@@ -40,6 +41,7 @@ pub enum Transfer {
         wanted: u32,
     },
     Retry(Retry),
+    Inspect(Inspection),
 }
 
 /// The messages of a response, as the JSON of an array without its brackets.
@@ -140,6 +142,11 @@ impl Transfer {
         Ok(Self::Retry(retry))
     }
 
+    /// False if its response waits for no commit.
+    pub fn is_change(&self) -> bool {
+        !matches!(self, Self::Inspect(inspection) if !inspection.is_change())
+    }
+
     /// Takes an output of the request's connection. Returns the response at the end. Then the connection must be closed, which
     /// requeues what it holds.
     pub fn output(&mut self, session: SessionId, output: Output, queues: &mut Queues) -> Option<Response> {
@@ -148,6 +155,7 @@ impl Transfer {
                 return Some(bad_request(format!("320 CONNECTION_FORCED - {reason}")));
             }
             (_, Output::Failed(_, error)) => return Some(error.into()),
+            (Self::Inspect(inspection), output) => return inspection.output(session, output, queues),
             (Self::Declare(response), Output::Barrier(_)) => return Some(response.clone()),
             (Self::Publish { is_routed }, Output::Confirm { accepted, .. }) => {
                 return Some(match accepted {
@@ -251,7 +259,9 @@ impl Retry {
 
     fn take(&mut self, session: SessionId, delivery: &Delivery, queues: &mut Queues) {
         queues.atomically(|queues| {
-            if (self.move_back)(queues, session, &delivery.message) {
+            if queues
+                .moving(delivery.message_id, |queues| (self.move_back)(queues, session, &delivery.message))
+            {
                 queues.settle(session, delivery.id.as_slice(), Outcome::Ack);
                 self.retried += 1;
             }

@@ -55,6 +55,7 @@ pub struct Server {
     /// Sockets get odd connection ids, and requests even ones.
     connections: u64,
     is_tracing: bool,
+    is_recording: bool,
     outputs: VecDeque<Output>,
 }
 
@@ -84,6 +85,7 @@ impl Server {
             alarm: None,
             connections: 0,
             is_tracing: false,
+            is_recording: false,
             outputs: VecDeque::from([Output::State(State::Loading)]),
         }
     }
@@ -138,6 +140,15 @@ impl Server {
     /// OpenWire then let only these log in. AMQP also lets in the users of the journal, but not guest with the password guest.
     pub fn set_port_users(&mut self, socket: SocketId, users: PortUsers) {
         self.sockets.set_port_users(socket, users);
+    }
+
+    /// Switches the recording of recent traffic on or off. The management API reads it.
+    pub fn set_recording(&mut self, now: Instant, is_on: bool) {
+        self.set_time(now);
+        self.is_recording = is_on;
+        if let Some(queues) = &mut self.queues {
+            queues.set_recording(is_on);
+        }
     }
 
     /// Ends a turn: the records of all inputs since the last one share batches. Then the host polls until `Wait`.
@@ -227,7 +238,9 @@ impl Server {
             if self.queues.is_none()
                 && let Some(queues) = self.journal.load(now, &mut self.net)?
             {
-                self.queues.insert(queues).set_tracing(self.is_tracing);
+                let queues = self.queues.insert(queues);
+                queues.set_tracing(self.is_tracing);
+                queues.set_recording(self.is_recording);
                 self.start_waiting();
             }
             self.serve()?;

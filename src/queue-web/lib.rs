@@ -121,6 +121,11 @@ impl QueueServer {
         self.take(now, Input::Trace(is_on));
     }
 
+    /// Switches the recording of recent traffic on or off.
+    pub fn record(&mut self, now: f64, is_on: bool) {
+        self.server.set_recording(instant(now), is_on);
+    }
+
     /// Closes all connections, commits what is left, and ends with the state `stopped`.
     #[wasm_bindgen(js_name = shutDown)]
     pub fn shut_down(&mut self, now: f64) {

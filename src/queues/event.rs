@@ -21,7 +21,7 @@ pub enum Event {
         exchanges: Vec<Name>,
         queues: Vec<Name>,
     },
-    /// A consumer, or a get, has taken a message.
+    /// A message has left the server for a consumer or a get.
     Delivered {
         vhost: Name,
         queue: Name,
@@ -30,7 +30,7 @@ pub enum Event {
         consumer: Option<ConsumerId>,
         redelivered: bool,
     },
-    /// A message was acknowledged, or delivered without the need of that.
+    /// A message was acknowledged, or delivered without the need of that. A stream keeps it.
     Acked { vhost: Name, queue: Name, message: MessageId },
     /// A delivered message is ready again.
     Requeued { vhost: Name, queue: Name, message: MessageId },

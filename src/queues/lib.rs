@@ -37,6 +37,8 @@ mod spec;
 mod state;
 mod store;
 mod stream_filter;
+mod trace;
+pub mod traffic;
 mod value;
 mod vhost;
 mod view;

@@ -14,6 +14,8 @@ use crate::store::Mark;
 use crate::stream_filter::StreamFilter;
 use crate::{Client, ConsumerId, ConsumerSpec, DeliveryId, Error, Message, MessageId, Name, SessionId};
 
+/// The beginning of the tags of the page's consumers, which match what they get with the trace.
+const PAGE_TAG: &str = "tabmq-page.";
 /// Dispatch of a backlog pauses while a session has this many outputs, or this many bytes of bodies in them.
 const RUN_AHEAD: (usize, u64) = (256, 1 << 20);
 
@@ -70,6 +72,11 @@ impl Consumer {
             unacked: 0,
             credit: 0,
         }
+    }
+
+    /// True if its deliveries name their messages' ids.
+    pub fn wants_ids(&self) -> bool {
+        self.spec.tag.starts_with(PAGE_TAG.as_bytes())
     }
 
     /// True if its own prefetch allows no more.
@@ -221,6 +228,13 @@ impl Session {
                 *mark = written.max(*mark);
             }
         }
+    }
+
+    /// Its held deliveries that have not left, oldest first.
+    pub fn unsent(&self) -> impl Iterator<Item = DeliveryId> {
+        self.outputs
+            .iter()
+            .filter_map(|pending| if let Pending::Delivery(it) = pending { it.id } else { None })
     }
 
     /// True if dispatch is as far ahead of the outputs that have left as it may be.

@@ -10,11 +10,12 @@ use crate::entry::{Entry, QueueId};
 use crate::queue::Queue;
 use crate::session::{Connection, Consumer, Pending, Session};
 use crate::store::{Loading, Mark, Store};
+use crate::trace::Trace;
 use crate::vhost::Vhost;
 use crate::warnings::Warnings;
 use crate::{
-    ConnectionId, ConsumerId, Counters, DropReason, Event, MessageId, Name, Options, Output, ReaderId,
-    SessionId, TopicRequest, User,
+    ConnectionId, ConsumerId, Counters, MessageId, Name, Options, Output, ReaderId, SessionId, TopicRequest,
+    User,
 };
 
 /// See the crate's head.
@@ -39,6 +40,7 @@ pub struct Queues {
     pub(crate) rewrite: Option<Rewrite>,
     pub(crate) trace: Trace,
     pub(crate) counters: Counters,
+    pub(crate) last_published: (MessageId, bool),
 }
 
 impl Queues {
@@ -63,6 +65,7 @@ impl Queues {
             rewrite: None,
             trace: Trace::default(),
             counters: Counters::default(),
+            last_published: (MessageId(0), false),
         }
     }
 
@@ -98,6 +101,8 @@ pub(crate) struct Agenda {
     pub deferred: VecDeque<QueueId>,
     /// The copies of such messages that were made since it last moved, and the entries that were passed over.
     pub routed_on: usize,
+    /// The number of all deliveries, whether they have left or not.
+    pub dispatched: u64,
     /// The time of the last delivery.
     pub delivered_at: Instant,
     /// Sessions that may have an output.
@@ -211,29 +216,4 @@ pub(crate) struct Rewrite {
     pub next: MessageId,
     /// The messages of the current step, in order.
     pub leased: Vec<MessageId>,
-}
-
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Trace {
-    pub is_on: bool,
-    pub events: VecDeque<Event>,
-}
-
-impl Trace {
-    /// A message goes nowhere. A drop that no client has asked for is told while tracing is off too, for the host's log.
-    pub fn dropped(&mut self, queue: &Queue, message: MessageId, reason: DropReason) {
-        let is_fault =
-            matches!(reason, DropReason::Lost | DropReason::TopicRefused | DropReason::TooManyCopies);
-        if is_fault || self.is_on && !queue.is_delay() {
-            let (vhost, queue) = (queue.vhost.clone(), queue.name.clone());
-            self.events.push_back(Event::Dropped { vhost, queue, message, reason });
-        }
-    }
-
-    /// Makes an event of a queue from the names of its virtual host and itself.
-    pub fn emit(&mut self, queue: &Queue, event: impl FnOnce(Name, Name) -> Event) {
-        if self.is_on && !queue.is_delay() {
-            self.events.push_back(event(queue.vhost.clone(), queue.name.clone()));
-        }
-    }
 }

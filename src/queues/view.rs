@@ -79,6 +79,36 @@ pub struct MessageView<'a> {
     pub is_stored: bool,
 }
 
+/// A message's place in a queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct EntryView {
+    /// As in the events.
+    pub id: MessageId,
+    /// Whether a client has it.
+    pub state: EntryState,
+    /// The connection that has got it, if that is known.
+    pub holder: Option<ConnectionId>,
+    /// The protocol's flag, which each stored message has after a restart.
+    pub redelivered: bool,
+    /// True if a client has certainly had it before. Only a quorum queue remembers that through a restart.
+    pub was_delivered: bool,
+    /// When its time to live ends.
+    pub expires_at: Option<Instant>,
+}
+
+/// See `EntryView`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EntryState {
+    /// No client gets it until the journal has stored it.
+    Pending,
+    /// It waits for a consumer.
+    Ready,
+    /// A client has got it, and has not settled it.
+    Unacked,
+}
+
 /// A consumer.
 #[derive(Debug, Clone)]
 pub struct ConsumerView<'a> {

@@ -1,4 +1,5 @@
 // tabmq/devtools: a panel that shows an app's cluster. Importing this file does nothing else.
+import { recordTraffic } from './amqp/shims/recorders.js'
 import { QUEUE_LINK, TabmqOptionError, by, check, flag, flattened, oneOf, text } from './base/index.js'
 import { CORE_PARTS, PageFrame, checkCluster, createDock, pageUrl } from './embed/index.js'
 
@@ -24,7 +25,10 @@ export function mountDevtools(given, options = {}) {
     frame = new PageFrame(parent, CORE_PARTS, 'devtools')
     frame.run(url, 'tabmq devtools', cluster)
   }
+  // A panel that is opened later shows what the app has sent until then.
+  const endRecording = recordTraffic(cluster.closed)
   function unmount() {
+    endRecording()
     cluster.closed.removeEventListener('abort', unmount)
     if (mounted.get(place) === unmount) mounted.delete(place)
     frame?.clear()

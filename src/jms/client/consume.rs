@@ -212,6 +212,9 @@ impl Client {
                 Unacked { delivery: delivery.id, id: fields::hash(&message.id), has_credit: !was_pulled };
             consumer.unacked.insert(self.last_sequence, unacked);
         }
+        if let Some(id) = delivery.extra_headers.get(fields::TRACE_ID) {
+            message.properties.set(fields::TRACE_ID, id.clone());
+        }
         let redeliveries = delivery.extra_headers.get(fields::RETURNS).and_then(Value::as_integer);
         self.events.push_back(Event::Message(Box::new(Dispatch {
             consumer: number,

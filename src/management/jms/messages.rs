@@ -66,7 +66,7 @@ fn died_in(message: &Message) -> Option<Address> {
 }
 
 /// As in ActiveMQ, a dead letter of a topic goes to all of the topic's subscriptions.
-fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
+pub(crate) fn send_back(queues: &mut Queues, session: SessionId, dead_letter: &Message) -> bool {
     let Some(to) = died_in(dead_letter) else { return false };
     let mut message = dead_letter.clone();
     if let Some(headers) = &mut message.properties.headers {

@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 use tabmq_base::sorted::{SortedMap, SortedSet};
 use tabmq_queues::jms::{self, Address, AddressKind, VHOST, fields};
-use tabmq_queues::{Destination, MessageView, Name, QueueView, Queues, Table, Value};
+use tabmq_queues::{Destination, EntryView, Name, QueueView, Queues, Table, Value};
 
 use super::{allow, selector_in};
 use crate::call::Call;
@@ -45,23 +45,22 @@ pub fn jms_scene(queues: &Queues, messages: usize) -> Json {
         })
     });
     let all_queues = shown.iter().map(|queue| {
-        let ready = queues.ready_messages(VHOST, queue.name).take(messages);
+        let ready = queues.waiting_entries(VHOST, queue.name).take(messages);
         let more = json!({
             "dead_letter_exchange": Json::Null,
             "dead_letter_routing_key": Json::Null,
             "subscription": Address::of_queue(queue.name).is_none().then(|| subscription_json(&queue.spec.arguments)),
-            "exclusive": queue.owner.is_some(),
             "enqueued": queue.counters.published,
             "dispatched": queue.counters.delivered,
             "dequeued": dequeued(queue),
         });
-        merged(queue_json(queue, ready.map(jms_message_json).collect()), more)
+        merged(queue_json(queues, VHOST, queue, ready.map(|view| jms_message_json(queues, view)).collect()), more)
     });
     let consumers = shown.iter().flat_map(|queue| queues.consumers_of(VHOST, queue.name)).map(|consumer| {
-        let held = queues.held_messages(consumer.id).take(messages);
+        let held = queues.consumer_entries(consumer.id).take(messages);
         let more =
             json!({ "selector": selector_in(&consumer.spec.arguments), "groups": queues.groups_of(consumer.id) });
-        merged(consumer_json(&consumer, held.map(jms_message_json).collect()), more)
+        merged(consumer_json(queues, &consumer, held.map(|view| jms_message_json(queues, view)).collect()), more)
     });
     json!({
         "jms": true,
@@ -134,8 +133,8 @@ fn subscription_json(arguments: &Table) -> Json {
 }
 
 /// With its group, and the first of the properties that a selector could ask for.
-fn jms_message_json(view: MessageView) -> Json {
-    let Some(message) = view.message else { return message_json(view) };
+fn jms_message_json(queues: &Queues, view: EntryView) -> Json {
+    let Some(message) = queues.message_in_memory(view.id) else { return message_json(queues, view) };
     let headers = message.properties.headers.iter().flat_map(|headers| &headers.0);
     let is_own = |name: &[u8]| !name.starts_with(fields::PREFIX.as_bytes()) && !name.starts_with(b"JMSX");
     let properties = headers.filter(|(name, _)| is_own(name)).take(PROPERTIES_MAX).map(|(name, value)| {
@@ -146,5 +145,5 @@ fn jms_message_json(view: MessageView) -> Json {
         "group": fields::text(message, fields::GROUP_ID).map(|name| text_json(name)),
         "properties": Json::from_iter(properties),
     });
-    merged(message_json(view), more)
+    merged(message_json(queues, view), more)
 }

@@ -9,7 +9,7 @@ use tabmq_base::types::Compression;
 use tabmq_client::net::{Net, Tag};
 use tabmq_client::{
     CallId, Client, ClientInput, ClientOptions, ClientOutput, NetOutput, Partitioner, Producer, ProducerCall,
-    ProducerOptions,
+    ProducerOptions, ProducerReply, SendResult,
 };
 use tabmq_protocol::messages::DeleteTopicsRequest;
 use tabmq_protocol::messages::delete_topics_request::DeleteTopicState;
@@ -136,6 +136,11 @@ impl Changes {
                     let Some(name) = self.appends.remove(&id) else { continue };
                     self.topics.get_mut(&name).into_iter().for_each(|topic| topic.appending -= 1);
                     self.forget_if_idle(&name);
+                    if let Ok(ProducerReply::Sent(results)) = &result
+                        && let [SendResult { partition, base_offset: Some(offset), .. }] = results[..]
+                    {
+                        queues.topic_appended(id, partition, offset);
+                    }
                     queues.topic_done(id, result.map(|_| false).map_err(|error| error.message));
                 }
                 ClientOutput::Event(()) => {}

@@ -17,7 +17,7 @@ use crate::queue::{Leaving, Queue};
 use crate::state::Timer;
 use crate::store::Fetched;
 use crate::vhost::Route;
-use crate::{DropReason, Event, Message, MessageId, Queues};
+use crate::{DropReason, Message, MessageId, Queues};
 
 /// The most letters of a queue that are offered at a time: RabbitMQ's `dead_letter_worker_consumer_prefetch`.
 const WINDOW: usize = 32;
@@ -236,7 +236,7 @@ impl Queues {
         let message = dead_letter(old, death);
         let vhost = self.vhosts.get(&queue.vhost)?;
         let mut route =
-            vhost.route(&message.exchange, &message, has_one_key(queue, letter), self.trace.is_on);
+            vhost.route(&message.exchange, &message, has_one_key(queue, letter), self.trace.is_watched());
         // Copies that would multiply without bound are a cycle too.
         let multiplies = self.multiplies(&message, letter.entry.body_bytes as usize, &route.queues);
         route.queues.retain(|target| {
@@ -277,12 +277,7 @@ impl Queues {
         };
         let (cause, reason) = (letter.entry.message, letter.reason);
         if letter.taken_by.is_empty() {
-            self.trace.emit(queue, |vhost, queue| Event::DeadLettered {
-                vhost,
-                queue,
-                message: cause,
-                reason,
-            });
+            self.trace.dead_lettered(queue, cause, reason);
         }
         let origin = Origin {
             cause: Some(cause),

@@ -43,6 +43,9 @@ impl Queues {
     /// Closes its sessions and deletes its exclusive queues. An unknown connection is no error.
     pub fn disconnect(&mut self, connection: ConnectionId) {
         let Some(state) = self.connections.remove(&connection) else { return };
+        if let Some(recording) = &mut self.trace.recording {
+            recording.clients.close(self.now, connection);
+        }
         for session in self.session_ids(connection) {
             self.remove_session(session);
         }

@@ -14,7 +14,7 @@ use crate::settings::{Overflow, QueueType};
 use crate::state::Timer;
 use crate::store::{Fetched, Mark, Store};
 use crate::vhost::delay;
-use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Event, Message, Queues, SessionId, Value};
+use crate::{ConsumerId, DeathReason, DeliveryId, DropReason, Message, Queues, SessionId, Value};
 
 /// The longest wait for an ack, unless the queue says otherwise.
 pub(super) const CONSUMER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
@@ -167,7 +167,7 @@ impl Queues {
                     }
                     turns.get_mut().rotate_left(1);
                     consumer.unacked += u32::from(needs_ack);
-                    consumer.served_at = self.counters.delivered + 1;
+                    consumer.served_at = self.agenda.dispatched + 1;
                     let session = consumer.session;
                     self.deliver(id, entry, session, Some(next), needs_ack);
                     return true;
@@ -195,22 +195,10 @@ impl Queues {
         let (Some(queue), Some(session)) = (self.queues.get_mut(&id), self.sessions.get_mut(&to)) else {
             return;
         };
-        let (message, redelivered) = (entry.message, entry.is_redelivered);
+        let message = entry.message;
         queue.hold(entry);
         self.agenda.delivered_at = self.now;
-        for counters in [&mut queue.counters, &mut self.counters] {
-            counters.delivered += 1;
-            counters.redelivered += u64::from(redelivered);
-        }
-        let connection = to.connection;
-        self.trace.emit(queue, |vhost, queue| Event::Delivered {
-            vhost,
-            queue,
-            message,
-            connection,
-            consumer,
-            redelivered,
-        });
+        self.agenda.dispatched += 1;
         let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
         let deadline = if needs_ack && session.credit.is_none() { self.now + timeout } else { NEVER };
         let is_limited = needs_ack && consumer.is_some() && queue.settings.kind == QueueType::Classic;
@@ -236,6 +224,7 @@ impl Queues {
 
     /// Deals with an entry that has died, or with `None`, is due. It is neither ready nor held any more.
     pub(super) fn leave(&mut self, id: QueueId, entry: Entry, reason: Option<DeathReason>) {
+        self.record_message(id, entry.message, None);
         let Some(queue) = self.queues.get_mut(&id) else { return };
         if let Some(reason) = reason
             .filter(|it| queue.settings.dead_letter_exchange.is_none() && !has_default(queue, &entry, *it))
@@ -291,7 +280,10 @@ impl Queues {
             let cause = queue.selection.causes.remove(&message);
             self.agenda.routed_on += 1 + leaving.entry.body_bytes as usize / ROUTED_ON_BYTES;
             match fetched {
-                Fetched::Message(message) => self.route_on(id, leaving, &message, cause),
+                Fetched::Message(message) => {
+                    self.record_message(id, leaving.entry.message, Some(&message));
+                    self.route_on(id, leaving, &message, cause);
+                }
                 Fetched::Lost => self.discard(id, &leaving.entry, DropReason::Lost),
             }
         }
@@ -324,12 +316,7 @@ impl Queues {
             // A policy has taken the dead-letter exchange away meanwhile.
             (Some(reason), None) => return self.discard(id, &entry, DropReason::Died(reason)),
             (Some(reason), Some(exchange)) => {
-                self.trace.emit(queue, |vhost, queue| Event::DeadLettered {
-                    vhost,
-                    queue,
-                    message: entry.message,
-                    reason,
-                });
+                self.trace.dead_lettered(queue, entry.message, reason);
                 let (key, has_died_before) = (queue.settings.dead_letter_key.clone(), entry.has_died);
                 let death = Death {
                     queue: &queue.name,
@@ -347,7 +334,7 @@ impl Queues {
         let route = self
             .vhosts
             .get(&vhost)
-            .map(|vhost| vhost.route(&exchange, &message, has_one_key, self.trace.is_on));
+            .map(|vhost| vhost.route(&exchange, &message, has_one_key, self.trace.is_watched()));
         self.agenda.routed_on += route.as_ref().map_or(0, |route| route.queues.len().saturating_sub(1));
         let (cause, is_dead_letter) = (Some(entry.message), reason.is_some());
         let origin = Origin {

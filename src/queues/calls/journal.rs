@@ -10,6 +10,7 @@ use crate::session::Pending;
 use crate::state::Rewrite;
 use crate::store::Fetched;
 use crate::store::record::Key;
+use crate::traffic::StepKind;
 use crate::{Event, MessageId, Queues, Record, SessionId};
 
 impl Queues {
@@ -72,6 +73,7 @@ impl Queues {
     /// Writes the tombstones again, because this server may have copied the message's records since.
     pub(super) fn remove_settled_elsewhere(&mut self, id: QueueId, entry: &Entry) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
+        self.trace.record(queue, entry.message, StepKind::Acked { client: None, is_kept: false });
         self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: entry.message });
         self.agenda.touch(queue);
         self.store.remove_acked(id, entry);

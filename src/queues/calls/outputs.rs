@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::jms::fields::FIRST_OF_GROUP;
-use crate::session::{Outgoing, Pending};
+use super::streams::STREAM_OFFSET;
+use crate::jms::fields::{FIRST_OF_GROUP, TRACE_ID};
+use crate::session::{Consumer, Held, Outgoing, Pending};
 use crate::state::Confirm;
 use crate::store::Fetched;
 use crate::vhost::header;
@@ -159,11 +160,41 @@ impl Queues {
                 Arc::default()
             }
         };
+        if let Some(held) = id.and_then(|id| self.sessions.get(&session)?.held.get_unpacked(id.0).copied()) {
+            let offset = outgoing.header.filter(|(name, _)| *name == STREAM_OFFSET).map(|(_, offset)| offset);
+            self.report_delivery(session, &held, redelivered);
+            self.record_delivery(session, &held, &message, redelivered, offset);
+        }
+        if consumer.and_then(|id| self.consumers.get(&id)).is_some_and(Consumer::wants_ids) {
+            extra_headers.set(TRACE_ID, Value::text(message_id.0.to_string()));
+        }
         if let Some(held) = id.filter(|_| !needs_ack).and_then(|id| self.take_delivery(session, id)) {
             self.acknowledge(&held);
         }
         let id = id.filter(|_| needs_ack);
         Some(Delivery { id, consumer, message, message_id, extra_headers, redelivered, remaining })
+    }
+
+    /// A delivery counts when it leaves, since it may wait long for the journal.
+    fn report_delivery(&mut self, session: SessionId, held: &Held, redelivered: bool) {
+        let queue = self.queues.get_mut(&held.queue);
+        for counters in queue.map(|queue| &mut queue.counters).into_iter().chain([&mut self.counters]) {
+            counters.delivered += 1;
+            counters.redelivered += u64::from(redelivered);
+        }
+        if self.trace.is_on
+            && let Some(queue) = self.queues.get(&held.queue)
+        {
+            let (message, connection, consumer) = (held.message, session.connection, held.consumer);
+            self.trace.emit(queue, |vhost, queue| Event::Delivered {
+                vhost,
+                queue,
+                message,
+                connection,
+                consumer,
+                redelivered,
+            });
+        }
     }
 }
 

@@ -56,6 +56,7 @@ impl Origin {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Placed {
     pub id: MessageId,
+    pub is_routed: bool,
     /// False if a queue has refused it.
     pub accepted: bool,
     /// What its confirm waits for.
@@ -92,7 +93,7 @@ impl Queues {
         if let Some(name) = state.reply_queue.as_ref().filter(|_| asks_for_reply(&message)) {
             message.properties.reply_to = Some(Bytes::copy_from_slice(name.as_bytes()));
         }
-        let route = vhost.route(&message.exchange, &message, false, self.trace.is_on);
+        let route = vhost.route(&message.exchange, &message, false, self.trace.is_watched());
         // A reply counts as routed even if its requester has gone.
         let is_reply = || {
             message.routing_key.strip_prefix(REPLY_TO.as_bytes()).is_some_and(|rest| rest.starts_with(b"."))
@@ -133,6 +134,11 @@ impl Queues {
         let placed = self.place(&client.vhost, &message, route, origin);
         self.published(session, placed, None);
         Ok(true)
+    }
+
+    /// The id of the last message that a client has published or sent, and whether it had a route.
+    pub fn last_published(&self) -> (MessageId, bool) {
+        self.last_published
     }
 
     /// The records of all that `calls` does are committed together, if they fit one batch: about 14,000 entries and acks, whatever
@@ -183,6 +189,7 @@ impl Queues {
     /// Has the session wait for its message, and serves the queues.
     pub(super) fn published(&mut self, id: SessionId, placed: Placed, ticket: Option<u64>) {
         self.counters.published += 1;
+        self.last_published = (placed.id, placed.is_routed);
         if let Some(session) = self.sessions.get_mut(&id) {
             session.written = session.written.max(placed.mark);
             session.unconfirmed += u64::from(ticket.is_some());
@@ -233,6 +240,7 @@ impl Queues {
         if users > 0 {
             self.store.add_message(id, message, users, is_stored);
         }
+        self.record_route(vhost, id, message, &route, origin);
         let ttl = message.properties.expiration.as_deref().and_then(|text| expiration(text).ok());
         let expiry = Some(fields::expiration(message))
             .filter(|ms| origin.is_jms && *ms > 0)
@@ -241,7 +249,7 @@ impl Queues {
             Some(_) => fields::text(message, fields::JOB_ID).map_or(0, |job| fields::group_named(job)),
             None => fields::group(message),
         };
-        let (mut accepted, mut streams) = (true, Vec::new());
+        let (is_routed, mut accepted, mut streams) = (!route.queues.is_empty(), true, Vec::new());
         for queue_id in route.queues {
             let Some(queue) = self.queues.get_mut(&queue_id) else { continue };
             let limit = time_limit(queue, message, ttl).map_or(NEVER, |limit| self.now + limit);
@@ -281,7 +289,12 @@ impl Queues {
         }
         self.store.journal.end();
         self.append(id, message, streams);
-        Placed { id, accepted, mark: if is_stored { self.store.journal.mark() } else { Mark::default() } }
+        Placed {
+            id,
+            is_routed,
+            accepted,
+            mark: if is_stored { self.store.journal.mark() } else { Mark::default() },
+        }
     }
 
     fn enqueue(&mut self, id: QueueId, entry: Entry) {

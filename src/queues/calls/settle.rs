@@ -14,7 +14,7 @@ impl Queues {
 
         for delivery in deliveries {
             let Some(held) = self.take_delivery(session, *delivery) else { continue };
-
+            self.record_settlement(session, &held, outcome);
             match outcome {
                 Outcome::Ack => self.acknowledge(&held),
                 Outcome::Requeue => self.requeue(held.queue, held.message, true),
@@ -61,9 +61,11 @@ impl Queues {
         let Some(queue) = self.queues.get_mut(&held.queue) else { return };
         queue.counters.acked += u64::from(held.needs_ack);
         self.counters.acked += u64::from(held.needs_ack);
-        let Some(entry) = queue.take_held(held.message) else { return };
-        self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: held.message });
-        if !mutated(Mutation::AckNotStored) {
+        let entry = queue.take_held(held.message);
+        if entry.is_some() || queue.topic().is_some() {
+            self.trace.emit(queue, |vhost, queue| Event::Acked { vhost, queue, message: held.message });
+        }
+        if let Some(entry) = entry.filter(|_| !mutated(Mutation::AckNotStored)) {
             self.store.remove_acked(held.queue, &entry);
         }
     }
@@ -80,16 +82,18 @@ impl Queues {
             }
             self.store.write_entry(id, &entry);
         }
-        self.make_ready(id, entry);
+        self.make_ready(id, entry, was_sent);
     }
 
     /// Puts an entry that was held back at its position.
-    pub(super) fn make_ready(&mut self, id: QueueId, entry: Entry) {
+    pub(super) fn make_ready(&mut self, id: QueueId, entry: Entry, was_sent: bool) {
         let Some(queue) = self.queues.get_mut(&id) else { return };
         if queue.removed_while_held.remove(&entry.message) {
             return self.remove_settled_elsewhere(id, &entry);
         }
-        self.trace.emit(queue, |vhost, queue| Event::Requeued { vhost, queue, message: entry.message });
+        if was_sent {
+            self.trace.requeued(queue, entry.message);
+        }
         for consumer in queue.consumers.iter().take_while(|_| queue.selection.subscribers > 0) {
             self.consumers.entry(*consumer).and_modify(|consumer| consumer.search.returned(&entry));
         }

@@ -16,6 +16,8 @@ use crate::{
     Queues, ReaderId, SessionId, StreamOffset, Table, TopicRequest, Value,
 };
 
+/// The header with which a record of a stream is delivered.
+pub(super) const STREAM_OFFSET: &str = "x-stream-offset";
 /// `max.message.bytes` of a stream's topic: room for the largest body and its properties.
 const RECORD_BYTES_MAX: usize = 17 << 20;
 /// The most records that a reader is asked for at a time.
@@ -75,6 +77,9 @@ impl Queues {
                 if let Some(stream) = self.queues.get(&stream).filter(|_| result.is_err() && !is_held) {
                     self.trace.dropped(stream, message, DropReason::TopicRefused);
                 }
+                if result.is_err() {
+                    self.trace.appends.end(stream, message, None);
+                }
                 self.appended(message, result.is_err());
             }
             Purpose::FirstList => self.topics.is_listing = false,
@@ -109,7 +114,7 @@ impl Queues {
     pub fn topic_record(&mut self, reader: ReaderId, partition: i32, offset: i64, message: Message) {
         match self.topics.sources.get(&reader) {
             Some(&queue) => self.take_record(queue, partition, offset, &message),
-            None => self.deliver_record(ConsumerId(reader.0), offset, &message),
+            None => self.deliver_record(ConsumerId(reader.0), partition, offset, &message),
         }
         self.run();
     }
@@ -335,6 +340,9 @@ impl Queues {
         };
         self.topics.appending.insert(id, appending);
         for (stream, topic) in topics {
+            if self.trace.is_watched() {
+                self.trace.appends.begin(stream, id, &message);
+            }
             let message = message.clone();
             self.request(Purpose::Append(id, stream), None, |id| TopicRequest::Append { id, topic, message });
         }
@@ -390,7 +398,7 @@ impl Queues {
         }
     }
 
-    fn deliver_record(&mut self, id: ConsumerId, offset: i64, message: &Message) {
+    fn deliver_record(&mut self, id: ConsumerId, partition: i32, offset: i64, message: &Message) {
         let delivery = DeliveryId(self.next_id());
         let Some(consumer) = self.consumers.get_mut(&id) else { return };
         let (to, queue_id) = (consumer.session, consumer.queue);
@@ -403,10 +411,11 @@ impl Queues {
             return self.ask_stream(id);
         }
         consumer.unacked += 1;
-        queue.counters.delivered += 1;
-        self.counters.delivered += 1;
         let timeout = queue.settings.consumer_timeout.unwrap_or(CONSUMER_TIMEOUT);
-        let (message_id, deadline) = (MessageId(delivery.0), self.now + timeout);
+        let (mut message_id, deadline) = (MessageId(delivery.0), self.now + timeout);
+        if self.trace.is_watched() {
+            message_id = self.trace.appends.identify(queue_id, (partition, offset), message, message_id);
+        }
         session.held.insert(Held {
             id: delivery,
             queue: queue_id,
@@ -427,7 +436,7 @@ impl Queues {
             message: Some(std::sync::Arc::new(message.clone())),
             mark: Mark::default(),
             body_bytes: message.body.len() as u32,
-            header: Some(("x-stream-offset", offset)),
+            header: Some((STREAM_OFFSET, offset)),
             redelivered: false,
             remaining: 0,
         };

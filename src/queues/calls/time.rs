@@ -12,6 +12,7 @@ impl Queues {
     pub fn tick(&mut self, now: Instant) {
         if now > self.now {
             (self.now, self.agenda.routed_on) = (now, 0);
+            self.trace.recording.iter_mut().for_each(|recording| recording.now = now);
         }
         while let Some(&(at, timer)) = self.agenda.timers.first()
             && at <= self.now

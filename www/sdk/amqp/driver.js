@@ -80,7 +80,10 @@ export class Driver {
       case 'request':
         return this.#request(message, (response) => this.#post({ type: 'response', id: message.id, response }))
       case 'trace':
-        return this.#take((server, at) => server.trace(at, message.isOn))
+        return this.#take((server, at) => {
+          server.trace(at, message.isOn)
+          server.record(at, message.records ?? false)
+        })
       case 'traced':
         this.#traceAhead -= message.length
         break

@@ -7,7 +7,7 @@ import { Supervisor } from './supervisor.js'
 /** @typedef {import('./server-worker.js').ServerWorker} ServerWorker */
 /** @typedef {import('./messages.js').HoldMode} HoldMode */
 /** @typedef {import('./messages.js').HoldResult} HoldResult */
-/** `parts`: of the next body. @typedef {{ traces: boolean, parts: string[], definitions: Set<string> }} Tab */
+/** `parts`: of the next body. @typedef {{ traces: boolean, records: boolean, parts: string[], definitions: Set<string> }} Tab */
 
 export class Host {
   #link
@@ -66,7 +66,7 @@ export class Host {
   /** @param {import('./messages.js').ToHost & { from: string }} message @param {MessagePort} [port] */
   heard(message, port) {
     const { from } = message
-    const tab = this.#tabs.get(from) ?? { traces: false, parts: [], definitions: new Set() }
+    const tab = this.#tabs.get(from) ?? { traces: false, records: false, parts: [], definitions: new Set() }
     this.#tabs.set(from, tab)
     /** @type {(id: number, response?: import('./messages.js').ApiResponse) => void} */
     const respond = (id, response = { status: 204, body: '' }) =>
@@ -74,6 +74,7 @@ export class Host {
     switch (message.type) {
       case 'hello':
         tab.traces = message.traces
+        tab.records = message.records ?? false
         this.#switchTrace()
         for (const damage of this.#damage) this.#link.post({ to: from, type: 'damage', damage })
         return this.#link.post({ to: from, type: 'state', ...this.#supervisor.change })
@@ -200,7 +201,9 @@ export class Host {
   }
 
   #switchTrace() {
-    this.#supervisor.server?.post({ type: 'trace', isOn: [...this.#tabs.values()].some(({ traces }) => traces) })
+    const tabs = [...this.#tabs.values()]
+    const [isOn, records] = [tabs.some((tab) => tab.traces), tabs.some((tab) => tab.records)]
+    this.#supervisor.server?.post({ type: 'trace', isOn, records })
   }
 
   /** @param {import('./messages.js').FromHost} message */

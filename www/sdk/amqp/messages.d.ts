@@ -50,8 +50,8 @@ export type FromRouter =
 
 /** From a tab to the host. The router adds `from`. */
 export type ToHost =
-  /** The first message to each host, and again when `traces` changes. */
-  | { type: 'hello'; traces: boolean }
+  /** The first message to each host, and again when `traces` or `records` changes. */
+  | { type: 'hello'; traces: boolean; records?: boolean }
   /** With the server's end of a client's connection. */
   | { type: 'connect'; name: string; protocol: Protocol }
   /** The next piece of the body of the following `request` or `definitions`. A WebSocket takes no long messages. */
@@ -128,7 +128,7 @@ export type ToWorker =
   /** Closes the connections of a tab, or those of all tabs and the acceptor. */
   | { type: 'hangUp'; tab?: string }
   | ({ type: 'request'; id: number } & ApiRequest)
-  | { type: 'trace'; isOn: boolean }
+  | { type: 'trace'; isOn: boolean; records?: boolean }
   /** The host has passed on so many more characters of events. */
   | { type: 'traced'; length: number }
   | { type: 'brokerClosed'; conn: number }

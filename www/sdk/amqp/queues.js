@@ -7,6 +7,7 @@ import { checkRequest, lateOptions } from './options.js'
 import { PORTS, importing, reasonOf } from './protocol.js'
 import { loadTimer } from './load-progress.js'
 import { Route } from './route.js'
+import { recordTraffic, recordersOf } from './shims/recorders.js'
 import { warnOnce } from './warnings.js'
 import { webSocketClass } from './websocket.js'
 
@@ -56,6 +57,7 @@ export class Queues {
       lost: () => this.#connections.hangUp(),
     })
     link.closed.addEventListener('abort', this.#clusterClosed)
+    recordersOf(link.closed).changed = () => this.#wishesChanged()
   }
 
   /**
@@ -153,10 +155,15 @@ export class Queues {
         new TabmqOptionError('name', `there is no event '${name}', only 'damage', 'state' and 'trace'`),
       )
     if (typeof listener !== 'function') throw this.#public(new TabmqOptionError('listener', 'must be a function'))
-    const changed = () => void (name === 'trace' && this.#route.hasHost && !this.#closing && this.#hello())
+    const changed = () => void (name === 'trace' && this.#wishesChanged())
     listeners.add(listener)
     changed()
     return () => void (listeners.delete(listener) && changed())
+  }
+
+  /** For tabmq's page, which can't import the function. */
+  [Symbol.for('tabmq.recordTraffic')]() {
+    return recordTraffic(this.#link.closed)
   }
 
   async kill() {
@@ -244,8 +251,13 @@ export class Queues {
     if (this.#closing) throw this.#public(new KafkaJSNonRetriableError('The queues are closed: call openQueues again'))
   }
 
+  #wishesChanged() {
+    if (this.#route.hasHost && !this.#closing) this.#hello()
+  }
+
   #hello() {
-    this.#route.post({ type: 'hello', traces: this.#traceListeners.size > 0 })
+    const records = recordersOf(this.#link.closed).count > 0
+    this.#route.post({ type: 'hello', traces: this.#traceListeners.size > 0, records })
   }
 
   /** @param {StateChange} change */

@@ -1,4 +1,5 @@
 // Lets the page use an app's cluster, and ends the page's listeners, clients and connections when the page is removed.
+import { recordTraffic } from '../amqp/shims/recorders.js'
 import { DEVTOOLS_LINK, QUEUE_LINK, TabmqOptionError } from '../base/index.js'
 
 /** @typedef {(end: () => unknown) => () => void} Own registers a clean-up, and returns a function that unregisters it */
@@ -26,6 +27,7 @@ export function leaseCluster({ cluster, observe }, loadAmqp, signal) {
   /** @type {Pick<import('../amqp/messages.js').Link, 'module'> & { queues?: import('../amqp.js').Queues }} */
   const queueLink = Reflect.get(cluster, QUEUE_LINK)
   const openedQueues = () => (queueLink.queues?.state === 'closed' ? undefined : queueLink.queues)
+  own(recordTraffic(cluster.closed))
   let listeners = 0
   return {
     cluster: override(cluster, {

@@ -1,6 +1,7 @@
 // `cluster.ui()` and `npx tabmq --ui`: serves the page of tabmq, which joins the cluster of this process
 // (tabs/websocket-join.js).
 import { randomUUID } from 'node:crypto'
+import { recordTraffic } from '../amqp/shims/recorders.js'
 import { FarPort, Tunnel, VERSION } from '../net/index.js'
 import { Entrance } from './entrance.js'
 import { site } from './site.js'
@@ -23,6 +24,8 @@ export async function serveUi(admit, closed, { host, port }) {
   if (closed.aborted) entrance.close()
   closed.throwIfAborted()
   closed.addEventListener('abort', () => entrance.close())
+  // The page may be opened after the app has run.
+  recordTraffic(closed)
   return entrance.pageUrl('join')
 }
 

@@ -6,7 +6,7 @@ use tabmq_base::time::Duration;
 use crate::calls::publish::Origin;
 use crate::entry::{Entry, NEVER, QueueId};
 use crate::jms::{Address, AddressKind, DEAD_LETTER_QUEUE, Notice, fields};
-use crate::{DeathReason, DeliveryId, DropReason, Event, Message, Queues, SessionId, Value};
+use crate::{DeathReason, DeliveryId, DropReason, Message, Outcome, Queues, SessionId, Value};
 
 const CAUSE: &str = "dlqDeliveryFailureCause";
 /// The least time between two sweeps of a queue. It grows by a ms for every `SWEPT_PER_MS` messages.
@@ -22,7 +22,11 @@ impl Queues {
         reason: DeathReason,
         cause: Option<&[u8]>,
     ) {
-        if let Some(held) = self.take_delivery(session, delivery)
+        let held = self.take_delivery(session, delivery);
+        if let Some(held) = held.filter(|_| reason == DeathReason::Rejected) {
+            self.record_settlement(session, &held, Outcome::Reject);
+        }
+        if let Some(held) = held
             && let Some(queue) = self.queues.get_mut(&held.queue)
             && let Some(entry) = queue.take_held(held.message)
         {
@@ -70,12 +74,7 @@ impl Queues {
         if !old.properties.is_persistent() || is_passing_subscriber || &*queue.name == DEAD_LETTER_QUEUE {
             return self.discard(id, entry, DropReason::Died(reason));
         }
-        self.trace.emit(queue, |vhost, queue| Event::DeadLettered {
-            vhost,
-            queue,
-            message: entry.message,
-            reason,
-        });
+        self.trace.dead_lettered(queue, entry.message, reason);
         self.jms.notify(|| Notice::DeadLettered(source.clone(), jms_id.clone()));
         let letter = dead_letter(old, &source, reason, cause);
         self.open_queue(&Address { kind: AddressKind::Queue, name: DEAD_LETTER_QUEUE.into() });

@@ -105,7 +105,7 @@ impl Queues {
             return Turn::Took;
         }
         consumer.unacked += u32::from(needs_ack);
-        consumer.served_at = self.counters.delivered + 1;
+        consumer.served_at = self.agenda.dispatched + 1;
         let taken =
             queue.selection.groups.take(next, &entry, !has_selector && queue.ready.by_level().count() == 1);
         self.deliver(id, entry, to, Some(next), needs_ack);

@@ -87,7 +87,7 @@ impl Queues {
             Some(name) => {
                 Route { queues: Vec::from_iter(vhost.queues.get(name).copied()), exchanges: Vec::new() }
             }
-            None => vhost.route(&message.exchange, &message, true, self.trace.is_on),
+            None => vhost.route(&message.exchange, &message, true, self.trace.is_watched()),
         };
         if !route.queues.is_empty() {
             message.properties.message_id = Some(self.new_jms_id().into());
@@ -185,8 +185,10 @@ impl Queues {
         {
             *count += 1;
         }
-        let route =
-            self.vhosts.get(VHOST).map(|it| it.route(&message.exchange, message, true, self.trace.is_on));
+        let route = self
+            .vhosts
+            .get(VHOST)
+            .map(|it| it.route(&message.exchange, message, true, self.trace.is_watched()));
         self.place(&VHOST.into(), message, route.unwrap_or_default(), origin)
     }
 }

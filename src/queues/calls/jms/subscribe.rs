@@ -101,6 +101,7 @@ impl Queues {
     /// Ends a session's consumers and drops its outputs. `release` says what becomes of each delivery that it holds.
     pub fn unsubscribe(&mut self, id: SessionId, release: &dyn Fn(DeliveryId) -> Release) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
+        let first_unsent = session.unsent().next();
         for pending in std::mem::take(&mut session.outputs) {
             if let Pending::Delivery(outgoing) = pending
                 && outgoing.message.is_none()
@@ -115,10 +116,11 @@ impl Queues {
             if release == Release::Keep || self.take_delivery(id, held.id).is_none() {
                 continue;
             }
+            let was_sent = first_unsent.is_none_or(|first| held.id < first);
             if release == Release::Seen {
                 self.requeue(held.queue, held.message, true);
             } else if let Some(entry) = self.take_entry(held.queue, held.message) {
-                self.make_ready(held.queue, entry);
+                self.make_ready(held.queue, entry, was_sent);
             }
         }
         consumers.into_iter().for_each(|consumer| self.remove_consumer(consumer));

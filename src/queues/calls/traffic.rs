@@ -1,0 +1,166 @@
+//! Feeding the recording of recent traffic.
+
+use std::sync::Arc;
+
+use super::publish::Origin;
+use crate::entry::QueueId;
+use crate::jms::{ADVISORIES, VHOST};
+use crate::session::Held;
+use crate::state::Purpose;
+use crate::traffic::{Content, Counts, Party, Place, Recording, Routing, StepKind};
+use crate::vhost::Route;
+use crate::{Message, MessageId, Name, Outcome, Queues, SessionId};
+
+impl Queues {
+    /// Switches the recording on or off. Switching it off forgets it.
+    pub fn set_recording(&mut self, is_on: bool) {
+        if is_on != self.trace.recording.is_some() {
+            self.trace.recording = is_on.then(|| Box::new(Recording::new(self.now)));
+        }
+    }
+
+    /// `None` while it is off.
+    pub fn recording(&self) -> Option<&Recording> {
+        self.trace.recording.as_deref()
+    }
+
+    /// The recording shows the first message that `calls` publishes as made from this one.
+    pub fn moving<T>(&mut self, message: MessageId, calls: impl FnOnce(&mut Self) -> T) -> T {
+        self.trace.recording.iter_mut().for_each(|recording| recording.moved = Some(message));
+        let result = calls(self);
+        self.trace.recording.iter_mut().for_each(|recording| recording.moved = None);
+        result
+    }
+
+    /// Tells where the record of an `Append` is, before `topic_done`. Its deliveries then have the id of the published message.
+    pub fn topic_appended(&mut self, id: u64, partition: i32, offset: i64) {
+        if self.trace.is_watched()
+            && let Some((Purpose::Append(message, stream), _)) = self.topics.open.get(&id)
+        {
+            self.trace.appends.end(*stream, *message, Some((partition, offset)));
+        }
+    }
+
+    pub(super) fn record_route(
+        &mut self,
+        vhost: &Name,
+        id: MessageId,
+        message: &Message,
+        route: &Route,
+        origin: Origin,
+    ) {
+        let Some(recording) = self.trace.recording.as_mut().filter(|_| !is_advisory(vhost, message)) else {
+            return;
+        };
+        let targets = || route.queues.iter().filter_map(|queue| self.queues.get(queue));
+        let queues = || targets().filter(|queue| !queue.is_delay());
+        let sender = origin.connection.and_then(|connection| {
+            let is_named = origin.is_jms || message.exchange.is_empty();
+            let name: &[u8] = if is_named { &message.routing_key } else { &[] };
+            let place = Place { exchange: Some(&message.exchange), name, is_jms: origin.is_jms };
+            Some(recording.clients.count(
+                connection,
+                &self.connections.get(&connection)?.client,
+                place,
+                &|counts| {
+                    counts.published += 1;
+                    counts.unroutable += u64::from(route.queues.is_empty());
+                },
+            ))
+        });
+        let cause = origin.cause.or_else(|| recording.moved.take());
+        let routing = Routing {
+            sender,
+            cause,
+            exchanges: route.exchanges.iter().take(Routing::NAMES_MAX).cloned().collect(),
+            queues: queues().take(Routing::NAMES_MAX).map(|queue| queue.name.clone()).collect(),
+            queue_count: queues().count(),
+            is_delayed: targets().any(|queue| queue.is_delay()),
+            is_from_topic: origin.is_record,
+        };
+        if let Some(cause) = cause {
+            recording.step(cause, None, StepKind::Became(id));
+        }
+        let content = Content::new(message, self.store.message(id).cloned(), &mut self.store);
+        recording.add(id, vhost.clone(), Some(content), Some(routing));
+    }
+
+    /// Makes sure that the recording has a message, which may be older than it. False if the message is not to be recorded.
+    pub(super) fn record_message(
+        &mut self,
+        queue: QueueId,
+        id: MessageId,
+        message: Option<&Arc<Message>>,
+    ) -> bool {
+        let Some(recording) = &mut self.trace.recording else { return false };
+        let recorded = recording.message(id).map(|recorded| recorded.content.is_some());
+        if recorded == Some(true) {
+            return true;
+        }
+        let Some(vhost) = self.queues.get(&queue).map(|queue| &queue.vhost) else { return false };
+        let message = message.or_else(|| self.store.message(id)).cloned();
+        if message.as_ref().is_some_and(|message| is_advisory(vhost, message)) {
+            return false;
+        }
+        let content = message.map(|message| Content::new(&message, Some(message.clone()), &mut self.store));
+        match (recorded, content) {
+            (None, content) => recording.add(id, vhost.clone(), content, None),
+            (Some(_), Some(content)) => recording.change(id, |recorded| recorded.set_content(content)),
+            (Some(_), None) => {}
+        }
+        true
+    }
+
+    pub(super) fn record_delivery(
+        &mut self,
+        session: SessionId,
+        held: &Held,
+        message: &Arc<Message>,
+        redelivered: bool,
+        offset: Option<i64>,
+    ) {
+        if self.record_message(held.queue, held.message, Some(message)) {
+            let needs_ack = held.needs_ack;
+            let kind = |client| StepKind::Delivered { client, redelivered, needs_ack, offset };
+            self.record_step(session, held, &|counts| counts.delivered += 1, &kind);
+        }
+    }
+
+    pub(super) fn record_settlement(&mut self, session: SessionId, held: &Held, outcome: Outcome) {
+        if !self.record_message(held.queue, held.message, None) {
+            return;
+        }
+        if outcome == Outcome::Ack {
+            let is_kept = self.queues.get(&held.queue).is_some_and(|queue| queue.topic().is_some());
+            let kind = |client| StepKind::Acked { client: Some(client), is_kept };
+            self.record_step(session, held, &|counts| counts.acked += 1, &kind);
+        } else {
+            let kind = |client| StepKind::Rejected { client, requeue: outcome == Outcome::Requeue };
+            self.record_step(session, held, &|counts| counts.rejected += 1, &kind);
+        }
+    }
+
+    fn record_step(
+        &mut self,
+        session: SessionId,
+        held: &Held,
+        count: &dyn Fn(&mut Counts),
+        kind: &dyn Fn(Arc<Party>) -> StepKind,
+    ) {
+        if let Some(recording) = &mut self.trace.recording
+            && let Some(queue) = self.queues.get(&held.queue)
+            && let Some(state) = self.sessions.get(&session)
+        {
+            let place = Place { exchange: None, name: queue.name.as_bytes(), is_jms: false };
+            // An operator who looks at a message or moves it is no consumer.
+            let count: &dyn Fn(&mut Counts) = if state.client.protocol.is_some() { count } else { &|_| {} };
+            let client = recording.clients.count(session.connection, &state.client, place, count);
+            recording.step(held.message, Some(&queue.name), kind(client));
+        }
+    }
+}
+
+/// A Java client gets these for each connection, whether or not its program has asked for them.
+fn is_advisory(vhost: &str, message: &Message) -> bool {
+    &*message.exchange == ADVISORIES && vhost == VHOST
+}

@@ -1,0 +1,177 @@
+//! What each client has published and consumed since the recording began.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use tabmq_base::sorted::SortedMap;
+use tabmq_base::time::Instant;
+
+use crate::{Client, ConnectionId, Name, Value};
+
+/// The most closed connections that are remembered.
+const CLOSED_MAX: usize = 200;
+/// The most flows of a client. Its messages in further ones are only in its total.
+const FLOWS_MAX: usize = 16;
+/// The most characters of the name that a client has given itself.
+const NAME_CHARS_MAX: usize = 100;
+/// Stands for all requests of the management API, each of which has a connection of its own.
+const MANAGEMENT: ConnectionId = ConnectionId(0);
+
+/// A client, as a recording names it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Party {
+    /// 0 for the management API.
+    pub connection: ConnectionId,
+    /// Its connection name or client id if it has one, and else its address.
+    pub name: String,
+    /// False if `name` is an address, or an id that was generated.
+    pub is_named: bool,
+    /// `None` for the management API.
+    pub protocol: Option<&'static str>,
+    /// Its virtual host.
+    pub vhost: Name,
+}
+
+/// Numbers of messages.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Counts {
+    /// With the unroutable ones.
+    pub published: u64,
+    /// Those that have reached no queue.
+    pub unroutable: u64,
+    /// With redeliveries.
+    pub delivered: u64,
+    /// Acknowledged by the client.
+    pub acked: u64,
+    /// With or without requeue.
+    pub rejected: u64,
+}
+
+/// What a client publishes to one place, or consumes from one queue.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Flow {
+    /// `None` if it consumes.
+    pub exchange: Option<Name>,
+    /// The queue, or the topic of JMS. Empty for other exchanges, whose keys may be countless.
+    pub name: Name,
+    /// Its messages.
+    pub counts: Counts,
+}
+
+/// One client.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct ClientTraffic {
+    /// Who it is.
+    pub party: Arc<Party>,
+    /// `None` while it is connected.
+    pub closed_at: Option<Instant>,
+    /// All its messages.
+    pub counts: Counts,
+    /// In the order of their first messages.
+    pub flows: Vec<Flow>,
+}
+
+/// The clients that have published or got a message.
+#[derive(Debug, Clone, Default)]
+pub struct Clients {
+    all: SortedMap<ConnectionId, ClientTraffic>,
+    /// Oldest first.
+    closed: VecDeque<ConnectionId>,
+    /// Of AMQP and of JMS.
+    totals: [Counts; 2],
+}
+
+/// Where a counted message has gone or has come from.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Place<'a> {
+    pub exchange: Option<&'a Name>,
+    pub name: &'a [u8],
+    /// Counts only for the management API. Other clients have a protocol.
+    pub is_jms: bool,
+}
+
+impl Party {
+    /// The client of a connection.
+    pub fn new(connection: ConnectionId, client: &Client) -> Self {
+        let given = client.properties.get("connection_name").and_then(Value::as_str);
+        // JMS clients without a client id get one in this form.
+        let given = given.filter(|name| !name.is_empty() && !name.starts_with("ID:"));
+        Self {
+            connection: client.protocol.map_or(MANAGEMENT, |_| connection),
+            name: given.unwrap_or(&client.name).chars().take(NAME_CHARS_MAX).collect(),
+            is_named: given.is_some(),
+            protocol: client.protocol,
+            vhost: client.vhost.clone(),
+        }
+    }
+}
+
+impl Clients {
+    /// By connection.
+    pub fn iter(&self) -> impl Iterator<Item = &ClientTraffic> {
+        self.all.values()
+    }
+
+    /// One client.
+    pub fn get(&self, connection: ConnectionId) -> Option<&ClientTraffic> {
+        self.all.get(&connection)
+    }
+
+    /// The messages of all clients of AMQP, or of STOMP and OpenWire.
+    pub fn total(&self, is_jms: bool) -> Counts {
+        self.totals[usize::from(is_jms)]
+    }
+
+    /// Counts a message of a client.
+    pub(crate) fn count(
+        &mut self,
+        connection: ConnectionId,
+        client: &Client,
+        place: Place,
+        count: &dyn Fn(&mut Counts),
+    ) -> Arc<Party> {
+        let connection = client.protocol.map_or(MANAGEMENT, |_| connection);
+        // A socket of OpenWire can log in again.
+        if self.all.get(&connection).is_some_and(|it| it.closed_at.is_some()) {
+            self.all.remove(&connection);
+            self.closed.retain(|other| *other != connection);
+        }
+        let traffic = self.all.entry(connection).or_insert_with(|| ClientTraffic {
+            party: Arc::new(Party::new(connection, client)),
+            closed_at: None,
+            counts: Counts::default(),
+            flows: Vec::new(),
+        });
+        count(&mut traffic.counts);
+        let is_jms = client.protocol.map_or(place.is_jms, |protocol| !protocol.starts_with("AMQP"));
+        count(&mut self.totals[usize::from(is_jms)]);
+        let is_meant =
+            |flow: &Flow| flow.exchange.as_ref() == place.exchange && flow.name.as_bytes() == place.name;
+        if let Some(flow) = traffic.flows.iter_mut().find(|flow| is_meant(flow)) {
+            count(&mut flow.counts);
+        } else if traffic.flows.len() < FLOWS_MAX
+            && let Ok(name) = std::str::from_utf8(place.name)
+        {
+            let mut flow =
+                Flow { exchange: place.exchange.cloned(), name: name.into(), counts: Counts::default() };
+            count(&mut flow.counts);
+            traffic.flows.push(flow);
+        }
+        traffic.party.clone()
+    }
+
+    pub(crate) fn close(&mut self, now: Instant, connection: ConnectionId) {
+        let Some(traffic) = self.all.get_mut(&connection).filter(|it| it.closed_at.is_none()) else { return };
+        traffic.closed_at = Some(now);
+        self.closed.push_back(connection);
+        if self.closed.len() > CLOSED_MAX
+            && let Some(oldest) = self.closed.pop_front()
+        {
+            self.all.remove(&oldest);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+// How many messages each client of the queue server has published and consumed, and their rates. Every message counts,
+// also under a load in which the page lists only the newest.
+import { server } from './server.js'
+import { Rates } from './traffic-rates.js'
+import { Watched, shortenName } from './traffic-watch.js'
+
+/**
+ * @typedef {import('./traffic-types.js').AllCounts} AllCounts
+ * @typedef {import('./traffic-types.js').CountedClient} CountedClient
+ * @typedef {import('./traffic-types.js').Flow} Flow
+ */
+
+const EVERY_MS = 1000
+/** The first rates come sooner. */
+const FIRST_MS = 500
+
+/** The values of each point of the chart. */
+const SERIES = ['amqp published', 'amqp delivered', 'jms published', 'jms delivered']
+
+/** The name of a flow's count in `rates`. @param {CountedClient} client @param {Flow} flow */
+export const keyOf = (client, { exchange, name }) => JSON.stringify([client.id, exchange, name])
+
+/** @param {Flow} flow */
+export const totalOf = ({ exchange, counts }) => (exchange === null ? counts.delivered : counts.published)
+
+/** True for a client of STOMP or OpenWire. @param {{ protocol: string | null }} client */
+export const isJms = ({ protocol }) => protocol !== null && !protocol.startsWith('AMQP')
+
+/** @returns {Promise<AllCounts>} */
+export const askCounts = () => server.api('GET', 'tabmq/traffic/counts')
+
+class Counts extends Watched {
+  /** @type {AllCounts | null} */ value = null
+  rates = new Rates({ startsAtZero: true })
+  /** On the page's clock. */ #loadedAt = 0
+
+  /** For `lastKnown`; null while the value is current. @returns {import('../state/sources.js').Silence | null} */
+  get silence() {
+    return this.value && (!server.isUp || this.error) ? { since: this.#loadedAt, why: 'queues', params: {} } : null
+  }
+
+  /** The rates of publishes and of deliveries. @param {'amqp' | 'jms'} family @param {number} seconds */
+  chart(family, seconds) {
+    return this.rates.chart(seconds, family === 'amqp' ? [0, 1] : [2, 3])
+  }
+
+  async ask() {
+    const value = await askCounts()
+    if (value.began_at !== this.value?.began_at) this.rates.restart()
+    /** @type {Map<string, number>} */ const counts = new Map()
+    for (const family of /** @type {const} */ (['amqp', 'jms']))
+      counts.set(`${family} published`, value[family].published).set(`${family} delivered`, value[family].delivered)
+    for (const client of value.clients) {
+      shortenName(client)
+      for (const flow of client.flows) counts.set(keyOf(client, flow), totalOf(flow))
+    }
+    this.rates.take(value.now, counts)
+    this.rates.plot(SERIES.map((key) => this.rates.of([key])))
+    ;[this.value, this.error, this.#loadedAt] = [value, null, Date.now()]
+    this.changed()
+    return this.rates.of([]) === null ? FIRST_MS : EVERY_MS
+  }
+}
+
+export const counts = new Counts()

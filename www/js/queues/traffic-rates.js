@@ -1,0 +1,62 @@
+// Turns samples of rising counts into rates, and keeps the last minutes of some of them for a chart.
+
+/** A rate is the mean over this time, in ms, so that a slow client does not flicker between 0 and 1. */
+const WINDOW_MS = 5000
+/** The most points of a chart. */
+const POINTS_MAX = 600
+
+export class Rates {
+  /** Oldest first. @type {{ at: number, counts: Map<string, number> }[]} */ #samples = []
+  /** @type {{ at: number, values: (number | null)[] }[]} */ #points = []
+  #startsAtZero
+
+  /** @param {{ startsAtZero: boolean }} options true if a new count was 0 before, and not merely unknown */
+  constructor({ startsAtZero }) {
+    this.#startsAtZero = startsAtZero
+  }
+
+  /** @param {number} at ms @param {Map<string, number>} counts */
+  take(at, counts) {
+    const last = this.#samples.at(-1)?.at ?? -Infinity
+    if (at <= last) return
+    // Nobody has watched in between.
+    if (at - last > WINDOW_MS) this.restart()
+    this.#samples.push({ at, counts })
+    while (at - this.#samples[0].at > WINDOW_MS + 500) this.#samples.shift()
+  }
+
+  /** The counts begin again, as after a restart of their source. */
+  restart() {
+    this.#samples = []
+  }
+
+  /** Per second, of these counts together. Null until there are two samples. @param {string[]} keys */
+  of(keys) {
+    const last = this.#samples.at(-1)
+    if (!last || this.#samples.length < 2) return null
+    let sum = 0
+    for (const key of keys) {
+      const first = this.#startsAtZero ? this.#samples[0] : this.#samples.find(({ counts }) => counts.has(key))
+      if (!first || first === last) continue
+      sum += (Math.max(0, (last.counts.get(key) ?? 0) - (first.counts.get(key) ?? 0)) * 1000) / (last.at - first.at)
+    }
+    return sum
+  }
+
+  /** Adds a point to the chart, at the time of the last sample. Null leaves a gap. @param {(number | null)[]} values */
+  plot(values) {
+    const at = this.#samples.at(-1)?.at
+    if (at === undefined || at === this.#points.at(-1)?.at) return
+    if (this.#points.push({ at, values }) > POINTS_MAX) this.#points.shift()
+  }
+
+  /**
+   * The last seconds as `<tabmq-chart>` takes them. The time axis is that long from the first point on.
+   * @param {number} seconds @param {number[]} series which of each point's values
+   */
+  chart(seconds, series) {
+    const from = (this.#points.at(-1)?.at ?? Date.now()) - seconds * 1000
+    const points = [{ at: from, values: [] }, ...this.#points.filter(({ at }) => at > from)]
+    return [points.map(({ at }) => at / 1000), ...series.map((n) => points.map(({ values }) => values[n] ?? null))]
+  }
+}

@@ -1,0 +1,129 @@
+// The answers of `GET /api/tabmq/traffic/…` (src/management/traffic.rs). Times are in ms since the Unix epoch.
+import type { DeathReason, TraceEvent } from '../../sdk/amqp.js'
+
+/** A string, or the bytes of one that is not UTF-8. */
+export type Text = string | { base64: string }
+
+/** `type` is AMQP's, such as `longstr` or `long`. Floats and numbers of 64 bits are strings. */
+export type Header = [name: Text, type: string, value: unknown]
+
+/** A message without loss (src/management/exact.rs). */
+export interface Exact {
+  id: number
+  exchange: string
+  routing_key: Text
+  properties: Record<string, Text | number>
+  headers: Header[] | null
+  /** Base64. It is cut if it has fewer bytes than `payload_bytes`. */
+  payload: string
+  payload_bytes: number
+}
+
+export interface Client {
+  /** Its connection, in one life of the server. */
+  id: number
+  /** Its connection name or client id if it is `named`, and else its address. */
+  name: string
+  named: boolean
+  /** Null for the management API. */
+  protocol: string | null
+}
+
+export interface Origin {
+  at: number
+  /** Null if the server has made the message. */
+  sender: Client | null
+  /** The message from which it was made, when that died, became due or was moved. */
+  cause: number | null
+  /** The first 64 of each. */
+  exchanges: string[]
+  queues: string[]
+  queue_count: number
+  delayed: boolean
+  /** It is a record of a queue's `x-kafka-topic`. */
+  from_topic: boolean
+}
+
+export type Step = { at: number } & (
+  | ({ queue: string } & (
+      | { type: 'delivered'; client: Client; redelivered: boolean; needs_ack: boolean; offset: number | null }
+      /** `client` is null if an earlier server has taken the ack. A stream has `kept` the message. */
+      | { type: 'acked'; client: Client | null; kept: boolean }
+      | { type: 'rejected'; client: Client; requeue: boolean }
+      | { type: 'requeued' }
+      | { type: 'deadLettered'; reason: DeathReason }
+      | { type: 'dropped'; reason: Extract<TraceEvent, { type: 'dropped' }>['reason'] }
+    ))
+  | { type: 'became'; message: number; queue?: null }
+  /** From the page: the server has ended, and with it its recording. */
+  | { type: 'restarted'; queue?: null }
+)
+
+export interface Recorded {
+  id: number
+  /** Its position in the server's recording. */
+  number: number
+  vhost: string
+  at: number
+  /** A STOMP or OpenWire client has made it. */
+  jms: boolean
+  /** Null if it has been only in the journal since it was first seen. */
+  content: Exact | null
+  /** Null if it was published before the oldest recorded message, or by a Kafka client. */
+  origin: Origin | null
+  steps: Step[]
+  /** Of more than 128 steps, the first 64 and the last 64 are kept. */
+  steps_omitted: number
+  /** From the page: the server has made room for newer messages, so later steps are not known. */
+  isForgotten?: boolean
+}
+
+export interface Changes {
+  began_at: number
+  version: number
+  /** The number of the oldest message that the server has, and how many it has. */
+  first: number
+  count: number
+  /** The number of the newest message that has changed and is not in `messages`. */
+  cut: number | null
+  messages: Recorded[]
+}
+
+export type Counts = Record<'published' | 'unroutable' | 'delivered' | 'acked' | 'rejected', number>
+
+/** Without `exchange`, the client consumes the queue `name`. With it, `name` is a queue, a topic of JMS, or empty. */
+export interface Flow {
+  exchange: string | null
+  name: string
+  counts: Counts
+}
+
+export interface CountedClient extends Client {
+  vhost: string
+  closed_at: number | null
+  counts: Counts
+  /** The first 16. */
+  flows: Flow[]
+}
+
+export interface CountedQueue {
+  vhost: string
+  name: string
+  type: string
+  /** Of a subscription of JMS: its topics, with commas between them. */
+  topics: string | null
+  ready: number
+  unacked: number
+  published: number
+  delivered: number
+  consumers: { connection: number; unacked: number }[]
+}
+
+export interface AllCounts {
+  began_at: number
+  now: number
+  amqp: Counts
+  jms: Counts
+  clients: CountedClient[]
+  queues: CountedQueue[]
+}

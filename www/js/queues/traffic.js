@@ -1,0 +1,161 @@
+// The page's copy of the queue server's recording: the newest messages with their content and their history.
+// The server records while the page is open (src/queues/traffic/), and the copy outlives a restart of the server.
+import { server } from './server.js'
+import { Watched, shortenName } from './traffic-watch.js'
+
+/**
+ * @typedef {import('./traffic-types.js').Recorded} Recorded
+ * @typedef {import('./traffic-types.js').Step} Step
+ * @typedef {'beginning' | 'steps' | 'restart' | 'end'} Gap
+ */
+
+/** The most messages of the copy, and the most bytes of each one's body. */
+const MESSAGES_MAX = 1000
+const BODY_BYTES_MAX = 2048
+/** The most changed messages that one request fetches. If more have changed, the copy has only these. */
+const CHANGES_MAX = 200
+/** With fewer changes than this in one answer, the copy is filled again. */
+const CALM_CHANGES = 50
+const EVERY_MS = 400
+const BUSY_EVERY_MS = 1000
+
+class Traffic extends Watched {
+  /** Of the running server. @type {Map<number, Recorded>} */ #current = new Map()
+  /** Of servers that have ended, oldest first. @type {Map<number, Recorded>} */ #earlier = new Map()
+  /** @type {Recorded[]} */ #recent = []
+  #beganAt = 0
+  #version = 0
+  #needsRefill = false
+  #isCalm = false
+  /** True while messages change faster than the page follows, so that it has only the newest. */ isPartial = false
+
+  constructor() {
+    super()
+    server.onChange(() => server.isUp || this.#end())
+  }
+
+  /** Oldest first. It is a new list after each change, and a message that has changed is a new object. */
+  recent() {
+    return this.#recent
+  }
+
+  /**
+   * One message, with as much of its body as is recorded. Null if nothing is known of it.
+   * @param {string} vhost @param {number} id @returns {Promise<Recorded | null>}
+   */
+  async find(vhost, id) {
+    let found
+    try {
+      if (server.isUp) found = this.#joined(await server.api('GET', `tabmq/traffic/messages/${id}`))
+    } catch (error) {
+      if (error.status !== 404 && server.isUp) throw error
+    }
+    const copy = this.#current.get(id)
+    found ??= copy ? { ...copy, isForgotten: true } : this.#earlier.get(id)
+    return found?.vhost === vhost ? found : null
+  }
+
+  async ask() {
+    const isRefill = this.#needsRefill && this.#isCalm
+    const [after, count] = isRefill ? [0, MESSAGES_MAX] : [this.#version, CHANGES_MAX]
+    const query = `after=${after}&count=${count}&window=${MESSAGES_MAX}&truncate=${BODY_BYTES_MAX}`
+    /** @type {import('./traffic-types.js').Changes} */
+    const changes = await server.api('GET', `tabmq/traffic/messages?${query}`)
+    if (!server.isUp) return EVERY_MS
+    if (changes.began_at !== this.#beganAt) {
+      this.#end()
+      this.#beganAt = changes.began_at
+      // The version was that of another recording.
+      if (after) return 0
+    }
+    const isCut = changes.cut !== null
+    const isFirst = !this.#version
+    this.#version = changes.version
+    this.#needsRefill = !isRefill && (isCut || this.#needsRefill)
+    this.#isCalm = changes.messages.length < CALM_CHANGES
+    this.isPartial = isCut || this.#needsRefill
+    // A message that may have changed unseen would show a wrong outcome.
+    const oldest = Math.max(changes.first, changes.first + changes.count - MESSAGES_MAX, (changes.cut ?? -1) + 1)
+    const { size } = this.#current
+    for (const [id, { number }] of this.#current) if (number < oldest) this.#current.delete(id)
+    const isChanged = changes.messages.length > 0 || size !== this.#current.size || isFirst
+    for (const message of changes.messages) this.#current.set(message.id, this.#joined(message))
+    this.isLoaded = true
+    if (isChanged) this.#list()
+    return isCut && !isFirst ? BUSY_EVERY_MS : EVERY_MS
+  }
+
+  /** A stored message keeps its id through a restart, so its history goes on. @param {Recorded} message @returns {Recorded} */
+  #joined(message) {
+    shortenName(message.origin?.sender)
+    for (const step of message.steps) if ('client' in step) shortenName(step.client)
+    const before = this.#earlier.get(message.id)
+    if (!before) return message
+    return {
+      ...message,
+      at: before.at,
+      origin: before.origin,
+      content: message.content ?? before.content,
+      steps: [...before.steps.slice(-128), ...message.steps],
+      steps_omitted: before.steps_omitted + Math.max(0, before.steps.length - 128) + message.steps_omitted,
+    }
+  }
+
+  /** The server has ended, and its recording with it. */
+  #end() {
+    ;[this.#version, this.#beganAt, this.#needsRefill, this.isPartial] = [0, 0, false, false]
+    if (!this.#current.size) return
+    /** @type {Step} */ const restarted = { type: 'restarted', at: Date.now() }
+    /** @type {(message: Recorded) => [number, Recorded]} */
+    const ended = (message) => [
+      message.id,
+      isFinished(message) || !this.#current.has(message.id)
+        ? message
+        : { ...message, steps: [...message.steps, restarted] },
+    ]
+    this.#earlier = new Map(this.#recent.map(ended))
+    this.#current.clear()
+    this.#list()
+  }
+
+  #list() {
+    const current = [...this.#current.values()].sort((a, b) => a.number - b.number)
+    const earlier = this.isPartial ? [] : [...this.#earlier.values()].filter(({ id }) => !this.#current.has(id))
+    this.#recent = [...earlier, ...current].slice(-MESSAGES_MAX)
+    this.changed()
+  }
+}
+
+export const traffic = new Traffic()
+
+/**
+ * The steps of a message after its routing, and what is missing: its `beginning`, some `steps` in the middle, those around
+ * a `restart` of the server, or its `end`.
+ * @param {Recorded} message @returns {{ steps: Step[], isComplete: boolean, gaps: Gap[] }}
+ */
+export function historyOf(message) {
+  const { origin, steps } = message
+  /** @type {Gap[]} */ const gaps = []
+  if (!origin) gaps.push('beginning')
+  if (message.steps_omitted) gaps.push('steps')
+  if (steps.some(({ type }) => type === 'restarted')) gaps.push('restart')
+  if (message.isForgotten && !isFinished(message)) gaps.push('end')
+  return { steps, isComplete: !gaps.length, gaps }
+}
+
+/** True if a message has left all its queues, so that nothing more can happen to it. @param {Recorded} message */
+function isFinished({ origin, steps }) {
+  if (origin?.delayed) return steps.some(({ type }) => type === 'became' || type === 'dropped')
+  if (origin && origin.queue_count > origin.queues.length) return false
+  /** @type {Map<string, Step | null>} */ const last = new Map(origin?.queues.map((queue) => [queue, null]))
+  for (const step of steps) if (step.queue) last.set(step.queue, step)
+  if (!origin && !last.size) return false
+  const isMoved = last.size === 1 && steps.at(-1)?.type === 'became'
+  return isMoved || [...last.values()].every((step) => step && isLast(step))
+}
+
+/** @param {Step} step */
+function isLast(step) {
+  if (step.type === 'delivered') return !step.needs_ack
+  return step.type === 'acked' ? !step.kept : step.type === 'deadLettered' || step.type === 'dropped'
+}
