@@ -79,7 +79,7 @@ function parts(key, params) {
   if (entry === undefined) throw new Error(`there is no text '${key}'`)
   /** @type {Record<string, string>} */
   const forms = typeof entry === 'string' ? { other: entry } : entry
-  const text = (forms[plural.select(params.count)] ?? forms.other).replace(
+  const text = (forms[params.count === 1 ? 'one' : plural.select(params.count)] ?? forms.other).replace(
     /\{(\w+):([^{}|]*)\|([^{}]*)\}/g,
     (_, name, one, other) => (plural.select(params[name]) === 'one' ? one : other),
   )

@@ -57,6 +57,8 @@ class Server extends Notifier {
     this.changed()
     try {
       const queues = (this.queues = await (host?.lease?.openQueues() ?? openQueues(app.source.cluster)))
+      // From the start, so that each message has its whole history. An app's cluster records while the lease lasts.
+      if (!host?.lease) Reflect.get(queues, Symbol.for('tabmq.recordTraffic')).call(queues)
       queues.on('state', ({ state }) => {
         // The app may open its queues again.
         if (host?.lease && state === 'closed') this.queues = this.#opening = null

@@ -29,7 +29,7 @@
  *   sockets)
  * @property {(capability: import('./capabilities.js').Capability) => boolean} can
  * @property {string} [whyNoQueues] a sentence for the user, if it can't have queues
- * @property {string} [whereStored] a sentence for the user, if it does not run in the browser
+ * @property {string} [whereStored] a sentence for the user, if it has no `storage`
  * @property {boolean} isFar true if the brokers run in Node or in the Lab: this page stores nothing and can't take them over
  * @property {boolean} [isKafka] true for a cluster that tabmq does not run (kafka.js): views leave out what Kafka does
  *   not tell its clients

@@ -374,10 +374,16 @@ export class ClusterTab {
 
   /**
    * The storage that this origin uses, and the browser's quota for it, in bytes. `persisted`: the browser will not
-   * clear it by itself. `full`: the quota is reached, and brokers refuse records.
+   * clear it by itself. `full`: the quota is reached, and brokers refuse records. A cluster that was joined in
+   * Node reports its data folder.
    */
   async storage() {
     const full = this.brokers().some(({ storageFull }) => storageFull)
+    if (this.#ownership instanceof Visit && !this.closed.aborted) {
+      // An earlier release in Node does not know the command.
+      const folder = await this.#ownership.command('folderUsage').catch(() => undefined)
+      if (folder !== undefined) return { usage: 0, quota: Infinity, persisted: false, ...folder, full }
+    }
     const folder = this.#ownership instanceof Ownership ? this.#ownership.folder : undefined
     return { ...(await (folder?.estimate() ?? storageEstimate())), full }
   }

@@ -23,6 +23,7 @@ export const COMMANDS = Object.freeze({
   attach: 15000,
   detach: 10000,
   destroy: 60000,
+  folderUsage: 10000,
   holdQueues: 10 * 60000,
 })
 

@@ -2,14 +2,19 @@ export default {
   'silent.ago': 'last known, {ago} ago',
   'silent.lasting': 'for {took}',
   'silent.owner': 'The tab that ran the brokers is gone.',
-  'silent.majority':
-    'Only {up} of {count} voting {count:broker|brokers} can work together, and a controller needs {majority}.',
+  'silent.majority': {
+    one: 'The only broker that can be the controller is down.',
+    other: 'Only {up} of {count} voting brokers can work together, and a controller needs {majority}.',
+  },
   'silent.electing': 'The brokers are electing a new controller.',
   'silent.leader': 'The leader, broker {id}, is down.',
   'silent.noLeader': 'All replicas that could become leader are down.',
   'silent.coordinator': 'The coordinator, broker {id}, is down.',
   'condition.title': 'State of the cluster',
-  'condition.majority': 'No majority: {up} of {count} {count:voter|voters} up and connected, {majority} needed.',
+  'condition.majority': {
+    one: 'The only broker that can be the controller is down.',
+    other: 'No majority: {up} of {count} voters up and connected, {majority} needed.',
+  },
   'condition.meaning':
     "Until more voters are connected, no leader can be elected, and topics, in-sync replicas and configs can't change.",
   'condition.start': 'Start broker {id}',

@@ -164,8 +164,11 @@ export default {
   'storage.low': '{usage} stored of {quota} the browser allows: space is getting low.',
   'storage.full': '{usage} stored of {quota} the browser allows: almost full. Delete a topic to free space.',
   'storage.refused': '{usage} stored, and the browser refuses more: producers wait until space is freed.',
-  'storage.far':
-    'The brokers run in Node, so this browser stores nothing. Their data outlasts the process only if it was started with --data-dir.',
+  'storage.far': 'The brokers run in Node, so this browser stores nothing.',
+  'storage.farMemory':
+    'The brokers run in Node. Their data is in memory, and is lost when the process ends. To keep it, use --data-dir.',
+  'storage.folder':
+    'The brokers run in Node, and keep their data in a folder on disk. It holds {usage}, and {free} is free.',
   'storage.memory': 'Nothing is stored: all data is lost when this tab is closed or loaded again.',
   'storage.persist': 'Ask the browser to keep it',
   'storage.persisted': 'Kept until you clear it.',

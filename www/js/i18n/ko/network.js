@@ -2,14 +2,20 @@ export default {
   'silent.ago': '{ago} 전 상태',
   'silent.lasting': '{took}째',
   'silent.owner': '브로커를 실행하던 탭이 사라졌습니다.',
-  'silent.majority':
-    '투표하는 브로커 {count}개 중 {up}개만 서로 연결되어 있습니다. 컨트롤러를 뽑으려면 {majority}개가 필요합니다.',
+  'silent.majority': {
+    one: '컨트롤러가 될 수 있는 하나뿐인 브로커가 멈췄습니다.',
+    other:
+      '투표하는 브로커 {count}개 중 {up}개만 서로 연결되어 있습니다. 컨트롤러를 뽑으려면 {majority}개가 필요합니다.',
+  },
   'silent.electing': '브로커들이 새 컨트롤러를 뽑는 중입니다.',
   'silent.leader': '리더인 브로커 {id}{이/가} 멈췄습니다.',
   'silent.noLeader': '리더가 될 수 있는 레플리카가 모두 멈췄습니다.',
   'silent.coordinator': '코디네이터인 브로커 {id}{이/가} 멈췄습니다.',
   'condition.title': '클러스터 상태',
-  'condition.majority': '과반수를 잃었습니다. 투표자 {count}개 중 {up}개만 연결되어 있고 {majority}개가 필요합니다.',
+  'condition.majority': {
+    one: '컨트롤러가 될 수 있는 하나뿐인 브로커가 멈췄습니다.',
+    other: '과반수를 잃었습니다. 투표자 {count}개 중 {up}개만 연결되어 있고 {majority}개가 필요합니다.',
+  },
   'condition.meaning':
     '투표자가 더 연결될 때까지 리더를 뽑을 수 없고 토픽, 동기화 레플리카(ISR), 설정도 바꿀 수 없습니다.',
   'condition.start': '브로커 {id} 시작',

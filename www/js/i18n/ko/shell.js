@@ -163,8 +163,11 @@ export default {
   'storage.low': '브라우저가 허용한 {quota} 중 {usage} 저장됨: 공간이 얼마 남지 않았습니다.',
   'storage.full': '브라우저가 허용한 {quota} 중 {usage} 저장됨: 거의 가득 찼습니다. 토픽을 삭제하면 공간이 생깁니다.',
   'storage.refused': '{usage} 저장됨. 브라우저가 더 저장하지 않아, 공간이 생길 때까지 프로듀서가 기다립니다.',
-  'storage.far':
-    '브로커가 Node에서 실행되므로 이 브라우저에는 아무것도 저장하지 않습니다. --data-dir 옵션으로 시작한 경우에만 프로세스가 끝나도 데이터가 남습니다.',
+  'storage.far': '브로커가 Node에서 실행되므로 이 브라우저에는 아무것도 저장하지 않습니다.',
+  'storage.farMemory':
+    '브로커는 Node에서 실행됩니다. 데이터는 메모리에만 있어서 프로세스가 끝나면 사라집니다. 보관하려면 --data-dir 옵션을 쓰세요.',
+  'storage.folder':
+    '브로커는 Node에서 실행되며, 데이터를 디스크의 폴더에 보관합니다. 사용량은 {usage}, 남은 공간은 {free}입니다.',
   'storage.memory': '아무것도 저장하지 않습니다. 이 탭을 닫거나 새로 고치면 데이터가 모두 사라집니다.',
   'storage.persist': '계속 보관하기',
   'storage.persisted': '직접 지울 때까지 보관됩니다.',

@@ -1,4 +1,5 @@
-// How much the browser stores for this page, its limit, and whether it may delete the data by itself.
+// How much the browser stores for this page, its limit, and whether it may delete the data by itself. For brokers that
+// run elsewhere, where their data is.
 import { html } from 'lit'
 import { View } from '../../kit/view.js'
 import { app, option } from '../../app.js'
@@ -27,14 +28,14 @@ class Storage extends View {
   }
 
   willUpdate() {
-    if (!app.source.can('runInBrowser')) return
+    if (app.source.whereStored) return
     const refusing = app.store.storageFull || app.store.refusing.size > 0
     if (performance.now() - this.#askedAt > ASK_EVERY_MS || refusing !== this.#refused) this.#ask()
     this.#refused = refusing
   }
 
   render() {
-    if (!app.source.can('runInBrowser')) return html`<p data-usage>${app.source.whereStored ?? t('storage.far')}</p>`
+    if (!app.source.can('runInBrowser')) return html`<p data-usage>${app.source.whereStored ?? this.#inNode()}</p>`
     if (option('storage') === 'memory') return html`<p data-usage>${t('storage.memory')}</p>`
     if (!this.found) return html`<p class="note" role="status">${this.#said()}</p>`
     const { usage, quota, persisted } = this.found
@@ -59,6 +60,12 @@ class Storage extends View {
         } <span class="note ${this.note?.tone ?? ''}" role="status" data-note="storage">${this.#said()}</span>
       </div>
     </div>`
+  }
+
+  #inNode() {
+    const { usage = 0, quota = 0, persisted = false } = this.found ?? {}
+    if (persisted) return t('storage.folder', { usage: { bytes: usage }, free: { bytes: quota - usage } })
+    return t(quota === Infinity ? 'storage.farMemory' : 'storage.far')
   }
 
   #said() {
