@@ -2,21 +2,22 @@
 // new cluster.
 import { app, atRewind } from './app.js'
 import { explain } from './i18n/index.js'
-import { isInternalTopic } from './state/internal-topics.js'
 import * as members from './work/members.js'
+import * as repeaters from './work/repeaters.js'
+import { beginSaving, saved } from './work/saved.js'
 import { Sender, senders } from './work/sender.js'
 import { Notifier } from './notifier.js'
 
-const TOPIC = 'coffee-orders'
+export const TOPIC = 'coffee-orders'
 const GROUP = 'baristas'
 const MEMBERS = 2
 /** Slow enough for the eye to follow each message. */
-const EVERY_MS = 1500
+export const EVERY_MS = 1500
 /** The demo may run for days, so old records are deleted. */
 const CONFIG = { 'retention.bytes': '2000000', 'segment.bytes': '500000' }
-const DRINKS = ['latte', 'mocha', 'tea', 'cocoa', 'chai']
+export const DRINKS = ['latte', 'mocha', 'tea', 'cocoa', 'chai']
 /** The keys. In this order they go to the three partitions in turn. */
-const GUESTS = ['하나', 'Jun', 'Ann', 'Emil', 'Fatou', 'Bob']
+export const GUESTS = ['하나', 'Jun', 'Ann', 'Emil', 'Fatou', 'Bob']
 
 /**
  * Creates a topic of three partitions, with up to three replicas. False if it exists.
@@ -37,7 +38,7 @@ export class Demo extends Notifier {
   failure = ''
   topic = TOPIC
   group = GROUP
-  /** Settles when a first visit has its topic, or is known to get none. @type {Promise<unknown>} */
+  /** Settles when a first visit has its topic, or the saved clients run again. @type {Promise<unknown>} */
   begun = Promise.resolve()
 
   constructor() {
@@ -45,22 +46,26 @@ export class Demo extends Notifier {
     atRewind.add(() => this.state === 'running' && this.stop())
     app.source.subscribe((event) => {
       // The next send would create the topic again.
-      if (event.type === 'topicDeleted' && event.topic === TOPIC && this.state === 'running') this.stop()
+      if (event.type !== 'topicDeleted') return
+      if (event.topic === TOPIC && this.state === 'running') this.stop()
+      for (const repeater of repeaters.list()) if (repeater.topic === event.topic) repeater.remove()
     })
   }
 
-  /** Starts the demo in a cluster without topics. */
-  begin() {
-    const begun = app.admin.listTopics().then(async (topics) => {
-      if (topics.every(isInternalTopic)) await this.start()
-      else if (topics.includes(TOPIC) && this.state === 'none') this.#is('stopped')
-    })
+  /** True while another tab runs the demo. */
+  get isElsewhere() {
+    return saved.isElsewhere && saved.others().some(({ demo }) => demo)
+  }
+
+  /** Starts the clients that ran before a reload, or else the demo in a cluster without topics. */
+  begin({ isFirstVisitEmpty = false } = {}) {
+    const begun = beginSaving(!isFirstVisitEmpty)
     this.begun = begun.catch(() => {})
     return begun
   }
 
-  /** Adds the consumers only if this page runs none in their group. */
-  async start() {
+  /** Adds the consumers only if no tab runs any in their group. */
+  async start({ addsConsumers = true } = {}) {
     if (this.state === 'starting' || this.state === 'running') return
     this.failure = ''
     this.#is('starting')
@@ -68,8 +73,10 @@ export class Demo extends Notifier {
       if (!app.store.model.topics.has(TOPIC)) await createTopic(TOPIC, { config: CONFIG })
       this.#sender.start()
       this.#timer = window.setInterval(() => this.#send(), EVERY_MS)
-      if (!baristas().some(members.isActive))
-        for (let count = 0; count < MEMBERS; count++) members.add(TOPIC, GROUP, 'barista')
+      const elsewhere = saved.others().flatMap((clients) => clients.members)
+      const isServed =
+        baristas().some(members.isActive) || elsewhere.some(({ spec, isRunning }) => isRunning && spec.group === GROUP)
+      if (addsConsumers && !isServed) for (let count = 0; count < MEMBERS; count++) members.add(TOPIC, GROUP, 'barista')
       this.#is('running')
       this.#send()
     } catch (error) {

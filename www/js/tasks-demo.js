@@ -6,11 +6,13 @@ import { endOf } from './state/lag.js'
 import { inFlight } from './state/shared.js'
 import { keepDeadLetters } from './work/dead-letters.js'
 import { crash, list, onMembers, remove, start, stop } from './work/members.js'
+import { unsavedGroups } from './work/saved.js'
 import { Sender, senders } from './work/sender.js'
 import { Notifier } from './notifier.js'
 
 const TOPIC = 'photos'
 const GROUP = 'resizers'
+unsavedGroups.add(GROUP)
 const WORKERS = 3
 /** A worker needs four seconds for a task. */
 const PER_SECOND = 0.25

@@ -1,6 +1,8 @@
 // The clients that this page runs on a topic, all in one shape, with what a person can do to them.
+import { number, t } from '../i18n/index.js'
 import * as generators from './generators.js'
 import * as members from './members.js'
+import { Repeater } from './repeaters.js'
 import { SLOWER, senders } from './sender.js'
 
 /**
@@ -13,6 +15,8 @@ import { SLOWER, senders } from './sender.js'
  * @property {string | null} [hindrance] the error because of which a producer tries again
  * @property {number} [acks]
  * @property {import('./members.js').Entry} [member]
+ * @property {Repeater} [repeater]
+ * @property {string} [settings] in words, where they are not the defaults
  */
 
 /** The pace of a slowed member that had no limit, in records per second: it falls behind the demo. */
@@ -42,6 +46,7 @@ export function clientsOf(topic) {
         name: entry.spec.clientId,
         group: entry.spec.group,
         member: entry,
+        settings: settingsOf(entry.spec),
       })),
   ]
 }
@@ -56,8 +61,20 @@ function ofSender(sender) {
     slow: () => (sender.isSlow = true),
     fast: () => (sender.isSlow = false),
   }
-  return { name, group: null, state, isSlow, actions, hindrance: sender.waiting()?.error }
+  const client = { name, group: null, state, isSlow, actions, hindrance: sender.waiting()?.error }
+  if (!(sender instanceof Repeater)) return client
+  const settings = sender.failure || t('live.every', { seconds: number(sender.spec.intervalMs / 1000, 2) })
+  return { ...client, repeater: sender, settings }
 }
+
+/** @param {members.MemberSpec} spec */
+function settingsOf({ perSecond, commit }) {
+  const speed = perSecond ? [t('live.speed', { rate: number(perSecond, 2) })] : []
+  return [...speed, ...(commit === 'auto' ? [] : [t(`live.commit.${commit}`)])].join(' · ')
+}
+
+/** After the user has set a speed, that is the usual one. @param {members.Entry} member */
+export const forgetPace = (member) => paces.delete(member)
 
 /** @param {any} entry @param {typeof generators | typeof members} crew @param {string} field its pace in the spec @param {number} slow */
 function ofWorker(entry, crew, field, slow) {

@@ -77,6 +77,13 @@ export class Crew extends Notifier {
     return id
   }
 
+  /** Lists a worker as stopped, without starting it. @param {S} spec @param {object} extra further public state */
+  park(spec, extra) {
+    const id = `${this.#role}-${++this.#next}`
+    this.#entries.set(id, { id, spec, state: 'stopped', error: null, figures: null, post() {}, ...extra })
+    this.changed()
+  }
+
   /** Asks a worker to stop, and terminates it after eight seconds. @param {string} id */
   async stop(id) {
     const entry = this.#entries.get(id)

@@ -70,6 +70,9 @@ export async function start(given, again = undefined) {
   return id
 }
 
+/** Lists a generator as stopped. @param {GeneratorSpec} spec */
+export const park = (spec) => crew.park(spec, {})
+
 /** Ends a generator at once, without waiting for its acks. @param {string} id */
 export const crash = (id) => crew.crash(id)
 

@@ -98,11 +98,35 @@ export function start(given, again = undefined) {
   const spec = { ...DEFAULTS, ...given }
   mark(spec.group, 'start', { name: spec.clientId })
   app.actions.add('join', [spec])
-  return crew.launch(
-    spec,
-    { memberId: '', leads: false, assignment: {}, out: false, stuck: '', joinedAt: 0, arrivals: [] },
-    again,
-  )
+  return crew.launch(spec, beforeJoin(), again)
+}
+
+const beforeJoin = () => ({
+  memberId: '',
+  leads: false,
+  assignment: {},
+  out: false,
+  stuck: '',
+  joinedAt: 0,
+  arrivals: [],
+})
+
+/** Lists a member as stopped. @param {MemberSpec} spec */
+export const park = (spec) => crew.park(spec, beforeJoin())
+
+/**
+ * A client's commit mode is fixed when it starts, so a running member starts again for another one.
+ * @param {string} id @param {Pick<MemberSpec, 'perSecond' | 'commit'>} settings
+ */
+export async function configure(id, { perSecond, commit }) {
+  const entry = crew.get(id)
+  if (!entry) return
+  const mustRestart = isActive(entry) && commit !== entry.spec.commit
+  entry.spec = { ...entry.spec, commit }
+  pace(id, perSecond)
+  if (!mustRestart) return
+  await stop(id)
+  if (crew.get(id) === entry) start(entry.spec, id)
 }
 
 /**

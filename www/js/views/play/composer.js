@@ -45,7 +45,7 @@ export class Composer {
     const draft = { key: this.field('key')?.value ?? '', value: field.value }
     if (!draft.value) return field.focus()
     const isFull = () => this.#unsent.size + this.#failed.length >= UNSENT_MAX
-    if (isFull()) this.#error = () => (isFull() ? t('play.tooMany', { count: UNSENT_MAX }) : '')
+    if (isFull()) this.#error = () => (isFull() ? t('play.tooMany', { max: UNSENT_MAX }) : '')
     else {
       field.value = ''
       this.#send(draft)

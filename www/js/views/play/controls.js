@@ -8,10 +8,11 @@ import { clientsOf } from '../../work/clients.js'
 import * as members from '../../work/members.js'
 import { clientId } from './scene.js'
 
-/** @typedef {keyof import('../../work/clients.js').Own['actions'] | 'remove'} Action */
+/** @typedef {keyof import('../../work/clients.js').Own['actions'] | 'remove' | 'settings'} Action */
 
 /** Each consumer is a worker of its own. */
 export const CONSUMERS_MAX = 12
+export const PRODUCERS_MAX = 12
 
 /** One button for both, so that it keeps the focus. @param {import('../../lab/types.js').Broker} broker */
 export function brokerButton({ id }) {
@@ -38,19 +39,20 @@ export function brokerButton({ id }) {
 export function clientButtons(topic, id, done) {
   const client = clientsOf(topic).findLast((one) => clientId(one) === id)
   if (!client) return html`<p class="play-actions hint">${t('live.notOurs')}</p>`
-  const { state, isSlow, actions, member } = client
+  const { state, isSlow, actions, member, repeater } = client
   /** @type {Record<string, Action[]>} */
   const possible = { running: [isSlow ? 'fast' : 'slow', 'stop', 'crash'], starting: ['crash'], stopping: ['crash'] }
   const button = (/** @type {Action} */ action) => {
     const text = t(`live.do.${action}`)
     const act = () => {
-      attempt(text, async () => (action === 'remove' ? members.dismiss(member?.id ?? '') : actions[action]()))
+      const remove = () => repeater?.remove() ?? members.dismiss(member?.id ?? '')
+      if (action !== 'settings') attempt(text, async () => (action === 'remove' ? remove() : actions[action]()))
       done(client, action)
     }
     return html`<button type="button" data-client-do=${action} @click=${act}>${text}</button>`
   }
   return html`<div class="play-actions">
-    ${(possible[state] ?? ['start']).map(button)}${member ? button('remove') : ''}
+    ${(possible[state] ?? ['start']).map(button)}${member || repeater ? [button('settings'), button('remove')] : ''}
   </div>`
 }
 

@@ -13,11 +13,13 @@ import { endOf } from '../../state/lag.js'
 import { clientsOf } from '../../work/clients.js'
 import { onGenerators } from '../../work/generators.js'
 import * as members from '../../work/members.js'
+import * as repeaters from '../../work/repeaters.js'
+import { saved } from '../../work/saved.js'
 import { lastKnown } from '../last-known.js'
 import { layerSwitches } from '../picture/layers.js'
 import '../picture/picture.js'
 import { Composer } from './composer.js'
-import { CONSUMERS_MAX, brokerButton, clientButtons, freeGroup } from './controls.js'
+import { CONSUMERS_MAX, PRODUCERS_MAX, brokerButton, clientButtons, freeGroup } from './controls.js'
 import { liveLedger } from './ledger.js'
 import { Playback } from './playback.js'
 import { REBALANCE_MS, placeOf, recordId, sceneOf } from './scene.js'
@@ -51,6 +53,9 @@ class Play extends View {
   #leading = new Map()
   /** The topics that have had a consumer. One that the user has removed is not put back. @type {Set<string>} */
   #consumed = new Set()
+  /** What was shown before a reload, until a broker reports that topic. */
+  #lastShown = app.store.selectedTopic ? '' : (saved.others().findLast(({ shown }) => shown)?.shown ?? '')
+  /** A sentence that stands while nothing else is the subject. @type {(() => string) | null} */ #hint = null
   #timer = { id: 0, due: Infinity }
   /** A record must not move away between the two halves of a click. */ #isPressed = false
 
@@ -86,17 +91,18 @@ class Play extends View {
     const needsCommits = () => this.showsLedger || this.layers.includes('commits') || hasForeignMembers()
     this.own(app.store.watch(['lags'], () => needsCommits() && changed()))
     for (const listen of [members.onMembers, onGenerators]) this.own(listen(changed))
-    this.own(app.demo.onChange(() => this.requestUpdate()))
+    for (const notifier of [app.demo, repeaters.changes, saved]) this.own(notifier.onChange(() => this.requestUpdate()))
     this.own(app.source.subscribe((event) => this.#heard(event)))
     members.onDelivery.add(changed)
     this.own(() => {
       members.onDelivery.delete(changed)
       this.#chooser.leave()
+      this.#lastShown = ''
     })
     this.#subject = null
     this.#show(app.store.model.topics.has(this.param) ? this.param : this.#chooser.preferred())
     // An iframe must not take the focus, and a touch screen's keyboard would hide the picture. The shell focuses first.
-    if (window === top && matchMedia('(pointer: fine)').matches)
+    if (window === top && this.matches('main > *') && matchMedia('(pointer: fine)').matches)
       setTimeout(
         () =>
           document.activeElement?.matches('body, main') &&
@@ -110,7 +116,8 @@ class Play extends View {
 
   willUpdate() {
     const { topics } = app.store.model
-    const topic = [this.param, this.topic].find((name) => topics.has(name)) ?? this.#chooser.preferred()
+    const topic =
+      [this.param, this.#lastShown, this.topic].find((name) => topics.has(name)) ?? this.#chooser.preferred()
     if (topic !== this.topic) this.#show(topic)
   }
 
@@ -126,6 +133,7 @@ class Play extends View {
     const silence = sources.controller() ?? shown.find(([, one]) => one.silence)?.[1].silence ?? null
     const scene = { ...sceneOf(this.#playback, shown, room), silence: lastKnown(silence) }
     const isMissing = topic && this.param && this.param !== topic && !app.store.model.topics.has(this.param)
+    const subject = this.#subject ?? (isMissing ? { kind: 'missing', topic: this.param } : null)
     const isMoving = this.#subject?.kind === 'message' && this.#subject.message.stage !== 'copied'
     return html`<h1 class="hidden">${t('nav.play')}</h1>
       <tabmq-picture
@@ -138,7 +146,7 @@ class Play extends View {
         @pick=${(/** @type {CustomEvent<Selection>} */ { detail }) => this.#pick(detail)}
       ></tabmq-picture>
       <p class="play-sentence" role="status" aria-busy=${isMoving} data-sentence>
-        ${sentence(this.#subject ?? (isMissing ? { kind: 'missing', topic: this.param } : null), this.#playback)}
+        ${(!subject && !silence && this.#hint?.()) || sentence(subject, this.#playback)}
       </p>
       <div class="play-more">
         <details class="play-layers">
@@ -171,7 +179,7 @@ class Play extends View {
         class="quiet"
         data-do=${action}
         aria-label=${label}
-        title=${own.length < CONSUMERS_MAX ? label : t('play.consumersMax', { count: CONSUMERS_MAX })}
+        title=${own.length < CONSUMERS_MAX ? label : t('play.consumersMax', { max: CONSUMERS_MAX })}
         ?disabled=${own.length >= CONSUMERS_MAX}
         @click=${() => this.#consume(group())}
       >
@@ -180,9 +188,12 @@ class Play extends View {
     return {
       producers: () =>
         html`${this.#composer.view()}
-          <a class="play-link" href="#/produce${topic && `?topic=${encodeURIComponent(topic)}`}"
-            >${t('play.produce')}</a
-          >
+          <div class="play-links">
+            ${topic ? this.#addProducer() : ''}
+            <a class="play-link" href="#/produce${topic && `?topic=${encodeURIComponent(topic)}`}"
+              >${t('play.produce')}</a
+            >
+          </div>
           ${this.#demo()}`,
       brokers: () => html`${this.#chooser.view()} ${count > PARTITIONS_MAX ? this.#pager(from, count) : ''}`,
       broker: brokerButton,
@@ -210,14 +221,54 @@ class Play extends View {
     }
   }
 
+  #addProducer() {
+    const isFull = clientsOf(this.topic).filter(({ repeater }) => repeater).length >= PRODUCERS_MAX
+    const label = t('play.addProducerTo', { topic: this.topic })
+    return html`<button
+      type="button"
+      class="quiet small"
+      data-do="add-producer"
+      title=${isFull ? t('play.producersMax', { max: PRODUCERS_MAX }) : label}
+      ?disabled=${isFull}
+      @click=${() => this.#editProducer()}
+    >
+      + ${t('play.addProducer')}
+    </button>`
+  }
+
+  /** @param {repeaters.Repeater} [repeater] */
+  async #editProducer(repeater) {
+    const { topic } = this
+    const edited = await (await import('./dialogs.js')).editProducer(topic, repeater)
+    if (!edited) return
+    app.store.pause(false)
+    if (!repeater) this.#say(() => t('play.say.producer', { name: edited.name, topic }))
+  }
+
+  /** @param {members.Entry} member */
+  async #editConsumer(member) {
+    if (!(await (await import('./dialogs.js')).editConsumer(member))) return
+    app.store.pause(false)
+    this.#say(() => t('play.say.settings', { name: member.spec.clientId }))
+  }
+
+  /** @param {() => string} hint */
+  #say(hint) {
+    this.#subject = null
+    this.#hint = hint
+    this.requestUpdate()
+  }
+
   #demo() {
     const { demo, source, store } = app
+    if (demo.isElsewhere && this.topic === demo.topic && !members.isActive(demo))
+      return html`<p class="play-demo hint" data-demo="elsewhere">${t('demo.elsewhere')}</p>`
     // The cluster of a program must not get the demo's topic by a slip.
     const isInUse = source.isFar || host?.lease || store.userTopics().length > 0
-    if (demo.state === 'none' && isInUse && this.topic !== demo.topic) return ''
+    if (!members.isActive(demo) && isInUse && this.topic !== demo.topic) return ''
     const runs = demo.state === 'running' || demo.state === 'starting'
     const toggle = async () => {
-      this.#subject = null
+      this.#subject = this.#hint = null
       if (demo.state === 'running') return demo.stop({ keepsConsumers: true })
       await demo.start()
       if (demo.state !== 'stopped') this.choose(demo.topic)
@@ -258,10 +309,11 @@ class Play extends View {
 
   /** Shows a topic that the user has chosen, also after a reload. @param {string} topic */
   choose(topic) {
+    this.#lastShown = ''
     if (topic !== this.topic) this.#show(topic)
     this.param = topic
     const query = String(route().query)
-    if (this.isConnected)
+    if (this.matches('main > *'))
       history.replaceState(history.state, '', `#/play/${encodeURIComponent(topic)}${query && `?${query}`}`)
   }
 
@@ -282,7 +334,7 @@ class Play extends View {
 
   /** Sees to it that a message has a topic and someone to receive it. Resolves with the topic. @param {AbortSignal} signal */
   async prepare(signal) {
-    if (!this.topic || app.demo.state === 'starting') await app.demo.begun
+    await app.demo.begun
     if (!this.topic) {
       // After a reload there may be topics that no broker has reported yet.
       const topics = (await app.admin.listTopics()).filter((name) => !isInternalTopic(name))
@@ -291,7 +343,10 @@ class Play extends View {
     signal.throwIfAborted()
     const { topic } = this
     // A real cluster may have far more records than a tab can read, and an app has its own consumers.
-    const addsConsumer = !app.source.isKafka && !host?.lease
+    const isReadElsewhere = saved
+      .others()
+      .some((clients) => clients.members.some(({ spec, isRunning }) => isRunning && spec.topics.includes(topic)))
+    const addsConsumer = !app.source.isKafka && !host?.lease && !isReadElsewhere
     if (addsConsumer && !this.#consumed.has(topic) && !clientsOf(topic).some(({ member }) => member))
       this.#consume(freeGroup(topic, false))
     app.source.play?.()
@@ -312,13 +367,22 @@ class Play extends View {
     this.#acted({ name, group }, 'start')
   }
 
-  /** @param {{ name: string, group: string | null }} client @param {import('./controls.js').Action} action */
-  #acted({ name, group }, action) {
+  /**
+   * @param {Pick<import('../../work/clients.js').Own, 'name' | 'group' | 'member' | 'repeater'>} client
+   * @param {import('./controls.js').Action} action
+   */
+  #acted({ name, group, member, repeater }, action) {
+    if (action === 'settings') {
+      // The dialog gives the focus back to what had it.
+      this.#close()
+      return void (member ? this.#editConsumer(member) : this.#editProducer(repeater))
+    }
     app.store.pause(false)
+    this.#hint = null
     if (group !== null) this.#consumed.add(this.topic)
     this.#subject = group === null ? null : { kind: 'member', did: action === 'remove' ? 'stop' : action, name, group }
     if (this.selection?.kind === 'client') this.#close()
-    if (action === 'remove') this.#focus('[data-do=add-group]')
+    if (action === 'remove') this.#focus(`[data-do=add-${repeater ? 'producer' : 'group'}]`)
     this.requestUpdate()
   }
 
@@ -379,9 +443,10 @@ class Play extends View {
   #show(topic) {
     if (topic !== this.topic) {
       Object.assign(this, { topic, from: 0, selection: null })
-      this.#subject = null
+      this.#subject = this.#hint = null
     }
     if (topic) app.store.selectedTopic = topic
+    saved.save()
     this.#playback = this.#newPlayback(topic)
     this.requestUpdate()
   }

@@ -1,0 +1,17 @@
+export default {
+  'play.form.settings': 'Settings of {name}',
+  'play.form.add': 'Add',
+  'play.form.save': 'Save',
+  'play.form.between': 'Enter a number from {min} to {max}.',
+  'play.form.numbered': '{n} becomes the number of the message, here and in the key.',
+  'play.form.interval': 'Interval (seconds)',
+  'play.form.speed': 'Speed (messages per second)',
+  'play.form.speedHint': 'Leave it empty for full speed.',
+  'play.form.commit': 'Commit its position',
+  'play.form.commit.auto': 'Automatically, on a timer',
+  'play.form.commit.manual': 'After each batch of work',
+  'play.form.commit.none': 'Never',
+  'play.form.commitHint.auto': 'If it is killed, the messages since its last commit are read again.',
+  'play.form.commitHint.manual': 'If it is killed, only the batch that it was working on is read again.',
+  'play.form.commitHint.none': 'Each time it starts, it reads everything since the group’s last commit again.',
+}

@@ -1,0 +1,17 @@
+export default {
+  'play.form.settings': '{name} 설정',
+  'play.form.add': '추가',
+  'play.form.save': '저장',
+  'play.form.between': '{min}부터 {max}까지의 숫자를 입력하세요.',
+  'play.form.numbered': '메시지와 키에 쓴 {n} 자리에는 메시지 번호가 들어갑니다.',
+  'play.form.interval': '간격(초)',
+  'play.form.speed': '속도(초당 메시지 수)',
+  'play.form.speedHint': '비워 두면 최고 속도로 읽습니다.',
+  'play.form.commit': '읽은 위치 커밋',
+  'play.form.commit.auto': '일정 간격으로 자동 커밋',
+  'play.form.commit.manual': '배치를 처리할 때마다 커밋',
+  'play.form.commit.none': '커밋하지 않음',
+  'play.form.commitHint.auto': '강제 종료되면 마지막 커밋 이후의 메시지를 다시 읽습니다.',
+  'play.form.commitHint.manual': '강제 종료되면 처리 중이던 배치만 다시 읽습니다.',
+  'play.form.commitHint.none': '시작할 때마다 그룹의 마지막 커밋 이후 메시지를 모두 다시 읽습니다.',
+}
