@@ -72,9 +72,10 @@ for (const [release, hasTransactions] of Object.entries({ '6da9f85': false, d79f
     const { scenario, unknown } = decode(await inLink(release, 'scenario'))
     const { topics, ...rest } = scenario
     assert.deepEqual(rest, {
+      ...{ broker: 'kafka', producers: [], rabbitmq: [], activemq: [] },
       brokers: 3,
-      generators: [{ ...GENERATOR, ...PRODUCER }],
-      members: [{ ...MEMBER, ...CONSUMER }],
+      generators: [{ ...GENERATOR, ...PRODUCER, running: true }],
+      members: [{ ...MEMBER, ...CONSUMER, running: true }],
       links: [{ from: 1, to: 2, cut: false, delayMs: 10, lossRatio: 0 }],
       down: [],
       demo: false,

@@ -96,7 +96,7 @@ testMore("the releases' settings, code, draft and progress are used, and a newer
     await becomes(() => page.inputValue('[name=title]'), 'Mine')
   }
 
-  const future = JSON.stringify({ version: 5, predictions: [0], goals: [0], verdicts: [], more: true })
+  const future = JSON.stringify({ version: 99, predictions: [0], goals: [0], verdicts: [], more: true })
   for (const [newer, language] of /** @type {[object, string][]} */ ([
     [{ 'tabmq.lesson.acks-1': future, 'tabmq.draft': future }, 'ko'],
     [{ 'tabmq.version': '2' }, 'en'],

@@ -9,12 +9,12 @@ import { Sender, senders } from './work/sender.js'
 import { Notifier } from './notifier.js'
 
 export const TOPIC = 'coffee-orders'
-const GROUP = 'baristas'
+export const GROUP = 'baristas'
 const MEMBERS = 2
 /** Slow enough for the eye to follow each message. */
 export const EVERY_MS = 1500
 /** The demo may run for days, so old records are deleted. */
-const CONFIG = { 'retention.bytes': '2000000', 'segment.bytes': '500000' }
+export const CONFIG = { 'retention.bytes': '2000000', 'segment.bytes': '500000' }
 export const DRINKS = ['latte', 'mocha', 'tea', 'cocoa', 'chai']
 /** The keys. In this order they go to the three partitions in turn. */
 export const GUESTS = ['하나', 'Jun', 'Ann', 'Emil', 'Fatou', 'Bob']
@@ -33,6 +33,7 @@ export class Demo extends Notifier {
   #sender = new Sender(TOPIC)
   #timer = 0
   #sent = 0
+  /** @type {Promise<void> | undefined} */ #beginning
   /** `none`: it has not run in this cluster. @type {'none'|'starting'|'running'|'stopped'} */
   state = 'none'
   failure = ''
@@ -59,7 +60,7 @@ export class Demo extends Notifier {
 
   /** Starts the clients that ran before a reload, or else the demo in a cluster without topics. */
   begin({ isFirstVisitEmpty = false } = {}) {
-    const begun = beginSaving(!isFirstVisitEmpty)
+    const begun = (this.#beginning ??= beginSaving(!isFirstVisitEmpty))
     this.begun = begun.catch(() => {})
     return begun
   }

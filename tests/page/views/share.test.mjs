@@ -1,13 +1,10 @@
-// The view Share: export and import of clusters, and links with scenarios.
+// The dialog Share: export and import of clusters, and the page's actions as commands.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
-import { deflateSync, unzipSync, zipSync } from 'fflate'
-import { DEFAULTS as GENERATOR } from '../../../www/js/work/generators.js'
-import { DEFAULTS as MEMBER } from '../../../www/js/work/members.js'
-import { decode, encode } from '../../../www/js/views/share/scenario.js'
+import { unzipSync, zipSync } from 'fflate'
 import { openChromium, resultFile, startSite, until } from '../../support/browser.mjs'
 import { becomes, cancelWhen, goTo, openPage, picture, ready, says, violations } from '../../support/page.mjs'
-import { test, testMore } from '../../support/tiers.mjs'
+import { testMore } from '../../support/tiers.mjs'
 
 /** Fills a cluster with two topics, one of them with a config, and a group that has read some records. @param {import('playwright-core').Page} page */
 const fill = (page) =>
@@ -104,7 +101,7 @@ testMore(
     await page.goto(`${site.url}/?demo=off&lang=en&name=copy#/share`)
     await ready(page)
     await page.setInputFiles('[name=import-zip]', path)
-    await says(page, '[data-note=keep]', /Imported playground\.tabmq\.zip: 2 topics, 50 records, offsets of/, {
+    await says(page, '[data-note=keep]', /Imported playground\.tabmq\.zip: 2 topics, 50 records, and the offsets of/, {
       timeoutMs: 60_000,
     })
     assert.deepEqual(await found(page), before)
@@ -113,7 +110,7 @@ testMore(
 
     // A second import would overwrite topics, so it is refused as a whole.
     await page.setInputFiles('[name=import-zip]', path)
-    await says(page, '[data-note=keep]', /Nothing was imported\. These topics exist already: clicks, orders/)
+    await says(page, '[data-note=keep]', /Nothing was imported\. .* topics with these names: clicks, orders/)
 
     // A topic alone, under another name.
     await page.selectOption('[name=export-what]', 'orders')
@@ -127,8 +124,42 @@ testMore(
     await page.fill('[name=import-as]', 'orders-again')
     await page.click('[data-form=import-topic] button')
     await says(page, '[data-note=keep]', /Imported orders-again: 40 records/)
+
+    // What does not fit goes into a new cluster.
+    await page.setInputFiles('[name=import-zip]', path)
+    await page.click('[data-do=import-new]')
+    await page.waitForURL(/name=imported-2/)
+    await ready(page)
+    assert.deepEqual(await found(page), before)
   },
 )
+
+testMore('a snapshot with queues is offered a new cluster, where its queues and messages are', async (t) => {
+  const page = await openPage(await openChromium(t), await startSite(t), { view: 'rabbitmq' })
+  const api = (...request) =>
+    page.evaluate(
+      async (request) => (await import(/** @type {any} */ ('/js/queues/server.js'))).server.api(...request),
+      request,
+    )
+  await api('PUT', 'queues/%2F/invoices', { durable: true })
+  const message = {
+    routing_key: 'invoices',
+    payload: 'due',
+    payload_encoding: 'string',
+    properties: { delivery_mode: 2 },
+  }
+  await api('POST', 'exchanges/%2F/amq.default/publish', message)
+  await goTo(page, 'share')
+  const path = await resultFile('queues.tabmq.zip')
+  await exported(page, path)
+  await page.setInputFiles('[name=import-zip]', path)
+  await says(page, '[data-note=keep]', /^Nothing was imported\. This cluster already has queues.* new cluster/)
+  assert.doesNotMatch(await page.textContent('[data-note=keep]'), /__queues|delete/i)
+  await page.click('[data-do=import-new]')
+  await page.waitForURL(/name=imported-2#\/rabbitmq/)
+  await ready(page)
+  assert.equal((await api('GET', 'queues/%2F/invoices')).messages, 1)
+})
 
 testMore(
   'the import of a cluster is cancelled: what it had created is gone, and it works the next time',
@@ -145,7 +176,7 @@ testMore(
     // While the second topic is written, the first one exists already.
     await cancelWhen(page, 'keep', { words: 'Writing orders' })
     await page.setInputFiles('[name=import-zip]', path)
-    await says(page, '[data-note=keep]', /^Cancelled\. Everything created so far was deleted again/)
+    await says(page, '[data-note=keep]', /^Cancelled\. Everything that had been created so far was deleted/)
     await becomes(() => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()), [])
     await page.setInputFiles('[name=import-zip]', path)
     await says(page, '[data-note=keep].good', /2 topics, 50 records/, { timeoutMs: 60_000 })
@@ -223,224 +254,6 @@ testMore('a file that is wrong is refused whole, with its place, in words', { ti
   )
   assert.match(await says('json.zip', { ...whole, 'manifest.json': Buffer.from('{') }), /manifest\.json: not JSON/)
 })
-
-/** @type {import('../../../www/js/views/share/scenario.js').Scenario} */
-const SCENARIO = {
-  brokers: 3,
-  topics: [{ topic: 'orders', partitions: 2, replicas: 3, configs: { 'retention.ms': '3600000' } }],
-  generators: [{ ...GENERATOR, topic: 'orders', rate: 50 }],
-  members: [{ ...MEMBER, group: 'billing', topics: ['orders'], clientId: 'reader-1' }],
-  links: [{ from: 1, to: 2, cut: false, delayMs: 100, lossRatio: 0.05 }],
-  down: [3],
-  demo: false,
-  shown: 'orders',
-}
-/** Any JSON as the text of a link. @param {any} value */
-const linkOf = (value) => `2.${Buffer.from(deflateSync(Buffer.from(JSON.stringify(value)))).toString('base64url')}`
-
-test('a scenario comes back from its link as it was, and one of twenty topics fits into two thousand characters', () => {
-  assert.deepEqual(decode(encode(SCENARIO)), { scenario: SCENARIO, unknown: [] })
-  const large = {
-    ...SCENARIO,
-    shown: 'topic-7',
-    demo: true,
-    topics: Array.from({ length: 20 }, (_, n) => ({ ...SCENARIO.topics[0], topic: `topic-${n}` })),
-    generators: Array.from({ length: 10 }, (_, n) => ({ ...SCENARIO.generators[0], topic: `topic-${n}` })),
-  }
-  assert.ok(encode(large).length < 2000)
-  assert.deepEqual(decode(encode(large)).scenario, large)
-  assert.match(encode(SCENARIO), /^2\./, 'the releases read only version 1, and know no demo')
-  const random = Array.from({ length: 200 }, () => ({
-    ...SCENARIO.topics[0],
-    topic: Math.random().toString(36).repeat(3),
-  }))
-  assert.throws(() => encode({ ...SCENARIO, topics: random }), { why: 'long' })
-})
-
-test('a bad link says which part; what the page does not know is named', () => {
-  const wrong = (change, facts) => {
-    const value = structuredClone(/** @type {any} */ (SCENARIO))
-    change(value)
-    assert.throws(() => decode(linkOf(value)), facts)
-  }
-  assert.throws(() => decode('3.abc'), { why: 'version', detail: '3' })
-  for (const [place, value] of Object.entries({ demo: 'yes', shown: 'no-such-topic' }))
-    assert.throws(() => decode(linkOf({ ...SCENARIO, [place]: value })), { why: 'wrong', place })
-  for (const text of ['', 'hello', '1.!!', '1.AAAA', encode(SCENARIO).slice(0, -6)])
-    assert.throws(() => decode(text), { why: 'text' }, text)
-  assert.throws(() => decode(linkOf([1])), { why: 'json' })
-  wrong(
-    (value) => {
-      value.brokers = 12
-    },
-    { why: 'wrong', place: 'brokers' },
-  )
-  wrong(
-    (value) => {
-      value.topics[0].partitions = 'six'
-    },
-    { why: 'wrong', place: 'topics[0].partitions' },
-  )
-  wrong(
-    (value) => {
-      delete value.generators[0].topic
-      value.generators[0].topic = ''
-    },
-    { why: 'missing', place: 'generators[0].topic' },
-  )
-  wrong(
-    (value) => {
-      value.members[0].topics = []
-    },
-    { why: 'missing', place: 'members[0].topics' },
-  )
-  wrong(
-    (value) => {
-      value.links[0].to = 7
-    },
-    { why: 'wrong', place: 'links[0].to' },
-  )
-  wrong(
-    (value) => {
-      value.down = [0]
-    },
-    { why: 'wrong', place: 'down[0]' },
-  )
-  const { unknown, scenario } = decode(
-    linkOf({ ...SCENARIO, weather: 'rain', topics: [{ ...SCENARIO.topics[0], colour: 'red' }] }),
-  )
-  assert.deepEqual(unknown, ['weather', 'topics[0].colour'])
-  assert.deepEqual(scenario, SCENARIO)
-})
-
-/** @param {import('playwright-core').Page} page */
-async function linkMadeIn(page) {
-  await goTo(page, 'share')
-  await page.click('[data-do=link]')
-  await page.waitForSelector('dialog svg[role=img]')
-  return page.inputValue('dialog [name=link]')
-}
-
-testMore('a link to the demo opens on Play in a new profile, and one key starts all that was running', async (t) => {
-  const site = await startSite(t)
-  const first = await openChromium(t)
-  const sender = await openPage(first, site, { view: 'play', query: 'lang=en' })
-  await sender.waitForSelector('tabmq-play [data-arrived]')
-  const link = await linkMadeIn(sender)
-  const running = (page) =>
-    page.evaluate(async () => ({
-      demo: /** @type {any} */ (globalThis).tabmq.demo.state,
-      members: (await import(/** @type {any} */ ('/js/work/members.js'))).list().map(({ spec }) => spec),
-    }))
-  const before = await running(sender)
-  await first.close()
-
-  const page = await (await openChromium(t, { options: { viewport: { width: 360, height: 640 } } })).open(link)
-  await says(page, 'dialog [data-scenario=good]', /Producers ?the demo/)
-  const { y, height } = await page.locator('[data-do=apply]').boundingBox()
-  assert.ok(y + height < 640, 'the offer is in sight')
-  await page.keyboard.press('Enter')
-  await page.waitForSelector('dialog', { state: 'detached' })
-  await page.waitForSelector('tabmq-play [data-arrived]')
-  await becomes(() => running(page), before)
-  assert.doesNotMatch(page.url(), /scenario/, 'a reload offers nothing again')
-})
-
-testMore(
-  'a link is made of what is on, opened elsewhere, shown before anything is done, and put on step by step',
-  { timeout: 240_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const page = await openPage(browser, site, { view: 'share' })
-    await page.goto(`${site.url}/?lang=en#/share?scenario=${encode(SCENARIO)}`)
-    await page.reload()
-    await page.waitForSelector('[data-scenario=good]')
-    const carried = await page.textContent('[data-scenario=good]')
-    for (const part of [
-      /orders \(2 partitions\)/,
-      /50\/s into orders/,
-      /reader-1.+billing/,
-      /1→2 \+100 ms loses 5%/,
-      /Broker 3/,
-    ])
-      assert.match(carried, part)
-    assert.deepEqual(
-      await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics()),
-      [],
-      'nothing was done yet',
-    )
-    assert.deepEqual(await violations(page), [])
-    await page.click('[data-do=apply]')
-    await page.waitForURL(/#\/play\/orders$/, { timeout: 60_000 })
-    await becomes(
-      () => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.model.brokers.get(3).state),
-      'crashed',
-    )
-    await until(
-      'records flow',
-      () => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.rate('records/orders') > 10),
-      { timeoutMs: 60_000 },
-    )
-    await until(
-      'the group reads',
-      () =>
-        page.evaluate(
-          () => /** @type {any} */ (globalThis).tabmq.store.model.groups.get('billing')?.members.length === 1,
-        ),
-      { timeoutMs: 60_000 },
-    )
-    const link = await linkMadeIn(page)
-    const again = decode(new URLSearchParams(new URL(link).hash.split('?')[1]).get('scenario'))
-    assert.deepEqual(again, { scenario: SCENARIO, unknown: [] })
-
-    // The same link in a new cluster, with an entry that the page does not know.
-    await page.goto(`${site.url}/?lang=en&name=other#/share?scenario=${linkOf({ ...SCENARIO, weather: 'rain' })}`)
-    await page.waitForSelector('[data-unknown]')
-    await says(page, '[data-unknown]', /Unknown to this page: weather/)
-    await Promise.all([page.waitForURL(/name=scenario-2/), page.click('[data-do=apply-new]')])
-    await ready(page)
-    await page.waitForSelector('[data-scenario=good]')
-    assert.equal(await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.cluster.name), 'scenario-2')
-
-    await page.goto(`${site.url}/?lang=en&name=scenario-2#/share?scenario=${encode(SCENARIO).slice(0, -5)}`)
-    await page.waitForSelector('[data-scenario=bad]')
-    await says(page, '[data-scenario=bad]', /incomplete or was changed/)
-  },
-)
-
-testMore(
-  'a scenario is cancelled on its way: the page says which steps were done, and goes on from there when asked again',
-  { timeout: 120_000 },
-  async (t) => {
-    const site = await startSite(t)
-    const browser = await openChromium(t)
-    const topics = Array.from({ length: 8 }, (_, n) => ({ ...SCENARIO.topics[0], topic: `topic-${n}` }))
-    const page = await browser.open(
-      `${site.url}/?lang=en#/share?scenario=${encode({ ...SCENARIO, topics, generators: [], members: [], shown: '' })}`,
-    )
-    await page.waitForSelector('[data-scenario=good]')
-    await cancelWhen(page, 'scenario', { beyond: 2 })
-    await page.click('[data-do=apply]')
-    await says(page, '[data-note=scenario]', /^Cancelled\. \d of 10 steps were completed/)
-    const done = Number(/\d/.exec(await page.textContent('[data-note=scenario]')))
-    assert.ok(done >= 3 && done < 10, `${done} steps`)
-    await becomes(
-      async () => (await page.evaluate(() => /** @type {any} */ (globalThis).tabmq.admin.listTopics())).length,
-      done,
-    )
-    assert.deepEqual(
-      await page.evaluate(() =>
-        [.../** @type {any} */ (globalThis).tabmq.store.links.values()].filter(({ delayMs }) => delayMs > 0),
-      ),
-      [],
-      'no fault yet',
-    )
-    await page.click('[data-do=apply]')
-    await says(page, '.toast.good', /The setup is running\. Topic topic-0 already exists/, { timeoutMs: 60_000 })
-    await becomes(() => page.evaluate(() => /** @type {any} */ (globalThis).tabmq.store.userTopics().length), 8)
-  },
-)
 
 testMore('what the page did can be copied as commands, quoted for the shell', { timeout: 120_000 }, async (t) => {
   const site = await startSite(t)

@@ -1,10 +1,12 @@
-// A definitions.json of RabbitMQ that the user drops on the page, or chooses. Reading it starts no queue server.
+// Reads and writes RabbitMQ's definitions.json. Reading one starts no queue server.
 import { app } from '../app.js'
+import { textOf } from '../formats/encoding.js'
 import { addTexts, t } from '../i18n/index.js'
 import { clipped } from '../kit/parts.js'
 import { navigate } from '../kit/router.js'
 import { toast } from '../kit/toasts.js'
 import { Notifier } from '../notifier.js'
+import { SETUP_FILE } from '../state/visits.js'
 
 await addTexts('queues-views')
 
@@ -14,37 +16,63 @@ await addTexts('queues-views')
  */
 
 const BYTES_MAX = 10_000_000
-const OF_VHOSTS = ['queues', 'exchanges', 'bindings', 'policies']
+const OF_VHOSTS = /** @type {const} */ (['exchanges', 'queues', 'bindings', 'policies'])
 /** The users that the page and the snippets of Code log in as. A file changes neither them nor their permissions. */
 const KEPT_USERS = ['guest', 'tabmq-page']
 
 /** The file that Play has not imported yet. */
 export const dropped = Object.assign(new Notifier(), { file: /** @type {DefinitionsFile | null} */ (null) })
 
-/** Hands a file to Play, or says what is wrong with it. @param {File} file */
-export async function openDefinitions(file) {
+/** As `openJson`, and shows what is wrong. @param {File} file */
+export const openDefinitions = (file) => openJson(file).catch((error) => toast(error.message, 'bad'))
+
+/** Hands a definitions.json to Play, or opens a setup that Share has saved. @param {File} file */
+export async function openJson(file) {
   const name = clipped(file.name, 60)
   try {
-    if (app.source?.isKafka || app.source?.isLab)
-      throw new Error(t(app.source.isLab ? 'queues.notInLab' : 'queues.notInKafka'))
+    if (app.source?.whyNoQueues) throw new Error(t(app.source.can('rewind') ? 'queues.notInLab' : 'queues.notInKafka'))
     if (file.size > BYTES_MAX) throw new Error(t('queues.file.large', { max: { bytes: BYTES_MAX } }))
-    dropped.file = { name, ...parse(await file.text()) }
+    const given = await jsonOf(file)
+    if (given?.format === SETUP_FILE.format) return openSetupFile(given)
+    dropped.file = { name, ...parseDefinitions(given) }
   } catch (error) {
-    return toast(t('queues.file.wrong', { name, reason: error.message }), 'bad')
+    throw new Error(t('queues.file.wrong', { name, reason: error.message }), { cause: error })
   }
   navigate('#/rabbitmq')
   dropped.changed()
 }
 
-/** The queue server checks each entry. @param {string} text */
-function parse(text) {
-  /** @type {Definitions} */
-  let given
+/** It is opened as a link is, which also checks it. @param {object} setup */
+function openSetupFile(setup) {
+  sessionStorage.setItem(SETUP_FILE.key, JSON.stringify(setup))
+  navigate(`#/play?scenario=${SETUP_FILE.text}`)
+}
+
+/** The text of a definitions.json, without users and permissions. @param {import('./types.js').RabbitSetup[]} setups */
+export function definitionsFile(setups) {
+  const listOf = (/** @type {(typeof OF_VHOSTS)[number]} */ list) =>
+    setups.flatMap(({ vhost, definitions }) => definitions[list].map((entry) => ({ vhost, ...entry })))
+  const lists = Object.fromEntries(OF_VHOSTS.map((list) => [list, listOf(list)]))
+  return `${JSON.stringify({ vhosts: setups.map(({ vhost }) => ({ name: vhost })), ...lists }, null, 2)}\n`
+}
+
+/** PowerShell redirects the output of `rabbitmqctl` into UTF-16. @param {Blob} file */
+export async function jsonOf(file) {
+  let text = ''
   try {
-    given = JSON.parse(text)
+    for await (const slice of textOf(file)) text += slice.text
+  } catch (error) {
+    throw new Error(t('share.notText'), { cause: error })
+  }
+  try {
+    return JSON.parse(text)
   } catch (error) {
     throw new Error(t('queues.file.noJson', { reason: error.message }), { cause: error })
   }
+}
+
+/** The queue server checks each entry. @param {Definitions} given */
+export function parseDefinitions(given) {
   if (![...OF_VHOSTS, 'vhosts'].some((list) => given?.[list])) throw new Error(t('queues.file.other'))
   const listOf = (/** @type {string} */ list) => {
     const entries = given[list] ?? []

@@ -3,6 +3,7 @@
 import { t } from '../i18n/index.js'
 import { DATABASE_VERSION, released } from '../../sdk/model.js'
 import { store, stored } from '../kit/settings.js'
+import { endVisit, visitOf } from './visits.js'
 
 export const NAME = /^[A-Za-z0-9._-]{1,100}$/
 export const BROKERS_MAX = 9
@@ -22,19 +23,11 @@ const DELETE_NOTHING = {
 const DATABASE = /^tabmq\/([A-Za-z0-9._-]{1,100})(?:\/(\d+))?$/
 
 /** @typedef {{ name: string, brokers: number }} Known a cluster in IndexedDB */
-/**
- * @typedef {object} Chosen
- * @property {number} brokers
- * @property {string} profile
- * @property {boolean} [byLink] only an address has named it
- * @property {Visit} [visit] it was made for the setup of a link, and the visitor has not asked to keep it
- *
- * @typedef {{ from: string, at: number, isBuilt: boolean }} Visit from: the visitor's own cluster. at: when the link was
- *   last opened, in ms since the epoch
- */
+/** @typedef {{ brokers: number, profile: string, byLink?: boolean }} Chosen byLink: only an address has named it */
 
-/** The cluster that this page has opened in IndexedDB, until it is destroyed. */
-let inIndexedDb = ''
+/** The page's own cluster, if it is in IndexedDB, until it is destroyed. */
+/** @type {string | undefined} */
+let inIndexedDb
 /** @param {string} name */
 export const isInIndexedDb = (name) => name === inIndexedDb
 
@@ -74,7 +67,7 @@ export async function known() {
 }
 
 /** The settings with which clusters were created. @returns {Record<string, Chosen>} */
-export function remembered() {
+function remembered() {
   try {
     const read = JSON.parse(stored('clusters') ?? '{}')
     return read !== null && typeof read === 'object' && !Array.isArray(read) ? read : {}
@@ -94,10 +87,11 @@ function forget(name) {
   store('clusters', JSON.stringify(others))
   if (isInIndexedDb(name)) inIndexedDb = ''
   forgetClients(name)
+  endVisit(name)
 }
 
 /** True for the cluster of an opened link, until the visitor keeps it. @param {string} name */
-export const isLinkCluster = (name) => Boolean(remembered()[name]?.visit)
+export const isLinkCluster = (name) => Boolean(visitOf(name))
 
 /** True for a cluster that this page has made, or has been told to treat so. @param {string} name */
 export const isOwn = (name) => name === FIRST || Object.hasOwn(remembered(), name)
@@ -128,7 +122,7 @@ async function isOlder(name) {
 export async function opening(name, storage) {
   const { brokers, profile } = { ...DEFAULTS, ...remembered()[name] }
   const there = (await known()).find((one) => one.name === name)
-  if (storage === 'indexeddb') inIndexedDb = name
+  inIndexedDb ??= storage === 'indexeddb' ? name : ''
   // The browser may have cleared the databases alone.
   if (storage === 'indexeddb' && !there) forgetClients(name)
   if (storage === 'indexeddb' && !isOwn(name) && NAME.test(name)) {

@@ -69,6 +69,8 @@ export class SavedClients extends Notifier {
       return this.#otherKeys().length === 0
     })
     this.#isSaving = true
+    // WebKit releases the locks of a page in its back/forward cache, so another tab may have these clients by now.
+    addEventListener('pageshow', ({ persisted }) => persisted && location.reload())
     addEventListener('storage', ({ key }) => key?.startsWith(this.#prefix) && this.#otherKeys().forEach(this.#await))
     if (isFirst) await this.#owner.restore(null)
     for (const key of this.#otherKeys()) {

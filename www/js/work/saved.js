@@ -2,6 +2,7 @@
 import { app } from '../app.js'
 import { isInternalTopic } from '../state/internal-topics.js'
 import { SavedClients } from '../state/saved-clients.js'
+import { visitOf } from '../state/visits.js'
 import * as generators from './generators.js'
 import * as members from './members.js'
 import * as repeaters from './repeaters.js'
@@ -60,7 +61,8 @@ async function restore(clients) {
   const exists = (/** @type {string} */ topic) => topics.includes(topic)
   if (clients) await startAgain(clients, exists)
   if (!mayStartDemo) return
-  if (!clients && topics.every(isInternalTopic)) await app.demo.start()
+  const isUntouched = !hasClients && !clients?.shown && !visitOf(app.source.name)
+  if (isUntouched && topics.every(isInternalTopic)) await app.demo.start()
   else if (clients?.demo && exists(app.demo.topic)) await app.demo.start({ addsConsumers: false })
 }
 

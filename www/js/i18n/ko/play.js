@@ -27,6 +27,7 @@ export default {
   'play.actions': '{name} 조작',
   'play.killBroker': '브로커 {id} 강제 종료',
   'play.startBroker': '브로커 {id} 시작',
+  'play.presets': '프리셋…',
   'play.layers': '더 자세히',
   'play.more': '그 밖의 {count}개',
   'play.say.begin': '메시지를 입력하고 Enter를 누르세요. 브로커가 저장하고 컨슈머가 받아 갑니다.',

@@ -17,7 +17,7 @@ export const PRODUCERS_MAX = 12
 /** One button for both, so that it keeps the focus. @param {import('../../lab/types.js').Broker} broker */
 export function brokerButton({ id }) {
   const broker = app.store.model.brokers.get(id)
-  if (!broker || app.source.isKafka) return ''
+  if (!broker || !app.source.can('controlBrokers')) return ''
   const [action, label] = isDown(broker)
     ? /** @type {const} */ (['start', t('play.startBroker', { id: String(id) })])
     : /** @type {const} */ (['kill', t('play.killBroker', { id: String(id) })])

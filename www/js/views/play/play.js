@@ -7,6 +7,7 @@ import { t } from '../../i18n/index.js'
 import { navigate, route } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
+import '../../presets/menu.js'
 import { isDown } from '../../state/brokers.js'
 import { isInternalTopic } from '../../state/internal-topics.js'
 import { endOf } from '../../state/lag.js'
@@ -76,6 +77,11 @@ class Play extends View {
     this.addEventListener('click', (event) => {
       const isInside = event.composedPath().some((one) => one instanceof Element && one.matches('.pic-client'))
       if (this.selection?.kind === 'client' && !isInside) this.selection = null
+    })
+    this.addEventListener('preset', (event) => {
+      const { topic = '', hint } = /** @type {CustomEvent<import('../../presets/menu.js').Chosen>} */ (event).detail
+      this.choose(topic)
+      this.#say(hint)
     })
     this.addEventListener('keydown', ({ key }) => key === 'Escape' && this.selection && this.#close())
   }
@@ -149,6 +155,7 @@ class Play extends View {
         ${(!subject && !silence && this.#hint?.()) || sentence(subject, this.#playback)}
       </p>
       <div class="play-more">
+        ${app.source.can('demos') ? html`<tabmq-presets broker="kafka"></tabmq-presets>` : ''}
         <details class="play-layers">
           <summary>${t('play.layers')}</summary>
           ${layerSwitches(this.layers, (layers) => (this.layers = layers))}
@@ -264,7 +271,7 @@ class Play extends View {
     if (demo.isElsewhere && this.topic === demo.topic && !members.isActive(demo))
       return html`<p class="play-demo hint" data-demo="elsewhere">${t('demo.elsewhere')}</p>`
     // The cluster of a program must not get the demo's topic by a slip.
-    const isInUse = source.isFar || host?.lease || store.userTopics().length > 0
+    const isInUse = !source.can('runInBrowser') || host?.lease || store.userTopics().length > 0
     if (!members.isActive(demo) && isInUse && this.topic !== demo.topic) return ''
     const runs = demo.state === 'running' || demo.state === 'starting'
     const toggle = async () => {
@@ -346,7 +353,7 @@ class Play extends View {
     const isReadElsewhere = saved
       .others()
       .some((clients) => clients.members.some(({ spec, isRunning }) => isRunning && spec.topics.includes(topic)))
-    const addsConsumer = !app.source.isKafka && !host?.lease && !isReadElsewhere
+    const addsConsumer = app.source.can('readWholeTopics') && !host?.lease && !isReadElsewhere
     if (addsConsumer && !this.#consumed.has(topic) && !clientsOf(topic).some(({ member }) => member))
       this.#consume(freeGroup(topic, false))
     app.source.play?.()

@@ -6,11 +6,16 @@ import { Job } from '../../kit/job.js'
 import { app } from '../../app.js'
 import { bytes, explain, t } from '../../i18n/index.js'
 import { checkSize, pack, pathsIn, unpackInSteps } from '../../../sdk/archive.js'
-import { TabmqSnapshotError } from '../../../sdk/index.js'
+import { TabmqSnapshotError, createCluster } from '../../../sdk/index.js'
 import { download } from '../../download.js'
+import { hasUrl, visit } from '../../kit/router.js'
+import { playAddress } from '../../shell/broker.js'
+import { addressOf, destroyOpen, freeName, isInIndexedDb, known, opening, remember } from '../../state/clusters.js'
+import { isInternalTopic } from '../../state/internal-topics.js'
 
 /** The .zip of a cluster has this file, that of a topic does not. */
 const MANIFEST = 'manifest.json'
+const JOURNAL = '__queues'
 
 /** @typedef {import('../../kit/field.js').Entered} Entered */
 
@@ -22,7 +27,12 @@ const MANIFEST = 'manifest.json'
 class Keep extends View {
   static slices = ['topics', 'page']
   static everyMs = 500
-  static properties = { what: { state: true }, archive: { state: true }, topicError: { state: true } }
+  static properties = {
+    what: { state: true },
+    archive: { state: true },
+    topicError: { state: true },
+    snapshot: { state: true },
+  }
 
   constructor() {
     super()
@@ -31,14 +41,17 @@ class Keep extends View {
     /** An opened archive of one topic. The form asks for the topic's new name. @type {Archive | null} */
     this.archive = null
     this.topicError = ''
+    /** A snapshot that does not fit into the open cluster. @type {{ name: string, zip: Uint8Array } | null} */
+    this.snapshot = null
     this.job = new Job(this)
   }
 
   render() {
     const topics = app.store.userTopics()
     const { running } = this.job
-    const { archive } = this
-    return html`<p class="hint">${t('share.keepHint')}</p>
+    const { archive, snapshot } = this
+    return html`<h3>${t('share.keep')}</h3>
+      <p class="hint">${t('share.keepHint')}</p>
       <div class="row">
         <label
           >${t('share.what')}
@@ -62,7 +75,7 @@ class Keep extends View {
         </button>
       </div>
       <div class="row">
-        ${dropZone({ label: t('share.drop'), name: 'import-zip', accept: '.zip', disabled: running, take: (file) => this.#open(file) })}
+        ${dropZone({ label: t('share.drop'), name: 'import-zip', accept: '.zip,.json', disabled: running, take: (file) => this.#open(file) })}
       </div>
       ${
         archive
@@ -94,7 +107,8 @@ class Keep extends View {
             </form>`
           : ''
       }
-      ${this.job.view('keep')}`
+      ${this.job.view('keep')}
+      ${snapshot && !running ? html`<button type="button" class="primary" data-do="import-new" @click=${() => this.#importIntoNew(snapshot)}>${t('share.importNew')}</button>` : ''}`
   }
 
   /**
@@ -128,9 +142,10 @@ class Keep extends View {
 
   /** @param {File} file */
   async #open(file) {
-    this.archive = null
+    this.archive = this.snapshot = null
     this.topicError = ''
     const { name } = file
+    if (/\.json$/i.test(name)) return this.#openJson(file)
     let files
     try {
       checkSize(name, file.size)
@@ -146,6 +161,39 @@ class Keep extends View {
     this.job.say(t('share.isTopic', { name, count: Object.keys(files).length }))
   }
 
+  /** A setup, or RabbitMQ's definitions. @param {File} file */
+  async #openJson(file) {
+    const { openJson } = await import('../../queues/definitions.js')
+    await openJson(file).then(
+      () => this.closest('dialog')?.close(),
+      (error) => this.job.say(error.message, 'bad'),
+    )
+  }
+
+  /** @param {{ name: string, zip: Uint8Array }} snapshot */
+  #importIntoNew({ name, zip }) {
+    return this.job.run(t('share.importing', { name }), async (tools) => {
+      const own = freeName('imported', await known())
+      remember(own, { brokers: Math.max(3, app.store.model.brokers.size), profile: 'lab' })
+      const cluster = await createCluster(await opening(own, 'indexeddb'))
+      try {
+        await cluster.restore(zip, this.#options(tools))
+      } catch (error) {
+        await destroyOpen(cluster)
+        throw tools.signal.aborted
+          ? error
+          : new Error(`${t('share.refused')} ${inWords(error, name)}`, { cause: error })
+      }
+      await cluster.close()
+      const address = addressOf(own, playAddress())
+      // A cluster in memory would end with this page.
+      if (isInIndexedDb(app.source.name)) visit(address)
+      else open(address)
+      this.snapshot = null
+      return t('share.importedNew', { name, cluster: own })
+    })
+  }
+
   /** @param {string} name @param {Uint8Array} zip */
   #import(name, zip) {
     let leftOver = ''
@@ -159,7 +207,12 @@ class Keep extends View {
         } catch (error) {
           if (error.why === 'leftOver') leftOver = inWords(error, name)
           if (tools.signal.aborted) throw error
-          const why = inWords(error, name).replace(/\.?$/, '.')
+          let why = inWords(error, name).replace(/\.?$/, '.')
+          if (['topicsExist', 'groupsHaveMembers'].includes(error.why)) {
+            const canCreate = hasUrl && app.source.can('runInBrowser')
+            if (canCreate) this.snapshot = { name, zip }
+            why += ` ${t(canCreate ? 'share.offerNew' : 'share.needsNew')}`
+          }
           throw new Error(leftOver ? error.detail : `${t('share.refused')} ${why}`, { cause: error })
         }
       },
@@ -182,7 +235,7 @@ class Keep extends View {
         signal,
         onProgress: ({ bytes: sofar, of }) => progress(sofar, of),
       })
-      return t('share.importedTopic', { topic, records })
+      return t('share.importedTopic', { topic, count: records })
     })
     if (done) this.archive = null
   }
@@ -193,7 +246,10 @@ customElements.define('tabmq-keep', Keep)
 function inWords(error, name) {
   if (error instanceof TabmqSnapshotError) {
     const { file, place, why, detail, names } = error
-    return t(`share.snapshot.${why}`, { name, file, place, detail, names: names.join(', ') })
+    const shown = why === 'topicsExist' ? names.filter((topic) => !isInternalTopic(topic)) : names
+    if (why === 'topicsExist' && !shown.length)
+      return t(names.includes(JOURNAL) ? 'share.snapshot.hasQueues' : 'share.snapshot.isImporting')
+    return t(`share.snapshot.${why}`, { name, file, place, detail, names: shown.join(', ') })
   }
   return `${name}: ${explain(error)}`
 }

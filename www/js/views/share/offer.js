@@ -1,14 +1,17 @@
-// The dialog of an opened link: it shows the link's scenario, and starts it when asked.
+// Opens the setup of a link in a cluster of its own, so that it changes nothing of the visitor's.
 import { html } from 'lit'
-import { app } from '../../app.js'
+import { app, option } from '../../app.js'
+import { host } from '../../host.js'
 import { t } from '../../i18n/index.js'
 import { openDialog } from '../../kit/dialog.js'
-import { visit } from '../../kit/router.js'
 import { Job } from '../../kit/job.js'
 import { clipped } from '../../kit/parts.js'
+import { route } from '../../kit/router.js'
 import { toast } from '../../kit/toasts.js'
-import { addressOf, freeName, known, remember } from '../../state/clusters.js'
-import { decode } from './scenario.js'
+import { FIRST, addressOf, destroy, isInIndexedDb, remember } from '../../state/clusters.js'
+import { SETUP_FILE, VISITS_MAX, noteVisit, visitOf, visits } from '../../state/visits.js'
+import { isHeavy, withClientsStopped } from './load.js'
+import { decode, parseFile } from './scenario.js'
 import { putOn, steps } from './stage.js'
 import { inWords, summary } from './words.js'
 
@@ -20,87 +23,146 @@ const MESSAGE_CHARS = 300
 /** @type {ReturnType<typeof openDialog> | undefined} */
 let dialog
 
-/** @param {string} text of the link */
+/** @param {string} text of a link */
+const read = (text) =>
+  text === SETUP_FILE.text ? parseFile(sessionStorage.getItem(SETUP_FILE.key) ?? '') : decode(text)
+
+const canOpenLinks = () => app.source.can('runInBrowser') && !host?.lease
+
+/** Registers a cluster for a scenario, and returns its address. @param {Scenario} scenario @param {string} text */
+function newVisit({ brokers }, text) {
+  const name = `link-${crypto.getRandomValues(new Uint32Array(1))[0].toString(36)}`
+  const open = option('name') || FIRST
+  remember(name, { brokers, profile: 'lab' })
+  noteVisit({ name, from: visitOf(open)?.from ?? open, isBuilt: false })
+  const address = new URL(addressOf(name, `#/play?scenario=${text}`))
+  if (option('storage') === 'memory') address.searchParams.set('storage', 'memory')
+  return address
+}
+
+/** Call it before the cluster is opened. It names the link's cluster in the page's address. */
+export function chooseCluster() {
+  const text = route().query.get('scenario') ?? ''
+  if (route().name !== 'play' || visitOf(option('name') ?? '')?.isBuilt === false) return
+  try {
+    history.replaceState(history.state, '', newVisit(read(text).scenario, text))
+  } catch {
+    // `offer` explains it, above the visitor's own cluster.
+  }
+}
+
+/** Builds the scenario if the open cluster was made for it, or else goes to a new cluster. @param {string} text of the link */
 export function offer(text) {
   dialog?.close()
-  const job = new Job({ requestUpdate: () => own.update() })
-  const own = (dialog = openDialog({ title: () => t('share.carried'), body: () => body(text, job) }))
+  let given
+  try {
+    given = read(text)
+    if (!canOpenLinks()) throw new Error(t('share.notHere'))
+  } catch (error) {
+    const reason = () => html`<p class="bad" role="alert" data-scenario="bad">${inWords(error)}</p>`
+    return void show(
+      () => t(text === SETUP_FILE.text ? 'share.badFile' : 'share.badLink'),
+      () =>
+        html`${reason()}
+          <p class="hint">${t('share.untouched')}</p>`,
+    )
+  }
+  const { scenario, unknown } = given
+  if (visitOf(app.source.name)?.isBuilt === false) return build(scenario, unknown)
+  if (isInIndexedDb(app.source.name) || app.store.model.topics.size === 0)
+    return location.replace(newVisit(scenario, text))
+  // A cluster in memory would end with this page.
+  const openInNewTab = () => {
+    open(location.href)
+    dialog?.close()
+  }
+  show(
+    () => t('share.carried'),
+    () =>
+      html`${summary(scenario)}
+        <p>${t('share.inMemory')}</p>
+        <div class="row">
+          <button type="button" class="primary" data-do="new-tab" @click=${openInNewTab}>${t('share.newTab')}</button>
+        </div>`,
+  )
+}
+
+/** The dialog takes the link out of the address when it closes. @param {() => string} title @param {() => unknown} body */
+function show(title, body) {
+  const own = (dialog = openDialog({ title, body }))
   const opened = location.hash
   const leave = () => own.close()
   addEventListener('hashchange', leave)
-  own.closed.then((topic) => {
+  own.closed.then((hash) => {
     removeEventListener('hashchange', leave)
-    if (job.running) job.cancel()
-    // Replaced, so that neither a reload nor Back offers the scenario again.
-    if (topic) location.replace(`#/play/${encodeURIComponent(topic)}`)
-    else if (location.hash === opened && dialog === own) location.replace(opened.split('?')[0])
+    // Replaced, so that neither a reload nor Back opens the link again.
+    if (location.hash === opened && dialog === own) location.replace(hash ?? opened.split('?')[0])
   })
+  return own
 }
 
-/** @param {string} text @param {Job} job */
-function body(text, job) {
-  let given
-  try {
-    given = decode(text)
-  } catch (error) {
-    return html`<p class="bad" role="alert" data-scenario="bad"><b>${t('share.badLink')}</b> ${inWords(error)}</p>`
+/** @param {Scenario} scenario @param {string[]} unknown the places of what this page does not know */
+function build(scenario, unknown) {
+  const job = new Job({ requestUpdate: () => own.update() })
+  const asksFirst = isHeavy(scenario)
+  let hasStarted = !asksFirst
+  /** @param {Scenario} chosen */
+  const start = async (chosen) => {
+    hasStarted = true
+    if (!(await run(chosen, job))) return
+    own.close(addressOfShown(scenario))
+    if (unknown.length) toast(t('share.unknown', { places: clipped(unknown.join(', '), MESSAGE_CHARS) }), 'bad')
   }
-  const { scenario, unknown } = given
-  const { size } = app.store.model.brokers
-  const isShort = size < scenario.brokers && !app.source.can('addBroker')
-  return html`<div data-scenario="good">${summary(scenario)}</div>
-    ${unknown.length ? html`<p class="bad" role="alert" data-unknown>${t('share.unknown', { places: clipped(unknown.join(', '), MESSAGE_CHARS) })}</p>` : ''}
-    ${isShort ? html`<p data-short>${t('share.short', { has: size, count: scenario.brokers })}</p>` : ''}
-    <div class="row">
-      <button
-        type="button"
-        class="primary"
-        data-do="apply"
-        autofocus
-        ?disabled=${job.running || isShort}
-        @click=${() => start(scenario, job)}
-      >
-        ${t('share.apply', { cluster: app.source.name })}
-      </button>
-      <button
-        type="button"
-        class="quiet"
-        data-do="apply-new"
-        ?disabled=${job.running}
-        @click=${() => startNew(scenario, text)}
-      >
-        ${t('share.applyNew', { count: scenario.brokers })}
-      </button>
-    </div>
-    ${job.view('scenario')}`
+  /** @param {string} name @param {string} label @param {Scenario} chosen */
+  const button = (name, label, chosen, look = '') =>
+    html`<button type="button" class=${look} data-do=${name} @click=${() => start(chosen)}>${label}</button>`
+  const choices = () =>
+    html`${asksFirst ? html`<p data-heavy>${t('share.heavy')}</p>` : ''}
+      <div class="row">
+        ${asksFirst ? button('apply-stopped', t('share.applyStopped'), withClientsStopped(scenario), 'primary') : ''}
+        ${button('apply', t(hasStarted && !asksFirst ? 'share.continue' : 'share.apply'), scenario)}
+      </div>`
+  const own = show(
+    () => t('share.carried'),
+    () =>
+      html`<div data-scenario="good">${summary(scenario)}</div>
+        ${job.running ? '' : choices()} ${job.view('scenario')}`,
+  )
+  own.closed.then(() => {
+    if (job.running) job.cancel()
+    const visit = visitOf(app.source.name)
+    if (visit) noteVisit({ ...visit, isBuilt: true })
+  })
+  if (!asksFirst) start(scenario)
+  removeOldVisits()
 }
 
 /** @param {Scenario} scenario @param {Job} job */
-async function start(scenario, job) {
+function run(scenario, job) {
   const of = steps(scenario)
   let done = 0
-  /** What differs from the link. @type {string[]} */ const kept = []
-  const isDone = await job.run(
+  return job.run(
     t('share.applying'),
-    ({ signal, progress }) =>
-      putOn(scenario, {
-        signal,
-        did: (key, params) => {
-          const line = t(`share.did.${key}`, params)
-          if (key === 'kept') kept.push(line)
-          progress(++done, of, line)
-        },
-      }),
-    { partly: () => t('share.partly', { done, of }) },
+    async ({ signal, progress }) => {
+      await app.demo.begin({ isFirstVisitEmpty: true })
+      await putOn(scenario, { signal, did: () => progress(++done, of) })
+    },
+    { partly: () => t('share.partly', { done, count: of }) },
   )
-  if (!isDone) return
-  toast(clipped([t('share.applied'), ...kept].join(' '), MESSAGE_CHARS), 'good')
-  dialog?.close(scenario.shown || scenario.topics[0]?.topic)
 }
 
-/** Opens a new cluster with the same offer. @param {Scenario} scenario @param {string} text */
-async function startNew({ brokers }, text) {
-  const name = freeName('scenario', await known())
-  remember(name, { brokers, profile: 'lab' })
-  visit(addressOf(name, `#/play?scenario=${text}`))
+/** @param {Scenario} scenario */
+function addressOfShown({ broker, shown, topics, rabbitmq }) {
+  const [view, place] = {
+    kafka: ['play', shown || topics[0]?.topic],
+    rabbitmq: ['rabbitmq', rabbitmq[0]?.vhost],
+    activemq: ['activemq'],
+  }[broker]
+  return `#/${view}${place ? `/${encodeURIComponent(place)}` : ''}`
+}
+
+async function removeOldVisits() {
+  // One that is open in another tab stays until the next link.
+  for (const { name } of visits().slice(0, -VISITS_MAX))
+    if (name !== app.source.name) await destroy(name).catch(() => {})
 }

@@ -1,23 +1,37 @@
-// A scenario: a cluster and its load, as a text short enough for a link.
+// A scenario: the setup of all three brokers, as JSON for a link, a file or a preset.
 //
 //   { "brokers": 3, "topics": [{ "topic": "orders", "partitions": 6, "replicas": 3, "configs": {} }],
-//     "generators": [GeneratorSpec], "members": [MemberSpec],
+//     "generators": [GeneratorSpec], "members": [MemberSpec], "producers": [RepeaterSpec],
 //     "links": [{ "from": 1, "to": 2, "cut": true, "delayMs": 0, "lossRatio": 0 }], "down": [2],
-//     "demo": true, "shown": "orders" }
+//     "demo": true, "shown": "orders", "broker": "rabbitmq", "rabbitmq": [RabbitSetup], "activemq": [ActiveSetup] }
 //
-// `demo`: the demo's producer runs. `shown`: the topic that Play shows. Version 1 has neither.
-// Default values are left out. The link has `2.` (the version) and this as JSON, deflated, in base64url; behind `#`, so
-// that no server sees it.
+// `demo`: the demo's producer runs. `shown`: the topic that Kafka's Play shows. `broker`: whose Play opens. RabbitMQ's Play
+// shows the virtual host of the first setup. A stopped client has `"running": false`. The setups are those of
+// queues/types.d.ts. Version 2 added `demo` and `shown`, and version 3 `producers`, `running` and the last three.
+//
+// Kafka's lists leave out default values. A link has `3.` (the version), the JSON deflated in base64url, and a checksum of
+// that, which versions 1 and 2 lack. It comes after `#`, so that no server sees it. A file has the JSON with `format`
+// and `version`.
 import { pack, unpack } from '../../formats/packed-text.js'
+import { checkSetup } from '../../queues/setup-check.js'
 import { DEFAULTS as GENERATOR } from '../../work/generators.js'
 import { DEFAULTS as MEMBER } from '../../work/members.js'
+import * as repeaters from '../../work/repeaters.js'
 import { BROKERS_MAX } from '../../state/clusters.js'
+import { isInternalTopic } from '../../state/internal-topics.js'
+import { SETUP_FILE } from '../../state/visits.js'
 
-export const VERSION = 2
-/** Maximum length of the text in a link. Some programs cut longer addresses. */
-export const TEXT_MAX = 2000
-/** Maximum size of the unpacked JSON. */
+export const VERSION = 3
+/** Maximum length of the text in a link that the page makes. Chats and mail programs cut longer addresses. */
+export const TEXT_MAX = 8000
+/** Maximum size of the JSON that a link unpacks to. */
 export const JSON_MAX = 1 << 18
+/** Maximum size of a file. */
+export const FILE_MAX = 2_000_000
+const CHECKSUM_CHARS = 7
+/** Of all topics together. A cluster refuses more. */
+const REPLICAS_MAX = 60_000
+const NAME_MAX = 249
 /** The most entries of a list. */
 const LIST_MAX = 100
 const TOPICS_MAX = 1000
@@ -25,17 +39,35 @@ const TOPICS_MAX = 1000
 /**
  * @typedef {{ topic: string, partitions: number, replicas: number, configs: Record<string, string> }} Topic
  * @typedef {{ from: number, to: number, cut: boolean, delayMs: number, lossRatio: number }} Link
- * @typedef {{ brokers: number, topics: Topic[], generators: any[], members: any[], links: Link[], down: number[],
- *   demo: boolean, shown: string }} Scenario
+ *
+ * @typedef {object} Scenario
+ * @property {'kafka' | 'rabbitmq' | 'activemq'} broker
+ * @property {number} brokers
+ * @property {Topic[]} topics
+ * @property {(import('../../work/generators.js').GeneratorSpec & { running: boolean })[]} generators
+ * @property {(import('../../work/members.js').MemberSpec & { running: boolean })[]} members
+ * @property {(repeaters.RepeaterSpec & { running: boolean })[]} producers
+ * @property {Link[]} links
+ * @property {number[]} down
+ * @property {boolean} demo
+ * @property {string} shown
+ * @property {import('../../queues/types.js').RabbitSetup[]} rabbitmq one for each virtual host
+ * @property {import('../../queues/types.js').ActiveSetup[]} activemq at most one
  */
 
 const TOPIC = { topic: '', partitions: 1, replicas: 3, configs: {} }
 const LINK = { from: 0, to: 0, cut: false, delayMs: 0, lossRatio: 0 }
 /**
  * The default values of the entries of each list.
- * @type {Record<'topics' | 'generators' | 'members' | 'links', Record<string, any>>}
+ * @type {Record<'topics' | 'generators' | 'members' | 'producers' | 'links', Record<string, any>>}
  */
-const LISTS = { topics: TOPIC, generators: GENERATOR, members: MEMBER, links: LINK }
+const LISTS = {
+  topics: TOPIC,
+  generators: { ...GENERATOR, running: true },
+  members: { ...MEMBER, running: true },
+  producers: { ...repeaters.DEFAULTS, running: true },
+  links: LINK,
+}
 
 /** The lowest and highest numbers of a generator, as in its form. @type {Record<string, [number, number]>} */
 const RANGES = {
@@ -56,7 +88,7 @@ const LIST_NAMES = /** @type {(keyof typeof LISTS)[]} */ (Object.keys(LISTS))
 
 /** An error in a link: the reason `why`, and the place. */
 export class ScenarioError extends Error {
-  /** @param {'version'|'text'|'json'|'long'|'large'|'many'|'wrong'|'missing'} why @param {string} [place] @param {any} [detail] */
+  /** @param {'version'|'text'|'json'|'long'|'large'|'many'|'wrong'|'missing'|'file'|'largeFile'|'replicas'} why @param {string} [place] @param {any} [detail] */
   constructor(why, place = '', detail = '') {
     super(`${why} ${place} ${detail}`)
     this.why = why
@@ -65,8 +97,8 @@ export class ScenarioError extends Error {
   }
 }
 
-/** Encodes a scenario for a link. @param {Scenario} scenario */
-export function encode(scenario) {
+/** A scenario without Kafka's default values. @param {Scenario} scenario */
+function briefly(scenario) {
   /** @type {Record<string, any>} */
   const brief = { brokers: scenario.brokers }
   for (const name of LIST_NAMES) {
@@ -81,11 +113,55 @@ export function encode(scenario) {
   if (scenario.down.length) brief.down = scenario.down
   if (scenario.demo) brief.demo = true
   if (scenario.shown) brief.shown = scenario.shown
-  const text = `${VERSION}.${pack(JSON.stringify(brief))}`
+  if (scenario.broker !== 'kafka') brief.broker = scenario.broker
+  if (scenario.rabbitmq.length) brief.rabbitmq = scenario.rabbitmq
+  if (scenario.activemq.length) brief.activemq = scenario.activemq
+  return brief
+}
+
+/** FNV-1a. Deflate alone does not notice every changed character. @param {string} text */
+function checksum(text) {
+  let hash = 0x811c9dc5
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
+  return (hash >>> 0).toString(36).padStart(CHECKSUM_CHARS, '0')
+}
+
+/** The text of a link with this JSON. @param {string} json */
+export function seal(json) {
+  const packed = pack(json)
+  return `${VERSION}.${packed}${checksum(packed)}`
+}
+
+/** Encodes a scenario for a link. @param {Scenario} scenario */
+export function encode(scenario) {
+  const json = JSON.stringify(briefly(scenario))
+  const text = seal(json)
   if (text.length > TEXT_MAX) throw new ScenarioError('long', '', text.length)
   // A link that nobody could open is refused here.
   decode(text)
   return text
+}
+
+/** The text of a file, for a scenario of any length. @param {Scenario} scenario */
+export function fileOf(scenario) {
+  const text = `${JSON.stringify({ format: SETUP_FILE.format, version: VERSION, ...briefly(scenario) }, null, 1)}\n`
+  parseFile(text)
+  return text
+}
+
+/** As `decode`, for the text of a file. @param {string} text */
+export function parseFile(text) {
+  if (new Blob([text]).size > FILE_MAX) throw new ScenarioError('largeFile')
+  let found
+  try {
+    found = JSON.parse(text)
+  } catch {
+    throw new ScenarioError('file')
+  }
+  const { format, version, ...scenario } = found ?? {}
+  if (format !== SETUP_FILE.format || !Number.isInteger(version) || version < VERSION) throw new ScenarioError('file')
+  if (version > VERSION) throw new ScenarioError('version', '', String(version))
+  return read(scenario)
 }
 
 /**
@@ -93,9 +169,13 @@ export function encode(scenario) {
  * @param {string} text @returns {{ scenario: Scenario, unknown: string[] }}
  */
 export function decode(text) {
-  const [, version, packed] = /^(\d+)\.([A-Za-z0-9_-]+)$/.exec(text) ?? []
-  if (!version) throw new ScenarioError('text')
-  if (![1, VERSION].includes(Number(version))) throw new ScenarioError('version', '', version)
+  const version = Number(/^\d{1,6}(?=\.)/.exec(text))
+  if (version > VERSION) throw new ScenarioError('version', '', String(version))
+  // A chat or a mail may have added the punctuation that followed the link.
+  const [, body] = /^\d+\.([\w-]+)[.,;:!?)\]>"']*$/.exec(text) ?? []
+  if (!version || !body) throw new ScenarioError('text')
+  const packed = version < 3 ? body : body.slice(0, -CHECKSUM_CHARS)
+  if (version >= 3 && packed + checksum(packed) !== body) throw new ScenarioError('text')
   const { text: json, fault } = unpack(packed, JSON_MAX)
   if (fault) throw new ScenarioError(fault === 'large' ? 'large' : 'text')
   let found
@@ -107,16 +187,16 @@ export function decode(text) {
   return read(found)
 }
 
-/** @param {any} found */
-function read(found) {
+/** Checks the JSON of a scenario, and fills in its defaults. @param {any} found */
+export function read(found) {
   /** @type {string[]} */
   const unknown = []
   if (!isObject(found)) throw new ScenarioError('json')
-  const known = ['brokers', 'down', 'demo', 'shown', ...LIST_NAMES]
+  const known = ['brokers', 'down', 'demo', 'shown', 'broker', 'rabbitmq', 'activemq', ...LIST_NAMES]
   unknown.push(...Object.keys(found).filter((name) => !known.includes(name)))
   const brokers = whole(found.brokers, 'brokers', 1, BROKERS_MAX)
   /** @type {Record<keyof typeof LISTS, any[]>} */
-  const lists = { topics: [], generators: [], members: [], links: [] }
+  const lists = { topics: [], generators: [], members: [], producers: [], links: [] }
   for (const name of LIST_NAMES) {
     const defaults = LISTS[name]
     lists[name] = listOf(found[name], name, name === 'topics' ? TOPICS_MAX : LIST_MAX).map((given, index) => {
@@ -132,26 +212,48 @@ function read(found) {
       return one
     })
   }
-  const { demo = false, shown = '' } = found
+  const { demo = false, shown = '', broker = 'kafka' } = found
+  oneOf(broker, 'broker', ['kafka', 'rabbitmq', 'activemq'])
   if (typeof demo !== 'boolean') throw new ScenarioError('wrong', 'demo')
   if (shown !== '' && !lists.topics.some(({ topic }) => topic === shown)) throw new ScenarioError('wrong', 'shown')
+  const rabbitmq = listOf(found.rabbitmq, 'rabbitmq').map((one, at) => checkSetup('rabbitmq', one, `rabbitmq[${at}]`))
+  const activemq = listOf(found.activemq, 'activemq', 1).map((one, at) =>
+    checkSetup('activemq', one, `activemq[${at}]`),
+  )
+  rabbitmq.forEach(({ vhost }, at) => {
+    if (rabbitmq.findIndex((one) => one.vhost === vhost) < at) throw new ScenarioError('wrong', `rabbitmq[${at}].vhost`)
+  })
   /** @type {Scenario} */
-  const scenario = { brokers, ...lists, down: [], demo, shown }
+  const scenario = { broker, brokers, ...lists, down: [], demo, shown, rabbitmq, activemq }
   scenario.topics.forEach(({ topic, partitions, replicas, configs }, index) => {
-    if (!topic) throw new ScenarioError('missing', `topics[${index}].topic`)
+    topicName(topic, `topics[${index}].topic`)
     whole(partitions, `topics[${index}].partitions`, 1, 1000)
     whole(replicas, `topics[${index}].replicas`, 1, BROKERS_MAX)
     for (const [name, value] of Object.entries(configs))
       if (typeof value !== 'string') throw new ScenarioError('wrong', `topics[${index}].configs.${name}`)
   })
-  scenario.generators.forEach((generator, index) => {
-    if (!generator.topic) throw new ScenarioError('missing', `generators[${index}].topic`)
+  if (scenario.topics.reduce((sum, one) => sum + one.partitions * Math.min(one.replicas, brokers), 0) > REPLICAS_MAX)
+    throw new ScenarioError('replicas', '', REPLICAS_MAX)
+  scenario.producers.forEach(({ name, topic, key, text, intervalMs }, index) => {
+    const at = `producers[${index}]`
+    topicName(topic, `${at}.topic`)
+    if (!name || name.length > NAME_MAX) throw new ScenarioError('wrong', `${at}.name`)
+    if (key.length > repeaters.TEXT_MAX) throw new ScenarioError('wrong', `${at}.key`)
+    if (text.length > repeaters.TEXT_MAX) throw new ScenarioError('wrong', `${at}.text`)
+    whole(intervalMs, `${at}.intervalMs`, ...repeaters.INTERVAL_MS)
+  })
+  lists.generators.forEach((generator, index) => {
+    topicName(generator.topic, `generators[${index}].topic`)
+    oneOf(generator.distribution, `generators[${index}].distribution`, ['uniform', 'zipf', 'hot', 'none'])
     for (const [field, range] of Object.entries(RANGES))
       whole(generator[field], `generators[${index}].${field}`, ...range)
   })
   if (scenario.generators.reduce((sum, { keys }) => sum + keys, 0) > KEYS_MAX)
     throw new ScenarioError('many', 'generators[].keys', KEYS_MAX)
-  scenario.members.forEach(({ group, topics }, index) => {
+  scenario.members.forEach(({ group, topics, kind, commit, perSecond }, index) => {
+    oneOf(kind, `members[${index}].kind`, ['classic', 'consumer', 'share'])
+    oneOf(commit, `members[${index}].commit`, ['auto', 'manual', 'none'])
+    if (perSecond < 0) throw new ScenarioError('wrong', `members[${index}].perSecond`)
     if (!group) throw new ScenarioError('missing', `members[${index}].group`)
     if (topics.length === 0 || topics.some((/** @type {unknown} */ topic) => typeof topic !== 'string'))
       throw new ScenarioError('missing', `members[${index}].topics`)
@@ -175,6 +277,17 @@ const alike = (value, other) =>
     : isObject(other)
       ? isObject(value)
       : typeof value === typeof other && (typeof value !== 'number' || Number.isFinite(value))
+
+/** @param {unknown} value @param {string} place @param {unknown[]} allowed */
+function oneOf(value, place, allowed) {
+  if (!allowed.includes(value)) throw new ScenarioError('wrong', place)
+}
+
+/** A link must not write to the topics that the brokers and the queue server keep for themselves. @param {string} topic @param {string} place */
+function topicName(topic, place) {
+  if (!topic) throw new ScenarioError('missing', place)
+  if (!/^[\w.-]{1,249}$/.test(topic) || isInternalTopic(topic)) throw new ScenarioError('wrong', place)
+}
 
 /** @param {any} value @param {string} place */
 function listOf(value, place, max = LIST_MAX) {

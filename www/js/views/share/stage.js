@@ -1,52 +1,33 @@
-// Describes the current cluster as a scenario, and starts other scenarios.
+// Describes the open cluster as a scenario, and builds scenarios in it.
 import { app } from '../../app.js'
 import { isDown } from '../../state/brokers.js'
 import * as generators from '../../work/generators.js'
 import * as members from '../../work/members.js'
+import * as repeaters from '../../work/repeaters.js'
+import { describe, saved } from '../../work/saved.js'
 import { ConfigResourceTypes, ConfigSource } from '../../../sdk/index.js'
 
-const RUNNING = ['starting', 'running']
+/** @typedef {import('./scenario.js').Scenario} Scenario */
 
 /**
- * The scenario of the current cluster, with the producers and members of this page.
- * @param {AbortSignal} signal @returns {Promise<import('./scenario.js').Scenario>}
+ * The scenario of the open cluster, with the clients of all tabs of this page.
+ * @param {Scenario['broker']} broker the one that is shown @param {AbortSignal} signal @returns {Promise<Scenario>}
  */
-export async function present(signal) {
-  const scenario = outline()
-  if (scenario.topics.length === 0) return scenario
-  const admin = app.kafka.admin({ signal })
-  const { resources } = await admin
-    .describeConfigs({
-      resources: scenario.topics.map(({ topic }) => ({ type: ConfigResourceTypes.TOPIC, name: topic })),
-    })
-    .finally(() => admin.disconnect())
-  const entries = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
-  for (const { topic, configs } of scenario.topics)
-    for (const { configSource, configName, configValue } of entries.get(topic) ?? [])
-      if (configSource === ConfigSource.TOPIC_CONFIG) configs[configName] = configValue ?? ''
-  return scenario
-}
-
-/** The same without the topics' configs, which only the brokers know. @returns {import('./scenario.js').Scenario} */
-export function outline() {
+export async function present(broker, signal) {
   const { store } = app
-  const names = store.userTopics()
+  const topics = await topicsWithConfigs(signal)
+  const tabs = [describe(), ...saved.others()]
+  /** @template Spec @param {{ spec: Spec, isRunning: boolean }} client */
+  const inScenario = ({ spec, isRunning }) => ({ ...spec, running: isRunning })
   return {
+    broker,
     brokers: store.model.brokers.size,
-    topics: names.map((topic) => {
-      const partitions = store.sources.partitions(topic)
-      return { topic, partitions: partitions.length, replicas: partitions[0].replicas.length, configs: {} }
-    }),
-    demo: RUNNING.includes(app.demo.state),
-    shown: names.find((topic) => topic === store.selectedTopic) ?? '',
-    generators: generators
-      .list()
-      .filter(({ state }) => RUNNING.includes(state))
-      .map(({ spec }) => ({ ...spec })),
-    members: members
-      .list()
-      .filter(({ state }) => RUNNING.includes(state))
-      .map(({ spec }) => ({ ...spec })),
+    topics,
+    demo: tabs.some(({ demo }) => demo),
+    shown: topics.find(({ topic }) => topic === store.selectedTopic)?.topic ?? '',
+    generators: tabs.flatMap((tab) => tab.generators.map(inScenario)),
+    members: tabs.flatMap((tab) => tab.members.map(inScenario)),
+    producers: tabs.flatMap((tab) => tab.producers.map(inScenario)),
     links: [...store.links]
       .filter(([, { cut, delayMs, lossRatio }]) => cut || delayMs > 0 || lossRatio > 0)
       .map(([name, faults]) => {
@@ -57,83 +38,98 @@ export function outline() {
       .brokers()
       .filter(isDown)
       .map(({ id }) => id),
+    rabbitmq: [],
+    activemq: [],
   }
 }
+
+/** @param {AbortSignal} signal */
+async function topicsWithConfigs(signal) {
+  /** @type {Scenario['topics']} */
+  const topics = app.store.userTopics().map((topic) => {
+    const partitions = app.store.sources.partitions(topic)
+    return { topic, partitions: partitions.length, replicas: partitions[0].replicas.length, configs: {} }
+  })
+  if (topics.length === 0) return topics
+  const admin = app.kafka.admin({ signal })
+  const { resources } = await admin
+    .describeConfigs({ resources: topics.map(({ topic }) => ({ type: ConfigResourceTypes.TOPIC, name: topic })) })
+    .finally(() => admin.disconnect())
+  const entries = new Map(resources.map(({ resourceName, configEntries }) => [resourceName, configEntries]))
+  for (const { topic, configs } of topics)
+    for (const { configSource, configName, configValue } of entries.get(topic) ?? [])
+      if (configSource === ConfigSource.TOPIC_CONFIG) configs[configName] = configValue ?? ''
+  return topics
+}
+
+/** The number of steps that a scenario takes. @param {Scenario} scenario */
+export const steps = (scenario) => stepsOf(scenario).length
 
 /**
- * @typedef {{ did: (key: 'broker'|'topic'|'kept'|'generator'|'member'|'demo'|'link'|'down', params: Record<string,
- *   any>) => void, signal: AbortSignal }} Tools
+ * Adds what the open cluster lacks of a scenario, so it can be called again after a failure.
+ * @param {Scenario} scenario @param {{ signal: AbortSignal, did?: () => void }} tools did: is called after each step
  */
-
-/** The number of steps that a scenario takes. @param {import('./scenario.js').Scenario} scenario */
-export function steps({ brokers, topics, demo, generators, members, links, down }) {
-  return (
-    Math.max(0, brokers - app.store.model.brokers.size) +
-    topics.length +
-    generators.length +
-    members.length +
-    Number(demo) +
-    links.length +
-    down.length
-  )
+export async function putOn(scenario, { signal, did }) {
+  for (const step of stepsOf(scenario)) {
+    signal.throwIfAborted()
+    await step(signal)
+    did?.()
+  }
 }
 
-/** @param {import('./scenario.js').Scenario} scenario @param {Tools} tools */
-export async function putOn(
-  { brokers, topics, demo, generators: work, members: readers, links, down },
-  { did, signal },
-) {
-  const { admin, source, store } = app
-  if (app.demo.state === 'running') await app.demo.stop()
-  while (store.model.brokers.size < brokers && source.can('addBroker')) {
-    signal.throwIfAborted()
-    did('broker', { id: await source.addBroker() })
-  }
-  for (const { topic, partitions, replicas, configs } of topics) {
-    signal.throwIfAborted()
-    const there = store.model.topics.has(topic) ? store.sources.partitions(topic) : null
-    if (there) {
-      did('kept', { topic, count: there.length })
-      continue
-    }
-    const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
-    await admin.createTopics({
-      topics: [
-        {
-          topic,
-          numPartitions: partitions,
-          replicationFactor: Math.min(replicas, store.model.brokers.size),
-          configEntries,
-        },
-      ],
-    })
-    did('topic', { topic, count: partitions })
-  }
-  for (const spec of work) {
-    signal.throwIfAborted()
-    await generators.start(spec)
-    did('generator', { topic: spec.topic, rate: spec.rate })
-  }
-  for (const spec of readers) {
-    signal.throwIfAborted()
-    members.start(spec)
-    did('member', { group: spec.group, name: spec.clientId })
-  }
-  if (demo) {
-    signal.throwIfAborted()
-    await app.demo.start()
-    if (app.demo.failure) throw new Error(app.demo.failure)
-    did('demo', {})
-  }
-  // Faults come last, so that they affect the topics and clients of the scenario.
-  for (const { from, to, ...faults } of links) {
-    signal.throwIfAborted()
-    source.setLink(from, to, faults)
-    did('link', { from, to })
-  }
-  for (const id of down) {
-    signal.throwIfAborted()
-    if (!isDown(store.model.brokers.get(id) ?? {})) await source.kill(id)
-    did('down', { id })
-  }
+/** @param {Scenario} scenario @returns {((signal: AbortSignal) => unknown)[]} */
+function stepsOf(scenario) {
+  const { source, store } = app
+  return [
+    ...scenario.topics.map((topic) => (/** @type {AbortSignal} */ signal) => addTopic(topic, signal)),
+    ...scenario.members.map((member) => () => addMember(member)),
+    ...scenario.producers.map((producer) => () => addProducer(producer)),
+    ...scenario.generators.map((generator, index) => () => generators.list()[index] || addGenerator(generator)),
+    ...(scenario.demo ? [startDemo] : []),
+    // Faults come last, so that they affect the topics and clients of the scenario.
+    ...scenario.links.map(
+      ({ from, to, ...faults }) =>
+        () =>
+          source.setLink(from, to, faults),
+    ),
+    ...scenario.down.map((id) => () => isDown(store.model.brokers.get(id) ?? {}) || source.kill(id)),
+  ]
+}
+
+/** @param {Scenario['topics'][number]} topic @param {AbortSignal} signal */
+async function addTopic({ topic, partitions, replicas, configs }, signal) {
+  const { model } = app.store
+  if (model.topics.has(topic)) return
+  const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+  const replicationFactor = Math.min(replicas, model.brokers.size)
+  await app.admin.createTopics({ topics: [{ topic, numPartitions: partitions, replicationFactor, configEntries }] })
+  // The controller may answer before the brokers report the topic.
+  while (!model.topics.has(topic) && !signal.aborted) await new Promise((resolve) => setTimeout(resolve, 20))
+}
+
+/** @param {Scenario['members'][number]} member */
+function addMember({ running, ...spec }) {
+  const isSame = (/** @type {{ spec: members.MemberSpec }} */ one) =>
+    one.spec.group === spec.group && one.spec.clientId === spec.clientId
+  if (saved.others().some((tab) => tab.members.some(isSame))) return
+  const there = members.list().find(isSame)
+  if (there && (members.isActive(there) || there.state === 'stopping' || !running)) return
+  if (running) members.start(there?.spec ?? spec, there?.id)
+  else members.park(spec)
+}
+
+/** @param {Scenario['producers'][number]} producer */
+function addProducer({ running, ...spec }) {
+  if (repeaters.list().some(({ name }) => name === spec.name)) return
+  const repeater = new repeaters.Repeater(spec)
+  if (running) repeater.start()
+}
+
+/** @param {Scenario['generators'][number]} generator */
+const addGenerator = ({ running, ...spec }) => (running ? generators.start(spec) : generators.park(spec))
+
+async function startDemo() {
+  if (app.demo.isElsewhere) return
+  await app.demo.start({ addsConsumers: false })
+  if (app.demo.state === 'stopped') throw new Error(app.demo.failure)
 }

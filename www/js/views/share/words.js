@@ -2,7 +2,7 @@
 import { html } from 'lit'
 import { explain, t } from '../../i18n/index.js'
 import { clipped } from '../../kit/parts.js'
-import { JSON_MAX, ScenarioError, TEXT_MAX } from './scenario.js'
+import { FILE_MAX, JSON_MAX, ScenarioError, TEXT_MAX } from './scenario.js'
 
 /** The most characters of a list. */
 const LIST_CHARS = 300
@@ -18,24 +18,39 @@ const fault = ({ from, to, cut, delayMs, lossRatio }) =>
     .filter(Boolean)
     .join(' ')
 
+/** `3 queues`, or nothing for an empty list. @param {Record<string, unknown[]>} lists */
+const counted = (lists) =>
+  Object.entries(lists).flatMap(([name, { length }]) => (length ? t(`share.count.${name}`, { count: length }) : []))
+
+/** A name keeps its own direction between these two marks. @param {string} name @param {string[]} parts */
+const named = (name, parts) => `\u2068${name}\u2069${parts.length ? ` (${parts.join(', ')})` : ''}`
+
 /** @param {import('./scenario.js').Scenario} scenario */
-export function summary({ brokers, topics, demo, generators, members, links, down }) {
+export function summary({ brokers, topics, demo, generators, members, producers, links, down, rabbitmq, activemq }) {
   const parts = {
-    brokers: [String(brokers)],
-    topics: topics.map(({ topic, partitions }) => `${topic} (${t('share.partitionCount', { count: partitions })})`),
-    producers: [
+    Kafka: [
+      t('share.brokerCount', { count: brokers }),
+      ...topics.map(({ topic, partitions }) => named(topic, [t('share.partitionCount', { count: partitions })])),
+    ],
+    [t('share.part.clients')]: [
       ...(demo ? [t('share.demo')] : []),
       ...generators.map(({ topic, rate }) => t('share.generates', { topic, rate })),
+      ...producers.map(({ name }) => named(name, [])),
+      ...members.map(({ group, clientId }) => named(clientId, [group])),
     ],
-    // A name keeps its own direction between these two marks.
-    members: members.map(({ group, clientId }) => `\u2068${clientId}\u2069 (\u2068${group}\u2069)`),
-    links: links.map(fault),
-    down: down.map((id) => t('broker.name', { id })),
+    RabbitMQ: rabbitmq.map(({ vhost, definitions, consumers, producers }) =>
+      named(vhost, counted({ ...definitions, consumers, producers })),
+    ),
+    ActiveMQ: activemq.flatMap(({ queues, topics, consumers, producers }) =>
+      counted({ queues, topics, consumers, producers }),
+    ),
+    [t('share.part.links')]: links.map(fault),
+    [t('share.part.down')]: down.map((id) => t('broker.name', { id })),
   }
   return html`<dl class="facts-list">
     ${Object.entries(parts).map(([name, list]) =>
       list.length
-        ? html`<dt>${t(`share.part.${name}`)}</dt>
+        ? html`<dt>${name}</dt>
             <dd>${clipped(list.join(', '), LIST_CHARS)}</dd>`
         : '',
     )}
@@ -45,7 +60,9 @@ export function summary({ brokers, topics, demo, generators, members, links, dow
 /** @param {unknown} error */
 export function inWords(error) {
   if (!(error instanceof ScenarioError)) return explain(error)
-  const { why, place, detail } = error
+  const { why, detail } = error
+  const place = clipped(error.place, LIST_CHARS)
   if (why === 'wrong' && detail) return t('share.scenario.range', { place, ...detail })
-  return t(`share.scenario.${why}`, { place, detail, max: TEXT_MAX, size: { bytes: JSON_MAX } })
+  const size = { bytes: why === 'largeFile' ? FILE_MAX : JSON_MAX }
+  return t(`share.scenario.${why}`, { place, detail, size, max: why === 'long' ? TEXT_MAX : detail })
 }

@@ -1,0 +1,130 @@
+// What Share saves of a setup really runs: programs with unmodified clients, and definitions.json.
+import assert from 'node:assert/strict'
+import amqp from 'amqplib'
+import { setLanguage } from '../../www/js/i18n/index.js'
+import { presetsOf } from '../../www/js/presets/scenarios.js'
+import { definitionsFile, jsonOf, parseDefinitions } from '../../www/js/queues/definitions.js'
+import { amqplibProgram } from '../../www/js/views/share/programs/amqplib.js'
+import { kafkajsProgram } from '../../www/js/views/share/programs/kafkajs.js'
+import { stompjsProgram } from '../../www/js/views/share/programs/stompjs.js'
+import { read } from '../../www/js/views/share/scenario.js'
+import { defer, until } from '../support/node.mjs'
+import { becomes } from '../support/page.mjs'
+import { test } from '../support/tiers.mjs'
+import { runProgram, startBroker } from './views/exported.mjs'
+
+await setLanguage('en')
+
+/** Each part would break out of some kind of quoting. The exit would end the program. */
+const NAME = 'a\'b"c`${process.exit(7)}`*/\u2028\\%s $& 한글'
+const TEXT = `${NAME}\n');process.exit(7)//\r\n</script>\u2029😀`
+const scenarioOf = (json) => read({ brokers: 3, ...json }).scenario
+
+test('saved programs do what their setups say', { timeout: 120_000 }, async (t) => {
+  const { cluster, env, api, addVhost } = await startBroker(t)
+
+  await t.test('amqplib declares, routes and replies with any text', async (t) => {
+    const message = { exchange: `x${NAME}`, key: NAME, headers: JSON.parse('{"n":2,"a-b":true}'), text: TEXT }
+    message.headers[NAME] = NAME
+    const [setup] = scenarioOf({
+      rabbitmq: [
+        {
+          definitions: {
+            exchanges: [{ name: `x${NAME}` }, { name: 'copies', type: 'fanout', internal: true }],
+            queues: [{ name: NAME }, { name: 'kept', arguments: { 'x-max-length': 1000 } }],
+            bindings: [
+              { source: `x${NAME}`, destination: NAME, routing_key: NAME },
+              { source: `x${NAME}`, destination: 'copies', destination_type: 'exchange', routing_key: NAME },
+              { source: 'copies', destination: 'kept' },
+            ],
+          },
+          consumers: [
+            { name: NAME, queue: NAME, workMs: 0, reply: `<{body}>${TEXT}` },
+            { name: '멈춤\nprocess.exit(7)', queue: 'kept', running: false },
+          ],
+          producers: [{ name: '1', message: { ...message, text: `{n}${TEXT}{n}` }, everyMs: 100 }],
+          composer: { ...message, awaitsReply: true },
+        },
+      ],
+    }).rabbitmq
+    const AMQP_URL = await addVhost('texts')
+    const source = amqplibProgram(setup)
+    assert.doesNotMatch(source, /[\u2028\u2029\r]/)
+    const program = await runProgram(t, source, { ...env, AMQP_URL })
+    await program.prints(`sender got the reply <${TEXT}>${TEXT}\n`, `${NAME} received 2${TEXT}2\n`)
+
+    const connection = await amqp.connect(AMQP_URL)
+    defer(t, () => connection.close())
+    const channel = await connection.createChannel()
+    await channel.assertQueue('kept', { arguments: { 'x-max-length': 1000 } })
+    const { content, properties } = await until('the stopped consumer has left a message', () => channel.get('kept'))
+    assert.deepEqual([String(content), { ...properties.headers }, properties.deliveryMode], [TEXT, message.headers, 2])
+  })
+
+  await t.test('stompjs selects, subscribes durably and replies with any text', async (t) => {
+    const to = { kind: 'queue', name: "주문's `${queue}`" }
+    const news = { kind: 'topic', name: 'news' }
+    const [setup] = scenarioOf({
+      activemq: [
+        {
+          consumers: [
+            { name: NAME, from: to, selector: "kind = 'it''s 차'", workMs: 0, reply: `<{body}>${TEXT}` },
+            { name: 'cook', from: to, selector: "kind = 'food'", ack: 'manual' },
+            { name: 'manager', from: news, durable: { clientId: 'boss', name: NAME }, ack: 'auto', workMs: 0 },
+          ],
+          producers: [{ name: 'ticker', message: { to: news, text: 'news {n}' }, everyMs: 100 }],
+          samples: [
+            { to, properties: { kind: "it's 차", [NAME]: TEXT }, text: TEXT, awaitsReply: true },
+            { to, properties: { kind: 'food' }, text: 'cake\0' },
+          ],
+        },
+      ],
+    }).activemq
+    const program = await runProgram(t, stompjsProgram(setup), env)
+    await program.prints(`sender got the reply <${TEXT}>${TEXT}\n`, 'cook received cake\0', 'manager received news 2')
+    assert.equal(program.printed.out.includes(`cook received ${TEXT}`), false)
+    await becomes(async () => (await api('GET', `queues/%2F/${encodeURIComponent(to.name)}`)).messages, 0)
+    await program.kill()
+    const { queues } = await api('GET', 'tabmq/jms/scene?messages=0')
+    assert.ok(queues.some(({ subscription }) => subscription?.client_id === 'boss' && subscription.name === NAME))
+  })
+
+  await t.test('kafkajs creates topics, sends any text, and commits as it is told', async (t) => {
+    const scenario = scenarioOf({
+      topics: [{ topic: 'orders', partitions: 2, configs: { 'retention.ms': '3600000' } }, { topic: 'load' }],
+      members: [
+        { group: 'billing', topics: ['orders'], clientId: NAME, commit: 'manual', perSecond: 200 },
+        { group: 'audit', topics: ['orders'], clientId: 'auditor', commit: 'none' },
+      ],
+      producers: [{ name: NAME, topic: 'orders', key: `${NAME}{n}`, text: `{n}${TEXT}`, intervalMs: 100 }],
+      generators: [{ topic: 'load', rate: 100, count: 25, distribution: 'zipf' }],
+    })
+    const program = await runProgram(t, kafkajsProgram(scenario), env)
+    await program.prints(`${NAME} received 2${TEXT} from orders`, `auditor received 2${TEXT} from orders`)
+    const admin = cluster.kafka().admin()
+    const commits = async (groupId) => (await admin.fetchOffsets({ groupId })).flatMap(({ partitions }) => partitions)
+    await until('billing has committed', async () =>
+      (await commits('billing')).some(({ offset }) => Number(offset) > 0),
+    )
+    assert.deepEqual(await commits('audit'), [])
+    await becomes(async () => (await admin.fetchTopicOffsets('load'))[0].high, '25')
+    assert.equal((await admin.fetchTopicOffsets('orders')).length, 2)
+    const { resources } = await admin.describeConfigs({ resources: [{ type: 2, name: 'orders' }] })
+    assert.equal(
+      resources[0].configEntries.find(({ configName }) => configName === 'retention.ms').configValue,
+      '3600000',
+    )
+  })
+
+  await t.test("definitions.json has the presets' virtual hosts, and is imported also as UTF-16", async () => {
+    const setups = presetsOf('rabbitmq').map(({ scenario }) => scenario.rabbitmq[0])
+    const text = definitionsFile(setups)
+    assert.deepEqual(Object.keys(JSON.parse(text)), ['vhosts', 'exchanges', 'queues', 'bindings', 'policies'])
+    const { definitions, vhost } = parseDefinitions(await jsonOf(new Blob([Buffer.from(`\ufeff${text}`, 'utf16le')])))
+    assert.equal(vhost, 'cafe')
+    await api('POST', 'definitions', definitions)
+    const { queues, bindings } = await api('GET', 'definitions/cafe')
+    assert.equal(queues.find(({ name }) => name === 'kitchen').arguments['x-dead-letter-exchange'], 'failed')
+    assert.deepEqual(bindings.map(({ routing_key }) => routing_key).sort(), ['', 'drink.*', 'food.*'])
+  })
+})

@@ -1,0 +1,162 @@
+// The format of links, setup files and presets.
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { test } from 'node:test'
+import { pack } from '../../www/js/formats/packed-text.js'
+import { setLanguage } from '../../www/js/i18n/index.js'
+import { presetsOf } from '../../www/js/presets/scenarios.js'
+import { isHeavy, withClientsStopped } from '../../www/js/views/share/load.js'
+import { FILE_MAX, decode, encode, fileOf, parseFile, read, seal } from '../../www/js/views/share/scenario.js'
+import { inWords } from '../../www/js/views/share/words.js'
+
+await setLanguage('en')
+
+const KAFKA = {
+  brokers: 3,
+  topics: [{ topic: 'orders', partitions: 2, configs: { 'retention.ms': '3600000' } }],
+  generators: [{ topic: 'orders', rate: 50 }],
+  members: [{ group: 'billing', topics: ['orders'], clientId: 'reader-1' }],
+  links: [{ from: 1, to: 2, delayMs: 100, lossRatio: 0.05 }],
+  down: [3],
+  shown: 'orders',
+}
+const ALL = {
+  ...KAFKA,
+  broker: 'rabbitmq',
+  producers: [{ topic: 'orders', text: '한글 `${n}`\n\u2028', running: false }],
+  rabbitmq: [{ vhost: 'shop', definitions: { queues: [{ name: 'q' }] }, consumers: [{ name: 'c', queue: 'q' }] }],
+  activemq: [{ queues: ['a'] }],
+}
+const scenarioOf = (json) => read({ brokers: 3, ...json }).scenario
+const linkOf = (json) => seal(JSON.stringify(json))
+/** A name that does not compress. */
+const random = (seed, length) => createHash('sha256').update(String(seed)).digest('hex').slice(0, length)
+
+/** Each queue has arguments, a binding, and a name of its own. @param {number} count */
+function manyQueues(count) {
+  const names = Array.from({ length: count }, (_, n) => `billing.${random(n, 24)}`)
+  const definitions = {
+    exchanges: [{ name: 'events', type: 'topic' }],
+    queues: names.map((name, n) => ({ name, arguments: { 'x-queue-type': 'quorum', 'x-message-ttl': 1000 * n } })),
+    bindings: names.map((name) => ({ source: 'events', destination: name, routing_key: `${random(name, 16)}.#` })),
+  }
+  return scenarioOf({
+    rabbitmq: [{ definitions, consumers: names.slice(0, 20).map((queue) => ({ name: queue, queue })) }],
+  })
+}
+
+test('a scenario comes back whole from its link and from its file, and so does each preset', () => {
+  const presets = /** @type {const} */ (['kafka', 'rabbitmq', 'activemq']).flatMap(presetsOf)
+  assert.equal(presets.length, 12)
+  for (const scenario of [scenarioOf(ALL), manyQueues(50), ...presets.map((preset) => preset.scenario)]) {
+    assert.deepEqual(decode(encode(scenario)), { scenario, unknown: [] })
+    assert.deepEqual(parseFile(fileOf(scenario)), { scenario, unknown: [] })
+    assert.equal(isHeavy(scenario), false)
+  }
+})
+
+test('versions 1 and 2 are read, and the releases can tell that version 3 is too new for them', () => {
+  for (const version of [1, 2])
+    assert.deepEqual(decode(`${version}.${pack(JSON.stringify(KAFKA))}`).scenario, scenarioOf(KAFKA))
+  // The releases call any other text damaged.
+  assert.match(encode(scenarioOf(ALL)), /^3\.[A-Za-z0-9_-]+$/)
+})
+
+test('a setup that is too large for a link is told to be a file, and fits into one', () => {
+  const scenario = manyQueues(1000)
+  assert.throws(
+    () => encode(scenario),
+    (error) => /needs a link of [\d,]+ characters, and the limit is 8,000\. Save it as a file/.test(inWords(error)),
+  )
+  assert.deepEqual(parseFile(fileOf(scenario)).scenario, scenario)
+})
+
+test('each truncation of a link and each changed character is noticed, but not the full stop after it', () => {
+  const text = encode(scenarioOf(ALL))
+  for (let at = 2; at < text.length; at++) {
+    const changed = text.slice(0, at) + (text[at] === 'A' ? 'B' : 'A') + text.slice(at + 1)
+    for (const damaged of [text.slice(0, at), changed]) assert.throws(() => decode(damaged), { why: 'text' }, damaged)
+  }
+  assert.deepEqual(decode(`${text}).`), decode(text))
+})
+
+test('a bad link or file is refused with its reason and its place', () => {
+  const changed = (list, change) => linkOf({ ...ALL, [list]: [{ ...ALL[list][0], ...change }] })
+  const nested = `${'{"a":'.repeat(30_000)}1${'}'.repeat(30_000)}`
+  /** @type {[string, RegExp][]} */
+  const links = [
+    ...['', 'hello', '3', '0.AAAA', '1.!!', '1.AAAA'].map(
+      (text) => /** @type {[string, RegExp]} */ ([text, /incomplete or was changed/]),
+    ),
+    ['4.anything at all', /newer version of tabmq \(format 4\)/],
+    [seal('{'), /does not contain a setup/],
+    [linkOf([1]), /does not contain a setup/],
+    [seal(' '.repeat(5e6)), /too large: the limit is 262 kB/],
+    [linkOf({ ...ALL, brokers: 12 }), /^brokers must be a whole number from 1 to 9/],
+    [linkOf({ ...ALL, broker: 'zeromq' }), /^broker is invalid/],
+    [linkOf({ ...ALL, demo: 'yes' }), /^demo is invalid/],
+    [linkOf({ ...ALL, shown: 'nothing' }), /^shown is invalid/],
+    [linkOf({ ...ALL, down: [0] }), /^down\[0\] must be/],
+    [linkOf({ ...ALL, topics: Array(21).fill({ topic: 'orders', partitions: 1000 }) }), /at most 60,000 replicas/],
+    [linkOf({ ...ALL, producers: Array(101).fill({}) }), /^producers has too many entries\. The limit is 100/],
+    [linkOf({ ...ALL, rabbitmq: [{}, {}] }), /^rabbitmq\[1\]\.vhost is invalid/],
+    [linkOf({ ...ALL, activemq: {} }), /^activemq is invalid/],
+    [changed('topics', { partitions: 'six' }), /^topics\[0\]\.partitions is invalid/],
+    [changed('generators', { topic: '' }), /^generators\[0\]\.topic is missing/],
+    [changed('generators', { distribution: 'constructor' }), /^generators\[0\]\.distribution is invalid/],
+    [changed('members', { topics: [] }), /^members\[0\]\.topics is missing/],
+    [changed('members', { commit: 'often' }), /^members\[0\]\.commit is invalid/],
+    [changed('producers', { topic: '__queues' }), /^producers\[0\]\.topic is invalid/],
+    [changed('producers', { intervalMs: 0 }), /^producers\[0\]\.intervalMs must be a whole number from 100/],
+    [changed('links', { to: 7 }), /^links\[0\]\.to must be/],
+    [changed('rabbitmq', { consumers: [{ name: 'c', queue: 'gone' }] }), /rabbitmq\[0\]\.consumers\[0\]\.queue/],
+    [changed('activemq', { queues: ['a,b'] }), /activemq\[0\]\.queues\[0\]/],
+    [
+      seal(`{"brokers":3,"rabbitmq":[{"definitions":{"queues":[{"name":"q","arguments":${nested}}]}}]}`),
+      /queues\[0\]\.arguments/,
+    ],
+  ]
+  const refuses = (parse, text, words) =>
+    assert.throws(
+      () => parse(text),
+      (error) => (assert.match(inWords(error), words), true),
+      String(words),
+    )
+  for (const [text, words] of links) refuses(decode, text, words)
+  const file = fileOf(scenarioOf(ALL))
+  refuses(parseFile, file.slice(0, -9), /not a setup that tabmq saved/)
+  refuses(parseFile, 'null', /not a setup that tabmq saved/)
+  refuses(parseFile, file.replace('"version": 3', '"version": 4'), /newer version of tabmq \(format 4\)/)
+  refuses(parseFile, file.padEnd(FILE_MAX + 1), /too large: the limit is 2 MB/)
+})
+
+test('what the page does not know is named, and users are never taken from a link', () => {
+  const definitions = { ...ALL.rabbitmq[0].definitions, users: [{ name: 'eve', password_hash: 'x' }] }
+  const { unknown, scenario } = decode(
+    linkOf({
+      ...ALL,
+      weather: 'rain',
+      topics: [{ ...ALL.topics[0], colour: 'red' }],
+      rabbitmq: [{ ...ALL.rabbitmq[0], definitions }],
+    }),
+  )
+  assert.deepEqual(unknown, ['weather', 'topics[0].colour'])
+  assert.deepEqual(scenario, scenarioOf(ALL))
+})
+
+test('a scenario that could overload the tab is heavy, and its load can be left stopped', () => {
+  const list = (count, make) => Array.from({ length: count }, (_, n) => make(n))
+  const loads = [
+    { generators: [{ rate: 1_000_000 }] },
+    { generators: [{ rate: 1, size: 900_000 }] },
+    { members: list(17, (n) => ({ topics: ['t'], clientId: `m${n}` })) },
+    { producers: list(6, (n) => ({ name: `p${n}`, topic: 't', intervalMs: 100 })) },
+    { rabbitmq: [{ producers: list(6, (n) => ({ name: `p${n}`, message: {}, everyMs: 100 })) }] },
+  ]
+  for (const json of loads) {
+    assert.equal(isHeavy(scenarioOf(json)), true, JSON.stringify(json))
+    assert.equal(isHeavy(withClientsStopped(scenarioOf(json))), false)
+  }
+  for (const scenario of [scenarioOf({ topics: [{ topic: 't', partitions: 1000 }] }), manyQueues(1000)])
+    assert.equal(isHeavy(scenario), true)
+})

@@ -1,0 +1,102 @@
+// The dialog of presets. A preset deletes something only after the user has seen what, and has agreed.
+import { html } from 'lit'
+import { app } from '../app.js'
+import { addTexts, t } from '../i18n/index.js'
+import { openDialog } from '../kit/dialog.js'
+import { Job } from '../kit/job.js'
+import { clipped } from '../kit/parts.js'
+import { stylesReady, useStyles } from '../kit/styles.js'
+import { putOn } from '../views/share/stage.js'
+import { presetsOf } from './scenarios.js'
+
+await addTexts('presets')
+useStyles('./presets.css', import.meta.url)
+
+/**
+ * @typedef {import('../views/share/scenario.js').Scenario} Scenario
+ * @typedef {{ id: string, scenario: Scenario }} Preset
+ * @typedef {import('../queues/types.js').RabbitSetup | import('../queues/types.js').ActiveSetup} Setup
+ */
+
+const NAMES_CHARS = 200
+
+/** @param {Preset} preset */
+const hintOf = ({ id, scenario }) => t(`preset.${scenario.broker}.${id}`)
+
+/**
+ * Resolves when the chosen preset has been set up, or with nothing if the user closes the dialog.
+ * @param {Scenario['broker']} broker @returns {Promise<import('./menu.js').Chosen | undefined>}
+ */
+export async function choosePreset(broker) {
+  await stylesReady()
+  const job = new Job({ requestUpdate: () => dialog.update() })
+  /** The preset whose place is taken, and the names of what is there. @type {{ preset: Preset, names: string[] } | null} */
+  const conflict = /** @type {{ preset: Preset, names: string[] } | null} */ (null)
+
+  /** @param {Preset} preset @param {'add' | 'replace' | 'open'} [answer] */
+  async function choose(preset, answer) {
+    await job.run(t('share.applying'), async ({ signal }) => {
+      app.store.pause(false)
+      const scenario = broker === 'kafka' && preset.id === 'empty' ? withFreeTopic(preset.scenario) : preset.scenario
+      if (answer !== 'open') await putOn(scenario, { signal })
+      const place = broker === 'kafka' ? { topic: scenario.shown } : { vhost: scenario.rabbitmq[0]?.vhost }
+      dialog.close({ id: preset.id, ...place, hint: () => (answer === 'open' ? t('preset.opened') : hintOf(preset)) })
+    })
+    const first = /** @type {HTMLElement | null} */ (dialog.element.querySelector('[data-answer]'))
+    first?.focus()
+  }
+
+  /** @param {Preset} preset */
+  const entry = (preset) =>
+    html`<li>
+      <button type="button" data-preset=${preset.id} @click=${() => choose(preset)}>
+        <b>${t(`preset.name.${preset.id}`)}</b> <span>${hintOf(preset)}</span>
+      </button>
+    </li>`
+
+  /** @param {{ preset: Preset, names: string[] }} conflict */
+  function question({ preset, names }) {
+    const there = { names: clipped(names.join(', '), NAMES_CHARS), vhost: preset.scenario.rabbitmq[0]?.vhost }
+    /** @param {'add' | 'replace' | 'open'} answer */
+    const button = (answer) =>
+      html`<button
+        type="button"
+        class=${answer === 'replace' ? 'danger' : 'primary'}
+        data-answer=${answer}
+        @click=${() => choose(preset, answer)}
+      >
+        ${t(`preset.answer.${answer}`)}
+      </button>`
+    return html`<p data-conflict>${t(broker === 'rabbitmq' ? 'preset.inVhost' : 'preset.inBroker', there)}</p>
+      <div class="row end">
+        <button type="button" data-answer="cancel" @click=${() => dialog.close()}>${t('dialog.cancel')}</button>
+        ${button('replace')} ${broker === 'rabbitmq' ? button('open') : preset.id === 'empty' ? '' : button('add')}
+      </div>`
+  }
+
+  const presets = presetsOf(broker)
+  const dialog = openDialog({
+    title: () => (conflict ? t(`preset.name.${conflict.preset.id}`) : t('preset.title')),
+    wide: presets.length > 2,
+    body: () =>
+      html`${
+        conflict
+          ? question(conflict)
+          : html`<p class="hint preset-safety">${t(`preset.safety.${broker}`)}</p>
+              <ul class="preset-list">
+                ${presets.map(entry)}
+              </ul>`
+      }
+      ${job.view('preset')}`,
+  })
+  const chosen = await dialog.closed
+  if (!chosen && job.running) job.cancel()
+  return chosen
+}
+
+/** @param {Scenario} scenario with one topic @returns {Scenario} */
+function withFreeTopic(scenario) {
+  let topic = scenario.shown
+  for (let number = 2; app.store.model.topics.has(topic); number++) topic = `${scenario.shown}-${number}`
+  return { ...scenario, topics: [{ ...scenario.topics[0], topic }], shown: topic }
+}

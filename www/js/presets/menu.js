@@ -1,0 +1,44 @@
+// The button that each Play shows for its presets: `<tabmq-presets broker="rabbitmq"></tabmq-presets>`. When a preset has
+// been set up, it dispatches a bubbling `preset` event, whose detail is a `Chosen`. The presets load on demand.
+import { html } from 'lit'
+import { t } from '../i18n/index.js'
+import { toast } from '../kit/toasts.js'
+import { View } from '../kit/view.js'
+
+/**
+ * @typedef {object} Chosen
+ * @property {string} id
+ * @property {string} [topic] Kafka's topic to show
+ * @property {string} [vhost] RabbitMQ's virtual host to show
+ * @property {() => string} hint a sentence on what to try
+ */
+
+class PresetMenu extends View {
+  static properties = { broker: {} }
+
+  constructor() {
+    super()
+    /** @type {'kafka' | 'rabbitmq' | 'activemq'} */ this.broker = 'kafka'
+  }
+
+  render() {
+    return html`<button
+      type="button"
+      class="small"
+      data-do="presets"
+      aria-haspopup="dialog"
+      @click=${() => this.#open()}
+    >
+      ${t('play.presets')}
+    </button>`
+  }
+
+  async #open() {
+    // Play may draw this element again while a preset is set up.
+    const view = this.closest('.view')
+    const chooser = await import('./chooser.js').catch(() => toast(t('start.files'), 'bad'))
+    const detail = await chooser?.choosePreset(this.broker)
+    if (detail) (this.isConnected ? this : view)?.dispatchEvent(new CustomEvent('preset', { bubbles: true, detail }))
+  }
+}
+customElements.define('tabmq-presets', PresetMenu)
