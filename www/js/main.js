@@ -7,7 +7,7 @@ import { applySettings } from './kit/settings.js'
 import { explainWaits } from './kit/waiting.js'
 import { appLive, joinLive, openLive } from './source/live.js'
 import { Actions } from './state/actions.js'
-import { FIRST, isOwn, opening } from './state/clusters.js'
+import { FIRST, isLinkCluster, isOwn, opening } from './state/clusters.js'
 import { begin as measureLags } from './state/lag.js'
 import { hindranceOfChanges } from './state/hindrances.js'
 import { LiveLedger } from './state/ledger/ledger.js'
@@ -24,6 +24,8 @@ if (!opensLab) await shell.clusterNeeded
 const started = performance.now()
 
 const hasScenario = location.hash.includes('scenario=')
+if (hasScenario && !opensLab && !host?.lease && !option('pipe') && !option('join'))
+  (await import('./views/share/offer.js')).chooseCluster()
 const name = option('name') || FIRST
 const isInMemory = option('storage') === 'memory' || (isEmbedded() && !(await isOpenInApp(option('name'))))
 const storage = isInMemory ? 'memory' : 'indexeddb'
@@ -57,10 +59,11 @@ try {
     app.source.subscribe(({ type }) => type === 'rewound' && atRewind.forEach((forget) => forget()))
     await app.source.begin?.()
   } else makeClients()
+  if (isLinkCluster(app.source.name)) await import('./views/share/link-notice.js')
   await shell.opened(performance.now() - started)
   document.body.dataset.ready = 'true'
   // A link with a scenario must not start the demo.
-  if (app.isPlayground && option('demo') !== 'off' && !hasScenario) await app.demo.begin()
+  if (app.isPlayground) await app.demo.begin({ isFirstVisitEmpty: option('demo') === 'off' || hasScenario })
 } catch (error) {
   host?.signal.throwIfAborted()
   console.warn(error)

@@ -1,13 +1,13 @@
 // The frame of the page: it shows the view that the address names, between the header and the footer.
 import { html } from 'lit'
 import { app, atRewind, isEmbedded, option } from '../app.js'
-import { host } from '../host.js'
 import { t } from '../i18n/index.js'
 import { clipped } from '../kit/parts.js'
 import { home, ownHash, route } from '../kit/router.js'
 import { stylesReady } from '../kit/styles.js'
 import { leaveErrors, toast } from '../kit/toasts.js'
 import { View } from '../kit/view.js'
+import { isLinkCluster } from '../state/clusters.js'
 import '../views/condition.js'
 import { broker, chooseBroker, pathOf } from './broker.js'
 import { showShare } from './dialogs.js'
@@ -103,6 +103,7 @@ export class Shell extends View {
     ${this.failure ? html`<tabmq-failure .error=${this.failure.error} .cluster=${this.failure.cluster}></tabmq-failure>` : ''}
     ${this.#unknown ? html`<p class="elsewhere" role="status" data-note="unknown">${t('shell.unknown', { name: this.#unknown })}</p>` : ''}
     ${app.source?.can('rewind') ? html`<tabmq-lab-bar class="panel"></tabmq-lab-bar>` : ''} ${settingsNote()}
+    ${this.readyMs !== null && isLinkCluster(app.source.name) ? html`<tabmq-link-notice></tabmq-link-notice>` : ''}
     ${this.readyMs === null ? '' : html`<tabmq-elsewhere></tabmq-elsewhere>${condition}<tabmq-full-storage></tabmq-full-storage>`}`
   }
 
@@ -151,7 +152,7 @@ export class Shell extends View {
     if (focus) this.#focusView()
     // Share opens above Play, which is what stays when it is closed.
     if (isShare) showShare().then(() => route().name === 'share' && location.replace(`#/${name}`))
-    const scenario = name === 'play' && app.source.can('runInBrowser') && !host?.lease && query.get('scenario')
+    const scenario = name === 'play' && query.get('scenario')
     if (scenario) (await import('../views/share/offer.js')).offer(scenario)
   }
 
