@@ -1,4 +1,5 @@
 // Every address that a release has written or documented leads to its subject, and Back returns from it.
+// A released link with a scenario opens another cluster, so the tests of links try those.
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { openChromium, startSite } from '../support/browser.mjs'
@@ -36,9 +37,6 @@ const LIVE = [
   [await linkOf('3576a2af/files/script.link'), '#/lab?t=2000&script=', 'tabmq-lab [data-now="2000"]'],
   ['#/code', '#/code', '.cm-content'],
   ['#/share', '#/share', '[data-do=export]'],
-  [await linkOf('6da9f85/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("readers")'],
-  [await linkOf('d79f899/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("payments")'],
-  [await linkOf('3576a2af/files/scenario.link'), '#/play', 'dialog [data-scenario=good]:has-text("payments")'],
 ]
 
 testMore('each released address leads to its subject, and Back leaves it', { timeout: 240_000 }, async (t) => {

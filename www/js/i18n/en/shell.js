@@ -176,6 +176,7 @@ export default {
   'storage.declined': 'The browser did not agree. It may clear this data when the disk is full.',
   'storage.failed': 'The browser reported an error: {reason}',
   'share.clusters': 'Clusters in this browser',
+  'share.fromLink': 'from a link',
   'share.openHere': 'open here',
   'share.newCluster': 'Create another cluster',
   'share.name': 'Name',

@@ -175,6 +175,7 @@ export default {
   'storage.declined': '브라우저가 요청을 받아들이지 않았습니다. 디스크가 가득 차면 이 데이터를 지울 수 있습니다.',
   'storage.failed': '브라우저에서 오류가 발생했습니다: {reason}',
   'share.clusters': '이 브라우저의 클러스터',
+  'share.fromLink': '링크로 연 클러스터',
   'share.openHere': '여기 열려 있음',
   'share.newCluster': '새 클러스터',
   'share.name': '이름',

@@ -15,6 +15,7 @@ import {
   addressOf,
   destroy,
   destroyOpen,
+  isLinkCluster,
   known,
   remember,
 } from '../../state/clusters.js'
@@ -72,6 +73,7 @@ class Clusters extends View {
   #row(name, brokers, open) {
     return html`<li class="inline ${open ? 'open' : ''}" data-cluster=${name}>
       ${open ? html`<b>${name}</b> <span class="badge">${t('share.openHere')}</span>` : html`<a href=${addressOf(name)}>${name}</a>`}
+      ${isLinkCluster(name) ? html`<span class="tag">${t('share.fromLink')}</span>` : ''}
       <span class="note">${t('share.brokerCount', { count: brokers })}</span>
       <button
         type="button"

@@ -2,7 +2,6 @@
 import { html } from 'lit'
 import { app } from '../../app.js'
 import { t } from '../../i18n/index.js'
-import { hasUrl } from '../../kit/router.js'
 import { useStyles } from '../../kit/styles.js'
 import { View } from '../../kit/view.js'
 import { broker } from '../../shell/broker.js'
@@ -14,28 +13,12 @@ useStyles('./share.css', import.meta.url)
 
 class Share extends View {
   render() {
-    const { source } = app
     // The commands are those of Kafka's tools.
     const commands = html`<section>
       <h3>${t('share.didTitle')}</h3>
       <tabmq-commands></tabmq-commands>
     </section>`
-    return html`${
-      source.can('runInBrowser') && hasUrl
-        ? html`<section>
-            <h3>${t('share.scenario')}</h3>
-            <tabmq-link></tabmq-link>
-          </section>`
-        : ''
-    }
-    ${
-      source.can('snapshots')
-        ? html`<section>
-            <h3>${t('share.keep')}</h3>
-            <tabmq-keep></tabmq-keep>
-          </section>`
-        : ''
-    }
+    return html`${app.source.can('snapshots') ? html`<tabmq-link></tabmq-link><tabmq-keep></tabmq-keep>` : ''}
     ${broker() === 'kafka' ? commands : ''}`
   }
 }
