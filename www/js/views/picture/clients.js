@@ -40,16 +40,16 @@ export function groupCard(drawing, group) {
   </div>`
 }
 
-/** @param {Drawing} drawing @param {Client} client */
+/** @param {Drawing} drawing @param {Client & { settings?: string }} client */
 function clientCard(drawing, client) {
-  const { name, id = name, remark, state, group } = client
+  const { name, id = name, remark, settings, state, group } = client
   return html`<div class="pic-client ${state}">
     <div class="pic-top">
       <button type="button" class="pic-head" data-node=${id} @click=${drawing.picks({ kind: 'client', name: id })}>
         <b><bdi>${wrapped(name)}</bdi></b>
         ${state === 'running' ? '' : html`<em>${t(`picture.state.${state}`)}</em>`}
         ${group === null ? ofProducer(drawing, client) : ofConsumer(drawing, client)}
-        ${remark ? html`<small class="warn">${remark}</small>` : ''}
+        ${remark ? html`<small class="warn">${remark}</small>` : settings ? html`<small>${settings}</small>` : ''}
       </button>
       ${drawing.parts.client?.(client)}
     </div>

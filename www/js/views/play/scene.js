@@ -135,9 +135,9 @@ export const partitionsOf = ({ state, assignment, joinedAt }, topic) =>
 /** @param {Playback} playback @returns {Client[]} */
 function ownClients(playback) {
   const { topic } = playback
-  return clientsOf(topic).map(({ name, group, state, isSlow, acks = -1, hindrance = null, member }) => {
+  return clientsOf(topic).map(({ name, group, state, isSlow, acks = -1, hindrance = null, member, settings = '' }) => {
     const remark = isSlow && state === 'running' ? t('live.slowed') : ''
-    const client = { ...blank(topic, name, group), state: /** @type {Client['state']} */ (state), remark }
+    const client = { ...blank(topic, name, group), state: /** @type {Client['state']} */ (state), remark, settings }
     if (member) {
       const received = playback.received(member).map(({ partition, offset, label, isOwn }) => ({
         id: recordId(partition, offset),

@@ -21,7 +21,11 @@ export function measure(picture, layer) {
     const card = cards.get(node)
     const inner = part ? card?.querySelector(part)?.getBoundingClientRect() : null
     const box = inner?.height ? inner : card?.getBoundingClientRect()
-    return box && Object.assign(new DOMRect(box.x - origin.x, box.y - origin.y, box.width, box.height), { band })
+    if (!box) return undefined
+    // Lines meet in the middle of a binding that is only a dot.
+    const inset = card?.matches('.qp:not(.large, .narrow) .qp-key.all') ? box.width / 2 : 0
+    const { x, y, width, height } = box
+    return Object.assign(new DOMRect(x - origin.x + inset, y - origin.y, width - 2 * inset, height), { band })
   }
 }
 
@@ -33,16 +37,16 @@ const portOf = ({ y, height, band }) => y + Math.min(height, band) / 2
 
 /** The four points of the Bézier curve from one card to another. @param {Box} a @param {Box} b @returns {Point[]} */
 export function curve(a, b) {
-  const [y1, y2, [x2]] = [portOf(a), portOf(b), middle(b)]
+  const [y1, y2] = [portOf(a), portOf(b)]
   const points = (/** @type {number[]} */ ...all) =>
     [0, 2, 4, 6].map((at) => /** @type {Point} */ ([all[at], all[at + 1]]))
   const half = (a.right + b.left) / 2
   if (a.right <= b.left + 1) return points(a.right, y1, half, y1, half, y2, b.left, y2)
   if (b.right > a.left) return points(a.left, y1, a.left - SWING, y1, b.left - SWING, y2, b.left, y2)
-  // Dead letters go back, and enter their exchange from above or below, where no binding is.
+  // Dead letters go back, and enter their exchange from above or below, where no binding is. They stay right of other exchanges.
   const start = a.bottom - FOOT
-  const [end, outside] = start < b.top ? [b.top, b.top - SWING * 1.5] : [b.bottom, b.bottom + SWING * 1.5]
-  return points(a.left, start, b.right, start, x2, outside, x2, end)
+  const [end, outside] = start < b.top ? [b.top, b.top - SWING / 2] : [b.bottom, b.bottom + SWING / 2]
+  return points(a.left, start, b.right + SWING, start, b.right + SWING, outside, b.right - FOOT, end)
 }
 
 /** @param {Point[]} points of a curve @param {number} share from 0 to 1 @returns {Point} */
